@@ -7,6 +7,7 @@ using Praetor.Api.Http.Mesh;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Agent;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Tracing;
 
@@ -61,6 +62,9 @@ internal sealed class AgentContext(AgentSetup setup)
 
     /// <summary>Those that get none because of their token.</summary>
     public Sightings StoppedByToken { get; } = new(setup.Time);
+
+    /// <summary>Returns why the catalog does not say what was registered here. Set with the local services.</summary>
+    public Func<List<LocalTrouble>> Troubles { get; set; } = static () => [];
 
     /// <summary>The reports of proxies, which a leader keeps.</summary>
     public LiveProxyEndpoints LiveProxies => field ??= new(Config.DefaultIntention);

@@ -31,13 +31,14 @@ internal sealed class ConfiguredWatches(AgentContext context) : IAsyncDisposable
         return watches.Count > 0 && config.Addresses.Http.Count == 0 ? "watch plans require an HTTP or HTTPS endpoint" : null;
     }
 
-    /// <summary>Replaces the running watches. If one is invalid, returns an error and changes nothing.</summary>
+    /// <summary>Replaces the watches that have changed. If one is invalid, returns an error and changes nothing.</summary>
     public async Task<string?> RestartAsync(AgentConfig config)
     {
         if (Read(config, out List<ConfiguredWatch> watches) is { } error)
             return error;
-        await DisposeAsync().ConfigureAwait(false);
-        if (watches.Count > 0)
+        if (_running is { } running)
+            await running.ReplaceAsync(watches).ConfigureAwait(false);
+        else if (watches.Count > 0)
             _running = WatchRunner.Start(watches, OwnHttpClient.AddressOf(context.Config), context.Loggers, context.Time);
 
         return null;

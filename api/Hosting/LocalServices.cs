@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Grpc.Patches;
+using Praetor.Api.Hosting.Doctor;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
@@ -20,6 +21,7 @@ internal sealed class LocalServices : IAsyncDisposable
 {
     private readonly AgentConfig _config;
     private readonly ILogger _log;
+    private readonly Action _publishTroubles;
 
     /// <summary>Creates the part; <see cref="StartAsync"/> registers the services.</summary>
     /// <param name="context">The agent.</param>
@@ -41,6 +43,8 @@ internal sealed class LocalServices : IAsyncDisposable
             Meter = context.Meter,
         };
         Agent = new LocalAgent(IdentityOf(_config), parts);
+        context.Troubles = Agent.Troubles;
+        _publishTroubles = () => RegistrationTroubles.Publish(context, Agent, datacenter.Pools);
         context.Tokens.Changed += Agent.TriggerFullSync;
         context.OnReload(config => checks.DiscardOutput = config.Checks.DiscardOutput);
     }
@@ -59,6 +63,8 @@ internal sealed class LocalServices : IAsyncDisposable
         if (await Agent.StartAsync(DefinitionsOf(_config), cancellation).ConfigureAwait(false) is { } refusal)
             throw new AgentStartException(refusal);
         WarnOfBrokenPatches(_config);
+        if (!_config.Server)
+            _publishTroubles();
     }
 
     /// <summary>Replaces the definitions with those of a new configuration. Returns null or the error.</summary>

@@ -21,6 +21,11 @@ internal static class RemoteTokens
         };
         // One answer holds the token with its policies and roles, so the shortest of the three times counts. Roles have none by default.
         TimeSpan ttl = new[] { acl.TokenTtl, acl.PolicyTtl, acl.RoleTtl > TimeSpan.Zero ? acl.RoleTtl : acl.PolicyTtl }.Min();
-        return new RemoteCallers(ask, new RemoteCallerOptions(acl.DefaultPolicy == "allow", downPolicy, ttl), context.Time, context.LogOf("agent.acl"));
+        return new RemoteCallers(ask, new RemoteCallerOptions(acl.DefaultPolicy == "allow", downPolicy, ttl),
+            context.Time, context.LogOf("agent.acl"))
+        {
+            // Local calls must answer while the servers cannot. Whatever a client agent passes on, a server checks again.
+            Patience = context.Config.Server ? null : TimeSpan.FromMilliseconds(500),
+        };
     }
 }

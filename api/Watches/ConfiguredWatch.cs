@@ -24,6 +24,12 @@ public sealed record ConfiguredWatch(WatchParameters Parameters, ChildCommand? C
 
     private static readonly string[] s_ownKeys = ["handler_type", "handler", "args", "http_handler_config"];
 
+    /// <summary>Equal for watches that are configured alike. It may contain a token.</summary>
+    internal string Definition { get; private init; } = "";
+
+    /// <summary>The name of the events that it waits for, empty for all; null for other types.</summary>
+    internal string? EventName { get; private init; }
+
     /// <summary>Reads one watch.</summary>
     /// <returns>Null with the watch, or what is wrong with it.</returns>
     public static string? TryRead(ConfigValue given, out ConfiguredWatch watch)
@@ -43,14 +49,25 @@ public sealed record ConfiguredWatch(WatchParameters Parameters, ChildCommand? C
             return $"Failed to parse watch ({given}): {error}";
         return ReadCommand(given, http is not null, out var command, out var isDeprecated) is { } commandError
             ? commandError
-            : Made(new ConfiguredWatch(read, command, http, http is null ? NameOf(given) : http.Path.OriginalString, isDeprecated), out watch);
+            : Made(new ConfiguredWatch(read, command, http, http is null ? NameOf(given) : http.Path.OriginalString, isDeprecated),
+                given, out watch);
     }
 
-    private static string? Made(ConfiguredWatch made, out ConfiguredWatch watch)
+    private static string? Made(ConfiguredWatch made, ConfigValue given, out ConfiguredWatch watch)
     {
-        watch = made;
+        watch = made with { Definition = TextOf(given), EventName = made.Parameters.Type == "event" ? given.Text("name") : null };
         return null;
     }
+
+    /// <summary>With quotes, so that one argument with a space differs from two.</summary>
+    private static string TextOf(ConfigValue value) => value.Kind switch
+    {
+        ConfigKind.List => $"[{string.Join(' ', value.Items.Select(TextOf))}]",
+        ConfigKind.Object => $"{{{string.Join(' ', value.Members.Select(MemberOf).Order(StringComparer.Ordinal))}}}",
+        _ => GoQuote.Quote(value.ToString()),
+    };
+
+    private static string MemberOf(KeyValuePair<string, ConfigValue> member) => GoQuote.Quote(member.Key) + TextOf(member.Value);
 
     private static string NameOf(ConfigValue given) => (given.Find("args") ?? given.Find("handler"))?.ToString() ?? "";
 

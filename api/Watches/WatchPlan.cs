@@ -23,18 +23,25 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
     private static readonly Backoff s_backoff = new(FirstPause, TimeSpan.FromMinutes(3)) { Power = 2 };
 
     private long _index;
-    private string? _lastEvent;
+    private string? _told;
 
     /// <summary>What to look at.</summary>
     public WatchParameters Parameters { get; } = parameters;
 
-    /// <summary>Tells <paramref name="handle"/> of what is there and of every change; the next question is asked when it has ended. Goes on until it returns false or is cancelled.</summary>
+    /// <summary>Id of the last event that was told; null if there was none.</summary>
+    public string? LastEvent { get; set; }
+
+    /// <summary>
+    /// Tells <paramref name="handle"/> of what is there and of every change; the next question is asked when it has ended. Goes on until it
+    /// returns false or is cancelled. A further run looks anew, but repeats nothing that was told.
+    /// </summary>
     /// <param name="handle">Gets results.</param>
     /// <param name="failed">Hears of questions without an answer, with the pause that follows.</param>
     /// <param name="cancellation">Ends it.</param>
     public async Task RunAsync(Func<WatchResult, CancellationToken, Task<bool>> handle, Action<string, TimeSpan> failed, CancellationToken cancellation)
     {
-        string? told = null;
+        if (Parameters.Type != "event")
+            _index = 0;
         var failures = 0;
         while (true)
         {
@@ -58,9 +65,9 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
             // What went back was restored: it is looked at anew.
             if (Parameters.Type != "event" && before != 0 && _index < before)
                 _index = 0;
-            if (json == told)
+            if (json == _told)
                 continue;
-            told = json;
+            _told = json;
             if (!await handle(new WatchResult(answer.Index, json), cancellation).ConfigureAwait(false))
                 return;
         }
@@ -150,9 +157,9 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
     private List<JsonElement> NewEvents(JsonElement events)
     {
         List<JsonElement> all = [.. events.Elements()];
-        var known = all.FindIndex(each => each.Text("ID") == _lastEvent);
+        var known = all.FindIndex(each => each.Text("ID") == LastEvent);
         if (all.Count > 0)
-            _lastEvent = all[^1].Text("ID");
+            LastEvent = all[^1].Text("ID");
         return known < 0 ? all : all[(known + 1)..];
     }
 }

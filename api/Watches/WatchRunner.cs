@@ -15,14 +15,19 @@ public sealed class WatchRunner : IAsyncDisposable
 {
     private const int OutputBytes = 4096;
 
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly List<Task> _running = [];
-    private readonly List<IDisposable> _clients = [];
+    private readonly string _address;
     private readonly ILogger _log;
     private readonly ILogger _watchLog;
     private readonly TimeProvider _time;
+    private List<Running> _running = [];
 
-    private WatchRunner(ILoggerFactory loggers, TimeProvider time) => (_log, _watchLog, _time) = (loggers.CreateLogger("agent"), loggers.CreateLogger("agent.watch.watch"), time);
+    /// <summary>
+    /// Ends the queries that began before a reload. One that was replaced is not disposed of: a watch may just be reading it.
+    /// </summary>
+    private CancellationTokenSource _reloaded = new();
+
+    private WatchRunner(string address, ILoggerFactory loggers, TimeProvider time) =>
+        (_address, _log, _watchLog, _time) = (address, loggers.CreateLogger("agent"), loggers.CreateLogger("agent.watch.watch"), time);
 
     /// <summary>Starts all.</summary>
     /// <param name="watches">The watches.</param>
@@ -31,43 +36,80 @@ public sealed class WatchRunner : IAsyncDisposable
     /// <param name="time">Clock.</param>
     public static WatchRunner Start(IReadOnlyList<ConfiguredWatch> watches, string address, ILoggerFactory loggers, TimeProvider time)
     {
-        var runner = new WatchRunner(loggers, time);
+        var runner = new WatchRunner(address, loggers, time);
+        runner._running.AddRange(watches.Select(watch => runner.Begin(watch, lastEvent: null)));
+        return runner;
+    }
+
+    /// <summary>
+    /// Applies a reload. A watch that has not changed runs on, with its handler. It only asks again, because the default token may be
+    /// another one. One call at a time.
+    /// </summary>
+    public async Task ReplaceAsync(IReadOnlyList<ConfiguredWatch> watches)
+    {
+        List<Running> ended = _running;
+        List<ConfiguredWatch> added = [];
+        _running = [];
         foreach (var watch in watches)
         {
-            if (watch.IsDeprecated)
-                WatchLog.OldHandler(runner._log);
-            // The agent uses its default token for requests without one.
-            var own = watch.Parameters.Token;
-            // The address is this agent's own: it needs no certificate and cannot be malformed.
-            if (ConsulClient.Create(new ClientSettings { Address = address, Token = own.Length > 0 ? own : null }, out var client) is { } error)
-                throw new InvalidOperationException(error);
-            runner._clients.Add(client);
-            var plan = new WatchPlan(watch.Parameters, client.GetAsync, time);
-            runner._running.Add(
-                BackgroundLoop.Run("watch", () => runner.RunAsync(watch, plan), time, runner._log, null, runner._stopping.Token));
+            if (ended.Find(each => each.Watch.Definition == watch.Definition) is { } same && ended.Remove(same))
+                _running.Add(same);
+            else
+                added.Add(watch);
         }
 
-        return runner;
+        foreach (var running in ended)
+            await running.DisposeAsync().ConfigureAwait(false);
+        await Interlocked.Exchange(ref _reloaded, new CancellationTokenSource()).CancelAsync().ConfigureAwait(false);
+
+        // A watch with a new handler or token goes on behind the last event of its predecessor.
+        _running.AddRange(added.Select(watch => Begin(watch, ended.Find(each => each.Watch.EventName == watch.EventName)?.Plan.LastEvent)));
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        foreach (var running in _running)
-            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach (var client in _clients)
-            client.Dispose();
-        _stopping.Dispose();
+        await ReplaceAsync([]).ConfigureAwait(false);
+        _reloaded.Dispose();
     }
 
-    private async Task RunAsync(ConfiguredWatch watch, WatchPlan plan)
+    private Running Begin(ConfiguredWatch watch, string? lastEvent)
     {
-        await plan.RunAsync(async (result, cancelled) =>
+        if (watch.IsDeprecated)
+            WatchLog.OldHandler(_log);
+        // The agent uses its default token for requests without one.
+        var own = watch.Parameters.Token;
+        // The address is this agent's own: it needs no certificate and cannot be malformed.
+        var settings = new ClientSettings { Address = _address, Token = own.Length > 0 ? own : null };
+        if (ConsulClient.Create(settings, out var client) is { } error)
+            throw new InvalidOperationException(error);
+        var plan = new WatchPlan(watch.Parameters, client.GetAsync, _time) { LastEvent = lastEvent };
+        var stopping = new CancellationTokenSource();
+        var loop = BackgroundLoop.Run("watch", () => RunAsync(watch, plan, stopping.Token), _time, _log, null, stopping.Token);
+        return new Running(watch, plan, client, stopping, loop);
+    }
+
+    private async Task RunAsync(ConfiguredWatch watch, WatchPlan plan, CancellationToken stopping)
+    {
+        while (true)
         {
-            await (watch.Http is { } http ? PostAsync(http, result, cancelled) : RunCommandAsync(watch, result, cancelled)).ConfigureAwait(false);
+            using var round = CancellationTokenSource.CreateLinkedTokenSource(stopping, Volatile.Read(ref _reloaded).Token);
+            try
+            {
+                await plan.RunAsync(HandleAsync, Failed, round.Token).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (round.IsCancellationRequested && !stopping.IsCancellationRequested)
+            {
+                // The configuration was reloaded.
+            }
+        }
+
+        async Task<bool> HandleAsync(WatchResult result, CancellationToken round)
+        {
+            await (watch.Http is { } http ? PostAsync(http, result, stopping) : RunCommandAsync(watch, result, stopping))
+                .ConfigureAwait(false);
             return true;
-        }, Failed, _stopping.Token).ConfigureAwait(false);
+        }
 
         // The first attempt also fails at a start and in an election.
         void Failed(string error, TimeSpan pause)
@@ -125,6 +167,18 @@ public sealed class WatchRunner : IAsyncDisposable
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
         {
             WatchLog.HttpFailed(_log, http.Path.OriginalString, failure.Message);
+        }
+    }
+
+    private sealed record Running(ConfiguredWatch Watch, WatchPlan Plan, IDisposable Client, CancellationTokenSource Stopping, Task Loop)
+        : IAsyncDisposable
+    {
+        public async ValueTask DisposeAsync()
+        {
+            await Stopping.CancelAsync().ConfigureAwait(false);
+            await Loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Client.Dispose();
+            Stopping.Dispose();
         }
     }
 }

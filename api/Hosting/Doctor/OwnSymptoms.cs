@@ -31,13 +31,14 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
     public async Task<List<Symptom>> OfClientAsync(Authorizer rights)
     {
         string name = rights.NodeRead(context.Config.NodeName) ? context.Config.NodeName : "";
-        return [.. OfGossip(name, rights), .. await OfTokensAsync(name).ConfigureAwait(false)];
+        return [.. OfGossip(name, rights), .. await OfTokensAsync(name).ConfigureAwait(false),
+            .. RegistrationTroubles.Own(context, name, rights)];
     }
 
     public async Task<List<Symptom>> OfServerAsync(ServerRuntime server, Authorizer rights)
     {
         string name = context.Config.NodeName;
-        List<Symptom> found = OfGossip(name, rights);
+        List<Symptom> found = [.. OfGossip(name, rights), .. RegistrationTroubles.Own(context, name, rights)];
         foreach (Member member in _pools.Lan.Loop.Servers)
         {
             if (_pools.Verified!.FailureOf(member) is { } failure)
@@ -52,7 +53,9 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
             found.Add(new(SymptomKind.Redirected, name, GoQuote.Quote(wrong[..Math.Min(wrong.Length, 255)])));
         IEnumerable<Symptom> ofClients = Stopped(context.StoppedByClock, SymptomKind.StoppedByClock)
             .Concat(Stopped(context.StoppedByToken, SymptomKind.StoppedByToken))
-            .Concat(server.IsReadyLeader ? JudgeClients(server.Root) : []);
+            .Concat(server.IsReadyLeader ? JudgeClients(server.Root) : [])
+            .Concat(server.IsReadyLeader
+                ? RegistrationTroubles.OfClients(_pools.LanMembers, server.Root.Catalog, rights).Take(MaxOfClients) : []);
         return [.. found, .. ofClients.Select(each => rights.NodeRead(each.Node) ? each : each with { Node = "" })];
     }
 

@@ -35,6 +35,7 @@ internal sealed class GossipPools
     private string _clusterId;
     private string _secrets = "";
     private string _clusterChanged = "";
+    private string _troubles = "";
 
     private GossipPools(AgentContext context, string clusterId, GossipService lan, GossipService? wan)
     {
@@ -127,6 +128,13 @@ internal sealed class GossipPools
             PublishInLan();
     }
 
+    /// <summary>Publishes the tag of <see cref="RegistrationTroubles"/>.</summary>
+    public void PublishTroubles(string entries)
+    {
+        if (Interlocked.Exchange(ref _troubles, entries) != entries)
+            PublishInLan();
+    }
+
     private void PublishInLan()
     {
         lock (_tags)
@@ -139,6 +147,8 @@ internal sealed class GossipPools
                 OwnMember.WithIfRoom(tags, SecretsTag.Name, _secrets);
             if (_clusterChanged.Length > 0)
                 OwnMember.WithIfRoom(tags, KnownCluster.Tag, _clusterChanged);
+            if (_troubles.Length > 0)
+                OwnMember.WithIfRoom(tags, RegistrationTroubles.Tag, _troubles);
             Lan.Loop.SetTags(tags);
         }
     }

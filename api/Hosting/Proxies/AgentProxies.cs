@@ -205,7 +205,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
     {
         // Before the ports close and the checks notice it. Critical checks after a restart would keep callers away from open ports.
         if (_proxies.Count > 0)
-            _agent?.KeepResults(_agent.Snapshot.Services.Values.Where(RunsHere).SelectMany(static proxy => new[] { proxy.Record.Id, proxy.Record.Proxy?.DestinationServiceId ?? "" }).ToHashSet());
+            _agent?.KeepResults();
     }
 
     /// <summary>Call it under the lock.</summary>

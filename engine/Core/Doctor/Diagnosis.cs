@@ -20,7 +20,7 @@ public static class Diagnosis
             ResourceChecks.Check(agent, facts, found);
             SettingChecks.Check(agent, facts, found);
             Expiries.CheckCertificates(agent, facts, found);
-            foreach (Symptom symptom in facts.Symptoms)
+            foreach (Symptom symptom in facts.Symptoms.Where(symptom => !SymptomChecks.IsHearsay(symptom, agent, agents)))
                 SymptomChecks.Check(symptom, found);
         }
 

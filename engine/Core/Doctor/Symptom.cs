@@ -32,6 +32,15 @@ public enum SymptomKind : byte
 
     /// <summary>The node was imported with services or sessions, and its agent has not joined.</summary>
     AwaitedAgent = 9,
+
+    /// <summary>The catalog refuses a registration or deregistration of the node. The detail says which.</summary>
+    RefusedRegistration = 10,
+
+    /// <summary>The same, and the catalog may show as healthy what is not.</summary>
+    LeftHealthy = 11,
+
+    /// <summary>Two services or checks of the node have one id. The detail says which.</summary>
+    RepeatedId = 12,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

@@ -1,6 +1,6 @@
 namespace Praetor.Core.Doctor;
 
-/// <summary>Findings about secrets that no longer work, hosts that pass for servers, and hosts of an earlier cluster.</summary>
+/// <summary>Findings about dead secrets, hosts that pass for servers, hosts of an earlier cluster, and refused registrations.</summary>
 internal static class SymptomChecks
 {
     private const string Stolen = "follow runbooks/stolen-host.md (`praetor evict NAME`).";
@@ -69,6 +69,23 @@ internal static class SymptomChecks
                     "The agents of imported nodes have not joined: their checks do not run here, and Consul can grant their locks, too.",
                     "Replace Consul on these hosts before programs write or take locks (migrating.md). Deregister nodes that are gone.");
                 break;
+            case SymptomKind.RefusedRegistration:
+                found.Warn(Topics.Catalog, node, $"An agent is out of sync: {symptom.Detail}.",
+                    "Register it again with a token that may write it. Deregistrations need an agent token with node:write.");
+                break;
+            case SymptomKind.LeftHealthy:
+                found.Add(true, Topics.Catalog, node, $"What has failed or moved may still count as healthy: {symptom.Detail}.",
+                    "Give the agent a token with node:write (`praetor acl set-agent-token agent TOKEN`), and register it again.");
+                break;
+            case SymptomKind.RepeatedId:
+                found.Warn(Topics.Catalog, node, $"An ID is repeated: {symptom.Detail}.",
+                    "Give each service and check of an agent an ID of its own, and register both again.");
+                break;
         }
     }
+
+    /// <summary>True for what a leader has learned by gossip about the registrations of a client agent that has answered itself.</summary>
+    public static bool IsHearsay(Symptom symptom, SeenAgent teller, IReadOnlyList<SeenAgent> agents) =>
+        symptom.Kind is SymptomKind.RefusedRegistration or SymptomKind.LeftHealthy or SymptomKind.RepeatedId
+        && symptom.Node != teller.Name && agents.Any(agent => agent.Name == symptom.Node && agent.Facts is not null);
 }

@@ -159,6 +159,9 @@ public sealed partial class GossipPool
         // Rumours have missed this node, as they do when many members join at once. A large pool would wait minutes for the next exchange.
         if (_peers.Count > known)
             _nextPushPullUs = Math.Min(_nextPushPullUs, nowUs + Us(_profile.PushPullIntervalMs));
+        // Others may reach a restarted member before it joins them. Their events are those that it had before the restart.
+        if (known == 1 && remote.Events.Count > 0 && _eventClock.IsLater(remote.EventTime, _seen.MinTime))
+            _seen.MinTime = remote.EventTime;
         foreach ((ulong time, byte[] name, byte[] payload) in remote.Events)
             Deliver(time, name, payload, isRumour: false, effects);
     }

@@ -60,6 +60,11 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>Memory for the rules of all tokens. The least recently used ones make room.</summary>
     public long MaxBytes { get; init; } = 128 * 1024 * 1024;
 
+    /// <summary>
+    /// With extend-cache, the time after which a cached answer counts while the server is silent. Null waits for the call.
+    /// </summary>
+    public TimeSpan? Patience { get; init; }
+
     /// <summary>True for the same rights. While no server answers, each check of a token makes new objects for them.</summary>
     public static bool AreSame(Caller one, Caller other) =>
         ReferenceEquals(one.Authorizer, other.Authorizer) || (one.AccessorId == Unresolved && other.AccessorId == Unresolved);
@@ -69,11 +74,12 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     {
         TimeSpan now = time.GetElapsedTime(0);
         Task<Entry> answer;
+        Entry? cached;
         lock (_gate)
         {
             if (now < _disabledUntil)
                 return Caller.Unrestricted;
-            Entry? cached = _cache.GetValueOrDefault(secret);
+            cached = _cache.GetValueOrDefault(secret);
             if (cached is not null)
                 cached.LastUse = now;
             if (now < cached?.FreshUntil)
@@ -81,6 +87,13 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
             if (!_asked.TryGetValue(secret, out answer!))
                 _asked[secret] = answer = AskAsync(secret, cached);
             if (cached is not null && options.DownPolicy == DownPolicy.AsyncCache)
+                return cached.CallerNow(time);
+        }
+
+        if (cached is not null && options.DownPolicy == DownPolicy.ExtendCache && Patience is { } patience)
+        {
+            await ((Task)answer).WaitAsync(patience, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!answer.IsCompleted && !cancellation.IsCancellationRequested)
                 return cached.CallerNow(time);
         }
 

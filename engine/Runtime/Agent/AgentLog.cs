@@ -29,6 +29,20 @@ internal static partial class AgentLog
     [LoggerMessage(326, LogLevel.Warning, "Node info update blocked by ACLs: node={Node} error={Refusal} advice={Advice}")]
     public static partial void NodeBlocked(ILogger logger, string node, string refusal, string advice);
 
+    [LoggerMessage(328, LogLevel.Warning, "wrote the worse status of a refused check with the agent token: check={Check} status={Status}")]
+    public static partial void CheckDemoted(ILogger logger, string check, string status);
+
+    [LoggerMessage(329, LogLevel.Warning,
+        "took a failing or moved service out of the catalog, which refuses its update: service={Service}")]
+    public static partial void ServiceWithdrawn(ILogger logger, string service);
+
+    [LoggerMessage(338, LogLevel.Error,
+        "the catalog may show as healthy what is not, and refuses the agent token: {Kind}={Id} error={Refusal}")]
+    public static partial void LeftHealthy(ILogger logger, string kind, string id, string refusal);
+
+    [LoggerMessage(339, LogLevel.Warning, "{Warning}")]
+    public static partial void RepeatedId(ILogger logger, string warning);
+
     [LoggerMessage(306, LogLevel.Warning, "failed to sync changes: error={Error}")]
     public static partial void SyncFailed(ILogger logger, string error);
 

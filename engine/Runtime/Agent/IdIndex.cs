@@ -18,6 +18,9 @@ internal sealed class IdIndex
 
     private IdIndex(ImmutableSortedDictionary<string, ImmutableSortedSet<string>> ids) => _ids = ids;
 
+    /// <summary>Number of keys that have ids.</summary>
+    public int Count => _ids.Count;
+
     /// <summary>The ids under a key, in ordinal order.</summary>
     public ImmutableSortedSet<string> this[string key] => _ids.TryGetValue(key, out ImmutableSortedSet<string>? ids) ? ids : NoIds;
 

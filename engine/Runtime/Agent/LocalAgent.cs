@@ -33,11 +33,15 @@ public sealed record AgentParts(ICatalogAccess Catalog, IAgentStore Store, Check
 
 /// <summary>
 /// The services and checks registered on this agent: the entry of the room. Reads are answered from memory and never wait. Changes are made one at a time;
-/// they are on disk and in the catalog before they complete. If the catalog cannot be reached, that is only logged. Thread-safe.
+/// they are on disk and in the catalog before they complete. If the catalog does not answer soon, it learns of them later. Thread-safe.
 /// </summary>
 public sealed class LocalAgent : IAsyncDisposable
 {
+    /// <summary>With the wait for a cached token, a caller has its answer within two seconds.</summary>
+    private static readonly TimeSpan s_catalogPatience = TimeSpan.FromMilliseconds(1400);
+
     private readonly AgentParts _parts;
+    private readonly RegistrationFiles _files;
     private readonly LocalState _state;
     private readonly RunningChecks _running;
     private readonly LocalRegistry _registry;
@@ -45,6 +49,7 @@ public sealed class LocalAgent : IAsyncDisposable
     private readonly CriticalReaper _reaper;
     private readonly SemaphoreSlim _changes = new(1, 1);
     private readonly Random _jitter;
+    private int _hasResultsToKeep;
     private int _disposing;
     private bool _disposed;
 
@@ -53,6 +58,7 @@ public sealed class LocalAgent : IAsyncDisposable
     {
         Options = options;
         _parts = parts;
+        _files = new RegistrationFiles(parts.Store, parts.Logger);
         _jitter = Split(parts.Random);
         _state = new LocalState(options, parts.CheckOptions, parts.Time, Split(parts.Random), parts.Logger);
         _running = new RunningChecks(_state, parts, Split(parts.Random));
@@ -77,19 +83,22 @@ public sealed class LocalAgent : IAsyncDisposable
     /// <summary>The node as the agent wants the catalog to hold it.</summary>
     public NodeRecord Node => _state.Node;
 
+    /// <summary>Completes when <see cref="Troubles"/> may have a new entry.</summary>
+    public Task NextTrouble => _state.TroubleNews.Next;
+
     /// <summary>Registers what files define and what the disk kept, then begins to run checks and to sync (http-agent 2.11).</summary>
     /// <returns>Null, or why the agent cannot start.</returns>
     public async Task<string?> StartAsync(AgentDefinitions definitions, CancellationToken cancellation)
     {
-        bool hasProxies;
         using (await BeginChangeAsync(cancellation).ConfigureAwait(false))
         {
             if (await _registry.StartAsync(definitions).ConfigureAwait(false) is { } refusal)
                 return refusal;
-            hasProxies = await _running.HurryProxiesAsync().ConfigureAwait(false);
         }
 
-        _antiEntropy.Start(isHurried: hasProxies);
+        Volatile.Write(ref _hasResultsToKeep, 1);
+        // A proxy may have outlived the last agent, and gets no calls until the catalog has it.
+        _antiEntropy.Start(isHurried: Snapshot.Services.Values.Any(static service => service.Record.Kind.Length > 0));
         _reaper.Start();
         return null;
     }
@@ -192,25 +201,27 @@ public sealed class LocalAgent : IAsyncDisposable
         if (_running.FindTtl(checkId) is not { } ttl)
             return AgentRefusal.Failed($"CheckID {GoQuote.Quote(checkId)} does not have associated TTL");
         string kept = ttl.SetStatus(status, output);
-        long expiresUnixMs = (_parts.Time.GetUtcNow() + ttl.Ttl).ToUnixTimeMilliseconds();
-        _parts.Store.Put(AgentFileKind.CheckState, checkId, AgentFiles.Encode(new StoredCheckState(checkId, status, kept, expiresUnixMs)));
+        _files.PutResult(checkId, status, kept, _parts.Time.GetUtcNow() + ttl.Ttl);
         if (Snapshot.Checks.GetValueOrDefault(checkId) is { InSync: false })
-            await _antiEntropy.SyncChangesAsync(cancellation).ConfigureAwait(false);
+            await TellCatalogAsync(cancellation).ConfigureAwait(false);
         return null;
     }
 
-    /// <summary>Keeps the results of the checks of some services and of the node for a restart within a minute. Otherwise they are critical until they first run.</summary>
-    public void KeepResults(IReadOnlySet<string> serviceIds)
+    /// <summary>Keeps the results of the checks for a restart within a minute. Only the first call counts; disposing is one.</summary>
+    public void KeepResults()
     {
-        long expiresUnixMs = _parts.Time.GetUtcNow().AddMinutes(1).ToUnixTimeMilliseconds();
+        if (Interlocked.Exchange(ref _hasResultsToKeep, 0) == 0)
+            return;
+        DateTimeOffset expires = _parts.Time.GetUtcNow().AddMinutes(1);
         foreach (LocalCheck check in Snapshot.Checks.Values)
         {
-            // An alias needs a server for the rights of its token, so the first sync could come before its first result.
-            bool startsCritical = check.Spec is { Interval.Ticks: > 0 } or { AliasService.Length: > 0 };
-            if (startsCritical && check.Record is var last && (last.ServiceId.Length == 0 || serviceIds.Contains(last.ServiceId)))
-                _parts.Store.Put(AgentFileKind.CheckState, last.CheckId, AgentFiles.Encode(new StoredCheckState(last.CheckId, last.Status, last.Output, expiresUnixMs)));
+            if (check is { IsUndecided: false, Spec: { } spec } && CheckRules.KindThatRuns(spec) != CheckKind.Ttl)
+                _files.PutResult(spec.CheckId, check.Record.Status, check.Record.Output, expires);
         }
     }
+
+    /// <summary>Lists why the catalog does not say what was registered here, the worst first. Reads every service.</summary>
+    public List<LocalTrouble> Troubles() => LocalTrouble.Of(Snapshot, _antiEntropy.Refusals.Lasting, _registry.RepeatedInFiles);
 
     /// <summary>Stops the checks and the syncs. Registrations stay on disk.</summary>
     public async ValueTask DisposeAsync()
@@ -220,6 +231,7 @@ public sealed class LocalAgent : IAsyncDisposable
         await _reaper.DisposeAsync().ConfigureAwait(false);
         await _changes.WaitAsync().ConfigureAwait(false);
         await _running.DisposeAsync().ConfigureAwait(false);
+        KeepResults();
         await _antiEntropy.DisposeAsync().ConfigureAwait(false);
         _state.Dispose();
         _disposed = true;
@@ -236,7 +248,7 @@ public sealed class LocalAgent : IAsyncDisposable
                 return refusal;
         }
 
-        await _antiEntropy.SyncChangesAsync(cancellation).ConfigureAwait(false);
+        await TellCatalogAsync(cancellation).ConfigureAwait(false);
         return null;
     }
 
@@ -252,8 +264,16 @@ public sealed class LocalAgent : IAsyncDisposable
         }
 
         MaintenanceChecks.Log(_parts.Logger, check.ServiceId, enable);
-        await _antiEntropy.SyncChangesAsync(cancellation).ConfigureAwait(false);
+        await TellCatalogAsync(cancellation).ConfigureAwait(false);
         return null;
+    }
+
+    /// <summary>Waits a moment for the sync. The answer is the same without it, and a caller's TTL must not expire meanwhile.</summary>
+    private async Task TellCatalogAsync(CancellationToken cancellation)
+    {
+        await _antiEntropy.SyncChangesAsync(cancellation).WaitAsync(s_catalogPatience, _parts.Time, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
     }
 
     /// <summary>Waits for the change before this one. Dispose the result when the change is done.</summary>

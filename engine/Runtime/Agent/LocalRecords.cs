@@ -34,6 +34,9 @@ public sealed record LocalService
     internal string? ExposedServiceId =>
         Record is { Kind: ServiceKinds.ConnectProxy, Proxy: { ExposeChecks: true, DestinationServiceId: { Length: > 0 } id } } ? id : null;
 
+    /// <summary>Ids of its checks that were registered for others since. They count until it is registered, or gets a check.</summary>
+    internal string[] LostChecks { get; init; } = [];
+
     /// <summary>Just registered: its tags win over tags edited in the catalog, until they were pushed (http-agent 4.2).</summary>
     internal bool HasFreshTags { get; init; }
 
@@ -61,6 +64,9 @@ public sealed record LocalCheck
 
     /// <summary>A result has arrived. Until then, the status is that of the definition.</summary>
     internal bool HasResult { get; init; }
+
+    /// <summary>The agent has started, and does not know the status from before. The catalog may, so it is not told this one.</summary>
+    internal bool IsUndecided { get; init; }
 
     /// <summary>Timestamp of the first of the uninterrupted critical results; null when not critical by result.</summary>
     internal long? CriticalSince { get; init; }

@@ -19,23 +19,27 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
     private readonly SortedSet<string> _touchedServices = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _touchedChecks = new(StringComparer.Ordinal);
 
-    /// <summary>The last results of TTL checks, and of checks in the mesh, before the restart; only while the agent starts.</summary>
-    private Dictionary<string, StoredCheckState> _savedStates = [];
+    /// <summary>No check runs before all are loaded, because an alias would miss what it follows.</summary>
+    private bool _isLoading;
+
+    /// <summary>The warnings of <see cref="RepeatedIds"/> about the files that were last applied. Thread-safe.</summary>
+    public IReadOnlyList<string> RepeatedInFiles { get; private set; } = [];
 
     /// <summary>Registers what files define, and then what the disk kept. Files win over the disk.</summary>
     /// <returns>Null, or why the agent cannot start.</returns>
     public async Task<string?> StartAsync(AgentDefinitions definitions)
     {
         state.Node = options.NodeRecord(definitions.NodeMeta);
-        _savedStates = _files.CheckStates(parts.Time.GetUtcNow());
+        _isLoading = true;
         if (await PutDefinitionsAsync(definitions, freshTags: false, [], []).ConfigureAwait(false) is { } refusal)
             return refusal;
         foreach (StoredService stored in _files.Services())
         {
+            var service = new LocalService { Record = stored.Record with { Node = options.NodeName }, Token = stored.Token };
             if (state.Snapshot.Services.ContainsKey(stored.Record.Id))
                 _files.RemoveService(stored.Record.Id);
             else
-                state.Put(new LocalService { Record = stored.Record with { Node = options.NodeName }, Token = stored.Token, IsSidecar = stored.IsSidecar }, []);
+                state.Put(service with { IsSidecar = stored.IsSidecar, LostChecks = stored.LostChecks }, []);
         }
 
         foreach (StoredCheck stored in _files.Checks())
@@ -43,7 +47,14 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         _touchedChecks.UnionWith(state.Snapshot.Checks.Keys);
         AgentRefusal? notExposed = await ExposeAsync().ConfigureAwait(false);
         ForgetTouched();
-        _savedStates = [];
+        _isLoading = false;
+        if (notExposed is null && running is not null)
+        {
+            state.EndLoading();
+            RestoreResults();
+            running.Resume();
+        }
+
         return notExposed?.Text;
     }
 
@@ -90,6 +101,9 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         }, before, options);
         if (!state.Put(check))
             return new AgentRefusal(AgentRefusalKind.NotFound, NoSuchService(spec.ServiceId));
+        if (before.Services.TryGetValue(spec.ServiceId, out LocalService? owner) && owner.LostChecks.Length > 0)
+            Replace(owner with { LostChecks = [] });
+        WarnOfRepeatedId(check, before);
         await RunAsync(check, isNew: !before.Checks.ContainsKey(record.CheckId)).ConfigureAwait(false);
         return await KeepAsync(before).ConfigureAwait(false);
     }
@@ -131,6 +145,9 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
     private async Task<string?> PutDefinitionsAsync(AgentDefinitions definitions, bool freshTags, HashSet<string> services, HashSet<string> checks)
     {
         var source = new RegistrationSource(DefinitionSource.File, "", ReplaceExistingChecks: false, freshTags);
+        RepeatedInFiles = RepeatedIds.In(definitions);
+        foreach (string warning in RepeatedInFiles)
+            Warn(warning);
         foreach (ServiceDefinition definition in definitions.Services)
         {
             if (await PutServiceAsync(definition, source, services, checks).ConfigureAwait(false) is { } refusal)
@@ -212,8 +229,15 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         Touch(service);
         state.Put(service, checks);
         _files.Put(service);
+        bool isNewOverHttp = source.Defined == DefinitionSource.Api && !before.Services.ContainsKey(record.Id);
+        if (isNewOverHttp && before.FindServiceIgnoringCase(record.Id) is { } twin)
+            Warn(RepeatedIds.Twins("service", twin.Record.Id, record.Id));
         foreach (LocalCheck check in checks)
+        {
+            WarnOfRepeatedId(check, before);
             await RunAsync(check, isNew: !before.Checks.ContainsKey(check.Record.CheckId)).ConfigureAwait(false);
+        }
+
         foreach (LocalCheck unnamed in before.ChecksOfService(record.Id).Where(check => source.ReplaceExistingChecks && !named.Contains(check.Record.CheckId)))
             await DropCheckAsync(unnamed.Record.CheckId).ConfigureAwait(false);
         return named;
@@ -227,17 +251,72 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
             return;
         if (isNew && spec.DeregisterCriticalServiceAfter > TimeSpan.Zero && spec.DeregisterCriticalServiceAfter < CriticalReaper.Minimum)
             AgentLog.ShortReapTime(parts.Logger, spec.CheckId, "1m0s");
-        _savedStates.Remove(spec.CheckId, out StoredCheckState? saved);
-        // An alias may report at once, and its own result must win.
-        bool isAlias = CheckRules.KindThatRuns(spec) == CheckKind.Alias;
-        if (saved is not null && isAlias)
-            state.Report(spec.CheckId, saved.Status, saved.Output);
-        await running.StartAsync(spec).ConfigureAwait(false);
-        if (saved is not null && !isAlias)
-            state.Report(spec.CheckId, saved.Status, saved.Output);
+        if (_isLoading)
+            return;
+        bool renewsTtl = check.Source == DefinitionSource.Api;
+        await running.StartAsync(spec, renewsTtl).ConfigureAwait(false);
+        if (renewsTtl && IsTtl(check) && state.Snapshot.Checks[spec.CheckId].Record is { Status: not CheckStatus.Critical } now)
+            _files.PutResult(spec.CheckId, now.Status, now.Output, parts.Time.GetUtcNow() + spec.Ttl);
     }
 
-    /// <summary>Registers a check of the disk that no file defines. It is critical until it passes.</summary>
+    private static bool IsTtl(LocalCheck check) => check.Spec is { } spec && CheckRules.KindThatRuns(spec) == CheckKind.Ttl;
+
+    /// <summary>
+    /// Gives the checks their results from before the restart. Only a TTL keeps its file up to date, so the others count once.
+    /// </summary>
+    private void RestoreResults()
+    {
+        long nowUnixMs = parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (StoredCheckState saved in _files.Results())
+        {
+            LocalCheck? check = state.Snapshot.Checks.GetValueOrDefault(saved.CheckId);
+            bool isTtl = check is not null && IsTtl(check);
+            if (check is { IsUndecided: true } && saved.ExpiresUnixMs > nowUnixMs)
+                state.Report(saved.CheckId, saved.Status, saved.Output);
+            else if (isTtl)
+                state.Report(saved.CheckId, CheckStatus.Critical, TtlCheck.ExpiredAfter(saved.Output));
+            if (!isTtl)
+                _files.RemoveResult(saved.CheckId);
+        }
+    }
+
+    /// <summary>Warns if a check that was just put has replaced that of another owner, or has a twin.</summary>
+    private void WarnOfRepeatedId(LocalCheck check, LocalSnapshot before)
+    {
+        string id = check.Record.CheckId;
+        // Files are judged as a whole: a reload may move a check.
+        if ((before.Checks.GetValueOrDefault(id) ?? before.FindCheckIgnoringCase(id)) is not { } old
+            || (old.Source == DefinitionSource.File && check.Source == DefinitionSource.File))
+            return;
+        if (old.Record.CheckId == id)
+            NoteLoss(old.Record, check.Record);
+        else
+            Warn(RepeatedIds.Twins("check", old.Record.CheckId, id));
+    }
+
+    private void NoteLoss(CheckRecord lost, CheckRecord successor)
+    {
+        if (lost.ServiceId == successor.ServiceId)
+            return;
+        if (state.Snapshot.Services.TryGetValue(lost.ServiceId, out LocalService? loser))
+            Replace(loser with { LostChecks = [.. loser.LostChecks, lost.CheckId] });
+        Warn(RepeatedIds.Taken(lost.CheckId, lost.ServiceId, successor.ServiceId));
+    }
+
+    private void Replace(LocalService service)
+    {
+        Touch(service);
+        state.Put(service, []);
+        _files.Put(service);
+    }
+
+    private void Warn(string warning)
+    {
+        AgentLog.RepeatedId(parts.Logger, warning);
+        state.TroubleNews.Raise();
+    }
+
+    /// <summary>Registers a check of the disk that no file defines.</summary>
     private async Task RestoreAsync(StoredCheck stored)
     {
         string id = stored.Record.CheckId;
@@ -248,6 +327,8 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
             obstacle = NoSuchService(stored.Record.ServiceId);
         if (obstacle is not null)
             AgentLog.RestoreFailed(parts.Logger, id, GoQuote.Quote(obstacle));
+        if (isDefined)
+            NoteLoss(stored.Record, state.Snapshot.Checks[id].Record);
         if (isDefined || obstacle is not null)
             _files.RemoveCheck(id);
         else
@@ -278,7 +359,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         if (running is not null)
             await running.StopAsync(id).ConfigureAwait(false);
         _files.RemoveCheck(id);
-        parts.Store.Remove(AgentFileKind.CheckState, id);
+        _files.RemoveResult(id);
     }
 
     /// <summary>Notes a service that comes or goes, with the checks that it exposes.</summary>

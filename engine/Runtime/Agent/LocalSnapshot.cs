@@ -33,6 +33,9 @@ public sealed record LocalSnapshot
     /// <summary>Checks that the catalog does not know as they are, in id order.</summary>
     internal IEnumerable<LocalCheck> UnsyncedChecks => UnsyncedCheckIds.Select(id => Checks[id]);
 
+    /// <summary>Some ids differ only in case. The catalog has room for one of each such group.</summary>
+    internal bool HasTwins => ServicesByIdIgnoringCase.Count < Services.Count || ChecksByIdIgnoringCase.Count < Checks.Count;
+
     private ImmutableSortedSet<string> UnsyncedServiceIds { get; init; } = IdIndex.NoIds;
 
     private ImmutableSortedSet<string> UnsyncedCheckIds { get; init; } = IdIndex.NoIds;
@@ -58,6 +61,35 @@ public sealed record LocalSnapshot
 
     /// <summary>The same for a check.</summary>
     public LocalCheck? FindCheckIgnoringCase(string id) => ChecksByIdIgnoringCase[id].Min is { } found ? Checks[found] : null;
+
+    /// <summary>The service that the catalog gets under an id, in any case: the one that has changed last. Null if there is none.</summary>
+    internal LocalService? ShownService(string id)
+    {
+        LocalService? shown = null;
+        foreach (LocalService twin in ServicesByIdIgnoringCase[id].Select(each => Services[each]))
+            shown = shown is null || twin.Version > shown.Version ? twin : shown;
+        return shown;
+    }
+
+    /// <summary>The same for a check: the worst one whose service the catalog gets.</summary>
+    internal LocalCheck? ShownCheck(string id)
+    {
+        LocalCheck? shown = null;
+        foreach (LocalCheck twin in ChecksByIdIgnoringCase[id].Select(each => Checks[each]))
+        {
+            if ((twin.Record.ServiceId.Length == 0 || ShownService(twin.Record.ServiceId)?.Record.Id == twin.Record.ServiceId)
+                && (shown is null || CheckStatus.IsWorse(twin.Record.Status, shown.Record.Status)))
+                shown = twin;
+        }
+
+        return shown;
+    }
+
+    /// <summary>False if a twin takes its place in the catalog.</summary>
+    internal bool IsShown(LocalService service) => !HasTwins || ShownService(service.Record.Id)?.Record.Id == service.Record.Id;
+
+    /// <summary>False if a twin takes its place in the catalog, or that of its service.</summary>
+    internal bool IsShown(LocalCheck check) => !HasTwins || ShownCheck(check.Record.CheckId)?.Record.CheckId == check.Record.CheckId;
 
     /// <summary>The first proxy that exposes the checks of a service; null if there is none.</summary>
     internal ServiceRecord? FindExposingProxy(string serviceId) =>

@@ -1,5 +1,6 @@
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks;
+using Praetor.Runtime.Agent.Sync;
 
 namespace Praetor.Runtime.Agent;
 
@@ -12,19 +13,67 @@ internal sealed partial class LocalState
     /// <summary>Time that a new service has to start before its failing check is a warning in the log.</summary>
     private static readonly TimeSpan s_startGrace = TimeSpan.FromMinutes(1);
 
+    /// <summary>Time after the start in which a status that the catalog may hold unseen is left alone.</summary>
+    private static readonly TimeSpan s_undecidedTime = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<string, ITimer> _graces = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ITimer> _deferrals = new(StringComparer.Ordinal);
     private long _deferralNumber;
+    private long _startedAt;
+    private long _startVersion;
+
+    /// <summary>Ends the loading at a start: all checks that run are undecided, until they have a result or the catalog is read.</summary>
+    public void EndLoading()
+    {
+        lock (_gate)
+        {
+            (_startedAt, _startVersion) = (_time.GetTimestamp(), _version);
+            foreach (LocalCheck check in _snapshot.Checks.Values.Where(static check => check.Spec is not null))
+                Set(check with { IsUndecided = true });
+            Publish();
+        }
+    }
+
+    /// <summary>
+    /// Undecided checks take over the status that the catalog has. Those that it lacks begin with that of their definition.
+    /// </summary>
+    public void Decide(HeldNode held)
+    {
+        bool mayWait = _time.GetElapsedTime(_startedAt) < s_undecidedTime;
+        foreach (LocalCheck check in Snapshot.Checks.Values.Where(static check => check.IsUndecided))
+        {
+            if (held.Find(check.Record) is { Status: CheckStatus.Passing or CheckStatus.Warning or CheckStatus.Critical } before)
+                Report(check.Record.CheckId, before.Status, before.Output, isFromCatalog: true);
+            else if (held.WouldShow(check.Record) || !mayWait || CheckRules.KindThatRuns(check.Spec!) == CheckKind.Ttl)
+                KeepInitialStatus(check.Record.CheckId);
+        }
+    }
 
     /// <inheritdoc/>
-    public void Report(string checkId, string status, string output)
+    public void Report(string checkId, string status, string output) => Report(checkId, status, output, isFromCatalog: false);
+
+    private void KeepInitialStatus(string checkId)
+    {
+        LocalCheck? check;
+        lock (_gate)
+        {
+            if (!_snapshot.Checks.TryGetValue(checkId, out check))
+                return;
+            Set(check with { IsUndecided = false });
+            Publish();
+        }
+
+        Followers.Wake(check.Record.ServiceId);
+    }
+
+    private void Report(string checkId, string status, string output, bool isFromCatalog)
     {
         output = Kept(output);
         LocalCheck? check;
         bool isChanged;
         lock (_gate)
         {
-            if (!_snapshot.Checks.TryGetValue(checkId, out check))
+            if (!_snapshot.Checks.TryGetValue(checkId, out check) || (isFromCatalog && !check.IsUndecided))
                 return;
             LocalCheck updated = Updated(check, status, output);
             isChanged = updated.Version != check.Version;
@@ -85,6 +134,8 @@ internal sealed partial class LocalState
 
     private LocalCheck Updated(LocalCheck check, string status, string output)
     {
+        if (check.IsUndecided)
+            check = check with { IsUndecided = false, InSync = false, Version = ++_version };
         if (!check.HasResult)
             check = check with { HasResult = true };
         if (status != CheckStatus.Critical)

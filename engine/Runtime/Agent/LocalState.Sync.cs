@@ -92,14 +92,39 @@ internal sealed partial class LocalState
             _departedChecks = _departedChecks.Remove(id);
     }
 
+    /// <summary>Makes the next push repeat what the catalog has refused, even if that would change nothing there.</summary>
+    public void Repeat(IEnumerable<SyncRefusal> refusals)
+    {
+        lock (_gate)
+        {
+            foreach ((string kind, string id) in refusals.Select(static refusal => refusal.Subject))
+            {
+                if (kind == SyncSubject.Service && _snapshot.Services.TryGetValue(id, out LocalService? service))
+                    _snapshot = _snapshot.WithService(id, service with { InSync = false });
+                else if (kind == SyncSubject.Service)
+                    _departedServices = _departedServices.Add(id);
+                else if (_snapshot.Checks.TryGetValue(id, out LocalCheck? check))
+                    Set(check with { InSync = false });
+                else
+                    _departedChecks = _departedChecks.Add(id);
+            }
+
+            Publish();
+        }
+    }
+
     /// <summary>Learns from the catalog what is out of sync (http-agent 4.2). What changed here meanwhile keeps its own mark.</summary>
     public void Compare(NodeView? held)
     {
+        if (Snapshot.HasTwins)
+            PreferHeldTwins(held?.Services ?? []);
         LocalSnapshot local = Snapshot;
         NodeRecord node = Node;
         var heldServices = (held?.Services ?? []).ToDictionary(service => service.Id, StringComparer.OrdinalIgnoreCase);
         var heldChecks = (held?.Checks ?? []).ToDictionary(check => check.CheckId, StringComparer.OrdinalIgnoreCase);
-        var services = local.Services.Values.Select(service => (Old: service, New: CatalogComparison.Service(service, heldServices.GetValueOrDefault(service.Record.Id)))).ToList();
+        var services = local.Services.Values.Select(service => (Old: service,
+            New: CatalogComparison.Service(service,
+                local.IsShown(service) ? heldServices.GetValueOrDefault(service.Record.Id) : null))).ToList();
         var adopted = services.ToDictionary(pair => pair.Old.Record.Id, pair => pair.New.Record.Tags, StringComparer.Ordinal);
         var checks = local.Checks.Values.Select(check => (Old: check,
             New: CatalogComparison.Check(check, adopted.GetValueOrDefault(check.Record.ServiceId, check.Record.ServiceTags), heldChecks.GetValueOrDefault(check.Record.CheckId)))).ToList();
@@ -131,11 +156,27 @@ internal sealed partial class LocalState
             waiting.TrySetResult();
     }
 
+    /// <summary>A start loads the services in another order than they came. The twin that the catalog has stays there.</summary>
+    private void PreferHeldTwins(IEnumerable<ServiceRecord> held)
+    {
+        lock (_gate)
+        {
+            foreach (LocalService service in held.Select(record => _snapshot.Services.GetValueOrDefault(record.Id)).OfType<LocalService>())
+            {
+                if (_snapshot.ShownService(service.Record.Id)!.Version <= _startVersion)
+                    _snapshot = _snapshot.WithService(service.Record.Id, service with { Version = ++_version });
+            }
+
+            Publish();
+        }
+    }
+
     /// <summary>What the catalog has on this node and nobody registered here has to go.</summary>
     private void DepartStrangers(IEnumerable<string> heldServices, IEnumerable<string> heldChecks)
     {
         var ownServices = new HashSet<string>(_snapshot.Services.Keys, StringComparer.OrdinalIgnoreCase) { ServiceRecord.OfServers };
-        var ownChecks = new HashSet<string>(_snapshot.Checks.Keys, StringComparer.OrdinalIgnoreCase) { SerfCheckId };
+        IEnumerable<string> shownChecks = _snapshot.Checks.Values.Where(_snapshot.IsShown).Select(static check => check.Record.CheckId);
+        var ownChecks = new HashSet<string>(shownChecks, StringComparer.OrdinalIgnoreCase) { SerfCheckId };
         _departedServices = _departedServices.Union(heldServices.Where(id => !ownServices.Contains(id)));
         _departedChecks = _departedChecks.Union(heldChecks.Where(id => !ownChecks.Contains(id)));
     }

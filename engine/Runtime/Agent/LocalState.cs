@@ -43,6 +43,9 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
     /// <summary>Woken when a service or check comes, goes or changes its status.</summary>
     public StatusFollowers Followers { get; } = new();
 
+    /// <summary>Raised when a <see cref="LocalTrouble"/> begins.</summary>
+    public ChangeSignal TroubleNews { get; } = new();
+
     /// <summary>Everything as of now.</summary>
     public LocalSnapshot Snapshot => Volatile.Read(ref _published);
 
@@ -220,7 +223,8 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
     {
         if (old is null)
             return check with { Version = ++_version, Record = check.Record with { Output = Kept(check.Record.Output) } };
-        check = check with { HasResult = old.HasResult, Record = check.Record with { Status = old.Record.Status, Output = Kept(old.Record.Output) } };
+        CheckRecord record = check.Record with { Status = old.Record.Status, Output = Kept(old.Record.Output) };
+        check = check with { HasResult = old.HasResult, IsUndecided = old.IsUndecided && check.Spec is not null, Record = record };
         return old.Token == check.Token && CatalogCodec.SameContent(old.Record, check.Record)
             ? check with { InSync = old.InSync, Version = old.Version, Deferral = old.Deferral }
             : check with { InSync = false, Version = ++_version, Deferral = old.Deferral };

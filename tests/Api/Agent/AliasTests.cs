@@ -141,7 +141,6 @@ public sealed class AliasTests
             ServiceDefinition front = AgentHarness.Service("front", new CheckSpec { AliasService = "web" });
             Assert.Null(await before.Agent.RegisterServiceAsync(front, "late", false, CancellationToken.None));
             await before.UntilAsync(() => before.Check("service:front").Record.Status == "passing");
-            before.Agent.KeepResults(new HashSet<string> { "front" });
         }
 
         var callers = new RuledCallers(new Dictionary<string, string>());

@@ -28,6 +28,29 @@ public sealed class ConfiguredWatchTests : IDisposable
         await agent.UntilAsync(async () => (await File.ReadAllTextAsync(seen)).Contains("\"Value\":\"MQ==\"", StringComparison.Ordinal), "the change");
     }
 
+    [Theory]
+    [InlineData("type = \"key\", key = \"w\"", "/v1/kv/w", "")]
+    [InlineData("type = \"event\", name = \"w\"", "/v1/event/fire/w", "")]
+    [InlineData("type = \"event\", name = \"w\"", "/v1/event/fire/w", "; true")]
+    public async Task A_reload_tells_no_handler_what_it_was_told_before(string watched, string path, string changedHandler)
+    {
+        (string seen, string file) = (Path.Combine(_files.Path, "seen"), Path.Combine(_files.Path, "watches.hcl"));
+        Task WriteAsync(string more) =>
+            File.WriteAllTextAsync(file, $$"""watches = [{ {{watched}}, args = ["sh", "-c", "cat >> {{seen}}{{more}}"] }]""");
+        int Times(string payload) => File.Exists(seen) ? File.ReadAllText(seen).Split(payload).Length - 1 : 0;
+        await WriteAsync("");
+        await using HostedAgent agent = await StartAsync("", file);
+        await agent.SendAsync("PUT", path, "1");
+        await agent.UntilAsync(() => Task.FromResult(Times("\"MQ==\"") > 0), "the first value");
+
+        await WriteAsync(changedHandler);
+        Assert.Null(await agent.Host.ReloadAsync(TestContext.Current.CancellationToken));
+
+        await agent.SendAsync("PUT", path, "2");
+        await agent.UntilAsync(() => Task.FromResult(Times("\"Mg==\"") > 0), "the second value");
+        Assert.Equal(1, Times("\"MQ==\""));
+    }
+
     [Fact]
     public async Task An_HTTP_handler_receives_the_result_as_its_body()
     {
@@ -89,11 +112,12 @@ public sealed class ConfiguredWatchTests : IDisposable
         return request.ToString();
     }
 
-    private async Task<HostedAgent> StartAsync(string watches)
+    private async Task<HostedAgent> StartAsync(string watches, params string[] files)
     {
         string address = Loopback.FreshAddress();
         HostedAgent agent = await HostedAgent.StartAsync("alone", address, isServer: true,
-            [$"node_name = \"alone\" bind_addr = \"{address}\" client_addr = \"{address}\" server = true bootstrap = true data_dir = \"{_files.Path}\"", watches]);
+            [$"node_name = \"alone\" bind_addr = \"{address}\" client_addr = \"{address}\" server = true bootstrap = true data_dir = \"{_files.Path}\"", watches],
+                files);
         await agent.UntilAsync(async () => (await agent.SendAsync("PUT", "/v1/kv/ready", "x")).Status == 200, "leader");
         return agent;
     }

@@ -124,16 +124,8 @@ public sealed class RestartTests
         await first.DisposeAsync();
         first.Time.Advance(TimeSpan.FromSeconds(60));
         await using AgentHarness second = await RestartAsync(first);
-        Assert.Equal(("critical", ""), (second.Check("service:web").Record.Status, second.Check("service:web").Record.Output));
-    }
-
-    [Fact]
-    public async Task A_check_with_an_interval_is_critical_until_it_has_run()
-    {
-        AgentHarness first = await AgentHarness.StartAsync();
-        await first.RegisterAsync(AgentHarness.Service("web", new CheckSpec { Tcp = "127.0.0.1:1", Interval = TimeSpan.FromHours(1), Status = "passing" }));
-        await using AgentHarness second = await RestartAsync(first);
-        Assert.Equal("critical", second.Check("service:web").Record.Status);
+        Assert.Equal(("critical", "TTL expired (last output before timeout follows): fine"),
+            (second.Check("service:web").Record.Status, second.Check("service:web").Record.Output));
     }
 
     [Fact]

@@ -46,6 +46,24 @@ public sealed class UserEventTests
     }
 
     [Fact]
+    public void A_restarted_member_that_the_others_find_gets_no_old_event_again()
+    {
+        var pool = VirtualPool.Of(3, seed: 46);
+        VirtualMember before = pool.Members[2];
+        pool.Members[0].Fire("old");
+        pool.Run(TimeSpan.FromSeconds(5));
+        before.Kill();
+        pool.Run(TimeSpan.FromMinutes(1));
+
+        VirtualMember after = pool.Add(before.Name, address: before.EndPoint.Address.ToString());
+        Assert.True(pool.RunUntil(() => pool.Members[0].StatusOf(after.Name) == MemberStatus.Alive, TimeSpan.FromMinutes(10)));
+        pool.Members[0].Fire("new");
+        pool.Run(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(["new"], after.Events.Select(static each => each.Name));
+    }
+
+    [Fact]
     public void A_member_receives_missed_events_after_a_partition()
     {
         var pool = VirtualPool.Of(4, seed: 44);

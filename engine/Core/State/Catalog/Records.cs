@@ -255,6 +255,9 @@ public static class CheckStatus
     public const string Critical = "critical";
     /// <summary>maintenance (aggregated only)</summary>
     public const string Maintenance = "maintenance";
+
+    /// <summary>True if a status is worse than another one.</summary>
+    public static bool IsWorse(string status, string than) => status == Critical ? than != Critical : status == Warning && than == Passing;
 }
 
 /// <summary>A health check of a node or of a service instance. Immutable.</summary>

@@ -14,7 +14,7 @@ namespace Praetor.Runtime.Agent.Checks;
 /// the catalog. One loop per check. It sees what the token of its registration may read, and everything else is missing for it. An alias on the node follows
 /// itself too: its output is bounded, as it may quote itself.
 /// </summary>
-internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts parts, ChangeSignal tokenNews) : ICheckRunner
+internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts parts, ChangeSignal tokenNews, bool isResumed) : ICheckRunner
 {
     private const int FailuresBeforeBackOff = 3;
 
@@ -52,21 +52,20 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
             {
                 _wake.Reader.TryRead(out _);
                 Task news = tokenNews.Next;
-                if (await FindRightsAsync().ConfigureAwait(false) is not { } rights)
+                Authorizer? rights = await FindRightsAsync().ConfigureAwait(false);
+                ReportLocal(rights);
+                if (rights is not null)
                 {
-                    // A restart while no server answers must not make the service critical.
-                    if (++failures == FailuresBeforeWarning)
-                        AgentLog.AliasBlind(parts.Logger, spec.CheckId);
-                    await news.WaitAsync(BackOff(failures), parts.Time, _stopping.Token)
-                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                    Wake();
+                    failures = 0;
                     continue;
                 }
 
-                failures = 0;
-                LocalSnapshot local = state.Snapshot;
-                bool isService = local.Services.TryGetValue(spec.AliasService, out LocalService? service) && rights.ServiceRead(service.Record.Name);
-                Report(AggregatedHealth.ChecksOf(local, spec.AliasService).Where(check => CatalogRights.MayRead(rights, check)), isService);
+                Task woken = _wake.Reader.WaitToReadAsync(_stopping.Token).AsTask();
+                await ((Task)Task.WhenAny(news, woken)).WaitAsync(BackOff(failures + 1), parts.Time, _stopping.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!woken.IsCompleted && ++failures == FailuresBeforeWarning)
+                    AgentLog.AliasBlind(parts.Logger, spec.CheckId);
+                Wake();
             }
         }
         finally
@@ -81,20 +80,25 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
         int failures = 0;
         while (!_stopping.IsCancellationRequested)
         {
+            Task news = tokenNews.Next;
             try
             {
                 NodeReading reading = await parts.Catalog
                     .ReadInstanceAsync(spec.AliasNode, spec.AliasService, index, s_period, Token, _stopping.Token).ConfigureAwait(false);
                 index = reading.Index;
                 failures = 0;
-                Report(reading.View?.Checks ?? [], reading.View?.Services.Any(service => service.Id == spec.AliasService) == true);
+                bool isService = reading.View?.Services.Any(service => service.Id == spec.AliasService) == true;
+                (string status, string output) =
+                    AliasRules.Evaluate(spec.AliasService, spec.AliasNode, reading.View?.Checks ?? [], isService);
+                Report(status, output);
             }
             catch (Exception failure) when (!_stopping.IsCancellationRequested)
             {
                 AgentLog.AliasFailed(parts.Logger, spec.CheckId, GoQuote.Quote(failure.Message));
-                if (++failures > 1)
+                // An agent that starts has yet to find its servers.
+                if (++failures > (isResumed && index == 0 ? FailuresBeforeWarning : 1))
                     state.Report(spec.CheckId, CheckStatus.Critical, $"Failure checking aliased node or service: {failure.Message}");
-                await Task.Delay(BackOff(failures), parts.Time, _stopping.Token).ConfigureAwait(false);
+                await news.WaitAsync(BackOff(failures), parts.Time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -120,11 +124,28 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
 
     private static TimeSpan BackOff(int failures) => s_backoff.After(failures - FailuresBeforeBackOff);
 
-    private void Report(IEnumerable<CheckRecord> checks, bool serviceExists)
+    /// <summary>
+    /// While its rights or the status of a followed check are unknown, the alias only becomes worse. So a restart while no server answers
+    /// does not make its service critical, and a token that has ended does not keep it healthy.
+    /// </summary>
+    private void ReportLocal(Authorizer? rights)
     {
-        (string status, string output) = AliasRules.Evaluate(spec.AliasService, spec.AliasNode, checks, serviceExists);
-        state.Report(spec.CheckId, status, CheckOutput.Shorten(output, parts.CheckOptions.OutputMaxSizeBytes));
+        LocalSnapshot local = state.Snapshot;
+        Authorizer reader = rights ?? Authorizer.Everything;
+        bool isService = local.Services.TryGetValue(spec.AliasService, out LocalService? service)
+            && reader.ServiceRead(service.Record.Name);
+        List<CheckRecord> followed =
+            [.. AggregatedHealth.ChecksOf(local, spec.AliasService).Where(check => CatalogRights.MayRead(reader, check))];
+        bool isPartial = followed.RemoveAll(check => local.Checks[check.CheckId].IsUndecided && check.CheckId != spec.CheckId) > 0;
+        (string status, string output) = AliasRules.Evaluate(spec.AliasService, spec.AliasNode, followed, isService);
+        if (rights is not null && !isPartial)
+            Report(status, output);
+        else if (local.Checks.TryGetValue(spec.CheckId, out LocalCheck? self) && CheckStatus.IsWorse(status, self.Record.Status))
+            Report(status, rights is null ? "An aliased check is failing, and the token of this check cannot be resolved" : output);
     }
+
+    private void Report(string status, string output) =>
+        state.Report(spec.CheckId, status, CheckOutput.Shorten(output, parts.CheckOptions.OutputMaxSizeBytes));
 
     private void Wake() => _wake.Writer.TryWrite(true);
 }

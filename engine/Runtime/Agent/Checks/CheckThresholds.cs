@@ -24,6 +24,18 @@ public sealed class CheckThresholds
         _failures = failuresBeforeCritical;
     }
 
+    /// <summary>True if one success may not be enough.</summary>
+    public bool DelaysSuccess => _successBeforePassing > 1;
+
+    /// <summary>Goes on from a status that the check had before this process. Call it before the first step.</summary>
+    public void Resume(string status)
+    {
+        if (status == CheckStatus.Critical)
+            _successes = 0;
+        else
+            _failures = 0;
+    }
+
     /// <summary>The status to report for a result of <paramref name="status"/>; null means that nothing changes, not even the output.</summary>
     public string? Step(string status)
     {

@@ -15,6 +15,9 @@ internal sealed class IntervalRunner : ICheckRunner
 
     private static readonly TimeSpan s_extraPause = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A check may go to a port of the agent or of its proxies, which open after the checks have begun.</summary>
+    private static readonly TimeSpan s_startTime = TimeSpan.FromSeconds(2);
+
     private readonly string _checkId;
     private readonly ICheckProbe _probe;
     private readonly CheckThresholds _thresholds;
@@ -29,6 +32,7 @@ internal sealed class IntervalRunner : ICheckRunner
     private readonly Lock _gate = new();
     private Task _loop = Task.CompletedTask;
     private int _extraRuns;
+    private bool _hasDelivered;
     private bool _started;
     private bool _isDisposed;
 
@@ -52,8 +56,13 @@ internal sealed class IntervalRunner : ICheckRunner
         _logger = logger;
     }
 
-    /// <summary>Set it before the start for an extra run at once. A failure of that run is not reported.</summary>
-    public bool RunsAtOnce { get; set; }
+    /// <summary>
+    /// Set it before the start if the agent itself is starting: the delay of an extra run, which confirms the old status.
+    /// </summary>
+    public TimeSpan? EarlyDelay { get; set; }
+
+    /// <summary>Returns the status from which the thresholds go on. With null, the first result counts.</summary>
+    public Func<string?> StatusBefore { get; set; } = static () => null;
 
     public void Start()
     {
@@ -85,15 +94,10 @@ internal sealed class IntervalRunner : ICheckRunner
 
     private async Task LoopAsync(CancellationToken stop)
     {
-        if (RunsAtOnce)
-        {
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            CheckResult early = await RunOnceAsync(stop).ConfigureAwait(false);
-            if (!stop.IsCancellationRequested && early.Status != CheckStatus.Critical)
-                DeliverSafely(early);
-        }
-
-        var delay = _firstDelay;
+        (TimeSpan delay, TimeSpan nextDelay) = (_firstDelay, _interval);
+        // The random delay follows the early runs, so that the checks of an agent do not stay in step.
+        if (EarlyDelay is { } early && await RunEarlyAsync(early, stop).ConfigureAwait(false) is { Ticks: > 0 } left)
+            (delay, nextDelay) = (left, _firstDelay > left ? _firstDelay - left : _interval);
         while (true)
         {
             TimeSpan pause = _extraRuns > 0 && s_extraPause < delay ? s_extraPause : delay;
@@ -110,8 +114,28 @@ internal sealed class IntervalRunner : ICheckRunner
             if (!passes && delay > TimeSpan.Zero)
                 continue;
             DeliverSafely(result);
-            delay = _interval;
+            (delay, nextDelay) = (nextDelay, _interval);
         }
+    }
+
+    /// <summary>Returns zero if the check has a result, otherwise the time until a failure counts.</summary>
+    private async Task<TimeSpan> RunEarlyAsync(TimeSpan delay, CancellationToken stop)
+    {
+        long begun = _time.GetTimestamp();
+        TimeSpan startTime = _interval < s_startTime ? _interval : s_startTime;
+        // By then the catalog has told whether the check was critical.
+        if (_thresholds.DelaysSuccess)
+            return delay + startTime;
+        await Task.Delay(delay, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        if (stop.IsCancellationRequested)
+            return TimeSpan.Zero;
+        CheckResult result = await RunOnceAsync(stop).ConfigureAwait(false);
+        TimeSpan left = startTime - _time.GetElapsedTime(begun);
+        if (result.Status == CheckStatus.Critical && left > TimeSpan.Zero)
+            return left;
+        if (!stop.IsCancellationRequested)
+            DeliverSafely(result);
+        return TimeSpan.Zero;
     }
 
     private void DeliverSafely(CheckResult result)
@@ -149,6 +173,9 @@ internal sealed class IntervalRunner : ICheckRunner
 
     private void Deliver(CheckResult result)
     {
+        if (!_hasDelivered && StatusBefore() is { } before)
+            _thresholds.Resume(before);
+        _hasDelivered = true;
         var status = result.BypassesThresholds ? result.Status : _thresholds.Step(result.Status);
         if (status is null)
         {

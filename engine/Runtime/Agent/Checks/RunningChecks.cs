@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Store;
 
 namespace Praetor.Runtime.Agent.Checks;
@@ -8,6 +9,11 @@ namespace Praetor.Runtime.Agent.Checks;
 /// </summary>
 internal sealed class RunningChecks(LocalState state, AgentParts parts, Random random) : IAsyncDisposable
 {
+    private const int EarlyAtOnce = 16;
+    private const int MinEarlySteps = 20;
+
+    private static readonly TimeSpan s_earlySpread = TimeSpan.FromSeconds(3);
+
     private readonly CheckRunnerOptions _options = parts.CheckOptions;
     private readonly ConcurrentDictionary<string, Running> _running = new(StringComparer.Ordinal);
 
@@ -16,55 +22,32 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
 
     /// <summary>
     /// Runs a check under its id, in place of what ran there. A runner whose definition did not change runs on, so that a registration
-    /// repeated more often than the interval does not put its check off for ever; a TTL always starts anew.
+    /// repeated more often than the interval does not put its check off for ever.
     /// </summary>
-    public async ValueTask StartAsync(CheckSpec spec, bool runsAtOnce = false)
+    /// <param name="spec">The check.</param>
+    /// <param name="renewsTtl">True for a registration that is a sign of life. A reload is none.</param>
+    public async ValueTask StartAsync(CheckSpec spec, bool renewsTtl)
     {
-        byte[] definition = AgentFiles.EncodeSpec(spec);
-        if (_running.TryGetValue(spec.CheckId, out Running? before) && before.Runner is not TtlCheck && before.Definition.AsSpan().SequenceEqual(definition))
+        if (_running.TryGetValue(spec.CheckId, out Running? before) && !(renewsTtl && before.Runner is TtlCheck)
+            && before.Definition.AsSpan().SequenceEqual(AgentFiles.EncodeSpec(spec)))
             return;
         await StopAsync(spec.CheckId).ConfigureAwait(false);
-        ICheckRunner? runner = CheckRules.KindThatRuns(spec) switch
-        {
-            CheckKind.Ttl => new TtlCheck(spec.CheckId, spec, _options.OutputMaxSizeBytes, state, parts.Time, parts.Logger),
-            CheckKind.Alias => new AliasCheck(spec, state, parts, TokenNews),
-            _ => CheckRunners.Create(spec, _options, state, parts.Time, random, parts.Logger),
-        };
-        if (runner is null)
-            return;
-        _running[spec.CheckId] = new Running(runner, definition);
-        if (runner is IntervalRunner repeated)
-            repeated.RunsAtOnce = runsAtOnce;
-        runner.Start();
+        Add(spec, isResumed: false)?.Start();
     }
 
-    /// <summary>
-    /// Runs the checks at once that decide whether a proxy gets calls: its own, and those of its service and the node. The proxy may have
-    /// outlived the last agent, and they begin as critical. Returns false if there is no proxy.
-    /// </summary>
-    public async ValueTask<bool> HurryProxiesAsync()
+    /// <summary>Runs the checks that a start has loaded. Those with an interval run within seconds, a few at a time.</summary>
+    public void Resume()
     {
-        LocalSnapshot local = state.Snapshot;
-        HashSet<string> owners = new(StringComparer.Ordinal);
-        foreach (LocalService service in local.Services.Values)
+        List<CheckSpec> specs = [.. state.Snapshot.Checks.Values.Select(static check => check.Spec).OfType<CheckSpec>()];
+        TimeSpan step = s_earlySpread / Math.Max(MinEarlySteps, specs.Count / EarlyAtOnce);
+        int early = 0;
+        foreach (CheckSpec spec in specs)
         {
-            if (service.Record is { Kind.Length: > 0 } proxy)
-                owners.UnionWith(["", proxy.Id, proxy.Proxy?.DestinationServiceId ?? ""]);
+            ICheckRunner? runner = Add(spec, isResumed: true);
+            if (runner is IntervalRunner repeated)
+                (repeated.EarlyDelay, repeated.StatusBefore) = (step * (early++ / EarlyAtOnce), () => StatusBefore(spec.CheckId));
+            runner?.Start();
         }
-
-        foreach (LocalCheck check in local.Checks.Values)
-        {
-            if (check.Spec is not { Interval.Ticks: > 0 } spec || !owners.Contains(check.Record.ServiceId)
-                || _running.GetValueOrDefault(spec.CheckId)?.Runner is not IntervalRunner)
-            {
-                continue;
-            }
-
-            await StopAsync(spec.CheckId).ConfigureAwait(false);
-            await StartAsync(spec, runsAtOnce: true).ConfigureAwait(false);
-        }
-
-        return owners.Count > 0;
     }
 
     /// <summary>Stops what runs under that id; nothing is reported for it afterwards.</summary>
@@ -83,6 +66,27 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
         foreach (string id in _running.Keys)
             await StopAsync(id).ConfigureAwait(false);
     }
+
+    private ICheckRunner? Add(CheckSpec spec, bool isResumed)
+    {
+        ICheckRunner? runner = CheckRules.KindThatRuns(spec) switch
+        {
+            CheckKind.Ttl => new TtlCheck(spec.CheckId, spec, _options.OutputMaxSizeBytes, state, parts.Time, parts.Logger),
+            CheckKind.Alias => new AliasCheck(spec, state, parts, TokenNews, isResumed),
+            _ => CheckRunners.Create(spec, _options, state, parts.Time, random, parts.Logger),
+        };
+        if (runner is not null)
+            _running[spec.CheckId] = new Running(runner, AgentFiles.EncodeSpec(spec));
+        return runner;
+    }
+
+    /// <summary>An undecided check may pass in the catalog, so it has to fail as often as one that passes.</summary>
+    private string? StatusBefore(string checkId) => state.Snapshot.Checks.GetValueOrDefault(checkId) switch
+    {
+        { IsUndecided: true } => CheckStatus.Passing,
+        { HasResult: true } check => check.Record.Status,
+        _ => null,
+    };
 
     private sealed record Running(ICheckRunner Runner, byte[] Definition);
 }

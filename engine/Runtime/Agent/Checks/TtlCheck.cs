@@ -35,6 +35,10 @@ internal sealed class TtlCheck : ICheckRunner
     /// <summary>How long a sign of life counts.</summary>
     public TimeSpan Ttl => _ttl;
 
+    /// <summary>The output of a check that has expired.</summary>
+    public static string ExpiredAfter(string lastOutput) =>
+        lastOutput.Length == 0 ? "TTL expired" : $"TTL expired (last output before timeout follows): {lastOutput}";
+
     /// <inheritdoc/>
     public void Start()
     {
@@ -85,8 +89,7 @@ internal sealed class TtlCheck : ICheckRunner
             }
 
             AgentLog.TtlMissed(_logger, _checkId);
-            _report.Report(_checkId, CheckStatus.Critical,
-                _lastOutput.Length == 0 ? "TTL expired" : $"TTL expired (last output before timeout follows): {_lastOutput}");
+            _report.Report(_checkId, CheckStatus.Critical, ExpiredAfter(_lastOutput));
         }
     }
 }

@@ -6,7 +6,11 @@ using Praetor.Runtime.Agent.Checks;
 namespace Praetor.Runtime.Agent.Store;
 
 /// <summary>A service as kept on disk.</summary>
-internal sealed record StoredService(ServiceRecord Record, string Token, bool IsSidecar);
+internal sealed record StoredService(ServiceRecord Record, string Token, bool IsSidecar)
+{
+    /// <summary>See <see cref="LocalService.LostChecks"/>.</summary>
+    public string[] LostChecks { get; init; } = [];
+}
 
 /// <summary>A check as kept on disk: status and output are not, they have to be found out again.</summary>
 /// <param name="Record">Its record without status and output.</param>
@@ -14,7 +18,7 @@ internal sealed record StoredService(ServiceRecord Record, string Token, bool Is
 /// <param name="Token">Token it was registered with.</param>
 internal sealed record StoredCheck(CheckRecord Record, CheckSpec? Spec, string Token);
 
-/// <summary>What a TTL check last said.</summary>
+/// <summary>What a TTL check last said, or another check before the agent stopped.</summary>
 /// <param name="CheckId">Its id.</param>
 /// <param name="Status">Status.</param>
 /// <param name="Output">Output.</param>
@@ -48,6 +52,8 @@ internal static class AgentFiles
     {
         json.WriteString("Token", stored.Token);
         json.WriteBoolean("LocallyRegisteredAsSidecar", stored.IsSidecar);
+        if (stored.LostChecks.Length > 0)
+            json.TextList("LostChecks", stored.LostChecks);
         json.WriteStartObject("Service");
         ServiceJson.Write(json, stored.Record);
         json.WriteEndObject();
@@ -60,7 +66,10 @@ internal static class AgentFiles
         ServiceRecord record = ServiceJson.Read(root.GetProperty("Service"));
         return record.Id.Length == 0 || record.Name.Length == 0
             ? throw new JsonException("service without ID or name")
-            : new StoredService(record, root.Text("Token"), root.Flag("LocallyRegisteredAsSidecar"));
+            : new StoredService(record, root.Text("Token"), root.Flag("LocallyRegisteredAsSidecar"))
+            {
+                LostChecks = root.TextList("LostChecks") ?? [],
+            };
     }
 
     public static byte[] Encode(StoredCheck stored) => Write(json =>

@@ -19,26 +19,23 @@ internal sealed class RegistrationFiles(IAgentStore store, ILogger logger)
         return [.. checks, .. damaged.Select(file => DamagedCheck.For(file, services)).OfType<StoredCheck>()];
     }
 
-    /// <summary>The last results of TTL checks that have not expired, by check id. The others are deleted.</summary>
-    public Dictionary<string, StoredCheckState> CheckStates(DateTimeOffset now)
-    {
-        var states = new Dictionary<string, StoredCheckState>(StringComparer.Ordinal);
-        foreach (StoredCheckState saved in Load(AgentFileKind.CheckState, AgentFiles.DecodeState))
-        {
-            if (saved.ExpiresUnixMs > now.ToUnixTimeMilliseconds())
-                states[saved.CheckId] = saved;
-            else
-                store.Remove(AgentFileKind.CheckState, saved.CheckId);
-        }
+    /// <summary>Results of the last run, expired or not.</summary>
+    public IEnumerable<StoredCheckState> Results() => Load(AgentFileKind.CheckState, AgentFiles.DecodeState);
 
-        return states;
-    }
+    /// <summary>Queues the result of a check, which counts at a start before <paramref name="expires"/>.</summary>
+    public void PutResult(string checkId, string status, string output, DateTimeOffset expires) => store.Put(
+        AgentFileKind.CheckState, checkId,
+            AgentFiles.Encode(new StoredCheckState(checkId, status, output, expires.ToUnixTimeMilliseconds())));
+
+    /// <summary>Queues the removal of a result.</summary>
+    public void RemoveResult(string checkId) => store.Remove(AgentFileKind.CheckState, checkId);
 
     /// <summary>Queues a service's file.</summary>
     public void Put(LocalService service)
     {
+        var stored = new StoredService(service.Record, service.Token, service.IsSidecar) { LostChecks = service.LostChecks };
         if (service.Source == DefinitionSource.Api)
-            store.Put(AgentFileKind.Service, service.Record.Id, AgentFiles.Encode(new StoredService(service.Record, service.Token, service.IsSidecar)));
+            store.Put(AgentFileKind.Service, service.Record.Id, AgentFiles.Encode(stored));
         else
             RemoveService(service.Record.Id);
     }

@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
-using Praetor.Runtime.Acl;
 using Praetor.Runtime.Routing;
 
 namespace Praetor.Runtime.Agent.Sync;
@@ -21,8 +20,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly LocalState _state;
     private readonly CatalogPush _push;
-    private readonly ICatalogAccess _catalog;
-    private readonly AgentTokens _tokens;
+    private readonly AgentParts _parts;
     private readonly SyncSchedule _schedule;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -37,15 +35,17 @@ internal sealed class AntiEntropy : IAsyncDisposable
     private int _fullSyncs;
     private bool _hasFailed;
     private long _fullDue;
-    private long? _hurriedSince;
+    private long _startedAt;
+    private bool _isHurried;
+    private bool _hasAnswer;
     private Task _loop = Task.CompletedTask;
 
     public AntiEntropy(LocalState state, AgentParts parts, SyncSchedule schedule)
     {
         _state = state;
-        _catalog = parts.Catalog;
-        _tokens = parts.Tokens;
-        _push = new CatalogPush(state, parts);
+        _parts = parts;
+        Refusals = new SyncRefusals(parts.Logger, parts.Meter, state.TroubleNews);
+        _push = new CatalogPush(state, parts, Refusals);
         _schedule = schedule;
         _time = parts.Time;
         _logger = parts.Logger;
@@ -55,13 +55,18 @@ internal sealed class AntiEntropy : IAsyncDisposable
         state.SyncNeeded += TriggerChanges;
     }
 
-    private bool IsHurried => _hurriedSince is { } since && _time.GetElapsedTime(since) < s_hurryTime;
+    /// <summary>What the catalog refuses.</summary>
+    public SyncRefusals Refusals { get; }
+
+    private bool IsStarting => !_hasAnswer && _time.GetElapsedTime(_startedAt) < s_hurryTime;
+
+    private bool HasUndecided => _state.Snapshot.Checks.Values.Any(static check => check.IsUndecided);
 
     /// <summary>Begins with a full sync.</summary>
     /// <param name="isHurried">True to repeat that sync at each trigger, without a pause, until the catalog has answered.</param>
     public void Start(bool isHurried)
     {
-        _hurriedSince = isHurried ? _time.GetTimestamp() : null;
+        (_startedAt, _isHurried) = (_time.GetTimestamp(), isHurried);
         _wake.Writer.TryWrite(true);
         _loop = BackgroundLoop.Run(Duty, RunAsync, _time, _logger, _meter, _stopping.Token);
     }
@@ -133,7 +138,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
         List<TaskCompletionSource> waiters;
         lock (_gate)
         {
-            full = _time.GetTimestamp() >= _fullDue || IsHurried;
+            full = _time.GetTimestamp() >= _fullDue || (_isHurried && IsStarting);
             if (_pauses > 0)
                 return;
             if (!full && !_changesWanted)
@@ -142,6 +147,8 @@ internal sealed class AntiEntropy : IAsyncDisposable
                 return;
             }
 
+            // Twins need a comparison, and so does a caller whose registration may be among the undecided ones.
+            full |= _push.SawTwins || _state.Snapshot.HasTwins || (!_hasAnswer && _waiters.Count > 0 && HasUndecided);
             _changesWanted = false;
             waiters = _waiters;
             _waiters = [];
@@ -176,34 +183,56 @@ internal sealed class AntiEntropy : IAsyncDisposable
     {
         try
         {
-            if (full)
-            {
-                _fullSyncs++;
-                NodeReading reading = await _catalog.ReadNodeAsync(_state.Node.Name, 0, TimeSpan.Zero, _tokens.OfAgent, _stopping.Token).ConfigureAwait(false);
-                _hurriedSince = null;
-                _state.Compare(reading.View);
-            }
-
-            return await _push.PushAsync(_stopping.Token).ConfigureAwait(false);
+            bool isCompared = !full || await TryCompareAsync().ConfigureAwait(false);
+            return await _push.PushAsync(_stopping.Token).ConfigureAwait(false) && isCompared;
         }
-        catch (Exception early) when ((_fullSyncs == 1 || IsHurried) && early is NoServersException or UnknownTokenException)
+        catch (Exception failure) when (IsEarly(failure))
         {
-            // At the first start, a client agent has not joined yet, and a leader has not created the configured token. Both trigger a full sync later.
             return false;
         }
         catch (Exception failure) when (!_stopping.IsCancellationRequested)
         {
             BackgroundLoop.CountFailure(_meter, Duty);
             // An election fails one sync. A full one follows every failure, and it is an error if that fails, too.
-            if (failure.ToFailure() is { IsOfToken: true } denial)
-                _push.Refused(denial);
-            else if (full)
+            if (full)
                 AgentLog.FullSyncFailed(_logger, _hasFailed ? LogLevel.Error : LogLevel.Warning, failure.Message);
             else
                 AgentLog.SyncFailed(_logger, failure.Message);
             return false;
         }
     }
+
+    /// <summary>Finds what has to be pushed. False if the agent token is refused; registrations have tokens of their own.</summary>
+    private async Task<bool> TryCompareAsync()
+    {
+        _fullSyncs++;
+        string node = _state.Node.Name;
+        try
+        {
+            NodeReading reading =
+                await _parts.Catalog.ReadNodeAsync(node, 0, TimeSpan.Zero, _parts.Tokens.OfAgent, _stopping.Token).ConfigureAwait(false);
+            if (HasUndecided)
+                _state.Decide(await HeldNode.OfAsync(reading.View, _parts, _stopping.Token).ConfigureAwait(false));
+            _hasAnswer = true;
+            _state.Compare(reading.View);
+            _state.Repeat(Refusals.Lasting);
+            return true;
+        }
+        catch (Exception failure) when (!IsEarly(failure) && failure.ToFailure() is { IsOfToken: true } denial)
+        {
+            BackgroundLoop.CountFailure(_meter, Duty);
+            _state.Decide(HeldNode.Unseen);
+            _state.Repeat(Refusals.Lasting);
+            Refusals.Handle(SyncSubject.Node, "registration", node, denial);
+            return false;
+        }
+    }
+
+    /// <summary>
+    /// At a start, a client agent has not joined yet, and a new leader lacks the configured token. Both trigger a full sync.
+    /// </summary>
+    private bool IsEarly(Exception failure) =>
+        !_hasAnswer && (_fullSyncs == 1 || IsStarting) && failure is NoServersException or UnknownTokenException;
 
     private void SetFullDue(TimeSpan delay, bool onlyEarlier)
     {

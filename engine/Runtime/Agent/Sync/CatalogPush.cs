@@ -8,41 +8,51 @@ namespace Praetor.Runtime.Agent.Sync;
 /// Writes to the catalog what it lacks, in this order (http-agent 4.1): the node, deregistrations, services with their checks, other checks. The requests of a step
 /// run in parallel, so that they share a disk write. A refusal does not stop the others, and is not retried before the next full sync.
 /// </summary>
-internal sealed class CatalogPush(LocalState state, AgentParts parts)
+internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusals refusals)
 {
     private const int MaxUnderWay = 64;
 
     private readonly ILogger _logger = parts.Logger;
-    private readonly SyncRefusals _refusals = new(parts.Logger, parts.Meter);
+    private readonly Demotion _demotion = new(parts, refusals);
 
-    /// <summary>Handles the refusal of a read of this agent's node.</summary>
-    public void Refused(RequestFailure refusal) => _refusals.Handle("node", "registration", state.Node.Name, refusal);
+    /// <summary>The last push has met ids that differ only in case. Writing one replaces another, which only a comparison shows.</summary>
+    public bool SawTwins { get; private set; }
 
     /// <summary>False if a request failed in a way that may pass. Throws if there is no use in going on.</summary>
     public async Task<bool> PushAsync(CancellationToken cancellation)
     {
         PendingSync pending = state.TakePending();
-        bool done = true;
-        bool nodeInSync = pending.NodeInSync;
-        if (!nodeInSync)
-            done = nodeInSync = await PushNodeAsync(pending.Node, cancellation).ConfigureAwait(false);
+        (NodeRecord node, LocalSnapshot local) = (pending.Node, pending.Local);
+        SawTwins = local.HasTwins;
+        bool nodeInSync = pending.NodeInSync || await PushNodeAsync(node, cancellation).ConfigureAwait(false);
 
-        await ForEachAsync(pending.DepartedServices, id => DropServiceAsync(pending.Node.Name, id, cancellation)).ConfigureAwait(false);
-        await ForEachAsync(pending.DepartedChecks, id => DropCheckAsync(pending.Node.Name, id, cancellation)).ConfigureAwait(false);
+        await ForEachAsync(pending.DepartedServices, id => DropServiceAsync(node.Name, id, local, cancellation)).ConfigureAwait(false);
+        await ForEachAsync(pending.DepartedChecks, id => DropCheckAsync(node.Name, id, local, cancellation)).ConfigureAwait(false);
 
-        LocalSnapshot local = pending.Local;
-        var pushed = new HashSet<string>(StringComparer.Ordinal);
-        await ForEachAsync(local.UnsyncedServices, service =>
+        var handled = new HashSet<string>(StringComparer.Ordinal);
+        var refused = new Refused([], []);
+        await ForEachAsync(local.UnsyncedServices.Where(local.IsShown), service =>
         {
-            List<LocalCheck> checks =
-                [.. local.ChecksOfService(service.Record.Id).Where(check => !check.InSync && TokenOf(check) == TokenOf(service))];
-            pushed.UnionWith(checks.Select(static check => check.Record.CheckId));
-            return PushServiceAsync(pending.Node, nodeInSync, service, checks, cancellation);
+            List<LocalCheck> checks = [.. local.ChecksOfService(service.Record.Id).Where(local.IsShown)];
+            // If the catalog lacks that check, the service would pass without it.
+            bool waits = checks.Exists(static check => check.IsUndecided);
+            checks.RemoveAll(check => !waits && (check.InSync || TokenOf(check) != TokenOf(service)));
+            handled.UnionWith(checks.Select(static check => check.Record.CheckId));
+            return waits ? Task.CompletedTask : PushServiceAsync(node, nodeInSync, service, checks, refused, cancellation);
         }).ConfigureAwait(false);
 
-        await ForEachAsync(local.UnsyncedChecks.Where(check => !pushed.Contains(check.Record.CheckId)),
-            check => PushCheckAsync(pending.Node, nodeInSync, check, cancellation)).ConfigureAwait(false);
-        return done;
+        await ForEachAsync(local.UnsyncedChecks.Where(check => !check.IsUndecided && local.IsShown(check)
+            && !handled.Contains(check.Record.CheckId)),
+            check => PushCheckAsync(node, nodeInSync, check, refused, cancellation)).ConfigureAwait(false);
+        await _demotion.RunAsync(node, refused.Services, refused.Checks, cancellation).ConfigureAwait(false);
+        return nodeInSync;
+    }
+
+    /// <summary>Runs a request for each item, a bounded number at a time.</summary>
+    public static async Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> push)
+    {
+        foreach (T[] some in items.Chunk(MaxUnderWay))
+            await Task.WhenAll(some.Select(push)).ConfigureAwait(false);
     }
 
     private string TokenOf(LocalService service) => parts.Tokens.OfRegistration(service.Token, service.Source);
@@ -53,16 +63,17 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts)
     {
         var refusal = await parts.Catalog.RegisterAsync(new RegisterRequest { Node = node }, parts.Tokens.OfAgent, cancellation)
             .ConfigureAwait(false);
-        if (refusal is null)
+        if (IsAccepted(new(SyncSubject.Node, node.Name), "registration", refusal))
             AgentLog.NodeSynced(_logger);
-        else if (!_refusals.Handle("node", "registration", node.Name, refusal))
+        else if (!refusal!.IsOfToken)
             return false;
 
         state.NodePushed(node);
         return true;
     }
 
-    private async Task PushServiceAsync(NodeRecord node, bool skipNode, LocalService service, List<LocalCheck> checks, CancellationToken cancellation)
+    private async Task PushServiceAsync(
+        NodeRecord node, bool skipNode, LocalService service, List<LocalCheck> checks, Refused refused, CancellationToken cancellation)
     {
         var request = new RegisterRequest
         {
@@ -72,51 +83,73 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts)
             Checks = [.. checks.Select(check => check.Record)],
         };
         var refusal = await parts.Catalog.RegisterAsync(request, TokenOf(service), cancellation).ConfigureAwait(false);
-        if (refusal is null)
+        if (IsAccepted(SyncSubject.Of(service), "registration", refusal))
+        {
             AgentLog.ServiceSynced(_logger, service.Record.Id);
+            checks.ForEach(check => refusals.Forget(SyncSubject.Of(check)));
+        }
         else
-            _refusals.Handle("service", "registration", service.Record.Id, refusal);
+        {
+            refused.Add(refusal!.IsOfToken ? service : null, checks);
+        }
+
         state.ServicePushed(service);
         foreach (LocalCheck check in checks)
             state.CheckPushed(check);
     }
 
-    private async Task PushCheckAsync(NodeRecord node, bool skipNode, LocalCheck check, CancellationToken cancellation)
+    private async Task PushCheckAsync(NodeRecord node, bool skipNode, LocalCheck check, Refused refused, CancellationToken cancellation)
     {
         var request = new RegisterRequest { Node = node, SkipNodeUpdate = skipNode, Checks = [check.Record] };
         var refusal = await parts.Catalog.RegisterAsync(request, TokenOf(check), cancellation).ConfigureAwait(false);
-        if (refusal is null)
+        if (IsAccepted(SyncSubject.Of(check), "registration", refusal))
             AgentLog.CheckSynced(_logger, check.Record.CheckId);
         else
-            _refusals.Handle("check", "registration", check.Record.CheckId, refusal);
+            refused.Add(null, [check]);
         state.CheckPushed(check);
     }
 
-    private async Task DropServiceAsync(string node, string id, CancellationToken cancellation)
+    private async Task DropServiceAsync(string node, string id, LocalSnapshot local, CancellationToken cancellation)
     {
-        var refusal = await parts.Catalog.DeregisterAsync(new DeregisterRequest(node, id, ""), parts.Tokens.OfAgent, cancellation)
-            .ConfigureAwait(false);
-        if (refusal is null)
+        var request = new DeregisterRequest(node, id, "");
+        if (await DropAsync(new(SyncSubject.Service, id), request, local.ShownService(id) is not null, cancellation).ConfigureAwait(false))
             AgentLog.ServiceDeregistered(_logger, id);
-        else
-            _refusals.Handle("service", "deregistration", id, refusal);
         state.ServiceGone(id);
     }
 
-    private async Task DropCheckAsync(string node, string id, CancellationToken cancellation)
+    private async Task DropCheckAsync(string node, string id, LocalSnapshot local, CancellationToken cancellation)
     {
-        var refusal = await parts.Catalog.DeregisterAsync(new DeregisterRequest(node, "", id), parts.Tokens.OfAgent, cancellation)
-            .ConfigureAwait(false);
-        if (refusal is null)
+        var request = new DeregisterRequest(node, "", id);
+        if (await DropAsync(new(SyncSubject.Check, id), request, local.ShownCheck(id) is not null, cancellation).ConfigureAwait(false))
             AgentLog.CheckDeregistered(_logger, id);
-        else
-            _refusals.Handle("check", "deregistration", id, refusal);
         state.CheckGone(id);
     }
 
-    private static async Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> push)
+    /// <summary>With a twin no request is needed: it replaces the record, and a deregistration could remove the twin.</summary>
+    private async Task<bool> DropAsync(SyncSubject subject, DeregisterRequest request, bool hasTwin, CancellationToken cancellation) =>
+        IsAccepted(subject, "deregistration",
+            hasTwin ? null : await parts.Catalog.DeregisterAsync(request, parts.Tokens.OfAgent, cancellation).ConfigureAwait(false));
+
+    private bool IsAccepted(SyncSubject subject, string action, RequestFailure? refusal)
     {
-        foreach (T[] some in items.Chunk(MaxUnderWay))
-            await Task.WhenAll(some.Select(push)).ConfigureAwait(false);
+        if (refusal is null)
+            refusals.Forget(subject);
+        else
+            refusals.Handle(subject.Kind, action, subject.Id, refusal);
+        return refusal is null;
+    }
+
+    /// <summary>What one push has left for the <see cref="Demotion"/>.</summary>
+    private sealed record Refused(List<LocalService> Services, List<LocalCheck> Checks)
+    {
+        public void Add(LocalService? service, List<LocalCheck> checks)
+        {
+            lock (Checks)
+            {
+                if (service is not null)
+                    Services.Add(service);
+                Checks.AddRange(checks);
+            }
+        }
     }
 }

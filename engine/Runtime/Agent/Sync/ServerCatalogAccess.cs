@@ -63,6 +63,8 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     public async ValueTask<RequestFailure?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
     {
         var refusal = await WriteAsync(request, catalog => catalog.IsUnchangedBy(request), token, cancellation).ConfigureAwait(false);
+        if (refusal is { Kind: FailureKind.Denied } && request is { Service: null, Checks: [var check] })
+            return await TryDemoteAsync(request.Node.Name, check, token, cancellation).ConfigureAwait(false) ? null : refusal;
         if (refusal is not { IsOfToken: true } || request.Service is not { } service
             || ProxyPatch.WithoutAdded(service, server.Root.Catalog.FindService(request.Node.Name, service.Id)) is not { } permitted)
             return refusal;
@@ -116,6 +118,26 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         {
             return denied.ToFailure();
         }
+    }
+
+    /// <summary>
+    /// Lets an agent with node:write report that a check of a service has become worse (acl 9). That right could deregister the service.
+    /// Only status and output change. True if the catalog has this status afterwards.
+    /// </summary>
+    private async ValueTask<bool> TryDemoteAsync(string nodeName, CheckRecord check, string token, CancellationToken cancellation)
+    {
+        StateRoot root = server.Root;
+        if (root.Catalog.FindNode(nodeName) is not { } node || root.Catalog.FindCheck(nodeName, check.CheckId) is not { } held
+            || held.ServiceId.Length == 0 || held.ServiceId != check.ServiceId || check.Status == CheckStatus.Passing)
+            return false;
+        Caller caller = await CallerAsync(token, cancellation).ConfigureAwait(false);
+        if (CatalogRights.OfNode(caller.Authorizer, node.Name) is not null)
+            return false;
+        if (!CheckStatus.IsWorse(check.Status, held.Status))
+            return check.Status == held.Status;
+        CheckRecord worse = held with { Status = check.Status, Output = check.Output };
+        var request = new RegisterRequest { Node = node, SkipNodeUpdate = true, Checks = [worse] };
+        return (await server.ProposeAsync(root.Encode(request, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal is null;
     }
 
     private static RequestFailure? FailureOf(string? refusal) => refusal is null ? null : new(refusal);

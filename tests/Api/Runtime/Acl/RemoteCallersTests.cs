@@ -223,6 +223,30 @@ public class RemoteCallersTests
         Assert.Equal(asked, _asked);
     }
 
+    [Theory]
+    [InlineData(DownPolicy.ExtendCache, true)]
+    [InlineData(DownPolicy.Deny, false)]
+    public async Task A_frozen_server_holds_up_a_cached_token_only_if_the_down_policy_would_not_use_it(DownPolicy policy, bool isAnswered)
+    {
+        var frozen = new TaskCompletionSource<TokenAnswer>();
+        Task<TokenAnswer> answer = Task.FromResult(AnswerOf("web"));
+        var callers = new RemoteCallers(_ => answer, new RemoteCallerOptions(false, policy, s_ttl), _time, NullLogger.Instance)
+        {
+            Patience = TimeSpan.FromSeconds(1),
+        };
+        await ResolveAsync(callers);
+        _time.Advance(s_ttl);
+        answer = frozen.Task;
+
+        Task<Caller> resolved = ResolveAsync(callers);
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        if (!isAnswered)
+            frozen.SetResult(AnswerOf("db"));
+        await AgentHarness.UntilAsync(() => resolved.IsCompleted, "the token was not resolved");
+        Assert.Equal(isAnswered, (await resolved).Authorizer.ServiceRead("web"));
+    }
+
     [Fact]
     public void An_answer_survives_its_encoding()
     {

@@ -1,0 +1,98 @@
+using Praetor.Core;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Runtime.Agent.Sync;
+
+/// <summary>
+/// Takes back the good news that a refused update would leave in the catalog (http-agent 4.2). It uses the agent token, and only to make
+/// a status worse or to deregister, so the owner of a token that has ended gains nothing. Thread-safe.
+/// </summary>
+internal sealed class Demotion(AgentParts parts, SyncRefusals refusals)
+{
+    /// <summary>Handles what one push was refused.</summary>
+    /// <param name="node">This node.</param>
+    /// <param name="services">Services whose token was refused.</param>
+    /// <param name="checks">Checks that were refused, for any reason.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public async Task RunAsync(NodeRecord node, List<LocalService> services, List<LocalCheck> checks, CancellationToken cancellation)
+    {
+        foreach (LocalCheck check in checks.Where(static check => !IsFailing(check)))
+            refusals.NoteLeftHealthy(SyncSubject.Of(check), null);
+        if (services.Count == 0 && !checks.Exists(IsFailing))
+            return;
+        HeldNode held = await ReadAsync(node.Name, cancellation).ConfigureAwait(false);
+
+        // No check looks at the old address any more.
+        List<string> moved = [.. services.Where(service => HasMoved(service.Record, held)).Select(static service => service.Record.Id)];
+        await CatalogPush.ForEachAsync(services, async service => refusals.NoteLeftHealthy(SyncSubject.Of(service),
+            moved.Contains(service.Record.Id) ? await WithdrawAsync(node, service.Record.Id, cancellation).ConfigureAwait(false) : null))
+            .ConfigureAwait(false);
+        await CatalogPush.ForEachAsync(checks.Where(check => IsFailing(check) && !moved.Contains(check.Record.ServiceId)),
+            async check => refusals.NoteLeftHealthy(SyncSubject.Of(check),
+                await DemoteAsync(node, check.Record, held, cancellation).ConfigureAwait(false))).ConfigureAwait(false);
+    }
+
+    /// <summary>A check that has not run yet is critical, but says nothing of its service.</summary>
+    private static bool IsFailing(LocalCheck check) =>
+        check.Record.Status != CheckStatus.Passing && (check.HasResult || check.Spec is null);
+
+    private static bool HasMoved(ServiceRecord service, HeldNode held) => held.FindService(service.Id) is { } old
+        && (old.Port != service.Port || old.Address != service.Address || old.SocketPath != service.SocketPath
+            || !old.Name.Equals(service.Name, StringComparison.OrdinalIgnoreCase));
+
+    private async Task<HeldNode> ReadAsync(string node, CancellationToken cancellation)
+    {
+        try
+        {
+            NodeReading reading = await parts.Catalog.ReadNodeAsync(node, 0, TimeSpan.Zero, parts.Tokens.OfAgent, cancellation)
+                .ConfigureAwait(false);
+            return await HeldNode.OfAsync(reading.View, parts, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure.ToFailure().IsOfToken)
+        {
+            return HeldNode.Unseen;
+        }
+    }
+
+    /// <returns>Null, or why the catalog may still say something better.</returns>
+    private async Task<RequestFailure?> DemoteAsync(NodeRecord node, CheckRecord check, HeldNode held, CancellationToken cancellation)
+    {
+        bool takesServiceOut = check.ServiceId.Length > 0 && check.Status == CheckStatus.Critical;
+        if (held.Find(check) is { } before)
+        {
+            if (!CheckStatus.IsWorse(check.Status, before.Status))
+                return null;
+            check = before with { Status = check.Status, Output = check.Output };
+        }
+        else if (held.WouldShow(check))
+        {
+            // It is not added: nothing could make it pass again, and one of the node would hide all its services.
+            return takesServiceOut && held.FindService(check.ServiceId) is not null
+                ? await WithdrawAsync(node, check.ServiceId, cancellation).ConfigureAwait(false)
+                : null;
+        }
+        else if (!takesServiceOut && CatalogRights.OfCheck(held.Rights, check) is null)
+        {
+            // Unseen, this could improve a status. A token without that right leaves the comparison to the server.
+            return null;
+        }
+
+        var request = new RegisterRequest { Node = node, SkipNodeUpdate = true, Checks = [check] };
+        var refusal = await parts.Catalog.RegisterAsync(request, parts.Tokens.OfAgent, cancellation).ConfigureAwait(false);
+        if (refusal is null)
+            AgentLog.CheckDemoted(parts.Logger, check.CheckId, check.Status);
+        // Servers of earlier releases demand service:write for the status, but not for this.
+        return refusal is not null && takesServiceOut
+            ? await WithdrawAsync(node, check.ServiceId, cancellation).ConfigureAwait(false) : refusal;
+    }
+
+    private async Task<RequestFailure?> WithdrawAsync(NodeRecord node, string serviceId, CancellationToken cancellation)
+    {
+        var refusal = await parts.Catalog
+            .DeregisterAsync(new DeregisterRequest(node.Name, serviceId, ""), parts.Tokens.OfAgent, cancellation)
+            .ConfigureAwait(false);
+        if (refusal is null)
+            AgentLog.ServiceWithdrawn(parts.Logger, serviceId);
+        return refusal;
+    }
+}
