@@ -13,6 +13,9 @@ internal sealed partial record GuideStep(string Command, List<string> Output)
     /// <summary>Whether the command changes nothing, so that it may be repeated. Unknown commands count as writes.</summary>
     public bool IsRead => !Command.Contains('\n', StringComparison.Ordinal) && Command.Split("; ").All(Reader().IsMatch);
 
+    /// <summary>An election may interrupt a step of a move at any time. The page then tells the reader to repeat it.</summary>
+    public bool IsStepOfMove => Command.StartsWith("praetor move ", StringComparison.Ordinal);
+
     public bool StartsDevAgent => Command.StartsWith("praetor agent -dev", StringComparison.Ordinal);
 
     /// <summary>Blocks without a command are files or logs, and are left out.</summary>
