@@ -25,7 +25,7 @@ internal static class RemoteTokens
             context.Time, context.LogOf("agent.acl"))
         {
             // Local calls must answer while the servers cannot. Whatever a client agent passes on, a server checks again.
-            Patience = context.Config.Server ? null : TimeSpan.FromMilliseconds(500),
+            Patience = context.Config.Server ? null : TimeSpan.FromMilliseconds(400),
         };
     }
 }

@@ -38,7 +38,7 @@ public sealed record AgentParts(ICatalogAccess Catalog, IAgentStore Store, Check
 public sealed class LocalAgent : IAsyncDisposable
 {
     /// <summary>With the wait for a cached token, a caller has its answer within two seconds.</summary>
-    private static readonly TimeSpan s_catalogPatience = TimeSpan.FromMilliseconds(1400);
+    private static readonly TimeSpan s_catalogPatience = TimeSpan.FromMilliseconds(1300);
 
     private readonly AgentParts _parts;
     private readonly RegistrationFiles _files;
