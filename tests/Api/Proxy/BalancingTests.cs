@@ -35,6 +35,19 @@ public sealed class BalancingTests : ProxyTest
         Assert.InRange(small, 3600, 4400);
     }
 
+    /// <summary>That all requests take the same share has a chance below one in 10^18.</summary>
+    [Fact]
+    public async Task Shares_of_one_service_keep_their_own_changes_of_headers()
+    {
+        await StartAsync("http", await ServeAsync("db"));
+        await WriteAsync("'Kind':'service-splitter','Name':'db','Splits':[{'Weight':50},{'Weight':50,'RequestHeaders':{'Set':{'a':'1'}}}]");
+        HashSet<string> seen = [];
+        for (int left = 64; left > 0 && seen.Count < 2; left--)
+            seen.Add((await CallAsync()).Header("saw-a") ?? "none");
+
+        Assert.Equal(["1", "none"], seen.Order(StringComparer.Ordinal));
+    }
+
     [Fact]
     public async Task A_subset_without_instances_has_no_fallback_43()
     {

@@ -31,12 +31,16 @@ public sealed partial class ServiceSplitter() : ConfigEntry(Description), IDocum
     {
         problems.AddIf(Name.Length == 0, "Name is required");
         problems.AddIf(Splits is null, "no splits configured");
-        var seen = new HashSet<(string, string)>();
+        var seen = new HashSet<string>(StringComparer.Ordinal);
         foreach (ServiceSplit split in Splits ?? [])
         {
-            string service = split.Service.Length > 0 ? split.Service : Name;
-            problems.AddIf(!seen.Add((service, split.ServiceSubset)),
-                $"split destination occurs more than once: service={GoQuote.Quote(service)}, subset={GoQuote.Quote(split.ServiceSubset)}, namespace=\"\", partition=\"\"");
+            // As in Consul, a split with changes of headers equals no other, whatever they are.
+            if (split is not { RequestHeaders: null, ResponseHeaders: null })
+                continue;
+            string service = GoQuote.Quote(split.Service.Length > 0 ? split.Service : Name), subset = GoQuote.Quote(split.ServiceSubset);
+            string place = $"namespace={GoQuote.Quote(split.Namespace)}, partition={GoQuote.Quote(split.Partition)}";
+            problems.AddIf(!seen.Add($"{service} {subset} {place}"),
+                $"split destination occurs more than once: service={service}, subset={subset}, {place}");
         }
 
         // Proxies would refuse them, and their sum can be beyond the range of numbers.

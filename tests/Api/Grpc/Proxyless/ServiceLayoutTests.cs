@@ -95,6 +95,13 @@ public sealed class ServiceLayoutTests
         Assert.Equal(["6670", "3330"], Layout().Routes.All("weight").Texts());
     }
 
+    [Fact]
+    public void Shares_that_differ_only_in_headers_become_one()
+    {
+        Write("service-splitter", "'Splits':[{'Weight':90},{'Weight':10,'RequestHeaders':{'Set':{'x-trial':'1'}}}]");
+        Assert.Equal(["10000"], Layout().Routes.All("weight").Texts());
+    }
+
     [Theory]
     [InlineData("", "")]
     [InlineData("'RequestTimeout':'1500ms',", "1.5s")]

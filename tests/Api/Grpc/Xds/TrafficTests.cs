@@ -55,6 +55,18 @@ public sealed class TrafficTests
     }
 
     [Fact]
+    public void Shares_of_one_cluster_keep_their_own_changes_of_headers()
+    {
+        EnvoyResources made = Scene.Sidecar().Speaks("http").Entry("service-splitter", "db",
+            "'Splits':[{'Weight':90},{'Weight':10,'RequestHeaders':{'Set':{'x-trial':'1'}}}]").Resources();
+        JsonArray shares = made.Routes.All("weightedClusters").Single()!["clusters"]!.AsArray();
+
+        Assert.Single(shares.Select(static share => (string?)share!["name"]).Distinct());
+        Assert.Equal(["9000 ", "1000 x-trial"],
+            shares.Select(static share => $"{share!["weight"]} {share["requestHeadersToAdd"]?[0]!["header"]!["key"]}"));
+    }
+
+    [Fact]
     public void A_host_that_only_a_part_of_a_split_sets_is_reported()
     {
         EnvoyResources made = Scene.Sidecar().Speaks("http").Entry("service-splitter", "db",
