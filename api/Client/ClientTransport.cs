@@ -116,7 +116,7 @@ internal static class ClientTransport
             return keyError;
         try
         {
-            options.ClientCertificateContext = KeyPair.Read(chain, key);
+            options.ClientCertificateContext = KeyPair.Read(chain, key, KeyPair.RootsIn(options.CertificateChainPolicy!.CustomTrustStore));
             return null;
         }
         catch (CryptographicException unusable)

@@ -17,8 +17,11 @@ public static class KeyPair
     private const string WayOut = "use an ECDSA key or an RSA key of at least 2048 bits, with a new certificate";
 
     /// <summary>Reads a certificate, the intermediates after it, and its key. Both texts are PEM.</summary>
+    /// <param name="chain">The certificates.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="isRoot">Knows the names of roots. Unless the chain leads to one, intermediates of the system may complete it.</param>
     /// <exception cref="CryptographicException">They are malformed, do not belong together, or the key cannot be used.</exception>
-    public static SslStreamCertificateContext Read(string chain, string key)
+    public static SslStreamCertificateContext Read(string chain, string key, Predicate<string>? isRoot = null)
     {
         if (RefusalOf(key) is { } refusal)
             throw new CryptographicException(refusal);
@@ -35,12 +38,25 @@ public static class KeyPair
         var intermediates = new X509Certificate2Collection();
         intermediates.ImportFromPem(chain);
         intermediates.RemoveAt(0);
-        return ContextOf(leaf, intermediates);
+        return ContextOf(leaf, intermediates, isRoot);
     }
 
     /// <summary>Makes a certificate with its key usable for TLS on this system, and takes it over. Nothing else makes a context.</summary>
-    public static SslStreamCertificateContext ContextOf(X509Certificate2 leaf, X509Certificate2Collection intermediates) =>
-        SslStreamCertificateContext.Create(OperatingSystem.IsWindows() ? WindowsKeys.Store(leaf) : leaf, intermediates, offline: true);
+    public static SslStreamCertificateContext ContextOf(
+        X509Certificate2 leaf, X509Certificate2Collection intermediates, Predicate<string>? isRoot = null)
+    {
+        X509Certificate2[] all = [leaf, .. intermediates];
+        if (isRoot is not null && Array.TrueForAll(all, one => isRoot(one.Issuer) || all.Any(other => other.Subject == one.Issuer)))
+            SystemAuthorities.Defer();
+        else
+            SystemAuthorities.Allow();
+        X509Certificate2 usable = OperatingSystem.IsWindows() ? WindowsKeys.Store(leaf) : leaf;
+        return SslStreamCertificateContext.Create(usable, intermediates, offline: true);
+    }
+
+    /// <summary>Knows the names of the self-signed ones among these CAs.</summary>
+    public static Predicate<string> RootsIn(X509Certificate2Collection authorities) =>
+        name => authorities.Any(each => each.Subject == name && each.Issuer == name);
 
     /// <summary>Returns a warning if the key of a certificate is too short; otherwise null.</summary>
     public static string? WarningOf(X509Certificate2 certificate)

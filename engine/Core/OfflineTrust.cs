@@ -13,6 +13,15 @@ public static class OfflineTrust
     /// <summary>Returns a policy for these CAs; null for those of the system. <see cref="FaultOf"/> judges its chains.</summary>
     public static X509ChainPolicy Policy(X509Certificate2Collection? roots)
     {
+        if (roots is null)
+            SystemAuthorities.Allow();
+        return DeferredPolicy(roots);
+    }
+
+    /// <summary>Its chains may lack the CAs of the system until <see cref="FaultOf"/> has seen them.</summary>
+    private static X509ChainPolicy DeferredPolicy(X509Certificate2Collection? roots)
+    {
+        SystemAuthorities.Defer();
         var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
         if (roots is not null)
         {
@@ -26,7 +35,7 @@ public static class OfflineTrust
     /// <summary>Returns the settings of a TLS client that verifies chain and name. A refused handshake throws the reason.</summary>
     public static SslClientAuthenticationOptions ClientOptions(X509Certificate2Collection? roots = null) => new()
     {
-        CertificateChainPolicy = Policy(roots),
+        CertificateChainPolicy = DeferredPolicy(roots),
         RemoteCertificateValidationCallback = static (stream, certificate, chain, errors) =>
         {
             CertificateFault? fault = FaultOf(chain, out _);
@@ -45,6 +54,14 @@ public static class OfflineTrust
         length = 0;
         if (chain is not { ChainElements: { Count: > 0 } elements, ChainPolicy: var policy })
             return CertificateFault.Missing;
+        // Also a chain to a listed CA may need an intermediate of the system.
+        if (chain.ChainStatus.Length > 0 && !elements.Any(each => Contains(policy.CustomTrustStore, each.Certificate))
+            && SystemAuthorities.Allow())
+        {
+            chain.Build(elements[0].Certificate);
+            elements = chain.ChainElements;
+        }
+
         bool isComplete = chain.ChainStatus.Length == 0;
         if (isComplete && (listed is null || Contains(listed, elements[^1].Certificate)))
         {
@@ -135,6 +152,7 @@ public static class OfflineTrust
     {
         if (!OperatingSystem.IsLinux())
             return [];
+        SystemAuthorities.Allow();
         using var store = new X509Store(StoreName.CertificateAuthority, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
         return store.Certificates;
     }

@@ -38,7 +38,7 @@ internal sealed class TlsMaterial
     public static TlsMaterial Load(TlsSettings settings)
     {
         X509Certificate2Collection authorities = LoadAuthorities(settings);
-        SslStreamCertificateContext? certificate = LoadCertificate(settings);
+        SslStreamCertificateContext? certificate = LoadCertificate(settings, authorities);
         if (settings.Lack(hasAuthorities: authorities.Count > 0) is { } lack)
             throw new TlsSettingsException(lack);
         return new TlsMaterial(settings, authorities, certificate);
@@ -53,7 +53,8 @@ internal sealed class TlsMaterial
         sent.ImportFromPem(received.Authorities);
         X509Certificate2Collection authorities = [.. _authorities, .. sent.Where(each => !everInFiles.Contains(each.Thumbprint))];
         TlsSettings settings = Settings with { VerifyServerHostname = Settings.VerifyServerHostname || received.VerifyServerHostname };
-        return new TlsMaterial(settings, authorities, Certificate ?? KeyPair.Read(received.Chain, received.PrivateKey));
+        // The servers send the whole chain below the root of the mesh.
+        return new TlsMaterial(settings, authorities, Certificate ?? KeyPair.Read(received.Chain, received.PrivateKey, static _ => true));
     }
 
     public TlsMaterial WithoutCertificate() => new(Settings, _authorities, null);
@@ -112,13 +113,13 @@ internal sealed class TlsMaterial
         }
     }
 
-    private static SslStreamCertificateContext? LoadCertificate(TlsSettings settings)
+    private static SslStreamCertificateContext? LoadCertificate(TlsSettings settings, X509Certificate2Collection authorities)
     {
         if (settings.CertFile.Length == 0 && settings.KeyFile.Length == 0)
             return null;
         try
         {
-            return KeyPair.Read(File.ReadAllText(settings.CertFile), File.ReadAllText(settings.KeyFile));
+            return KeyPair.Read(File.ReadAllText(settings.CertFile), File.ReadAllText(settings.KeyFile), KeyPair.RootsIn(authorities));
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
