@@ -1,9 +1,8 @@
-using System.Globalization;
-using System.Net.Http.Headers;
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Jwt;
+using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Outbound;
@@ -14,53 +13,54 @@ namespace Praetor.Api.AuthMethods;
 internal sealed partial class KubernetesMethod : ILoginMethod
 {
     private const string ServiceName = "consul.hashicorp.com/service-name";
-    private const int MaxMessageChars = 500;
 
-    private readonly TimeProvider _time;
-    private readonly string _host;
-    private readonly X509Certificate2Collection _authorities;
-    private readonly string _ownToken;
+    private readonly CloudClient _machine;
+    private readonly string[] _audiences;
 
-    public KubernetesMethod(MethodSettings settings, TimeProvider time)
+    /// <summary>Null for the cluster of this server's pod.</summary>
+    private readonly KubernetesApi? _configured;
+
+    public KubernetesMethod(MethodSettings settings, CloudClient machine)
     {
-        _time = time;
-        string host = settings.Text("Host");
-        string authorities = settings.Text("CACert");
-        _ownToken = settings.Text("ServiceAccountJWT");
+        _machine = machine;
+        _audiences = settings.Texts("BoundAudiences");
+        (string host, string authorities, string token) =
+            (settings.Text("Host"), settings.Text("CACert"), settings.Text("ServiceAccountJWT"));
+        bool isInCluster = settings.Flag("InCluster");
         settings.ThrowIfWrong();
-        if (host.Length == 0)
-            throw new AuthRefusedException("Config.Host is required");
-        if (authorities.Length == 0)
-            throw new AuthRefusedException("Config.CACert is required");
-        _authorities = BoundedHttp.Authorities(authorities)
-            ?? throw new AuthRefusedException("error parsing kubernetes ca cert: no RSA or ECDSA certificate in PEM form");
-        if (_ownToken.Length == 0)
-            throw new AuthRefusedException("Config.ServiceAccountJWT is required");
-        SignedToken.Parse(_ownToken, "Config.ServiceAccountJWT is not a valid JWT");
-        _host = LoginHttp.Url("Config.Host", host.Contains("://", StringComparison.Ordinal) ? host : $"https://{host}").AbsoluteUri.TrimEnd('/');
+        if (!isInCluster)
+            _configured = new KubernetesApi(host, authorities, token);
+        // Whoever writes a method must not choose where the pod's token goes.
+        else if (host.Length + authorities.Length + token.Length > 0)
+            throw new AuthRefusedException("Config.InCluster cannot be set with Host, CACert or ServiceAccountJWT");
     }
 
     /// <inheritdoc/>
     public LoginFields Example => Fields("fake", "fake", "fake");
 
     /// <inheritdoc/>
-    public Task CheckAsync() => Task.CompletedTask;
+    public Task CheckAsync() => ApiAsync(CancellationToken.None);
 
     /// <inheritdoc/>
     public async Task<LoginFields> LoginAsync(string token, CancellationToken cancellation)
     {
         SignedToken.Parse(token, "failed to parse and validate JWT");
-        using BoundedHttp http = LoginHttp.Start(_time, _authorities, cancellation);
-        JsonElement? status = (await AuthRefusedException.NamedAsync("lookup failed", () => ReviewAsync(http, token))
+        KubernetesApi api = await ApiAsync(cancellation).ConfigureAwait(false);
+        using BoundedHttp http = LoginHttp.Start(_machine.Time, api.Authorities, cancellation);
+        JsonElement? status = (await AuthRefusedException.NamedAsync("lookup failed", () => ReviewAsync(api, http, token))
             .ConfigureAwait(false)).Member("status");
         if (status.Member("error").Text() is { Length: > 0 } error)
-            throw new AuthRefusedException($"lookup failed: {Shown(error, token)}");
+            throw new AuthRefusedException($"lookup failed: {api.Shown(error, token)}");
         if (status.Member("authenticated") is not { ValueKind: JsonValueKind.True })
             throw new AuthRefusedException("lookup failed: service account jwt not valid");
+        // An authenticator that knows no audiences accepts a token for the API itself, and names none.
+        if (_audiences.Length > 0 && !HasAudience(status.Member("audiences")))
+            throw new AuthRefusedException("lookup failed: service account jwt has none of the bound audiences");
         JsonElement? user = status.Member("user");
         (string @namespace, string name) = AccountOf(user.Member("username").Text());
         JsonElement? account = await AuthRefusedException.NamedAsync("annotation lookup failed", () =>
-            AskAsync(http, HttpMethod.Get, $"/api/v1/namespaces/{@namespace}/serviceaccounts/{name}", null, token)).ConfigureAwait(false);
+            api.AskAsync(http, HttpMethod.Get, $"/api/v1/namespaces/{@namespace}/serviceaccounts/{name}", null, token))
+            .ConfigureAwait(false);
         JsonElement? otherName = account.Member("metadata").Member("annotations").Member(ServiceName);
         return Fields(@namespace, otherName is null ? name : otherName.Text(), user.Member("uid").Text());
     }
@@ -89,7 +89,41 @@ internal sealed partial class KubernetesMethod : ILoginMethod
     private static LoginFields Fields(string @namespace, string name, string uid) =>
         new("kubernetes") { Values = new Dictionary<string, string> { ["namespace"] = @namespace, ["name"] = name, ["uid"] = uid } };
 
-    private Task<JsonElement?> ReviewAsync(BoundedHttp http, string token)
+    private bool HasAudience(JsonElement? confirmed)
+    {
+        if (confirmed is not { ValueKind: JsonValueKind.Array } all)
+            return false;
+        foreach (JsonElement? each in all.EnumerateArray())
+        {
+            if (each.Text() is { Length: > 0 } audience && _audiences.Contains(audience))
+                return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>The pod's files are read for each login, because the kubelet replaces the token.</summary>
+    private async Task<KubernetesApi> ApiAsync(CancellationToken cancellation)
+    {
+        if (_configured is not null)
+            return _configured;
+        if (_machine.Variable("KUBERNETES_SERVICE_HOST") is not { Length: > 0 } host)
+            throw new AuthRefusedException("Config.InCluster needs servers that run in pods: KUBERNETES_SERVICE_HOST is not set");
+        try
+        {
+            return new KubernetesApi($"{Hosts.Bracketed(host)}:{_machine.Variable("KUBERNETES_SERVICE_PORT")}",
+                await ReadAsync("ca.crt").ConfigureAwait(false), await ReadAsync("token").ConfigureAwait(false));
+        }
+        catch (IOException missing)
+        {
+            throw new AuthRefusedException($"Config.InCluster: {missing.Message}");
+        }
+
+        Task<string> ReadAsync(string name) =>
+            _machine.NeedFileAsync($"{KubernetesCluster.ServiceAccount}/{name}", $"the service account's {name}", cancellation);
+    }
+
+    private Task<JsonElement?> ReviewAsync(KubernetesApi api, BoundedHttp http, string token)
     {
         byte[] review = CompactJson.BytesOf(json =>
         {
@@ -99,35 +133,16 @@ internal sealed partial class KubernetesMethod : ILoginMethod
             json.Name("spec"u8);
             json.BeginObject();
             json.Member("token"u8, token);
+            if (_audiences.Length > 0)
+            {
+                json.Name("audiences"u8);
+                json.StringList(_audiences);
+            }
+
             json.EndObject();
             json.EndObject();
         });
-        return AskAsync(http, HttpMethod.Post, "/apis/authentication.k8s.io/v1/tokenreviews", review, token);
-    }
-
-    /// <summary>Calls the cluster's API. An error contains the message only if it has the form of this API. That message names a missing right.</summary>
-    private async Task<JsonElement?> AskAsync(BoundedHttp http, HttpMethod method, string path, byte[]? body, string token)
-    {
-        using var request = new HttpRequestMessage(method, _host + path);
-        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _ownToken);
-        request.Headers.Accept.ParseAdd("application/json");
-        if (body is not null)
-            request.Content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
-        HttpAnswer answer = await http.SendAsync(request).ConfigureAwait(false);
-        JsonElement? json = JsonText.ParseObject(answer.Body);
-        if (answer.Status is 200 or 201 && json is not null)
-            return json;
-        string message = json.Member("kind").Text() == "Status" ? json.Member("message").Text() : "";
-        throw new AuthRefusedException(message.Length > 0
-            ? Shown(message, token)
-            : string.Create(CultureInfo.InvariantCulture, $"{request.RequestUri!.Authority} answered {answer.Status}"));
-    }
-
-    /// <summary>Returns a message of the API without the tokens that it may contain.</summary>
-    private string Shown(string message, string token)
-    {
-        string clean = message.Replace(token, "<hidden>", StringComparison.Ordinal).Replace(_ownToken, "<hidden>", StringComparison.Ordinal);
-        return clean.Length > MaxMessageChars ? clean[..MaxMessageChars] : clean;
+        return api.AskAsync(http, HttpMethod.Post, "/apis/authentication.k8s.io/v1/tokenreviews", review, token);
     }
 
     /// <summary>A DNS subdomain, the form of all object names.</summary>

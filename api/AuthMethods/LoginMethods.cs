@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Jwt;
 using Praetor.Core.State.Acl;
 
@@ -27,6 +28,9 @@ public sealed class LoginMethods(TimeProvider time)
     private const int MaxSettingsLength = 8 * 1024 * 1024;
 
     private readonly ConcurrentDictionary<(string Type, string ConfigJson), ILoginMethod> _methods = [];
+
+    /// <summary>The variables and files of this server's pod.</summary>
+    internal CloudClient Machine { get; init; } = new(time);
 
     /// <summary>Returns why a type is refused, or null. <c>oidc</c> is not supported.</summary>
     public static string? TypeRefusal(string type) => type is "aws-iam" or "jwt" or "kubernetes" ? null : "Type should be one of: [aws-iam jwt kubernetes]";
@@ -113,7 +117,7 @@ public sealed class LoginMethods(TimeProvider time)
         {
             "aws-iam" => new AwsIamMethod(settings, time),
             "jwt" => new JwtMethod(settings, time),
-            "kubernetes" => new KubernetesMethod(settings, time),
+            "kubernetes" => new KubernetesMethod(settings, Machine),
             _ => throw new AuthRefusedException(TypeRefusal(type)!),
         };
     }

@@ -10,7 +10,9 @@ namespace Praetor.Api.Integrations.CloudCredentials;
 /// <summary>Where a cluster's API is and how to speak to it: by a kubeconfig, or as a pod of it. A class and no record: a record would show its token.</summary>
 internal sealed class KubernetesCluster
 {
-    private const string ServiceAccount = "/var/run/secrets/kubernetes.io/serviceaccount";
+    /// <summary>Where a pod has its token and the authority of its cluster.</summary>
+    public const string ServiceAccount = "/var/run/secrets/kubernetes.io/serviceaccount";
+
     private const string WhatFile = "kubeconfig";
 
     private KubernetesCluster(string server, string? token, SslClientAuthenticationOptions tls) => (Server, Token, Tls) = (server.TrimEnd('/'), token, tls);

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using System.Text.Json;
 using Praetor.Api.AuthMethods;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.Support;
 
@@ -61,6 +63,56 @@ public sealed class KubernetesLoginTests : IDisposable
 
         Assert.Equal(expected.Replace("PORT", $"{cluster.Port}", StringComparison.Ordinal), (await LoginAsync(cluster)).Refusal);
     }
+
+    [Theory]
+    [InlineData("""["other","consul"]""", "")]
+    [InlineData("""["https://kubernetes.default.svc"]""", "lookup failed: service account jwt has none of the bound audiences")]
+    [InlineData("null", "lookup failed: service account jwt has none of the bound audiences")]
+    public async Task The_cluster_must_confirm_one_of_the_bound_audiences(string confirmed, string refusal)
+    {
+        string review = Reviewed.Replace("\"user\":", $"\"audiences\":{confirmed},\"user\":", StringComparison.Ordinal);
+        await using CannedServer cluster = Cluster(review, Account);
+        string settings = JsonSerializer.Serialize(new
+        {
+            Host = $"127.0.0.1:{cluster.Port}",
+            CACert = _certificate.ExportCertificatePem(),
+            ServiceAccountJWT = _ownToken,
+            BoundAudiences = (string[])["consul", "praetor"],
+        });
+
+        LoginAnswer answer = await new LoginMethods(new ManualTime()).LoginAsync("kubernetes", settings, _token, CancellationToken.None);
+
+        Assert.Equal(refusal, answer.Refusal);
+        Assert.EndsWith(""","audiences":["consul","praetor"]}}""", cluster.Requests.First(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_server_in_a_pod_reviews_with_the_token_that_its_file_has_now()
+    {
+        await using CannedServer cluster = Cluster(Reviewed, Account);
+        string inFile = _ownToken;
+        LoginMethods methods = InPod($"{cluster.Port}", name => name == "token" ? $"{inFile}\n" : _certificate.ExportCertificatePem());
+        Assert.Null(await methods.RefusalAsync("kubernetes", """{"InCluster":true}"""));
+        inFile = TestTokens.Sign("""{"sub":"renewed"}""");
+
+        LoginAnswer answer = await methods.LoginAsync("kubernetes", """{"InCluster":true}""", _token, CancellationToken.None);
+
+        Assert.Equal("", answer.Refusal);
+        Assert.Contains($"\r\nAuthorization: Bearer {inFile}\r\n", cluster.Requests.First(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"InCluster":true,"Host":"127.0.0.1:1"}""", "Config.InCluster cannot be set with Host, CACert or ServiceAccountJWT")]
+    [InlineData("""{"InCluster":true}""", "Config.InCluster: the service account's ca.crt does not exist")]
+    public async Task The_pods_token_needs_the_pods_own_cluster(string settings, string refusal) => Assert.Equal(
+        $"Invalid Auth Method: {refusal}",
+        await InPod("1", static name => throw new FileNotFoundException(name)).RefusalAsync("kubernetes", settings));
+
+    private static LoginMethods InPod(string port, Func<string, string> file) => new(new ManualTime())
+    {
+        Machine = new CloudClient(new ManualTime(), name => name == "KUBERNETES_SERVICE_HOST" ? "127.0.0.1" : port,
+            (path, _) => Task.FromResult(Encoding.UTF8.GetBytes(file(Path.GetFileName(path))))),
+    };
 
     [Fact]
     public async Task The_account_must_be_readable()
