@@ -69,6 +69,8 @@ public sealed class MeshSettings(ConfigReader keys)
     public string CaProvider { get; } = keys.Text("connect.ca_provider");
     /// <summary>Directories with the files that settings for Vault may name, beside /run/secrets.</summary>
     public IReadOnlyList<string> VaultPaths { get; } = keys.List("connect.vault_paths");
+    /// <summary>True if a read of the authority's settings shows their secrets.</summary>
+    public bool RevealsCaSecrets { get; } = keys.Flag("connect.reveal_ca_secrets");
     /// <summary>config_entries.bootstrap.</summary>
     public IReadOnlyList<ConfigEntry> Entries { get; } = BootstrapEntries.Of(keys);
     /// <summary>Settings of the certificate authority, as clients of the HTTP API know them. Secret.</summary>

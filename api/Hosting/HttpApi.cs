@@ -122,6 +122,7 @@ internal sealed class HttpApi
         UseCache = config.Http.UseCache,
         Timeouts = config.Http.Timeouts,
         ValidatesKeys = config.Http.ValidatesKeys,
+        RevealsCaSecrets = config.Mesh.RevealsCaSecrets,
         UseEventLoops = config.Http.UseEventLoops,
         MaxHeaderBytes = config.Http.MaxHeaderBytes > 0 ? config.Http.MaxHeaderBytes : new HttpOptions().MaxHeaderBytes,
         AllowUnprintablePath = config.AllowUnprintableInPaths,

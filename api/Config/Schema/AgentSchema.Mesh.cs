@@ -7,7 +7,7 @@ internal static partial class AgentSchema
 {
     private static IEnumerable<ConfigField> Mesh() =>
     [
-        .. Block("connect", Bools("enabled", "enable_mesh_gateway_wan_federation", "enable_serverless_plugin"),
+        .. Block("connect", Bools("enabled", "enable_mesh_gateway_wan_federation", "enable_serverless_plugin", "reveal_ca_secrets"),
             Strings("ca_provider", "test_ca_leaf_root_change_spread", "proxy", "drain_time"), Lists("proxy_paths", "vault_paths"),
             Strings("handover_time", "tcp_idle_timeout", "virtual_ip_cidr_v4", "virtual_ip_cidr_v6"), Opaque("ca_config")),
         .. Block("peering", Bools("enabled", "test_allow_peer_registrations"), Strings("critical_after")),

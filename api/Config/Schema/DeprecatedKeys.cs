@@ -106,18 +106,18 @@ internal static class DeprecatedKeys
         if (source.Find("tls_prefer_server_cipher_suites") is not null)
             warnings.NoEffect("tls_prefer_server_cipher_suites",
                 "The 'tls_prefer_server_cipher_suites' field is deprecated and will be ignored.");
-        if (source.Find("read_replica") is not null || source.Find("non_voting_server") is not null)
-            warnings.NoEffect(source.Find("read_replica") is null ? "non_voting_server" : "read_replica",
+        if (FixedValues.AsksForMore(source, "read_replica") || FixedValues.AsksForMore(source, "non_voting_server"))
+            warnings.NoEffect(FixedValues.AsksForMore(source, "read_replica") ? "read_replica" : "non_voting_server",
                 "\"read_replica (or the deprecated non_voting_server)\" is a Consul Enterprise configuration and will have no effect");
         foreach (var key in s_enterprise)
         {
-            if (source.FindPath(key) is not null)
+            if (FixedValues.AsksForMore(source, key))
                 warnings.NoEffect(key, $"\"{key}\" is a Consul Enterprise configuration and will have no effect");
         }
 
         foreach (var (key, reason) in s_withoutEffect)
         {
-            if (source.FindPath(key) is not null)
+            if (FixedValues.AsksForMore(source, key))
                 warnings.NoEffect(key, $"{key} has no effect: {reason}");
         }
     }

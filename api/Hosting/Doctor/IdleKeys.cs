@@ -5,7 +5,7 @@ namespace Praetor.Api.Hosting.Doctor;
 
 /// <summary>
 /// Keys that have no effect and do no harm, so that they get no warning: Consul's files have them, or files that servers and client
-/// agents share. The doctor lists them as notes. Pure.
+/// agents share. The doctor lists them as notes, unless they ask for what the agent does anyway. Pure.
 /// </summary>
 internal static class IdleKeys
 {
@@ -42,7 +42,7 @@ internal static class IdleKeys
             "raft_snapshot_threshold", "raft_trailing_logs", "server_rejoin_age_max", "gossip_wan", "primary_gateways_interval",
             "reconnect_timeout_wan", "retry_interval_wan", "retry_join_wan", "retry_max_wan", "serf_wan", "serf_wan_allowed_cidrs",
             "acl.enable_token_replication", "acl.tokens.replication", "config_entries", "limits.rpc_max_conns_per_client",
-            "session_ttl_min",
+            "session_ttl_min", "connect.reveal_ca_secrets",
         ]),
         ("only client agents use the setting", true, ["limits.rpc_rate", "limits.rpc_max_burst"]),
     ];
@@ -52,7 +52,9 @@ internal static class IdleKeys
     {
         foreach ((string reason, bool? onServer, string[] keys) in s_kinds)
         {
-            string[] set = Array.FindAll(keys, key => config.Keys.IsSet(key) && !config.Keys.Warnings.Exists(each => each.Voids(key)));
+            string[] set = Array.FindAll(keys, key =>
+                (onServer is null ? FixedValues.AsksForMore(config.Keys.Root, key) : config.Keys.IsSet(key))
+                && !config.Keys.Warnings.Exists(each => each.Voids(key)));
             if (set.Length > 0 && onServer != !config.Server)
                 yield return $"No effect, because {reason}: {string.Join(", ", set)}";
         }

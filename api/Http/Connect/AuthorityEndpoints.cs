@@ -61,8 +61,9 @@ internal static class AuthorityEndpoints
     private static async ValueTask GetConfigurationAsync(ApiRequest request)
     {
         StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
+        bool reveals = request.Options.RevealsCaSecrets;
         if (root.CertificateAuthority.Configuration is { } configuration)
-            await request.RespondJsonAsync(json => AuthorityJson.Write(json, configuration)).ConfigureAwait(false);
+            await request.RespondJsonAsync(json => AuthorityJson.Write(json, configuration, reveals)).ConfigureAwait(false);
         else
             await request.RespondErrorAsync(500, AuthorityJson.NotReady).ConfigureAwait(false);
     }

@@ -28,12 +28,12 @@ internal static class AuthorityJson
     }
 
     /// <summary>The settings.</summary>
-    public static void Write(GoJsonWriter json, AuthorityConfiguration configuration)
+    public static void Write(GoJsonWriter json, AuthorityConfiguration configuration, bool revealsSecrets)
     {
         json.BeginObject();
         json.Member("Provider"u8, configuration.Provider);
         json.Name("Config"u8);
-        json.Any(AuthoritySettings.Shown(configuration.Settings.Span));
+        json.Any(AuthoritySettings.Shown(configuration.Settings.Span, revealsSecrets));
         json.Name("State"u8);
         json.Null();
         json.Member("ForceWithoutCrossSigning"u8, configuration.ForceWithoutCrossSigning);

@@ -68,6 +68,9 @@ public sealed record HttpOptions
     /// <summary>The opposite of <c>disable_kv_key_validation</c>; null if that is unset.</summary>
     public bool? ValidatesKeys { get; init; }
 
+    /// <summary><c>connect.reveal_ca_secrets</c>.</summary>
+    public bool RevealsCaSecrets { get; init; }
+
     /// <summary><c>http_config.use_event_loops</c>: false for the sockets of the runtime also on Linux.</summary>
     public bool UseEventLoops { get; init; } = true;
 

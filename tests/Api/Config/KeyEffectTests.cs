@@ -46,7 +46,8 @@ public class KeyEffectTests
     [Fact]
     public void Every_key_has_an_effect_or_is_reported_or_refused()
     {
-        string[] silent = [.. Leaves().Where(path => !HasEffect(path) && !Loads(path).DefaultIfEmpty().All(IsReportedOrRefused))];
+        string[] silent = [.. Leaves().Where(path => !HasEffect(path)
+            && !Loads(path).Where(config => AsksForMore(config, path)).DefaultIfEmpty().All(IsReportedOrRefused))];
 
         Assert.True(silent.Length == 0, string.Join(' ', silent));
     }
@@ -91,6 +92,28 @@ public class KeyEffectTests
         Assert.Empty(ConfigHarness.Warnings(json));
     }
 
+    [Theory]
+    [InlineData("enable_central_service_config", "true", "false")]
+    [InlineData("autopilot.disable_upgrade_migration", "true", "false")]
+    [InlineData("disable_update_check", "true", "false")]
+    [InlineData("enable_debug", "false", "true")]
+    [InlineData("read_replica", "false", "true")]
+    [InlineData("reporting.license.enabled", "false", "true")]
+    [InlineData("autopilot.redundancy_zone_tag", "\"\"", "\"zone\"")]
+    [InlineData("partition", "\"default\"", "\"other\"")]
+    [InlineData("experiments", "[]", """["resource-apis"]""")]
+    [InlineData("raft_logstore", """{"backend": "wal"}""", """{"backend": "boltdb"}""")]
+    public void A_key_without_effect_is_reported_only_if_it_asks_for_something_else(string key, string asItIs, string other)
+    {
+        int Findings(string value)
+        {
+            AgentConfig config = ConfigHarness.Good(OddSettings.Json([(["server"], "true"), (key.Split('.'), value)]));
+            return IdleKeys.Notes(config).Count() + config.Keys.Warnings.Count(static each => each.Kind != WarningKind.Advice);
+        }
+
+        Assert.Equal((0, 1), (Findings(asItIs), Findings(other)));
+    }
+
     [Fact]
     public void The_defaults_of_development_get_no_note() => Assert.Empty(IdleKeys.Notes(ConfigHarness.Good("{}", dev: true)));
 
@@ -99,6 +122,11 @@ public class KeyEffectTests
         string[] paths = [.. OddSettings.Keys.Select(key => string.Join('.', key))];
         return paths.Where(path => !paths.Any(other => other.StartsWith(path + ".", StringComparison.Ordinal)));
     }
+
+    /// <summary>A path into a list has no value of its own, and the value of an old key has moved.</summary>
+    private static bool AsksForMore(AgentConfig config, string path) =>
+        path.StartsWith("raft_boltdb.", StringComparison.Ordinal) ? AsksForMore(config, "raft_logstore")
+        : !config.Keys.IsSet(path) || FixedValues.AsksForMore(config.Keys.Root, path);
 
     private static bool HasEffect(string path) => Loads(path).Select(Seen).Distinct().Skip(1).Any();
 

@@ -273,6 +273,7 @@ public sealed class ReferenceTests
         new("connect.handover_time", ConfigType.String, static c => c.Mesh.HandoverTime, "5s", "\"1m\""),
         new("connect.tcp_idle_timeout", ConfigType.String, static c => c.Mesh.TcpIdleTimeout, "1h0m0s", "\"1m\""),
         new("connect.proxy_paths", ConfigType.StringList, null, "", "[\"/run/mesh\"]"),
+        new("connect.reveal_ca_secrets", ConfigType.Bool, static c => c.Mesh.RevealsCaSecrets, "false", "true"),
         new("connect.vault_paths", ConfigType.StringList, null, "", "[\"/etc/vault\"]"),
         new("connect.virtual_ip_cidr_v4", ConfigType.String, static c => c.Mesh.VirtualRange4?.Text ?? "", "", "\"100.64.0.0/10\""),
         new("connect.virtual_ip_cidr_v6", ConfigType.String, static c => c.Mesh.VirtualRange6?.Text ?? "", "", "\"fd77::/64\""),

@@ -15,7 +15,7 @@ public sealed partial class AuthoritySettings : IDocument
     /// <summary>Shown in place of a secret. Written back, it stands for the stored secret.</summary>
     private const string Hidden = "hidden";
 
-    /// <summary>Keys whose values are never shown, in any case and at any depth.</summary>
+    /// <summary>Keys whose values are secrets, in any case and at any depth.</summary>
     private static readonly HashSet<string> s_secrets = new(StringComparer.OrdinalIgnoreCase)
     {
         "PrivateKey", "Token", "secret_id", "jwt", "password", "totp", "secret_key", "session_token", "web_identity_token", "pkcs7",
@@ -141,8 +141,9 @@ public sealed partial class AuthoritySettings : IDocument
         _ => null,
     };
 
-    /// <summary>A stored document as clients may see it, without its secrets.</summary>
-    public static SortedList<string, object?> Shown(ReadOnlySpan<byte> document) => Mapped(MembersOf(document), Shown);
+    /// <summary>A stored document as clients may see it: without its secrets, unless the servers reveal them.</summary>
+    public static SortedList<string, object?> Shown(ReadOnlySpan<byte> document, bool reveals = false) =>
+        reveals ? MembersOf(document) : Mapped(MembersOf(document), Shown);
 
     /// <summary>True if both lead to the same key and root (mesh 1.2).</summary>
     public bool HasKeyOf(AuthoritySettings other) =>
