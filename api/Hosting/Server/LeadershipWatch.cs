@@ -33,7 +33,7 @@ internal sealed class LeadershipWatch(AgentContext context, ServerRuntime server
                 if (leads)
                 {
                     HostLog.LeadershipAcquired(_log);
-                    await SetFirstAutopilotAsync(cancellation).ConfigureAwait(false);
+                    await SetFirstAutopilotAsync().ConfigureAwait(false);
                 }
                 else
                 {
@@ -72,13 +72,14 @@ internal sealed class LeadershipWatch(AgentContext context, ServerRuntime server
         }
     }
 
-    private async Task SetFirstAutopilotAsync(CancellationToken cancellation)
+    private async Task SetFirstAutopilotAsync()
     {
         if (server.Root.Autopilot is not null)
             return;
         try
         {
-            await server.ProposeAsync(new SetAutopilot(AutopilotOptions.FirstOf(context.Config), CasIndex: 0).Encode(), cancellation).ConfigureAwait(false);
+            var first = new SetAutopilot(AutopilotOptions.FirstOf(context.Config), CasIndex: 0);
+            await server.ProposeAsLeaderAsync(first.Encode()).ConfigureAwait(false);
         }
         catch (Exception lost) when (lost is not OperationCanceledException)
         {

@@ -19,6 +19,7 @@ internal sealed class MeshAuthority : IDisposable
     private readonly VaultAuthority _vault;
     private readonly AuthorityDuty _duty;
     private readonly VaultDuty? _vaultDuty;
+    private readonly bool _isOwn;
 
     /// <summary>Creates the parts; nothing runs yet.</summary>
     public MeshAuthority(AgentContext context, ServerRuntime server, ServerFederation federation, ServerRpcHandler callee)
@@ -41,6 +42,7 @@ internal sealed class MeshAuthority : IDisposable
         Control = new AuthorityControl(server, providers, context.Time, context.LogOf("agent.server.connect"));
         Issuer = new CertificateIssuer(() => server.Root, config.Datacenter, providers, context.Time);
         var configured = new AuthorityConfiguration(config.Mesh.CaProvider is { Length: > 0 } provider ? provider : BuiltInAuthority.Name, config.Mesh.CaSettings);
+        _isOwn = config.IsPrimary && configured.Provider == BuiltInAuthority.Name;
         _duty = new AuthorityDuty(server, Control, configured, context.Time, context.LogOf("agent.server.connect"))
         {
             NextRoot = secondary is null ? null : secondary.NextRootAsync,
@@ -58,6 +60,13 @@ internal sealed class MeshAuthority : IDisposable
 
     /// <summary>Signs certificates.</summary>
     public CertificateIssuer Issuer { get; }
+
+    /// <summary>Makes the first authority a step of the set-up, unless it needs Vault or another datacenter, which may be away.</summary>
+    public void AddTo(ServerSetUp setUp)
+    {
+        if (_isOwn)
+            _duty.Finished = setUp.AddStep();
+    }
 
     /// <summary>Does the leader's work and follows the settings for Vault, until cancelled or until one of the two fails.</summary>
     public async Task RunAsync(CancellationToken cancellation)

@@ -29,6 +29,7 @@ internal sealed class ServerDuties
     private readonly ILogger _log;
     private readonly FeatureLevelDuty _levels;
     private readonly HistoryDuty _history;
+    private readonly ServerSetUp _setUp;
 
     /// <summary>Creates the duties; <see cref="Start"/> starts them.</summary>
     public ServerDuties(AgentContext context, ServerRuntime server, ServerDirectory directory, IRpcClient calls, GossipPools pools, ServerFederation federation, ServerRpcHandler callee)
@@ -40,6 +41,10 @@ internal sealed class ServerDuties
         _levels = new FeatureLevelDuty(server, directory, config.NodeId, context.Time, _log);
         _history = new HistoryDuty(server, config.HistoryMaxBytes, context.Time, _log);
         _history.PrecedeWrites(_levels);
+        _setUp = new ServerSetUp(server, context.Time);
+        // The servers of a move answer from their copy before any duty runs, and Consul has set everything up.
+        if (context.Setup.Move is null)
+            _setUp.Hold();
         Autopilot = new Autopilot(server, pools.LanServers, () => server.Root.Autopilot ?? AutopilotOptions.FirstOf(config),
             name => pools.ForceLeave(name, wanOnly: false, prune: false), context.Time, context.LogOf("agent.server.autopilot"));
         Coordinates = new CoordinateBatches(() => server.Root, server.ProposeAsync, config.DevMode ? s_developmentFlush : s_coordinateFlush, context.Time, _log);
@@ -51,6 +56,7 @@ internal sealed class ServerDuties
             Self = config.NodeName,
             HasLeft = pools.Lan.Loop.HasLeft,
             Verified = pools.Verified,
+            ServerChanged = _levels.OnServerChanged,
             Meter = context.Meter,
             Registered = () => MemberReconciliation.NeedingMembers(server.Root.Catalog, context.Time.GetUtcNow()),
             Servers = new ServerSetDuties(server, config.NodeId, config.NodeName, _log),
@@ -84,7 +90,9 @@ internal sealed class ServerDuties
     public LeaderDuties Leader { get; }
 
     /// <summary>Starts the duties. Gossip must be running.</summary>
-    public void Start()
+    public void Start() => _setUp.Exempt(StartAll);
+
+    private void StartAll()
     {
         AgentConfig config = _context.Config;
         if (config.BootstrapExpect > 1)
@@ -113,27 +121,40 @@ internal sealed class ServerDuties
                 IsPrimary = config.IsPrimary,
                 InitialTokens = config.Acl.InitialTokens,
                 Bootstrapped = _context.Tokens.Recheck,
+                Finished = _setUp.AddStep(),
             };
             Run("access control", duty.RunAsync);
         }
 
         if (config.IsPrimary)
         {
-            Run("config entries", new BootstrapDuty(_server, () => _context.Current.Mesh.Entries, _context.Time, _log).RunAsync);
+            var entries = new BootstrapDuty(_server, () => _context.Current.Mesh.Entries, _context.Time, _log)
+            {
+                Finished = _setUp.AddStep(),
+            };
+            Run("config entries", entries.RunAsync);
             Run("gateway routes", new BindingDuty(_server, _context.Time, _log).RunAsync);
         }
 
         if (config.Mesh.ConnectEnabled)
+        {
+            Authority.AddTo(_setUp);
             Run("certificate authority", Authority.RunAsync);
+        }
+
         if ((config.Mesh.VirtualRange4 ?? config.Mesh.VirtualRange6) is not null)
         {
-            var ranges = new VirtualRangeDuty(_server, config.Mesh.VirtualRange4, config.Mesh.VirtualRange6, _context.Time, _log);
+            var ranges = new VirtualRangeDuty(_server, config.Mesh.VirtualRange4, config.Mesh.VirtualRange6, _context.Time, _log)
+            {
+                Finished = _setUp.AddStep(),
+            };
             Run("virtual addresses", ranges.RunAsync);
         }
 
         if (config.Backups is { IsOfServer: true })
             Run("backups", cancellation => Backups.RunAsync(_directory, _calls, cancellation));
         Run("coordinates", Coordinates.RunAsync);
+        Run("set-up", _setUp.RunAsync);
         _server.StateReplaced += Leader.Trigger;
         Leader.Start();
     }

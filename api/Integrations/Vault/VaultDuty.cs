@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.State;
 using Praetor.Runtime;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Server;
@@ -13,17 +14,19 @@ namespace Praetor.Api.Integrations.Vault;
 /// <param name="log">Log.</param>
 internal sealed class VaultDuty(ServerRuntime server, VaultAuthority vault, AuthorityControl control, TimeProvider time, ILogger log)
 {
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(2);
-
     private string _restore = server.Root.LastRestore;
     private long _index;
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(s_period, time);
-        while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false))
+        var rounds = new DutyRounds(server, time, WatchTable.CertificateAuthority);
+        while (true)
+        {
+            List<Task> events = rounds.NextEvents();
             await LookAsync(cancellation).ConfigureAwait(false);
+            await Task.WhenAny(events).WaitAsync(cancellation).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Acts once on each change of the authority.</summary>

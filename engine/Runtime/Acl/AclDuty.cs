@@ -3,7 +3,6 @@ using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Server;
-using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Acl;
 
@@ -19,7 +18,8 @@ public sealed class AclDuty(ServerRuntime server, string initialManagement, Time
     /// <summary>Tokens that one command deletes.</summary>
     private const int MaxTogether = 1000;
 
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
+    /// <summary>When the configured management token was last looked for. Once deleted, it stays away until either changes.</summary>
+    private (long? Term, string Restore) _managedAt = (null, "");
 
     /// <summary>False in other datacenters, which copy everything but their local tokens.</summary>
     public bool IsPrimary { get; init; } = true;
@@ -30,61 +30,60 @@ public sealed class AclDuty(ServerRuntime server, string initialManagement, Time
     /// <summary>Called when the configured management token has been created.</summary>
     public Action? Bootstrapped { get; init; }
 
+    /// <summary>Called after each round that has tried to write all that was missing.</summary>
+    public Action? Finished { get; init; }
+
     /// <summary>Waits until this server has what the first leader creates, at most for the hold time.</summary>
     public static Task UntilSetUpAsync(ServerRuntime server, CancellationToken cancellation) =>
         server.Writes.WaitForStateAsync(static root => root.Acl.IsSetUp, cancellation);
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        using WatchTicket policies = server.Watches.Register(WatchTopic.Table(WatchTable.AclPolicies));
-        Task change = Task.CompletedTask;
-        while (true)
-        {
-            // A new leader begins at once: agents wait for their tokens. A restore may have removed everything.
-            Task leadershipChange = server.NextLeadershipChange;
-            if (change.IsCompleted)
-                change = policies.WaitAsync(s_period, cancellation).AsTask();
-            if (server.IsReadyLeader && server.Root.FeatureLevel >= FeatureLevel.AccessControl)
-                await WriteMissingAsync().ConfigureAwait(false);
-            await Task.WhenAny(leadershipChange, change).ConfigureAwait(false);
-            cancellation.ThrowIfCancellationRequested();
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) =>
+        new DutyRounds(server, time, WatchTable.AclPolicies, WatchTable.AclTokens).RunAsync(WriteMissingAsync, cancellation);
 
-    private async Task WriteMissingAsync()
+    /// <summary>False after a failure, and while a token may expire: no event tells that the wall clock has reached its end.</summary>
+    private async Task<bool> WriteMissingAsync()
     {
+        if (server.Root.FeatureLevel < FeatureLevel.AccessControl)
+            return true;
         try
         {
-            bool isNew = server.Root.Acl.BootstrapIndex == 0;
-            foreach (CommandBuffer command in Missing(server.Root.Acl))
+            bool isNew = server.Root.Acl.BootstrapIndex == 0, isWritten = true;
+            (long?, string) now = (server.ReadyTerm, server.Root.LastRestore);
+            foreach (CommandBuffer command in Missing(server.Root.Acl, isFirst: now != _managedAt))
             {
                 CommandResult result = await server.Writes.ProposeAsLeaderAsync(command).ConfigureAwait(false);
                 if (result.Refusal is { } refusal)
                     AclLog.NotWritten(log, refusal);
+                isWritten &= result.Refusal is null;
             }
 
+            if (isWritten)
+                _managedAt = now;
             if (isNew && server.Root.Acl.BootstrapIndex != 0)
                 Bootstrapped?.Invoke();
+            Finished?.Invoke();
+            return isWritten && !server.Root.Acl.Expiring().Any();
         }
         catch (Exception lost) when (FailedWrite.CanRetry(lost))
         {
-            // The next round, or the next leader, will retry.
+            return false;
         }
     }
 
-    private IEnumerable<CommandBuffer> Missing(AclTables tables)
+    private IEnumerable<CommandBuffer> Missing(AclTables tables, bool isFirst)
     {
         DateTimeOffset now = time.GetUtcNow();
         string[] expired = [.. tables.Expiring().TakeWhile(token => token.IsExpired(now)).Take(MaxTogether).Select(static token => token.AccessorId)];
-        return [.. IsPrimary ? MissingOfPrimary(tables, now) : [], .. expired.Length > 0 ? [new DeleteTokens(expired).Encode()] : Array.Empty<CommandBuffer>()];
+        return [.. IsPrimary ? MissingOfPrimary(tables, now, isFirst) : [],
+            .. expired.Length > 0 ? [new DeleteTokens(expired).Encode()] : Array.Empty<CommandBuffer>()];
     }
 
     /// <summary>
     /// The management policy comes first, so that its token never exists without rights. The read-only policy comes last: a restore
     /// and a bootstrap wait for it.
     /// </summary>
-    private IEnumerable<CommandBuffer> MissingOfPrimary(AclTables tables, DateTimeOffset now)
+    private IEnumerable<CommandBuffer> MissingOfPrimary(AclTables tables, DateTimeOffset now, bool isFirst)
     {
         if (MissingPolicy(tables, AclBuiltIn.GlobalManagement) is { } management)
             yield return management.Encode();
@@ -93,7 +92,7 @@ public sealed class AclDuty(ServerRuntime server, string initialManagement, Time
         bool isNew = tables.BootstrapIndex == 0;
         foreach (CommandBuffer command in isNew ? InitialToken.Commands(InitialTokens, tables, now) : [])
             yield return command;
-        if (initialManagement.Length > 0 && tables.FindSecret(initialManagement) is null)
+        if (isFirst && initialManagement.Length > 0 && tables.FindSecret(initialManagement) is null)
         {
             var token = new AclToken
             {

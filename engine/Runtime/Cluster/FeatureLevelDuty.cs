@@ -12,52 +12,39 @@ namespace Praetor.Runtime.Cluster;
 /// </summary>
 public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory directory, string ownId, TimeProvider time, ILogger log)
 {
-    /// <summary>Short, because the first writes of a new cluster wait for the level.</summary>
-    private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(200);
-
+    private readonly DutyRounds _rounds = new(server, time);
     private readonly Lock _gate = new();
-    private Task _raising = Task.CompletedTask;
+    private Task<bool> _raising = Task.FromResult(true);
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            Task leadershipChange = server.NextLeadershipChange;
-            if (server.IsReadyLeader)
-                await RaiseAsync().ConfigureAwait(false);
-            try
-            {
-                TimeSpan limit = server.Root.FeatureLevel < FeatureLevel.Usual ? s_period : Timeout.InfiniteTimeSpan;
-                await leadershipChange.WaitAsync(limit, time, cancellation).ConfigureAwait(false);
-            }
-            catch (TimeoutException)
-            {
-                // Check again.
-            }
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) => _rounds.RunAsync(RaiseAsync, cancellation);
 
-    /// <summary>Raises the level now, as far as all servers support it. Callers at the same time share one attempt.</summary>
-    public Task RaiseAsync()
+    /// <summary>Looks again, because gossip has news of a server.</summary>
+    public void OnServerChanged() => _rounds.Wake();
+
+    /// <summary>
+    /// Raises the level now, as far as all servers support it; false if the write has failed. Callers at the same time share one attempt.
+    /// </summary>
+    public Task<bool> RaiseAsync()
     {
         lock (_gate)
             return _raising = _raising.IsCompleted ? TryRaiseAsync() : _raising;
     }
 
-    private async Task TryRaiseAsync()
+    private async Task<bool> TryRaiseAsync()
     {
         int level = server.Status.Servers.Min(LevelOf);
         if (level <= server.Root.FeatureLevel)
-            return;
+            return true;
         try
         {
             await server.Writes.ProposeAsLeaderAsync(new SetFeatureLevel(level).Encode()).ConfigureAwait(false);
             FeatureLevelLog.Raised(log, level);
+            return true;
         }
         catch (Exception lost) when (FailedWrite.CanRetry(lost))
         {
-            // The next check, or the next leader, will retry.
+            return false;
         }
     }
 

@@ -8,8 +8,6 @@ namespace Praetor.Runtime.Cluster;
 /// <summary>Duty of the leader: puts the size of the history from its configuration into force, because all servers must keep the same versions.</summary>
 public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvider time, ILogger log)
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
-
     private readonly Lock _gate = new();
     private Task<bool> _setting = Task.FromResult(false);
     private Task _starting = Task.CompletedTask;
@@ -28,16 +26,7 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
     }
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            Task leadershipChange = server.NextLeadershipChange;
-            bool isDone = !server.IsReadyLeader || await SetAsync().ConfigureAwait(false);
-            await leadershipChange.WaitAsync(isDone ? Timeout.InfiniteTimeSpan : s_pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellation.ThrowIfCancellationRequested();
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) => new DutyRounds(server, time).RunAsync(SetAsync, cancellation);
 
     /// <summary>Tries once per term, and again when the level is in force. Writes do not wait for a server that lacks the level.</summary>
     private Task StartOnceAsync(FeatureLevelDuty levels)
@@ -59,7 +48,7 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
         await SetAsync().ConfigureAwait(false);
     }
 
-    /// <summary>True if the size is in force. Callers at the same time share one attempt.</summary>
+    /// <summary>False if the write has failed. Callers at the same time share one attempt.</summary>
     private Task<bool> SetAsync()
     {
         lock (_gate)
@@ -72,7 +61,7 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
         if (before == maxBytes)
             return true;
         if (server.Root.FeatureLevel < FeatureLevel.History)
-            return false;
+            return true;
         try
         {
             await server.Writes.ProposeAsLeaderAsync(new LimitHistory(maxBytes).Encode()).ConfigureAwait(false);

@@ -49,6 +49,9 @@ public sealed record LeaderDutyDependencies
     /// <summary>Tells which members are servers. Null if all claims count.</summary>
     public VerifiedServers? Verified { get; init; }
 
+    /// <summary>Called when a member that claims to be a server has changed. Optional; must not block.</summary>
+    public Action? ServerChanged { get; init; }
+
     /// <summary>Records the duration of each pass and each member. Optional.</summary>
     public Meter? Meter { get; init; }
 }
@@ -130,6 +133,8 @@ public sealed class LeaderDuties : IAsyncDisposable
         // A reaped member is no longer in the member list, so remember it here. Other servers than the leader would only collect them.
         if (change.Kind == MemberChangeKind.Reaped && _parts.Term() is not null)
             _departed.Enqueue(change.Member);
+        if (change.Member.Tags.GetValueOrDefault("role") == "consul")
+            _parts.ServerChanged?.Invoke();
         _wake.Writer.TryWrite(true);
     }
 

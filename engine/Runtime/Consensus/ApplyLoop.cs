@@ -69,6 +69,9 @@ internal sealed class ApplyLoop : LoopThread
         _history.Add(new KvEpoch(_root, null), _root.Index, [], NowMs);
     }
 
+    /// <summary>Wakes the duties.</summary>
+    public StateSignals Signals { get; } = new();
+
     /// <summary>Metrics. Optional; set before the start.</summary>
     public ServerMeters? Meters { get; set; }
 
@@ -238,6 +241,7 @@ internal sealed class ApplyLoop : LoopThread
             ForgetOldRootsIfShort();
         Volatile.Write(ref _root, root);
         _watches.Publish(_changes);
+        Signals.Raise(root.FeatureLevel, Servers, _changes);
         _onChanged(_changes);
     }
 

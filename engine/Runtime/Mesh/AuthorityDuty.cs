@@ -23,10 +23,12 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
     private const int ExpectedFailures = 4;
 
     private static readonly TimeSpan s_period = TimeSpan.FromHours(1);
-    private static readonly TimeSpan s_untilSupported = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Completes when the primary datacenter has another root. Null in the primary.</summary>
     public Func<CancellationToken, Task>? NextRoot { get; init; }
+
+    /// <summary>Called when the authority exists, or its settings are refused.</summary>
+    public Action? Finished { get; set; }
 
     /// <summary>Longest pause between two attempts.</summary>
     public TimeSpan LongestPause { get; init; } = TimeSpan.FromSeconds(256);
@@ -49,14 +51,20 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
         var backoff = new Backoff(TimeSpan.FromSeconds(2), LongestPause);
         int failures = 0;
         var replaced = new ChangeSignal();
+        var rounds = new DutyRounds(server, time);
         server.StateReplaced += replaced.Raise;
         while (true)
         {
             Task leadershipChange = server.NextLeadershipChange, restore = replaced.Next;
+            List<Task> events = rounds.NextEvents();
+            if (server.Root.FeatureLevel < FeatureLevel.Mesh)
+            {
+                await Task.WhenAny(events).WaitAsync(cancellation).ConfigureAwait(false);
+                continue;
+            }
+
             TimeSpan wait = s_period;
-            if (server.IsReadyLeader && server.Root.FeatureLevel < FeatureLevel.Mesh)
-                wait = s_untilSupported;
-            else if (server.IsReadyLeader && await WorkAsync(cancellation).ConfigureAwait(false) is { } error)
+            if (server.IsReadyLeader && await WorkAsync(cancellation).ConfigureAwait(false) is { } error)
             {
                 wait = backoff.After(++failures);
                 if (NextRoot is not null && failures <= ExpectedFailures)
@@ -85,15 +93,18 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
     {
         try
         {
-            if (server.Root.CertificateAuthority.Configuration is null)
+            bool isNew = server.Root.CertificateAuthority.Configuration is null;
+            if (isNew)
                 await control.ConfigureAsync(stored => stored ?? first, "", cancellation).ConfigureAwait(false);
-            else
+            Finished?.Invoke();
+            if (!isNew)
                 await control.MaintainAsync(cancellation).ConfigureAwait(false);
             Warn();
             return null;
         }
         catch (AuthorityRefusedException refused)
         {
+            Finished?.Invoke();
             return refused.Message;
         }
         catch (Exception lost) when (FailedWrite.CanRetry(lost))

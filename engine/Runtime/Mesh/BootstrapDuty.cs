@@ -15,30 +15,21 @@ namespace Praetor.Runtime.Mesh;
 /// <param name="log">Log.</param>
 public sealed class BootstrapDuty(ServerRuntime server, Func<IReadOnlyList<ConfigEntry>> entries, TimeProvider time, ILogger log)
 {
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
-
     private readonly EntryWrites _writes = new(server);
+    private long? _doneTerm;
+
+    /// <summary>Called when this leader has tried to write each entry.</summary>
+    public Action? Finished { get; init; }
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        long? doneTerm = null;
-        while (true)
-        {
-            Task leadershipChange = server.NextLeadershipChange;
-            long? term = server.ReadyTerm;
-            if (term is not null && term != doneTerm && server.Root.FeatureLevel >= FeatureLevel.Mesh && await TryWriteAsync(cancellation).ConfigureAwait(false))
-                doneTerm = term;
-            // Without the feature level, or after a failure, try again soon.
-            TimeSpan wait = term is not null && term != doneTerm ? s_period : Timeout.InfiniteTimeSpan;
-            await leadershipChange.WaitAsync(wait, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellation.ThrowIfCancellationRequested();
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) =>
+        new DutyRounds(server, time).RunAsync(() => TryWriteAsync(cancellation), cancellation);
 
     /// <summary>Returns false if this server cannot write at the moment.</summary>
     private async Task<bool> TryWriteAsync(CancellationToken cancellation)
     {
+        if (server.ReadyTerm is not { } term || term == _doneTerm || server.Root.FeatureLevel < FeatureLevel.Mesh)
+            return true;
         try
         {
             foreach (ConfigEntry entry in entries())
@@ -49,6 +40,8 @@ public sealed class BootstrapDuty(ServerRuntime server, Func<IReadOnlyList<Confi
                     MeshLog.EntryNotWritten(log, entry.Kind.Name, entry.Name, refusal);
             }
 
+            _doneTerm = term;
+            Finished?.Invoke();
             return true;
         }
         catch (Exception lost) when (FailedWrite.CanRetry(lost))

@@ -12,52 +12,48 @@ namespace Praetor.Runtime.Mesh;
 /// </summary>
 public sealed class VirtualRangeDuty(ServerRuntime server, VirtualRange? ipv4, VirtualRange? ipv6, TimeProvider time, ILogger log)
 {
-    /// <summary>A restore may bring other ranges at any time.</summary>
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
-
     /// <summary>A new cluster agrees on the feature level just after its first election.</summary>
     private const int QuietRounds = 10;
 
     private int _roundsWithoutLevel;
     private bool _wasFull;
 
-    /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            Task leadershipChange = server.NextLeadershipChange;
-            if (server.IsReadyLeader)
-                await WorkAsync(server.Root).ConfigureAwait(false);
-            await leadershipChange.WaitAsync(s_period, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellation.ThrowIfCancellationRequested();
-        }
-    }
+    /// <summary>Called when the ranges are in force, or the servers have agreed on a level without them.</summary>
+    public Action? Finished { get; init; }
 
-    private async Task WorkAsync(StateRoot root)
+    /// <summary>Runs until cancelled.</summary>
+    public Task RunAsync(CancellationToken cancellation) =>
+        new DutyRounds(server, time, WatchTable.VirtualIps).RunAsync(() => WorkAsync(server.Root), cancellation);
+
+    /// <summary>False if the write has failed, or the warning of a missing level is still to come.</summary>
+    private async Task<bool> WorkAsync(StateRoot root)
     {
         VirtualIps given = root.Catalog.VirtualIps;
         var wanted = new VirtualRanges(ipv4 ?? given.Ranges.IPv4, ipv6 ?? given.Ranges.IPv6);
         VirtualRange smaller = wanted.IPv4.Capacity < wanted.IPv6.Capacity ? wanted.IPv4 : wanted.IPv6;
         if (!_wasFull && (_wasFull = given.Last > smaller.Capacity))
             VirtualRangeLog.Full(log, smaller.Text);
+        if (wanted == given.Ranges || root.FeatureLevel is > 0 and < FeatureLevel.Consul2)
+            Finished?.Invoke();
         if (wanted == given.Ranges)
-            return;
+            return true;
         if (root.FeatureLevel < FeatureLevel.Consul2)
         {
             if (++_roundsWithoutLevel == QuietRounds)
                 VirtualRangeLog.Waits(log, FeatureLevel.Refusal(FeatureLevel.Consul2, root.FeatureLevel));
-            return;
+            return _roundsWithoutLevel >= QuietRounds;
         }
 
         try
         {
             await server.Writes.ProposeAsLeaderAsync(new SetVirtualRanges(wanted).Encode()).ConfigureAwait(false);
             VirtualRangeLog.Moved(log, wanted.IPv4.Text, wanted.IPv6.Text);
+            Finished?.Invoke();
+            return true;
         }
         catch (Exception lost) when (FailedWrite.CanRetry(lost))
         {
-            // The next round tries again.
+            return false;
         }
     }
 }

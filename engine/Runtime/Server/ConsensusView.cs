@@ -30,6 +30,7 @@ internal readonly struct HoldTime(TimeProvider time, TimeSpan length)
 internal sealed class ConsensusView(ServerOptions options, TimeProvider time, ApplyLoop apply, ConsensusPosition start, Func<Exception?> deathCause, CancellationToken stopping)
 {
     private ConsensusPosition _now = start;
+    private volatile ServerSetUp? _setUp;
 
     public ConsensusPosition Now => Volatile.Read(ref _now);
 
@@ -50,6 +51,12 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
 
     /// <summary>Raised after each applied batch, and when the server stops.</summary>
     public ChangeSignal Applied { get; } = new();
+
+    /// <inheritdoc cref="ApplyLoop.Signals"/>
+    public StateSignals Signals => apply.Signals;
+
+    /// <summary>What the first requests wait for; null once they need not.</summary>
+    public ServerSetUp? SetUp { get => _setUp; set => _setUp = value; }
 
     /// <summary>The current term if this server leads and has applied an entry of its own term; otherwise null.</summary>
     public long? ReadyTerm => Now is { Role: RaftRole.Leader } now && Root.Index >= now.TermStartIndex ? now.Term : null;

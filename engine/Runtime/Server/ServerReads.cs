@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime.Consensus;
@@ -36,10 +37,12 @@ internal sealed class ServerReads
     }
 
     /// <inheritdoc cref="ServerRuntime.IsFresh"/>
-    public bool IsFresh => MayReadAtOnce(ReadConsistency.Default);
+    public bool IsFresh => _consensus.SetUp is null && MayReadAtOnce(ReadConsistency.Default);
 
     /// <inheritdoc cref="ServerRuntime.HasHadLeader"/>
-    public bool HasHadLeader => _wasConfirmed || (_hasHeardOfLeader && _consensus.Root.Index >= _recoveredIndex);
+    public bool HasHadLeader => _consensus.SetUp is null && HasState;
+
+    private bool HasState => _wasConfirmed || (_hasHeardOfLeader && _consensus.Root.Index >= _recoveredIndex);
 
     /// <summary>Updates the facts about consensus after each Raft turn. Called by the Raft loop.</summary>
     public void Publish(in ReadFacts known)
@@ -50,18 +53,40 @@ internal sealed class ServerReads
     }
 
     /// <inheritdoc cref="ServerRuntime.ReadAsync"/>
-    public ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation)
-    {
-        _consensus.ThrowIfStopped();
-        // Before its first leader, a server's state is empty, or that of an old snapshot. It must not answer (gossip-raft 8).
-        if (consistency == ReadConsistency.Stale && HasHadLeader)
-            return ValueTask.FromResult(_consensus.Root);
-        return MayReadAtOnce(consistency) ? ValueTask.FromResult(_consensus.Root) : ReadConfirmedAsync(consistency, cancellation);
-    }
+    public ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation) =>
+        _consensus.SetUp is { HoldsCaller: true } setUp
+            ? ReadAfterAsync(setUp, consistency, cancellation)
+            : ReadNowAsync(consistency, cancellation);
 
     /// <summary>Returns the index that a follower must have applied before reading.</summary>
     /// <exception cref="NotLeaderException">This server does not lead.</exception>
-    public Task<long> LeadersIndexAsync(ReadConsistency consistency) => _gate.LeadersIndexAsync(consistency, _raftLoop.NowMs) ?? throw new NotLeaderException();
+    public Task<long> LeadersIndexAsync(ReadConsistency consistency) =>
+        _consensus.SetUp is { } setUp && _consensus.Now.Role == RaftRole.Leader
+            ? LeadersIndexAfterAsync(setUp, consistency)
+            : _gate.LeadersIndexAsync(consistency, _raftLoop.NowMs) ?? throw new NotLeaderException();
+
+    private async Task<long> LeadersIndexAfterAsync(ServerSetUp setUp, ReadConsistency consistency)
+    {
+        await setUp.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        return await LeadersIndexAsync(consistency).ConfigureAwait(false);
+    }
+
+    private async ValueTask<StateRoot> ReadAfterAsync(ServerSetUp setUp, ReadConsistency consistency, CancellationToken cancellation)
+    {
+        // Without a leader nothing is set up, and the read fails as any other.
+        await ReadNowAsync(consistency, cancellation).ConfigureAwait(false);
+        await setUp.WaitAsync(cancellation).ConfigureAwait(false);
+        return await ReadNowAsync(consistency, cancellation).ConfigureAwait(false);
+    }
+
+    private ValueTask<StateRoot> ReadNowAsync(ReadConsistency consistency, CancellationToken cancellation)
+    {
+        _consensus.ThrowIfStopped();
+        // Before its first leader, a server's state is empty, or that of an old snapshot. It must not answer (gossip-raft 8).
+        if (consistency == ReadConsistency.Stale && HasState)
+            return ValueTask.FromResult(_consensus.Root);
+        return MayReadAtOnce(consistency) ? ValueTask.FromResult(_consensus.Root) : ReadConfirmedAsync(consistency, cancellation);
+    }
 
     private bool MayReadAtOnce(ReadConsistency consistency) => _gate.TryGetIndex(consistency, _raftLoop.NowMs, out long index) && _consensus.Root.Index >= index;
 

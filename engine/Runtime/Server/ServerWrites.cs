@@ -96,10 +96,18 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     /// <summary>As <see cref="ProposeHere"/>, unless a limit of the state refuses the command.</summary>
     public ValueTask<CommandResult> ProposeWithinLimits(CommandBuffer command)
     {
+        if (consensus.SetUp is { HoldsCaller: true } setUp)
+            return ProposeAfterAsync(setUp, command);
         ValueTask<string?> refusal = RefusalAsync(command, 0);
         return !refusal.IsCompletedSuccessfully ? ProposeUnlessRefusedAsync(command, refusal)
             : refusal.Result is { } text ? new ValueTask<CommandResult>(Refused(text, FailureKind.Limit))
             : ProposeHere(command);
+    }
+
+    private async ValueTask<CommandResult> ProposeAfterAsync(ServerSetUp setUp, CommandBuffer command)
+    {
+        await setUp.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        return await ProposeWithinLimits(command).ConfigureAwait(false);
     }
 
     private async ValueTask<CommandResult> ProposeUnlessRefusedAsync(CommandBuffer command, ValueTask<string?> refusal) =>

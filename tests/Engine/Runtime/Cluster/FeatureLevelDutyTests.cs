@@ -47,23 +47,29 @@ public sealed class FeatureLevelDutyTests : IAsyncDisposable
     public async Task The_feature_level_rises_when_the_last_server_supports_it()
     {
         _members = [Server("old", level: null)];
-        _ = new FeatureLevelDuty(_leader, new ServerDirectory(() => _members), "new", _time, NullLogger.Instance).RunAsync(_stop.Token);
-        await LookAsync();
-        await UntilItWaitsAsync();
+        FeatureLevelDuty duty = await RunAsync();
         Assert.Equal(0, _leader.Root.FeatureLevel);
 
         _members = [Server("old", level: "1")];
-        await LookAsync();
+        duty.OnServerChanged();
         await AgentHarness.UntilAsync(() => _leader.Root.FeatureLevel == 1, "the level does not rise");
     }
 
     [Fact]
     public async Task A_server_unknown_to_gossip_keeps_the_feature_level_down()
     {
-        _ = new FeatureLevelDuty(_leader, new ServerDirectory(() => _members), "new", _time, NullLogger.Instance).RunAsync(_stop.Token);
-        await LookAsync();
-        await UntilItWaitsAsync();
+        await RunAsync();
         Assert.Equal(0, _leader.Root.FeatureLevel);
+    }
+
+    [Fact]
+    public async Task The_feature_level_rises_when_the_last_old_server_is_removed()
+    {
+        await RunAsync();
+
+        Assert.Null(await _leader.RemoveServerAsync("old", CancellationToken.None));
+
+        await AgentHarness.UntilAsync(() => _leader.Root.FeatureLevel == FeatureLevel.Usual, "the level does not rise");
     }
 
     [Fact]
@@ -82,14 +88,15 @@ public sealed class FeatureLevelDutyTests : IAsyncDisposable
         Assert.True((await deleted).IsApplied);
     }
 
-    /// <summary>Lets the duty look once more.</summary>
-    private async Task LookAsync()
+    /// <summary>Starts the duty and lets it look once. Its clock stands still.</summary>
+    private async Task<FeatureLevelDuty> RunAsync()
     {
-        await UntilItWaitsAsync();
-        _time.Advance(TimeSpan.FromSeconds(2));
+        await AgentHarness.UntilAsync(() => _leader.IsReadyLeader, "no leader");
+        var duty = new FeatureLevelDuty(_leader, new ServerDirectory(() => _members), "new", _time, NullLogger.Instance);
+        _ = duty.RunAsync(_stop.Token);
+        await duty.RaiseAsync();
+        return duty;
     }
-
-    private Task UntilItWaitsAsync() => AgentHarness.UntilAsync(() => _leader.IsReadyLeader && _time.ActiveTimers == 1, "the duty does not wait");
 
     private static Member Server(string id, string? level)
     {
