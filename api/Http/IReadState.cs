@@ -11,6 +11,9 @@ internal interface IReadState
     /// <summary>The newest state.</summary>
     StateRoot Root { get; }
 
+    /// <summary>The index of the keys when the state last got a delivery. In a view, that of the root rises without one.</summary>
+    long KeysIndexAtDelivery => Root.Kv.TableIndex;
+
     /// <summary>Wakes blocking queries.</summary>
     WatchHub Watches { get; }
 

@@ -5,7 +5,7 @@ using Praetor.Core.State.Acl;
 
 namespace Praetor.Api.Http.Acl;
 
-/// <summary>A read of access control. Any change of its table wakes a blocking query (acl 5).</summary>
+/// <summary>A read of access control, at the index of its table (acl 5).</summary>
 internal abstract class AclQuery<T>(Func<AclTables, AclTable<T>> table) : BlockingQuery where T : class, IAclRecord<T>
 {
     public override WatchTopic Topic => WatchTopic.Table(T.Table);
@@ -42,6 +42,8 @@ internal sealed class AclItemQuery<T>(Func<AclTables, AclTable<T>> table, Func<A
     where T : class, IAclRecord<T>
 {
     public override bool IsMissing(StateRoot root) => find(root.Acl) is null;
+
+    public override object? ContentOf(StateRoot root) => find(root.Acl);
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {

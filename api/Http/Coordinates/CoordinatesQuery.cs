@@ -15,6 +15,8 @@ internal sealed class CoordinatesQuery(string? node, string segment) : BlockingQ
 
     public override long IndexOf(StateRoot root) => root.Coordinates.Index;
 
+    public override object? ContentOf(StateRoot root) => node is null ? null : HashOfBody(root);
+
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
         // The table finds hidden nodes, too, because distances are no secret.

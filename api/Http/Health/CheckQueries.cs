@@ -1,6 +1,7 @@
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
+using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 using Praetor.Core.State;
@@ -92,13 +93,33 @@ internal sealed class StateChecksQuery(string state, NodeMetaFilter nodeMeta, Fi
 
     public override DerivedAnswers? Shared(StateRoot root) => Near is null ? root.Catalog.ChecksDerived : null;
 
+    /// <summary>Most changes concern passing checks, and so not those who watch the few others. All of these share one search.</summary>
+    public override object? ContentOf(StateRoot root)
+    {
+        if (state is not (CheckStatus.Warning or CheckStatus.Critical) || !nodeMeta.IsEmpty || Near is not null)
+            return null;
+        string key = $"content of {state}";
+        DerivedAnswers shared = root.Catalog.ChecksDerived;
+        return shared.Find<object>(key) ?? shared.Keep<object>(key, Fnv64.Of(CompactJson.BytesOf(Write)));
+
+        void Write(GoJsonWriter json)
+        {
+            json.BeginArray();
+            foreach (CheckRecord check in root.Catalog.Checks().Where(IsInState))
+                CatalogJson.HealthCheck(json, check);
+            json.EndArray();
+        }
+    }
+
+    private bool IsInState(CheckRecord check) => _isAny || string.Equals(check.Status, state, StringComparison.OrdinalIgnoreCase);
+
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
         json.BeginArray();
         IEnumerable<CheckRecord> checks = root.Catalog.Checks();
         foreach (CheckRecord check in Near?.Apply(root, checks, static check => check.Node) ?? checks)
         {
-            if ((_isAny || string.Equals(check.Status, state, StringComparison.OrdinalIgnoreCase))
+            if (IsInState(check)
                 && (nodeMeta.IsEmpty || nodeMeta.Matches(root.Catalog.FindNode(check.Node)))
                 && filter.Matches(check))
                 CatalogJson.HealthCheck(json, check);

@@ -6,8 +6,8 @@ namespace Praetor.Api.Http.Kv;
 
 /// <summary>
 /// Runs the blocking queries for lists of keys. A wait on a prefix without keys also ends when a neighbour changes (http-core 2.3): Spring
-/// waits on its folders one after the other, and needs that to reach the next. A client that comes back with the index of such an answer
-/// gets the next a second later at the earliest. Thread-safe.
+/// waits on its folders one after the other, and needs that to reach the next. A client that comes straight back with the index of an
+/// answer gets the next a second later at the earliest, and none for other keys, although they raise the index. Thread-safe.
 /// </summary>
 internal sealed class KvListWaits
 {
@@ -26,21 +26,27 @@ internal sealed class KvListWaits
     {
         TimeProvider time = request.Services.Time;
         QueryOptions options = request.ReadOptions;
-        long endedAt = Volatile.Read(ref EndedAt[SlotOf(read.Prefix, options.Index)]);
-        TimeSpan quiet = endedAt == 0 ? TimeSpan.Zero : s_period - time.GetElapsedTime(endedAt);
+        long arrived = time.GetTimestamp(), endedAt = Volatile.Read(ref EndedAt[SlotOf(read.Prefix, options.Index)]);
+        TimeSpan quiet = endedAt == 0 ? TimeSpan.Zero : s_period - time.GetElapsedTime(endedAt, arrived);
+        StateRoot root = await AwaitChangeAsync(request, read, isBack: quiet > TimeSpan.Zero).ConfigureAwait(false);
+        quiet = (quiet < options.Wait ? quiet : options.Wait) - time.GetElapsedTime(arrived);
         if (quiet > TimeSpan.Zero)
-        {
-            quiet = quiet < options.Wait ? quiet : options.Wait;
-            await BlockingQueryRunner.ReadAsync(request, new OwnKeysRead(read), options with { Wait = quiet }).ConfigureAwait(false);
-            options = options with { Wait = options.Wait - quiet };
-        }
-
-        // A view has no neighbours. Its server wakes it for them.
-        WatchableQuery awaited = request.State is ServerState ? new NeighboursRead(read) : read;
-        StateRoot root = await BlockingQueryRunner.ReadAsync(request, awaited, options).ConfigureAwait(false);
+            root = await BlockingQueryRunner.ReadAsync(request, new OwnKeysRead(read), options with { Wait = quiet }).ConfigureAwait(false);
         if (read.IndexOf(root) > options.Index && KvNeighbours.IsUnused(root.Kv, read.Prefix))
             Volatile.Write(ref EndedAt[SlotOf(read.Prefix, read.IndexOf(root))], time.GetTimestamp());
         return root;
+    }
+
+    private static ValueTask<StateRoot> AwaitChangeAsync(ApiRequest request, KvPrefixRead read, bool isBack)
+    {
+        QueryOptions options = request.ReadOptions;
+        // A view has no neighbours. Its server wakes it for them.
+        if (request.State is not ServerState)
+            return BlockingQueryRunner.ReadAsync(request, isBack ? new DeliveredRead(read, request.State) : read, options);
+        KvTable now = request.State.Root.Kv;
+        if (isBack && KvNeighbours.IsUnused(now, read.Prefix) && !KvNeighbours.MayHaveChanged(now, read.Prefix, options.Index))
+            options = options with { Index = Math.Max(options.Index, now.TableIndex) };
+        return BlockingQueryRunner.ReadAsync(request, new NeighboursRead(read), options);
     }
 
     private int SlotOf(byte[] prefix, long index)
@@ -55,6 +61,14 @@ internal sealed class KvListWaits
         public override WatchTopic Topic => read.Topic;
 
         public override long IndexOf(StateRoot root) => KvNeighbours.IsUnused(root.Kv, read.Prefix) ? 0 : read.IndexOf(root);
+    }
+
+    private sealed class DeliveredRead(KvPrefixRead read, IReadState view) : WatchableQuery
+    {
+        public override WatchTopic Topic => read.Topic;
+
+        public override long IndexOf(StateRoot root) =>
+            KvNeighbours.IsUnused(root.Kv, read.Prefix) ? view.KeysIndexAtDelivery : read.IndexOf(root);
     }
 
     private sealed class NeighboursRead(KvPrefixRead read) : WatchableQuery

@@ -82,6 +82,8 @@ public static class FederationStateEndpoints
 
         public override long IndexOf(StateRoot root) => root.FederationStates.Index;
 
+        public override object ContentOf(StateRoot root) => HashOfBody(root);
+
         public override ReadOutcome Render(StateRoot root, GoJsonWriter json) => render(root, json);
     }
 }

@@ -24,6 +24,8 @@ internal sealed class DefinitionsQuery(string? id) : BlockingQuery
 
     public override long IndexOf(StateRoot root) => root.Queries.Index;
 
+    public override object? ContentOf(StateRoot root) => id is null ? null : HashOfBody(root);
+
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
         json.BeginArray();

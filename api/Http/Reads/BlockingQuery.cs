@@ -1,4 +1,5 @@
 using Praetor.Core.Acl;
+using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 
@@ -73,4 +74,7 @@ public abstract class BlockingQuery : WatchableQuery
 
     /// <summary>True if the endpoint supports <c>?cached</c> (http-core 3) and sends X-Cache.</summary>
     public virtual bool Cacheable => false;
+
+    /// <summary>A hash of the body, as <see cref="WatchableQuery.ContentOf"/> of a short answer whose topic covers a whole table.</summary>
+    protected object HashOfBody(StateRoot root) => Fnv64.Of(CompactJson.BytesOf(json => Render(root, json)));
 }

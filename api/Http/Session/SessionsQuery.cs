@@ -17,6 +17,8 @@ internal sealed class SessionsQuery(string? id, string? node) : BlockingQuery
 
     public override long IndexOf(StateRoot root) => root.Sessions.Index;
 
+    public override object? ContentOf(StateRoot root) => id is null && node is null ? null : HashOfBody(root);
+
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
         json.BeginArray();

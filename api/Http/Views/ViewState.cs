@@ -37,6 +37,8 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
     /// <summary>Time since a leader stood behind the content; zero while one does.</summary>
     public TimeSpan Age => AgeOf(_content);
 
+    public long KeysIndexAtDelivery => _content.KeysIndexAtDelivery;
+
     public StateRoot Root => Take(view.Content).Root;
 
     public WatchHub Watches => views.Watches;

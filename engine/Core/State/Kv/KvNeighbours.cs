@@ -3,6 +3,9 @@ namespace Praetor.Core.State.Kv;
 /// <summary>The keys whose changes end a wait on a prefix that has none of its own (http-core 2.3). Pure.</summary>
 public static class KvNeighbours
 {
+    /// <summary>A request must not cost as much as a large folder beside its own.</summary>
+    private const int MaxExamined = 4096;
+
     /// <summary>True if a prefix has neither keys nor deletions of its own. Its index is then that of the whole table.</summary>
     public static bool IsUnused(KvTable table, byte[] prefix)
     {
@@ -23,6 +26,22 @@ public static class KvNeighbours
         }
 
         return prefix[..shared];
+    }
+
+    /// <summary>True if a neighbour has changed after an index, or if there are too many to tell.</summary>
+    public static bool MayHaveChanged(KvTable table, byte[] prefix, long index)
+    {
+        if (table.TableIndex <= index)
+            return false;
+        byte[] shared = PrefixOf(table, prefix);
+        var keys = table.Entries.Scan(shared).GetEnumerator();
+        for (int count = 0; keys.MoveNext(); count++)
+        {
+            if (count == MaxExamined)
+                return true;
+        }
+
+        return table.PrefixIndex(shared) > index;
     }
 
     private static bool HasKeys(KvTable table, byte[] prefix) => table.Entries.Scan(prefix).GetEnumerator().MoveNext();

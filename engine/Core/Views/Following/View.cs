@@ -79,6 +79,9 @@ public readonly struct ViewContent
     /// <summary>False while no stream brings its changes.</summary>
     public bool IsCurrent => _held.LeftAt is null;
 
+    /// <summary>The index of the table of keys when the server last sent something for this view.</summary>
+    public long KeysIndexAtDelivery => _held.KeysIndex;
+
     /// <summary>The same object for as long as head and rows are the same.</summary>
     public object Version => _held.Rows;
 
@@ -91,8 +94,9 @@ public readonly struct ViewContent
 /// <summary>What an agent has of a view. Immutable.</summary>
 /// <param name="Rows">Head and rows.</param>
 /// <param name="Rights">The rights that selected them.</param>
+/// <param name="KeysIndex">The index of the table of keys at its last delivery.</param>
 /// <param name="LeftAt">The progress when its changes stopped coming; null while they come.</param>
-internal sealed record HeldView(ViewRows Rows, ViewRights Rights, Progress? LeftAt = null);
+internal sealed record HeldView(ViewRows Rows, ViewRights Rights, long KeysIndex, Progress? LeftAt = null);
 
 /// <summary>All views of an agent after one delivery, so that readers see a delivery whole or not at all. Immutable.</summary>
 internal sealed record HeldViews(ImmutableSortedDictionary<View, HeldView> ByView, Progress Progress)

@@ -107,7 +107,7 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
         };
         ViewRows rows = held?.Rows ?? (view.Follower.IsRelay ? ViewRows.Encoded(rights) : ViewRows.Empty(view.Topic));
         rows = rows.Apply(ref reader, replaced, view.ChangedKeys);
-        Put(view, new HeldView(rows, rights));
+        Put(view, new HeldView(rows, rights, Math.Max(Progress.Tables.Kv.Entries, Progress.Tables.Kv.Tombstones)));
         if (rows.Bytes > budget.MaxBytes / 2)
             End(view, ViewEnd.TooLarge);
         else if (held is null && rows.Head.Index == 0 && !view.HasWaiters)

@@ -49,6 +49,25 @@ public sealed class KvListWaitTests
     }
 
     [Theory]
+    [InlineData("config/flags/?recurse", "other/a")]
+    [InlineData("config/flags/?keys", "config/shop/data")]
+    public async Task A_watcher_that_comes_straight_back_sleeps_on_although_other_keys_raise_the_index(string read, string earlier)
+    {
+        await using TestServer server = await StartAsync();
+        long index = (await server.GetAsync($"/v1/kv/{read}")).Index;
+        await server.PutAsync($"/v1/kv/{earlier}", "2");
+        index = (await server.GetAsync($"/v1/kv/{read}&index={index}")).Index;
+        await server.PutAsync("/v1/kv/other/a", "3");
+        Task<Reply> waiting = server.GetAsync($"/v1/kv/{read}&index={index}");
+        await server.WaitForWaitersAsync(2);
+
+        _time.Advance(TimeSpan.FromSeconds(2));
+        await server.PutAsync("/v1/kv/config/flags/new", "1");
+
+        Assert.Equal(200, (await waiting).Status);
+    }
+
+    [Theory]
     [InlineData("config/")]
     [InlineData("")]
     public async Task A_neighbour_ends_a_wait_after_a_recursive_delete_of_a_parent(string parent)
@@ -82,6 +101,20 @@ public sealed class KvListWaitTests
 
         long changed = (await cluster.Server.GetAsync("/v1/kv/config/shop/data")).Index;
         Assert.Equal((404, changed), ((await waiting).Status, (await waiting).Index));
+    }
+
+    [Fact]
+    public async Task A_neighbour_ends_the_wait_of_a_watcher_that_comes_straight_back_to_a_view()
+    {
+        const string Read = "/v1/kv/config/shop,dev/?recurse";
+        await using ViewCluster cluster = await ViewCluster.StartAsync();
+        await cluster.PutAsync("/v1/kv/config/shop/data", "1");
+        long index = (await cluster.FollowAsync($"{Read}&index=1")).Index;
+        Task<Reply> waiting = cluster.Client.GetAsync($"{Read}&index={index}");
+
+        await cluster.PutAsync("/v1/kv/config/shop/data", "2");
+
+        Assert.Equal((await cluster.Server.GetAsync("/v1/kv/config/shop/data")).Index, (await waiting).Index);
     }
 
     private async Task<TestServer> StartAsync()
