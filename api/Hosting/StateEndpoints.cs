@@ -1,5 +1,6 @@
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Config;
+using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http.Acl;
 using Praetor.Api.Http.Catalog;
@@ -45,7 +46,7 @@ internal static class StateEndpoints
         PeeringEndpoints.Map(routes);
         ConfigEntryEndpoints.Map(routes);
         new PreparedQueryEndpoints(Guid.NewGuid).Map(routes);
-        var archives = new ArchiveJobs(context.Time, context.LogOf("agent.server.raft")) { ConfiguredEntries = config.Mesh.Entries.Count };
+        ArchiveJobs archives = KnownCluster.ArchivesOf(context, pools, context.LogOf("agent.server.raft"));
         new SnapshotEndpoints(archives, () => SpoolFile.Create(config.DataDirectory)).Map(routes);
         WatchEndpoints.Map(routes);
         UiEndpoints.Map(routes, config.DefaultIntention, config.Dns.Domains);

@@ -1,10 +1,12 @@
 using System.Globalization;
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
 using Praetor.Core.State;
 using Praetor.Core.State.Restore;
+using Praetor.Runtime.Archives;
 using Praetor.Runtime.Routing;
 using Praetor.Storage;
 
@@ -29,14 +31,27 @@ internal sealed class KnownCluster(string? path, TimeProvider time, ILogger log)
     /// <summary>What the tags of the members say about the state of their servers.</summary>
     public static IEnumerable<Symptom> Judge(IReadOnlyList<Member> members, StateRoot root, int configuredEntries, DateTimeOffset now)
     {
-        List<Member> clients = [.. members.Where(static each => each.Status == MemberStatus.Alive && DatacenterServer.Of(each) is null)];
-        List<Member> witnesses = clients.FindAll(each => IsRecent(each.Tags.GetValueOrDefault(Tag), now));
-        bool isEmpty = witnesses.Count > 0 && UnusedState.IsEmpty(root, configuredEntries);
-        // Single hosts also come from other clusters on purpose.
-        return isEmpty || (root.LastRestore.Length == 0 && witnesses.Count * 2 > clients.Count)
+        List<Member> witnesses = Witnesses(members, now);
+        bool isEmpty = witnesses.Count > 0 && UnusedState.Is(root, configuredEntries);
+        return isEmpty || root.LastRestore.Length == 0
             ? witnesses.Select(each => new Symptom(isEmpty ? SymptomKind.StartedEmpty : SymptomKind.NotRestored, each.Name))
             : [];
     }
+
+    /// <summary>The client agents that knew another cluster, if most did. Single hosts also come from other clusters on purpose.</summary>
+    private static List<Member> Witnesses(IReadOnlyList<Member> members, DateTimeOffset now)
+    {
+        List<Member> clients = [.. members.Where(static each => each.Status == MemberStatus.Alive && DatacenterServer.Of(each) is null)];
+        List<Member> witnesses = clients.FindAll(each => IsRecent(each.Tags.GetValueOrDefault(Tag), now));
+        return witnesses.Count * 2 > clients.Count ? witnesses : [];
+    }
+
+    /// <summary>Makes the jobs for a server's archives, which note whether its client agents knew another cluster.</summary>
+    public static ArchiveJobs ArchivesOf(AgentContext context, GossipPools pools, ILogger log) => new(context.Time, log)
+    {
+        ConfiguredEntries = context.Config.Mesh.Entries.Count,
+        IsReplacement = () => !context.Config.DevMode && Witnesses(pools.LanMembers, context.Time.GetUtcNow()).Count > 0,
+    };
 
     /// <summary>Takes the servers that gossip shows now. Returns the value of the tag; empty for none.</summary>
     public string Observe(IReadOnlyList<DatacenterServer> servers)

@@ -37,6 +37,9 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
     /// <summary>The number of entries in <c>config_entries.bootstrap</c>, which no client has written.</summary>
     public int ConfiguredEntries { get; init; }
 
+    /// <summary>Tells whether the client agents knew another cluster before this one. Optional.</summary>
+    public Func<bool>? IsReplacement { get; init; }
+
     /// <summary>Writes an archive of a root, at the pace of the output. Pass a current root of the server.</summary>
     /// <exception cref="OperationCanceledException">The call was cancelled, or the server is stopping.</exception>
     public Task WriteAsync(ServerRuntime server, StateRoot root, Stream output, CancellationToken cancellation) =>
@@ -53,6 +56,7 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
             ClusterId = server.ClusterId,
             WasRestored = root.LastRestore.Length > 0,
             IsUnused = UnusedState.Is(root, ConfiguredEntries),
+            IsReplacement = IsReplacement?.Invoke() == true,
         };
         SnapshotArchive.Write(root, server.Heap, meta, output, ended, isThrottled: pace is null, pace);
     }
@@ -71,7 +75,7 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         await OnArchiveThreadAsync(server.Consensus, ended =>
         {
             ArchiveState state = Read(server, archive, chosen, ended);
-            Restore(server.Consensus, server.Writes, state, condition, ended);
+            Restore(server, state, condition, ended);
             report = state.Import;
         }, cancellation).ConfigureAwait(false);
         return report;
@@ -84,7 +88,7 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         await OnArchiveThreadAsync(server.Consensus, ended =>
         {
             ArchiveState state = Read(server, archive, chosen, ended);
-            staged = new StagedArchive(Stage(server.Writes, state, IndexMargin, ended), state.Summary.Index, state.Import);
+            staged = new StagedArchive(Stage(server, state, IndexMargin, ended), state.Summary.Index, state.Import);
         }, cancellation).ConfigureAwait(false);
         return staged!;
     }
@@ -102,10 +106,12 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         return ArchiveState.Read(archive, options, now, checksRecords: true, ended);
     }
 
-    private CommitRestore Stage(ServerWrites writes, ArchiveState archive, long margin, CancellationToken ended)
+    private CommitRestore Stage(ServerRuntime server, ArchiveState archive, long margin, CancellationToken ended)
     {
+        ServerWrites writes = server.Writes;
         using var state = new SnapshotPieces(archive.Open(), RestorePieceBytes);
-        string id = Guid.NewGuid().ToString();
+        bool isVain = archive.Summary.IsUnused && archive.Summary.ClusterId == server.ClusterId;
+        string id = Guid.NewGuid() + (isVain ? UnusedState.VainRestore : "");
         Insist(writes, () => new BeginRestore(id, state.HighestIndex + margin).Encode(), ended);
         long pieces = 0;
         for (ReadOnlyMemory<byte> piece; !(piece = state.Next()).IsEmpty; pieces++)
@@ -118,15 +124,15 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         return new CommitRestore(id, pieces);
     }
 
-    private void Restore(
-        ConsensusView consensus, ServerWrites writes, ArchiveState archive, RestoreCondition? condition, CancellationToken ended)
+    private void Restore(ServerRuntime server, ArchiveState archive, RestoreCondition? condition, CancellationToken ended)
     {
+        (ConsensusView consensus, ServerWrites writes) = (server.Consensus, server.Writes);
         int level = Math.Max(archive.Summary.Level, condition is null ? 0 : CommitRestoreIf.Level);
         // A server of an older release would refuse what it cannot read, and its state would differ from then on.
         if (level > consensus.Root.FeatureLevel && writes.LevelRefusalAsync(level).AsTask().GetAwaiter().GetResult() is { } refusal)
             throw new ArchiveException(refusal);
         bool hasAccessControl = consensus.Root.Acl.IsSetUp;
-        CommitRestore commit = Stage(writes, archive, margin: 0, ended);
+        CommitRestore commit = Stage(server, archive, margin: 0, ended);
         string id = commit.Id;
         Insist(writes, () => condition is null ? commit.Encode() : new CommitRestoreIf(commit, condition).Encode(), ended);
         if (archive.Import is { } report)

@@ -25,6 +25,9 @@ public sealed record ArchiveMeta(long Index, long Term, long CreatedMs, ClusterC
     /// <summary>True if no client has written to that cluster.</summary>
     public bool IsUnused { get; init; }
 
+    /// <summary>True if its client agents knew another cluster before.</summary>
+    public bool IsReplacement { get; init; }
+
     /// <summary>term-index-milliseconds.</summary>
     public string Id => string.Create(CultureInfo.InvariantCulture, $"{Term}-{Index}-{CreatedMs}");
 
@@ -61,6 +64,8 @@ public sealed record ArchiveMeta(long Index, long Term, long CreatedMs, ClusterC
                 json.WriteBoolean("Restored"u8, true);
             if (IsUnused)
                 json.WriteBoolean("Unused"u8, true);
+            if (IsReplacement)
+                json.WriteBoolean("Replacement"u8, true);
             json.WriteEndObject();
         }
 
@@ -81,6 +86,7 @@ public sealed record ArchiveMeta(long Index, long Term, long CreatedMs, ClusterC
                 ClusterId = meta.TryGetProperty("ClusterID"u8, out JsonElement cluster) ? cluster.ToString() : "",
                 WasRestored = meta.TryGetProperty("Restored"u8, out JsonElement restored) && restored.ValueKind == JsonValueKind.True,
                 IsUnused = meta.TryGetProperty("Unused"u8, out JsonElement unused) && unused.ValueKind == JsonValueKind.True,
+                IsReplacement = meta.TryGetProperty("Replacement"u8, out JsonElement other) && other.ValueKind == JsonValueKind.True,
             };
         }
         catch (Exception malformed) when (malformed is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
@@ -112,6 +118,9 @@ public readonly record struct ArchiveSummary(int Version, string Id, long Index,
 
     /// <summary>True if no client had written to that cluster. Older releases do not say so.</summary>
     public bool IsUnused { get; init; }
+
+    /// <summary>True if its client agents knew another cluster before. Older releases do not say so.</summary>
+    public bool IsReplacement { get; init; }
 }
 
 /// <summary>An archive that cannot be restored. The text is for the client (http-core 8.4).</summary>

@@ -5,7 +5,7 @@ namespace Praetor.Runtime.Backups;
 /// <summary>An archive in a backup directory, named <c>consul-ID.snap</c> as by Consul's snapshot agent.</summary>
 /// <param name="Id">When it was begun, in nanoseconds since 1970.</param>
 /// <param name="ClusterId">The cluster whose state it holds. "Consul" if Consul wrote it, and empty if an older release did.</param>
-/// <param name="IsUnrestored">Its cluster has started empty, and is unused or has the archives of an earlier one beside it.</param>
+/// <param name="IsUnrestored">Its cluster has started empty, and archives or client agents tell of an earlier one.</param>
 public sealed record BackupFile(long Id, string ClusterId, bool IsUnrestored)
 {
     /// <summary>How an address in a bucket begins.</summary>

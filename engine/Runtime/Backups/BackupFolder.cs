@@ -11,8 +11,7 @@ internal sealed class BackupFolder(BackupPlan plan) : BackupStore(plan)
 
     protected override BackupFile[] Find(CancellationToken cancellation)
     {
-        // Elsewhere, a missing directory may be a volume that is not mounted.
-        if (Plan.DataDirectory is { } data && Plan.Directory.StartsWith(data + Path.DirectorySeparatorChar, StringComparison.Ordinal))
+        if (Plan.IsInData)
             DurableFile.CreateDirectory(Plan.Directory);
         Dictionary<string, BackupFile> found = [];
         foreach (string path in Directory.GetFiles(Plan.Directory, BackupFile.Prefix + "*"))

@@ -10,6 +10,9 @@ public sealed record BackupPlan(string Directory, TimeSpan Interval, int Retain,
     /// <summary>The data directory of the server that takes the backups. Optional.</summary>
     public string? DataDirectory { get; init; }
 
+    /// <summary>Only then is a missing directory created. Elsewhere it may be a volume that is not mounted.</summary>
+    public bool IsInData => DataDirectory is { } data && Directory.StartsWith(data + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+
     /// <summary>Takes the backups in place of the directory. Optional.</summary>
     public IObjectStore? Bucket { get; init; }
 

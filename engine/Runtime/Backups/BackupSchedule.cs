@@ -112,7 +112,7 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
             // Without the list, an empty cluster could not see the backups of the one before.
             if (_unusable is { } unusable)
                 throw new IOException(unusable);
-            saved = _store.Save(id, write, IsUnrestored, pace, cancellation);
+            saved = _store.Save(id, write, cluster => elsewhere is not null || EarlierThan(cluster) > 0, pace, cancellation);
         }
 #pragma warning disable CA1031 // Whatever has failed is reported and tried again.
         catch (Exception failure)
@@ -146,10 +146,6 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
 
         Look(cancellation);
         return saved;
-
-        // A cluster whose clients have deleted everything goes on with its backups.
-        bool IsUnrestored(string cluster, bool isUnused) => elsewhere is not null || EarlierThan(cluster) > 0
-            || (isUnused && Newest(file => file.ClusterId == cluster && !file.IsUnrestored) == 0);
     }
 }
 
@@ -165,7 +161,8 @@ internal static partial class BackupLog
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Warning}")]
     public static partial void Unrestored(ILogger log, string warning);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "No client has written to this cluster, so its backups end in .snap.unrestored")]
+    [LoggerMessage(Level = LogLevel.Warning,
+        Message = "Client agents knew another cluster, and this one is empty, so its backups end in .snap.unrestored")]
     public static partial void Unused(ILogger log);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Old snapshots were not removed: error={Error}")]

@@ -22,17 +22,18 @@ internal abstract class BackupStore(BackupPlan plan)
     /// <summary>Writes, syncs and verifies an archive, and only then gives it a name that counts.</summary>
     /// <param name="id">Its id.</param>
     /// <param name="write">Writes the archive.</param>
-    /// <param name="isUnrestored">Tells whether the archive of a cluster that was never restored must not pass for a good one.</param>
+    /// <param name="followsOther">Tells for the id of a cluster whether there are archives of an earlier one.</param>
     /// <param name="pace">Slows the verification down. Optional.</param>
     /// <param name="cancellation">Ends it.</param>
-    public BackupFile Save(long id, Action<Stream> write, Func<string, bool, bool> isUnrestored, Pace? pace, CancellationToken cancellation)
+    public BackupFile Save(long id, Action<Stream> write, Predicate<string> followsOther, Pace? pace, CancellationToken cancellation)
     {
         RemoveDrafts();
         CheckRoom();
         using var draft = new BackupDraft(PathOf(BackupFile.NameOf(id, BackupFile.DraftEnding)), CheckRoom);
         write(draft);
         ArchiveSummary summary = draft.Verify(pace, cancellation);
-        var file = new BackupFile(id, ClusterOf(summary), !summary.WasRestored && isUnrestored(ClusterOf(summary), summary.IsUnused));
+        bool isUnrestored = !summary.WasRestored && ((summary.IsUnused && summary.IsReplacement) || followsOther(ClusterOf(summary)));
+        var file = new BackupFile(id, ClusterOf(summary), isUnrestored);
         Keep(draft, file, cancellation);
         return file;
     }

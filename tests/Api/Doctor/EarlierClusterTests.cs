@@ -1,4 +1,9 @@
+using Praetor.Api.Hosting.Doctor;
+using Praetor.Core.Doctor;
+using Praetor.Core.Gossip;
 using Praetor.Tests.Host;
+using Praetor.Tests.State;
+using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Doctor;
@@ -13,16 +18,11 @@ public sealed class EarlierClusterTests
     public async Task A_replaced_cluster_is_a_finding_until_a_snapshot_with_data_is_restored()
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, clients: 1);
-        (HostedAgent server, HostedAgent client) = (cluster.Agents[0], cluster.Agents[1]);
+        HostedAgent server = cluster.Agents[0];
         await server.SendAsync("PUT", "/v1/kv/old", "x");
         byte[] good = (await server.GetAsync("/v1/snapshot")).Bytes;
-        await client.UntilAsync(() => Task.FromResult(File.Exists(Path.Join(cluster.DataOf(client.Name), "serf", "cluster"))), "the id");
-        await client.StopAsync();
-        await server.StopAsync();
-        Directory.Delete(cluster.DataOf(server.Name), recursive: true);
 
-        server = await cluster.RestartAloneAsync("{}");
-        await cluster.RestartAsync(client);
+        server = await ReplaceServerAsync(cluster);
 
         await server.UntilBodyAsync(Doctor, Empty);
         byte[] empty = (await server.GetAsync("/v1/snapshot")).Bytes;
@@ -32,6 +32,53 @@ public sealed class EarlierClusterTests
         await server.UntilBodyAsync(Doctor, Empty);
         await server.SendAsync("PUT", "/v1/snapshot", good);
         Assert.DoesNotContain("were replaced", (await server.JsonAsync(Doctor)).GetRawText(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_restore_of_a_cluster_that_held_only_services_ends_the_finding()
+    {
+        await using AgentCluster cluster = await StartUnusedAsync();
+        byte[] good = (await cluster.Agents[0].GetAsync("/v1/snapshot")).Bytes;
+        HostedAgent server = await ReplaceServerAsync(cluster);
+        await server.UntilBodyAsync(Doctor, Empty);
+
+        Assert.Equal(200, (await server.SendAsync("PUT", "/v1/snapshot", good)).Status);
+
+        Assert.DoesNotContain("were replaced", (await server.JsonAsync(Doctor)).GetRawText(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Backups_are_unrestored_while_clients_knew_another_cluster_and_the_new_one_is_unused()
+    {
+        using var folder = new TemporaryDirectory();
+        await using AgentCluster cluster = await StartUnusedAsync();
+        HostedAgent server = await ReplaceServerAsync(cluster);
+        await server.UntilBodyAsync(Doctor, Empty);
+
+        await server.RunAsync("snapshot", "agent", "-interval=0", $"-local-path={folder.Path}");
+
+        string archive = Assert.Single(Directory.GetFiles(folder.Path, "*.unrestored"));
+        Assert.Contains("no client had written", (await server.RunAsync("snapshot", "restore", archive)).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("old", "", "StartedEmpty")]
+    [InlineData("old old new", "", "StartedEmpty StartedEmpty")]
+    [InlineData("old new", "", "")]
+    [InlineData("old", "written", "NotRestored")]
+    [InlineData("old", "emptied", "NotRestored")]
+    public void A_loss_needs_most_clients_as_witnesses_and_is_critical_only_before_a_write(string clients, string keys, string expected)
+    {
+        var state = new StateHarness();
+        if (keys.Length > 0)
+            state.Put("key", "value");
+        if (keys == "emptied")
+            state.Delete("key");
+        Member[] members = [.. clients.Split(' ').Select(static kind => MemberWith(kind == "old" ? "1" : ""))];
+
+        IEnumerable<Symptom> found = KnownCluster.Judge(members, state.Root, configuredEntries: 0, DateTimeOffset.UnixEpoch);
+
+        Assert.Equal(expected, string.Join(' ', found.Select(static each => each.Kind)));
     }
 
     [Fact]
@@ -49,5 +96,34 @@ public sealed class EarlierClusterTests
         await server.SendAsync("PUT", "/v1/catalog/deregister", """{"Node": "old", "ServiceID": "web"}""");
 
         Assert.DoesNotContain(Finding, (await server.JsonAsync(Doctor)).GetRawText(), StringComparison.Ordinal);
+    }
+
+    private static Member MemberWith(string tag) => new()
+    {
+        Name = "c",
+        Addr = "127.0.0.1",
+        Status = MemberStatus.Alive,
+        Tags = new Dictionary<string, string> { [KnownCluster.Tag] = tag },
+    };
+
+    private static async Task<AgentCluster> StartUnusedAsync()
+    {
+        AgentCluster cluster = AgentCluster.Empty();
+        HostedAgent server = await cluster.AddAsync(isServer: true, expect: 1), client = await cluster.AddAsync(isServer: false);
+        await client.SendAsync("PUT", "/v1/agent/service/register", """{"Name": "web"}""");
+        await server.UntilBodyAsync("/v1/catalog/services", "web");
+        return cluster;
+    }
+
+    private static async Task<HostedAgent> ReplaceServerAsync(AgentCluster cluster)
+    {
+        (HostedAgent server, HostedAgent client) = (cluster.Agents[0], cluster.Agents[1]);
+        await client.UntilAsync(() => Task.FromResult(File.Exists(Path.Join(cluster.DataOf(client.Name), "serf", "cluster"))), "the id");
+        await client.StopAsync();
+        await server.StopAsync();
+        Directory.Delete(cluster.DataOf(server.Name), recursive: true);
+        server = await cluster.RestartAloneAsync("{}");
+        await cluster.RestartAsync(client);
+        return server;
     }
 }

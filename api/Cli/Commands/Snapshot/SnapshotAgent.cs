@@ -124,11 +124,12 @@ internal sealed partial class SnapshotAgent(ConsulClient client, BackupSettings 
         for (int failures = 0; ;)
         {
             long newest = _schedule.Newest(static _ => true), lastGood = _schedule.Newest(static file => !file.IsUnrestored);
+            long behindOther = _schedule.Newest(file => file.IsUnrestored && _schedule.EarlierThan(file.ClusterId) > 0);
             (string status, string output) = _schedule.ErrorAfter(newest) is { } error ? (CheckStatus.Critical, error)
-                : newest > lastGood && lastGood > 0 ? (CheckStatus.Warning, BackupSchedule.Unrestored(_schedule.PathOf(lastGood)))
-                : (CheckStatus.Passing, lastGood > 0 ? $"Saved snapshot {_schedule.PathOf(lastGood)}"
-                    : newest > 0 ? "No client has written to this cluster" : "No snapshot yet");
-            long reported = lastGood > 0 ? lastGood : newest;
+                : behindOther > lastGood ? (CheckStatus.Warning, BackupSchedule.Unrestored(_schedule.PathOf(lastGood)))
+                : (CheckStatus.Passing, newest > lastGood ? "No client has written to this cluster"
+                    : newest > 0 ? $"Saved snapshot {_schedule.PathOf(newest)}" : "No snapshot yet");
+            long reported = behindOther > lastGood ? lastGood : newest;
             if (await _service.ReportAsync(status, output, reported, cancellation).ConfigureAwait(false) is { } unreported)
                 Retrying(log, unreported);
             if (failures >= Math.Max(settings.MaxFailures, 1))

@@ -6,17 +6,22 @@ namespace Praetor.Core.State.Restore;
 
 /// <summary>
 /// Recognizes a cluster that no client has written to (config 5.14). After the loss of all servers, agents register their services
-/// again and programs take their locks again, so neither counts. Pure.
+/// again and programs take their locks again, so neither counts. A cluster that is only used for discovery looks the same, so this alone
+/// never shows a loss. Pure.
 /// </summary>
 public static class UnusedState
 {
+    /// <summary>Ends the id of a restore that brought nothing back, because its archive was this cluster's own, and unused.</summary>
+    public const string VainRestore = "-unused";
+
     /// <summary>True if the state has only what servers and agents write by themselves.</summary>
     /// <param name="root">The state.</param>
     /// <param name="configuredEntries">The number of entries in <c>config_entries.bootstrap</c>.</param>
-    public static bool Is(StateRoot root, int configuredEntries) => root.LastRestore.Length == 0 && IsEmpty(root, configuredEntries);
+    public static bool Is(StateRoot root, int configuredEntries) =>
+        (root.LastRestore.Length == 0 || root.LastRestore.EndsWith(VainRestore, StringComparison.Ordinal))
+        && IsEmpty(root, configuredEntries);
 
-    /// <summary>As <see cref="Is"/>, but also after the restore of such a state.</summary>
-    public static bool IsEmpty(StateRoot root, int configuredEntries)
+    private static bool IsEmpty(StateRoot root, int configuredEntries)
     {
         // A secondary datacenter copies entries and global tokens from the primary.
         bool isUsedHere = root.ReplicaSources.Count > 0
@@ -28,6 +33,9 @@ public static class UnusedState
 
     private static bool HasKeys(StateRoot root)
     {
+        // Without locks and copies, only a client can have written, even if it has deleted everything since.
+        if (root.Sessions.Index == 0 && root.KeyReplicas.Length == 0 && root.Kv.TableIndex > 0)
+            return true;
         foreach ((ReadOnlyMemory<byte> key, Kv.KvEntry entry) in root.Kv.Scan([]))
         {
             if (entry.LockIndex == 0 && !Array.Exists(root.KeyReplicas, replica => key.Span.StartsWith(replica.Destination)))
@@ -37,8 +45,10 @@ public static class UnusedState
         return false;
     }
 
-    private static bool HasEntries(StateRoot root, int configured) =>
-        root.ConfigEntries.All().Skip(configured).Any() || root.ConfigEntries.All().Any(static each => each.ModifyIndex > each.CreateIndex);
+    private static bool HasEntries(StateRoot root, int configured) => configured == 0
+        ? root.ConfigEntries.Index > 0
+        : root.ConfigEntries.All().Skip(configured).Any()
+            || root.ConfigEntries.All().Any(static each => each.ModifyIndex > each.CreateIndex);
 
     /// <summary>The first leader ends its writes with the read-only policy. An operator needs the bootstrap token for a restore.</summary>
     private static bool HasAclObjects(AclTables acl) => acl.FindPolicy(AclBuiltIn.GlobalReadOnly.Id) is { } last

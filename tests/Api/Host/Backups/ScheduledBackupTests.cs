@@ -56,7 +56,7 @@ public sealed class ScheduledBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_cluster_has_no_good_backup_before_a_client_writes_and_a_restore_warns_of_the_others()
+    public async Task A_cluster_that_is_only_used_for_discovery_has_good_backups()
     {
         const string Entry = """{"config_entries": {"bootstrap": [{"kind": "proxy-defaults", "name": "global"}]}}""";
         await using AgentCluster cluster = AgentCluster.Empty();
@@ -64,16 +64,11 @@ public sealed class ScheduledBackupTests : IDisposable
         await server.UntilBodyAsync("/v1/config/proxy-defaults", "global");
         await server.SendAsync("PUT", "/v1/agent/service/register", """{"Name": "web"}""");
         await server.UntilBodyAsync("/v1/catalog/services", "web");
-        string unused = Path.Join(_folder.Path, "unused");
-        await server.RunAsync("snapshot", "save", unused);
         long synced = BackupFile.IdOf(DateTimeOffset.UtcNow);
-        await server.UntilAsync(() => Task.FromResult(Archives("*.unrestored").Any(path => IdOf(path) > synced)), "backup");
-        Assert.Empty(Archives("*.snap"));
 
-        await server.SendAsync("PUT", "/v1/kv/color", "red");
+        await server.UntilAsync(() => Task.FromResult(Archives("*.snap").Any(path => IdOf(path) > synced)), "backup");
 
-        await server.UntilAsync(() => Task.FromResult(Archives("*.snap").Length > 0), "good backup");
-        Assert.Contains("no client had written", (await server.RunAsync("snapshot", "restore", unused)).Error, StringComparison.Ordinal);
+        Assert.Empty(Archives("*.unrestored"));
     }
 
     [Fact]

@@ -160,16 +160,12 @@ public sealed class BackupScheduleTests : IDisposable
         Assert.Equal([good.Name, $"consul-{restored.Id:D19}.snap"], Names());
     }
 
-    [Fact]
-    public async Task An_unused_cluster_has_good_backups_only_once_it_has_had_one()
-    {
-        BackupSchedule schedule = Schedule();
-
-        BackupFile?[] saved =
-            [await TakeAsync(schedule, isUnused: true), await TakeAsync(schedule), await TakeAsync(schedule, isUnused: true)];
-
-        Assert.Equal([true, false, false], saved.Select(static file => file!.IsUnrestored));
-    }
+    [Theory]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    [InlineData(true, true, true)]
+    public async Task An_unused_cluster_is_unrestored_only_if_its_clients_knew_another(bool isUnused, bool isReplacement, bool expected) =>
+        Assert.Equal(expected, (await TakeAsync(Schedule(), isUnused: isUnused, isReplacement: isReplacement))!.IsUnrestored);
 
     [Theory]
     [InlineData("", "one")]
@@ -201,7 +197,7 @@ public sealed class BackupScheduleTests : IDisposable
         [.. Directory.GetFiles(_folder.Path).Select(static path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
 
     private Task<BackupFile?> TakeAsync(
-        BackupSchedule schedule, string cluster = "one", bool wasRestored = false, bool isUnused = false)
+        BackupSchedule schedule, string cluster = "one", bool wasRestored = false, bool isUnused = false, bool isReplacement = false)
     {
         _time.Advance(s_hour);
         _state.Put("key", "value");
@@ -210,6 +206,7 @@ public sealed class BackupScheduleTests : IDisposable
             ClusterId = cluster,
             WasRestored = wasRestored,
             IsUnused = isUnused,
+            IsReplacement = isReplacement,
         };
         CancellationToken token = Token;
         return schedule.TakeAsync(
