@@ -37,7 +37,10 @@ internal static class StartRehearsal
         if (refusal is not null)
             return refusal;
         warnings.AddRange(UnsupportedSettings.Warnings(config));
-        warnings.AddRange(Obstacles(config).OfType<string>().Distinct().Select(OnThisMachine));
+        var paths = new ConfiguredPaths(config);
+        warnings.AddRange(Obstacles(config).Concat(paths.OfStart()).OfType<string>().Distinct().Select(OnThisMachine));
+        warnings.AddRange(paths.Others().OfType<string>().Distinct()
+            .Select(static fault => $"A path is unusable on this machine: {fault}"));
         return null;
     }
 
@@ -73,16 +76,11 @@ internal static class StartRehearsal
     private static IEnumerable<string?> Obstacles(AgentConfig config)
     {
         yield return CertificateObstacle(config);
-        yield return MissingFolder("pid_file", config.PidFile);
         AddressSettings addresses = config.Addresses;
         yield return ForeignAddress(config, addresses.Bind);
         yield return ForeignAddress(config, addresses.SerfLan.Address);
         foreach (ListenAddress listener in (ListenAddress[])[.. addresses.Dns, .. addresses.Http, .. addresses.Https])
-        {
-            yield return listener.EndPoint is { } own
-                ? ForeignAddress(config, own.Address)
-                : MissingFolder("the socket", listener.SocketPath!);
-        }
+            yield return listener.EndPoint is { } own ? ForeignAddress(config, own.Address) : null;
     }
 
     private static string? CertificateObstacle(AgentConfig config)
@@ -97,11 +95,6 @@ internal static class StartRehearsal
             return unusable.Message;
         }
     }
-
-    private static string? MissingFolder(string what, string path) =>
-        Path.GetDirectoryName(path) is { Length: > 0 } folder && !Directory.Exists(folder)
-            ? $"the directory of {what} {GoQuote.Quote(path)} does not exist"
-            : null;
 
     private static string? ForeignAddress(AgentConfig config, IPAddress address) =>
         AddressKinds.IsAny(address) || IPAddress.IsLoopback(address)

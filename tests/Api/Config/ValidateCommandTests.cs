@@ -53,6 +53,57 @@ public sealed class ValidateCommandTests : IDisposable
         Assert.Contains(warning, printed, StringComparison.Ordinal);
     }
 
+    /// <summary>~ is a directory with the file agent.hcl, and a link that leads nowhere.</summary>
+    [Theory]
+    [InlineData("""data_dir = "~/agent.hcl/data" """, "data_dir \"~/agent.hcl/data\": not a directory")]
+    [InlineData("""data_dir = "~/link/data" """, "data_dir \"~/link/data\" cannot be created: the link ~/link leads nowhere")]
+    [InlineData("""data_dir = "/proc/none/data" """, "data_dir \"/proc/none/data\" cannot be created: /proc: ")]
+    [InlineData("""pid_file = "~" """, "pid_file \"~\": is a directory")]
+    [InlineData("""pid_file = "~/link" """, "the directory of pid_file \"~/link\" does not exist")]
+    [InlineData("""log_file = "~" """, "log_file \"~\": is a directory")]
+    [InlineData("""log_file = "~/agent.hcl/" """, "log_file \"~/agent.hcl/\": not a directory")]
+    [InlineData("""addresses { http = "unix://~" }""", "the socket \"~\": is a directory")]
+    [InlineData("""addresses { grpc = "unix://~/no/s" } ports { grpc = 8502 }""", "the directory of the socket \"~/no/s\"")]
+    [InlineData("""audit { enabled = true, sink "a" { path = "~", rotate_bytes = 1 } }""", "audit.sink.path \"~\": is a directory")]
+    [InlineData("""ui_dir = "~/no" """, "ui_config.dir \"~/no\": no such file or directory")]
+    [InlineData("""ui_config { metrics_provider_files = ["~/no"] }""", "metrics_provider_files \"~/no\": no such")]
+    [InlineData("""tls { defaults { ca_file = "~/a", cert_file = "~/b", key_file = "~/c" } }""", "tls.defaults.key_file \"~/c\": no such")]
+    [InlineData("""tls { grpc { ca_path = "~/no" } }""", "tls.grpc.ca_path \"~/no\": no such")]
+    [InlineData("""connect { proxy_paths = ["~/agent.hcl"] }""", "connect.proxy_paths \"~/agent.hcl\": not a directory")]
+    [InlineData("""auto_config { intro_token_file = "~" }""", "auto_config.intro_token_file \"~\": is a directory")]
+    [InlineData("""telemetry { dogstatsd_addr = "unix://~/no" }""", "telemetry.dogstatsd_addr \"~/no\": no such")]
+    [InlineData("""retry_join = ["provider=k8s kubeconfig=~/no"]""", "retry_join \"~/no\": no such")]
+    [InlineData("""server = true, snapshot_agent { local_storage { path = "~/no" } }""", "local_storage.path \"~/no\": no such")]
+    [InlineData("""watches = [{ type = "nodes", args = ["~/agent.hcl"] }]""", "watches.args \"~/agent.hcl\": permission denied")]
+    [InlineData("""enable_script_checks = true, service { name = "m", check { args = ["~/no"], interval = "1s" } }""", "args \"~/no\"")]
+    [InlineData("""
+        server = true, connect { ca_provider = "vault", ca_config {
+          address = "https://vault.test", token = "t", root_pki_path = "a", intermediate_pki_path = "b", ca_file = "~/no" } }
+        """, "connect.ca_config \"~/no\": no such")]
+    [InlineData("""
+        connect { proxy = "built-in" } service { name = "m", port = 1, connect { sidecar_service { proxy {
+          upstreams = [{ destination_name = "db", local_bind_socket_path = "~/no/s" }] } } } }
+        """, "local_bind_socket_path \"~/no/s\" does not exist")]
+    public async Task A_path_that_the_agent_could_not_use_is_a_warning(string settings, string warning)
+    {
+        File.CreateSymbolicLink(Path.Join(_directory.Path, "link"), "no/where");
+
+        (int code, string printed) = await ValidateAsync(settings.Replace("~", _directory.Path, StringComparison.Ordinal));
+
+        Assert.True(code == 0, printed);
+        Assert.Contains(warning, printed.Replace(_directory.Path, "~", StringComparison.Ordinal), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Paths_that_the_agent_would_create_get_no_warning_and_are_not_created()
+    {
+        Assert.Equal((0, ""), await ValidateAsync("""
+            server = true, pid_file = "~/data/pid", log_file = "~/logs/of/agent/", addresses { http = "unix://~/data/http.sock" }
+            snapshot_agent { local_storage { path = "~/data/backups" } }
+            """.Replace("~", _directory.Path, StringComparison.Ordinal)));
+        Assert.Single(Directory.GetFileSystemEntries(_directory.Path));
+    }
+
     [Theory]
     [InlineData("""retry_join = ["127.1:8301"]""", "retry_join: 127.1")]
     [InlineData("""start_join = ["a/0x7f.1"]""", "retry_join: 0x7f.1")]
@@ -88,7 +139,8 @@ public sealed class ValidateCommandTests : IDisposable
     private async Task<(int Code, string Error)> ValidateAsync(string settings)
     {
         string path = Path.Combine(_directory.Path, "agent.hcl");
-        await File.WriteAllTextAsync(path, $"""data_dir = "{_directory.Path}/data", bind_addr = "127.0.0.1", {settings}""");
+        string data = settings.StartsWith("data_dir", StringComparison.Ordinal) ? "" : $"data_dir = \"{_directory.Path}/data\", ";
+        await File.WriteAllTextAsync(path, $"""{data}bind_addr = "127.0.0.1", {settings}""");
         var console = new TestConsole();
         return (await console.RunAsync("validate", path), console.Error);
     }
