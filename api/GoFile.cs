@@ -13,7 +13,7 @@ public static class GoFile
             content = File.ReadAllText(path);
             return null;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (IsFailure(e))
         {
             return Explain(path, e);
         }
@@ -29,17 +29,21 @@ public static class GoFile
             content = File.ReadAllBytes(path);
             return null;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (IsFailure(e))
         {
             return Explain(path, e);
         }
     }
 
+    /// <summary>True for the ways in which the use of a path fails. The runtime takes an empty one for a fault of the program.</summary>
+    public static bool IsFailure(Exception error) =>
+        error is IOException or UnauthorizedAccessException or ArgumentException { ParamName: "path" };
+
     /// <summary>What Go says when opening or reading a path fails this way.</summary>
     public static string Explain(string path, Exception error) => error switch
     {
         _ when Directory.Exists(path) => $"read {path}: is a directory",
-        FileNotFoundException or DirectoryNotFoundException => $"open {path}: no such file or directory",
+        FileNotFoundException or DirectoryNotFoundException or ArgumentException => $"open {path}: no such file or directory",
         UnauthorizedAccessException => $"open {path}: permission denied",
         _ => $"open {path}: {error.Message}",
     };

@@ -9,13 +9,37 @@ namespace Praetor.Api.Cli;
 /// <summary>The command line: finds the command, reads its flags and runs it. Entry of this room.</summary>
 public static class CliApp
 {
+    /// <summary>Begins the message for a failure that no command has a text for.</summary>
+    internal const string Unexpected = "Unexpected error: ";
+
+    private const string TraceVariable = "PRAETOR_STACK_TRACE";
+
     private static readonly ParserConfiguration s_parser = new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
 
     // Signals belong to the commands (the agent's rules are its own), and the library's exit messages would be foreign.
     private static readonly InvocationConfiguration s_invocation = new() { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false };
 
     /// <summary>Runs one command line and returns the exit code (cli 1).</summary>
-    public static async Task<int> RunAsync(IReadOnlyList<string> words, CommandTree tree, CliIo io, CancellationToken cancellation)
+    public static Task<int> RunAsync(IReadOnlyList<string> words, CommandTree tree, CliIo io, CancellationToken cancellation) =>
+        GuardAsync(DispatchAsync(words, tree, io, cancellation), io, ExitCode.Failure, cancellation);
+
+    /// <summary>Turns what a command has not foreseen into one line and an exit code. The runtime would abort with a stack trace.</summary>
+    private static async Task<int> GuardAsync(Task<int> running, CliIo io, int code, CancellationToken cancellation)
+    {
+        try
+        {
+            return await running.ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not OperationCanceledException || !cancellation.IsCancellationRequested)
+        {
+            io.Error.WriteLine(io.Environment(TraceVariable) is not null ? $"{Unexpected}{failure}"
+                : failure is IOException or UnauthorizedAccessException ? $"Error: {failure.Message}"
+                : $"{Unexpected}{failure.Message} ({failure.GetType().Name}; {TraceVariable}=1 shows where)");
+            return code;
+        }
+    }
+
+    private static async Task<int> DispatchAsync(IReadOnlyList<string> words, CommandTree tree, CliIo io, CancellationToken cancellation)
     {
         if (io.Environment("COMP_LINE") is { } line)
         {
@@ -86,7 +110,9 @@ public static class CliApp
 
         var arguments = new Argument<string[]>("arguments") { Arity = ArgumentArity.ZeroOrMore };
         var parsed = ToParser(entry, command, arguments, io).Parse(normalised.Tokens, s_parser);
-        return await parsed.InvokeAsync(s_invocation, cancellation).ConfigureAwait(false);
+        // To a monitor, exit code 1 of some commands is a mere warning.
+        return await GuardAsync(parsed.InvokeAsync(s_invocation, cancellation), io, command.FlagErrorCode, cancellation)
+            .ConfigureAwait(false);
     }
 
     private static Command ToParser(CommandEntry entry, CliCommand command, Argument<string[]> arguments, CliIo io)

@@ -149,7 +149,7 @@ public sealed partial class AgentProcess : IDisposable
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await _process.WaitForExitAsync(limit.Token);
-        Assert.True(_process.ExitCode != Aborted, Output);
+        Assert.True(_process.ExitCode != Aborted && !Output.Contains("Unexpected error: ", StringComparison.Ordinal), Output);
         return _process.ExitCode;
     }
 

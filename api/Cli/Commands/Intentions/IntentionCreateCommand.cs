@@ -90,7 +90,7 @@ internal sealed class IntentionCreateCommand : ClientCommand
                 if (read.Field("Permissions").Elements().Any())
                     return $"cannot create L7 intention from file {GoQuote.Quote(name)} using this CLI; use 'consul config write' instead";
             }
-            catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or JsonException)
+            catch (Exception unreadable) when (GoFile.IsFailure(unreadable) || unreadable is JsonException)
             {
                 return $"Error: {name}: {unreadable.Message}";
             }

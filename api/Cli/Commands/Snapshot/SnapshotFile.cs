@@ -37,7 +37,7 @@ internal sealed class SnapshotFile : IDisposable
         {
             return broken.Message;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (GoFile.IsFailure(e))
         {
             return GoFile.Explain(path, e);
         }

@@ -43,7 +43,7 @@ internal sealed class SnapshotRestoreCommand : ClientCommand
         {
             archive = File.OpenRead(path);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (GoFile.IsFailure(e))
         {
             return io.Fail($"Error opening snapshot file: {GoFile.Explain(path, e)}");
         }

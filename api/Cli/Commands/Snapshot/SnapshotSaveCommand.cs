@@ -37,7 +37,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         var io = call.Io;
-        if (call.Arguments.Count == 0)
+        if (call.Arguments is [] or [""])
             return io.Fail("Missing FILE argument");
         if (call.TooMany(1) is { } tooMany)
             return io.Fail(tooMany);

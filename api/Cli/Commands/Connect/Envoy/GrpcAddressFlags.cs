@@ -59,7 +59,7 @@ internal sealed class GrpcAddressFlags
 
     private static AgentGrpc Parse(string address, bool hasSocketTls)
     {
-        if (address.StartsWith(Unix, StringComparison.Ordinal))
+        if (address.StartsWith(Unix, StringComparison.Ordinal) && address.Length > Unix.Length)
             return new AgentGrpc(address[Unix.Length..], "", 0, hasSocketTls);
         bool usesTls = address.StartsWith(Https, StringComparison.OrdinalIgnoreCase);
         int start = usesTls ? Https.Length : address.StartsWith(Http, StringComparison.OrdinalIgnoreCase) ? Http.Length : 0;
