@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Tests.Agent.Checks;
@@ -22,16 +21,17 @@ public sealed class SystemAuthorityTests : IDisposable
         _files.Dispose();
     }
 
-    /// <summary>Whoever opens a pipe without a writer waits for ever.</summary>
+    /// <summary>A read would set the file's time of access.</summary>
     [Fact]
     public async Task A_start_and_a_handshake_with_listed_CAs_read_none_of_the_system()
     {
-        using (Process pipe = Process.Start("mkfifo", PathOf("system/pipe.pem")))
-            await pipe.WaitForExitAsync(TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(PathOf("system/a.pem"), _root.ExportCertificatePem(), TestContext.Current.CancellationToken);
+        File.SetLastAccessTimeUtc(PathOf("system/a.pem"), DateTime.UnixEpoch);
 
         using AgentProcess agent = Launch();
 
         Assert.Equal("passing", await CheckAsync(agent, $"https://{_address}:8501/v1/status/leader"));
+        Assert.Equal(DateTime.UnixEpoch, File.GetLastAccessTimeUtc(PathOf("system/a.pem")));
     }
 
     [Fact]
