@@ -66,6 +66,7 @@ internal static class StartRehearsal
         List<CheckSpec> orphans = [];
         if (await TrialRegistration.RunAsync(node, anywhere, definitions, orphans).ConfigureAwait(false) is { } refusal)
             return refusal;
+        warnings.AddRange(RepeatedIds.In(definitions));
         warnings.AddRange(orphans.Select(static check => $"check {GoQuote.Quote(check.Name)} belongs to the service "
             + $"{GoQuote.Quote(check.ServiceId)}, which none of these files defines: an agent would not start with them alone"));
         if (await TrialRegistration.RunAsync(node, here, definitions, []).ConfigureAwait(false) is { } obstacle)

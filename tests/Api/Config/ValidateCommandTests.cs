@@ -39,6 +39,7 @@ public sealed class ValidateCommandTests : IDisposable
     }
 
     [Theory]
+    [InlineData("""services { name = "a" check { id = "m" ttl = "1s" } } checks { name = "m" ttl = "1s" }""", "\"a\" loses that check")]
     [InlineData("""check { name = "m", service_id = "nope", ttl = "10s" }""", "service \"nope\", which none of these files defines")]
     [InlineData("""tls { defaults { cert_file = "no.pem", key_file = "no.key" } }""", "on this machine: Failed to load TLS material")]
     [InlineData("""client_addr = "192.0.2.77" """, "on this machine: no interface has the address 192.0.2.77")]
