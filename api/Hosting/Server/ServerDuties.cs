@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
+using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
-using Praetor.Runtime.Archives;
 using Praetor.Runtime.Backups;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Mesh;
@@ -69,7 +69,7 @@ internal sealed class ServerDuties
             NodeId = config.NodeId,
             NodeName = config.NodeName,
             Service = config.Backups?.Service ?? SnapshotAgentCheck.DefaultService,
-            Archives = new ArchiveJobs(context.Time, _log) { ConfiguredEntries = config.Mesh.Entries.Count },
+            Archives = KnownCluster.ArchivesOf(context, pools, _log),
         };
         callee.Serve(ServerMethod.Backups, Backups.AnswerAsync);
     }

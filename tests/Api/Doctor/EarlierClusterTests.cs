@@ -52,8 +52,10 @@ public sealed class EarlierClusterTests
     {
         using var folder = new TemporaryDirectory();
         await using AgentCluster cluster = await StartUnusedAsync();
-        HostedAgent server = await ReplaceServerAsync(cluster);
-        await server.UntilBodyAsync(Doctor, Empty);
+        string own = Directory.CreateDirectory(Path.Join(folder.Path, "own")).FullName;
+        HostedAgent server = await ReplaceServerAsync(
+            cluster, $$"""snapshot_agent { snapshot { interval = "1s" } local_storage { path = "{{own}}" } }""");
+        await server.UntilAsync(() => Task.FromResult(Directory.GetFiles(own, "*.unrestored").Length > 0), "backup of the leader");
 
         await server.RunAsync("snapshot", "agent", "-interval=0", $"-local-path={folder.Path}");
 
@@ -115,14 +117,14 @@ public sealed class EarlierClusterTests
         return cluster;
     }
 
-    private static async Task<HostedAgent> ReplaceServerAsync(AgentCluster cluster)
+    private static async Task<HostedAgent> ReplaceServerAsync(AgentCluster cluster, string settings = "{}")
     {
         (HostedAgent server, HostedAgent client) = (cluster.Agents[0], cluster.Agents[1]);
         await client.UntilAsync(() => Task.FromResult(File.Exists(Path.Join(cluster.DataOf(client.Name), "serf", "cluster"))), "the id");
         await client.StopAsync();
         await server.StopAsync();
         Directory.Delete(cluster.DataOf(server.Name), recursive: true);
-        server = await cluster.RestartAloneAsync("{}");
+        server = await cluster.RestartAloneAsync(settings);
         await cluster.RestartAsync(client);
         return server;
     }
