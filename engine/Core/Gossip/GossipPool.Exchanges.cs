@@ -58,8 +58,6 @@ public sealed partial class GossipPool
             return;
         }
 
-        if (exchange.Purpose == ExchangePurpose.LastCheck && exchange.Peer is { } name && _peers.TryFind(name, out Peer? suspect))
-            Acquit(nowUs, suspect);
         string? error = TakeAnswer(nowUs, answer, exchange, effects);
         End(token, exchange, error, effects);
     }
@@ -86,6 +84,10 @@ public sealed partial class GossipPool
             if (PoolExchange.KindOf(answer, out ReadOnlySpan<byte> body) != ExchangeKind.State)
                 return "an answer of another kind";
             PoolState remote = PoolExchange.Decode(body, _peers);
+            // Another member may have taken over the address of the suspect.
+            if (exchange.Purpose == ExchangePurpose.LastCheck && remote.Sender == exchange.Peer
+                && _peers.TryFind(remote.Sender, out Peer? suspect))
+                Acquit(nowUs, suspect);
             if (MergeRules.Refusal(_identity, _peers, remote) is { } refusal)
                 return refusal;
             bool isJoin = exchange.Purpose == ExchangePurpose.Join;

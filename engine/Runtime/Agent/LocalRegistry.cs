@@ -31,6 +31,8 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
     {
         state.Node = options.NodeRecord(definitions.NodeMeta);
         _isLoading = true;
+        // A file that defines a check of the same id removes the stored one.
+        List<StoredCheck> storedChecks = [.. _files.Checks()];
         if (await PutDefinitionsAsync(definitions, freshTags: false, [], []).ConfigureAwait(false) is { } refusal)
             return refusal;
         foreach (StoredService stored in _files.Services())
@@ -42,7 +44,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
                 state.Put(service with { IsSidecar = stored.IsSidecar, LostChecks = stored.LostChecks }, []);
         }
 
-        foreach (StoredCheck stored in _files.Checks())
+        foreach (StoredCheck stored in storedChecks)
             await RestoreAsync(stored).ConfigureAwait(false);
         _touchedChecks.UnionWith(state.Snapshot.Checks.Keys);
         AgentRefusal? notExposed = await ExposeAsync().ConfigureAwait(false);

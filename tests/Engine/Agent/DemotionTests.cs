@@ -87,6 +87,31 @@ public sealed class DemotionTests
         Assert.DoesNotContain("secret", agent.Check("service:front").Record.Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_alias_that_never_had_a_valid_token_fails_with_a_result()
+    {
+        await using AgentHarness agent = await AgentHarness.StartAsync(callers: new RuledCallers(new Dictionary<string, string>()));
+        ServiceDefinition front = AgentHarness.Service("front", new CheckSpec { AliasService = "missing" });
+
+        Assert.Null(await agent.Agent.RegisterServiceAsync(front, "ended", false, CancellationToken.None));
+
+        await agent.UntilAsync(() => agent.Check("service:front") is { HasResult: true, Record.Status: "critical" });
+    }
+
+    [Fact]
+    public async Task An_agent_whose_name_another_one_holds_leaves_the_services_of_that_one_alone()
+    {
+        await using AgentHarness holder = await AgentHarness.StartAsync();
+        await holder.RegisterAsync(s_web);
+        holder.Catalog.Refusal = "failed inserting node: Node name n1 is reserved";
+        AgentOptions namesake = AgentHarness.Options with { NodeId = "99999999-2222-3333-4444-555555555555" };
+
+        await using AgentHarness newcomer = await AgentHarness.StartAsync(namesake, catalog: holder.Catalog);
+        await newcomer.FullSyncAsync();
+
+        Assert.NotNull(holder.Catalog.Service("web"));
+    }
+
     private static async Task<AgentHarness> RefusedAsync()
     {
         AgentHarness agent = await AgentHarness.StartAsync();

@@ -48,6 +48,19 @@ public sealed class RepeatedIdTests
     }
 
     [Fact]
+    public async Task A_check_that_a_file_takes_back_at_a_start_is_a_trouble()
+    {
+        var files = new AgentDefinitions { Services = [AgentHarness.Service("b", s_alive)] };
+        AgentHarness first = await AgentHarness.StartAsync(definitions: files);
+        await first.RegisterAsync(AgentHarness.Service("a", s_alive));
+        await first.DisposeAsync();
+
+        await using AgentHarness second = await AgentHarness.StartAsync(definitions: files, store: first.Store);
+
+        Assert.Equal(Taken, Assert.Single(second.Agent.Troubles()).Text);
+    }
+
+    [Fact]
     public async Task A_check_lost_over_HTTP_is_a_trouble_through_restarts_until_the_service_gets_another()
     {
         var log = new RecordedLog();

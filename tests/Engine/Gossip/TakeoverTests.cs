@@ -82,6 +82,25 @@ public sealed class TakeoverTests
         }
     }
 
+    [Fact]
+    public void Another_member_at_the_address_of_a_dead_one_does_not_keep_it_alive()
+    {
+        foreach (VirtualPool pool in Pools(3))
+        {
+            (VirtualMember dead, VirtualMember[] others) = (pool.Members[0], [.. pool.Members.Skip(1)]);
+            pool.Add("n4", address: Elsewhere).Join(others[0]);
+            pool.Run(TimeSpan.FromSeconds(5));
+            dead.Kill();
+            pool.Members[^1].Kill();
+
+            // The suspicion of both stays unconfirmed, so their addresses are asked a last time.
+            pool.Add("n5", address: dead.EndPoint.Address.ToString());
+            pool.Passes = (from, to) => from != others[1] && to != others[1];
+
+            Assert.True(pool.RunUntil(() => HasSeenFailure(others[0]), TimeSpan.FromMinutes(2)));
+        }
+    }
+
     private static IEnumerable<VirtualPool> Pools(int size) => Enumerable.Range(1, 10).Select(seed => VirtualPool.Of(size, seed));
 
     private static void AddNamesake(VirtualPool pool) =>

@@ -140,7 +140,8 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
         (string status, string output) = AliasRules.Evaluate(spec.AliasService, spec.AliasNode, followed, isService);
         if (rights is not null && !isPartial)
             Report(status, output);
-        else if (local.Checks.TryGetValue(spec.CheckId, out LocalCheck? self) && CheckStatus.IsWorse(status, self.Record.Status))
+        else if (local.Checks.TryGetValue(spec.CheckId, out LocalCheck? self)
+            && (CheckStatus.IsWorse(status, self.Record.Status) || (status == CheckStatus.Critical && !self.HasResult)))
             Report(status, rights is null ? "An aliased check is failing, and the token of this check cannot be resolved" : output);
     }
 

@@ -25,6 +25,8 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
         (NodeRecord node, LocalSnapshot local) = (pending.Node, pending.Local);
         SawTwins = local.HasTwins;
         bool nodeInSync = pending.NodeInSync || await PushNodeAsync(node, cancellation).ConfigureAwait(false);
+        if (!nodeInSync && await IsOfAnotherAgentAsync(node, cancellation).ConfigureAwait(false))
+            return false;
 
         await ForEachAsync(pending.DepartedServices, id => DropServiceAsync(node.Name, id, local, cancellation)).ConfigureAwait(false);
         await ForEachAsync(pending.DepartedChecks, id => DropCheckAsync(node.Name, id, local, cancellation)).ConfigureAwait(false);
@@ -34,9 +36,10 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
         await ForEachAsync(local.UnsyncedServices.Where(local.IsShown), service =>
         {
             List<LocalCheck> checks = [.. local.ChecksOfService(service.Record.Id).Where(local.IsShown)];
-            // If the catalog lacks that check, the service would pass without it.
-            bool waits = checks.Exists(static check => check.IsUndecided);
-            checks.RemoveAll(check => !waits && (check.InSync || TokenOf(check) != TokenOf(service)));
+            // If the catalog lacks that check, the service would pass without it, unless another one has failed. That must not wait.
+            bool waits = checks.Exists(static check => check.IsUndecided)
+                && !checks.Exists(static check => check is { HasResult: true, InSync: false, Record.Status: CheckStatus.Critical });
+            checks.RemoveAll(check => !waits && (check.InSync || check.IsUndecided || TokenOf(check) != TokenOf(service)));
             handled.UnionWith(checks.Select(static check => check.Record.CheckId));
             return waits ? Task.CompletedTask : PushServiceAsync(node, nodeInSync, service, checks, refused, cancellation);
         }).ConfigureAwait(false);
@@ -70,6 +73,13 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
 
         state.NodePushed(node);
         return true;
+    }
+
+    /// <summary>While another node holds the name, its services and checks are not this agent's to remove or demote.</summary>
+    private async Task<bool> IsOfAnotherAgentAsync(NodeRecord node, CancellationToken cancellation)
+    {
+        var held = await parts.Catalog.ReadNodeAsync(node.Name, 0, TimeSpan.Zero, parts.Tokens.OfAgent, cancellation).ConfigureAwait(false);
+        return held.View?.Node.Id is { Length: > 0 } id && !id.Equals(node.Id, StringComparison.OrdinalIgnoreCase);
     }
 
     private async Task PushServiceAsync(

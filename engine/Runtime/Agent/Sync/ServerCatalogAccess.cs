@@ -63,8 +63,8 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     public async ValueTask<RequestFailure?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
     {
         var refusal = await WriteAsync(request, catalog => catalog.IsUnchangedBy(request), token, cancellation).ConfigureAwait(false);
-        if (refusal is { Kind: FailureKind.Denied } && request is { Service: null, Checks: [var check] })
-            return await TryDemoteAsync(request.Node.Name, check, token, cancellation).ConfigureAwait(false) ? null : refusal;
+        if (refusal is { Kind: FailureKind.Denied } && request.Service is null)
+            return await TryDemoteAsync(request, token, cancellation).ConfigureAwait(false) ? null : refusal;
         if (refusal is not { IsOfToken: true } || request.Service is not { } service
             || ProxyPatch.WithoutAdded(service, server.Root.Catalog.FindService(request.Node.Name, service.Id)) is not { } permitted)
             return refusal;
@@ -122,22 +122,26 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
 
     /// <summary>
     /// Lets an agent with node:write report that a check of a service has become worse (acl 9). That right could deregister the service.
-    /// Only status and output change. True if the catalog has this status afterwards.
+    /// Returns what is written for such a request, which changes only status and output; null for all others.
     /// </summary>
-    private async ValueTask<bool> TryDemoteAsync(string nodeName, CheckRecord check, string token, CancellationToken cancellation)
+    internal static RegisterRequest? Demoted(CatalogTables catalog, Authorizer rights, RegisterRequest request)
     {
-        StateRoot root = server.Root;
-        if (root.Catalog.FindNode(nodeName) is not { } node || root.Catalog.FindCheck(nodeName, check.CheckId) is not { } held
-            || held.ServiceId.Length == 0 || held.ServiceId != check.ServiceId || check.Status == CheckStatus.Passing)
-            return false;
+        if (request is not { Service: null, Checks: [{ ServiceId.Length: > 0, Status: not CheckStatus.Passing } check] }
+            || catalog.FindNode(request.Node.Name) is not { } node || CatalogRights.OfNode(rights, node.Name) is not null
+            || catalog.FindCheck(node.Name, check.CheckId) is not { } held || held.ServiceId != check.ServiceId)
+            return null;
+        if (CheckStatus.IsWorse(check.Status, held.Status))
+            held = held with { Status = check.Status, Output = check.Output };
+        return held.Status == check.Status ? new RegisterRequest { Node = node, SkipNodeUpdate = true, Checks = [held] } : null;
+    }
+
+    /// <summary>True if the catalog has the status of the request afterwards.</summary>
+    private async ValueTask<bool> TryDemoteAsync(RegisterRequest request, string token, CancellationToken cancellation)
+    {
         Caller caller = await CallerAsync(token, cancellation).ConfigureAwait(false);
-        if (CatalogRights.OfNode(caller.Authorizer, node.Name) is not null)
-            return false;
-        if (!CheckStatus.IsWorse(check.Status, held.Status))
-            return check.Status == held.Status;
-        CheckRecord worse = held with { Status = check.Status, Output = check.Output };
-        var request = new RegisterRequest { Node = node, SkipNodeUpdate = true, Checks = [worse] };
-        return (await server.ProposeAsync(root.Encode(request, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal is null;
+        StateRoot root = server.Root;
+        return Demoted(root.Catalog, caller.Authorizer, request) is { } demoted && (root.Catalog.IsUnchangedBy(demoted)
+            || (await server.ProposeAsync(root.Encode(demoted, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal is null);
     }
 
     private static RequestFailure? FailureOf(string? refusal) => refusal is null ? null : new(refusal);
@@ -150,7 +154,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         : one.Services.SequenceEqual(other.Services) && one.Checks.SequenceEqual(other.Checks);
 
     /// <summary>Reads a whole node, or with a service id only that instance and the node's own checks.</summary>
-    private static NodeReading Reading(StateRoot root, Authorizer rights, string name, string? serviceId = null)
+    internal static NodeReading Reading(StateRoot root, Authorizer rights, string name, string? serviceId = null)
     {
         CatalogTables catalog = root.VisibleTo(rights).Catalog;
         long index = Math.Max(1, catalog.NodeIndex(name));

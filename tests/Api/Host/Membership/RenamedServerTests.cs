@@ -20,7 +20,8 @@ public sealed class RenamedServerTests
 
         await leader.UntilBodyAsync("/v1/catalog/nodes", "host5");
         JsonElement health = JsonElement.Parse((await leader.UntilBodyAsync("/v1/operator/autopilot/health", "host5")).Body);
-        JsonElement judged = Assert.Single(health.GetProperty("Servers").EnumerateArray(), each => each.GetProperty("ID").GetString() == Id);
+        JsonElement judged =
+            Assert.Single(health.GetProperty("Servers").EnumerateArray(), each => each.GetProperty("ID").GetString() == Id);
         Assert.Equal("alive", judged.GetProperty("SerfStatus").GetString());
     }
 }
