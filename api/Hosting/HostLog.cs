@@ -39,15 +39,12 @@ internal static partial class HostLog
     [LoggerMessage(110, LogLevel.Information, "{Role} starting leave")]
     public static partial void Leaving(ILogger logger, string role);
 
-    [LoggerMessage(111, LogLevel.Warning, "failed to leave raft configuration gracefully, timeout")]
-    public static partial void StillInConfiguration(ILogger logger);
+    [LoggerMessage(111, LogLevel.Warning, "failed to leave raft configuration gracefully, timeout: error={Error}")]
+    public static partial void StillInConfiguration(ILogger logger, string error);
 
     [LoggerMessage(122, LogLevel.Warning, "Gossip is not encrypted. Everybody who can reach port {Port} can add members and events and remove agents from the catalog. "
         + "Set the same 'encrypt' key on all agents ('keygen' makes one)")]
     public static partial void NotEncrypted(ILogger logger, int port);
-
-    [LoggerMessage(123, LogLevel.Warning, "the leader did not remove this server yet: error={Error}")]
-    public static partial void NotRemoved(ILogger logger, string error);
 
     [LoggerMessage(113, LogLevel.Warning, "failed to transfer leadership: no other voter has taken it")]
     public static partial void NotTransferred(ILogger logger);
@@ -94,7 +91,7 @@ internal static partial class HostLog
     public static partial void AuthorityEnds(
         ILogger logger, LogLevel level, string state, string file, string name, int days, string expires);
 
-    [LoggerMessage(121, LogLevel.Warning, "stopping as a voter, without leaving: the leader keeps this server's vote, because of "
-        + "autopilot's min_quorum, or because too many servers are stopping or down. The command leave removes a server nevertheless")]
+    [LoggerMessage(121, LogLevel.Warning, "stopping as a voter, without leaving: no leader has taken this server's vote. The usual "
+        + "causes are autopilot's min_quorum, and other servers that are stopping or down. The command leave removes it nevertheless")]
     public static partial void StaysVoter(ILogger logger);
 }

@@ -41,15 +41,14 @@ internal sealed class ServerDeparture(AgentContext context, ServerRuntime server
     public async Task DrainAsync(CancellationToken cancellation)
     {
         long start = context.Time.GetTimestamp();
-        if (!await IsRemovedAsync(cancellation).ConfigureAwait(false))
-            HostLog.StillInConfiguration(context.Log);
+        await AskForRemovalAsync(cancellation).ConfigureAwait(false);
         TimeSpan left = context.Config.Raft.LeaveDrainTime - context.Time.GetElapsedTime(start);
         if (left > TimeSpan.Zero)
             await Task.Delay(left, context.Time, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Asks repeatedly: the leader takes one change at a time, and does not notify a removed server.</summary>
-    private async Task<bool> IsRemovedAsync(CancellationToken cancellation)
+    private async Task AskForRemovalAsync(CancellationToken cancellation)
     {
         using var timer = new CancellationTokenSource(Patience, context.Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
@@ -61,13 +60,10 @@ internal sealed class ServerDeparture(AgentContext context, ServerRuntime server
                 refusal = await server.RemoveServerAsync(_id, limit.Token).ConfigureAwait(false);
                 await Task.Delay(s_pollPause, context.Time, limit.Token).ConfigureAwait(false);
             }
-
-            return true;
         }
         catch (Exception late) when (late is NoLeaderException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            HostLog.NotRemoved(context.Log, refusal ?? "no leader has answered");
-            return false;
+            HostLog.StillInConfiguration(context.Log, refusal ?? "no leader has answered");
         }
     }
 

@@ -56,7 +56,7 @@ internal sealed class ServerDuties
             Self = config.NodeName,
             HasLeft = pools.Lan.Loop.HasLeft,
             Verified = pools.Verified,
-            ServerChanged = _levels.OnServerChanged,
+            MembersChanged = _levels.OnServerChanged,
             Meter = context.Meter,
             Registered = () => MemberReconciliation.NeedingMembers(server.Root.Catalog, context.Time.GetUtcNow()),
             Servers = new ServerSetDuties(server, config.NodeId, config.NodeName, _log),

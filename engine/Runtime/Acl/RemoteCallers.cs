@@ -49,6 +49,9 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>Time without enforcement after a server has said that access control is off.</summary>
     private static readonly TimeSpan s_disabledTime = TimeSpan.FromSeconds(30);
 
+    /// <summary>A slow server must not revive a token that was deleted long ago, so older answers wait for the call.</summary>
+    private static readonly TimeSpan s_longestOverdue = TimeSpan.FromMinutes(5);
+
     private readonly Lock _gate = new();
 
     /// <summary>While no server answers, each request of the agent fails to resolve its token.</summary>
@@ -56,12 +59,13 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     private readonly Dictionary<string, Entry> _cache = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Task<Entry>> _asked = new(StringComparer.Ordinal);
     private TimeSpan _disabledUntil = TimeSpan.MinValue;
+    private volatile bool _hasLastCallFailed;
 
     /// <summary>Memory for the rules of all tokens. The least recently used ones make room.</summary>
     public long MaxBytes { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>
-    /// With extend-cache, the time after which a cached answer counts while the server is silent. Null waits for the call.
+    /// With extend-cache, the time after which a recent cached answer counts while the server is silent. Null waits for the call.
     /// </summary>
     public TimeSpan? Patience { get; init; }
 
@@ -90,7 +94,8 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
                 return cached.CallerNow(time);
         }
 
-        if (cached is not null && options.DownPolicy == DownPolicy.ExtendCache && Patience is { } patience)
+        if (cached is not null && options.DownPolicy == DownPolicy.ExtendCache && Patience is { } patience
+            && (_hasLastCallFailed || now - cached.FreshUntil < s_longestOverdue))
         {
             await ((Task)answer).WaitAsync(patience, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!answer.IsCompleted && !cancellation.IsCancellationRequested)
@@ -128,9 +133,11 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         {
             found = EntryOf(await ask(secret).ConfigureAwait(false), cached);
             isCached = found.Refusal.Length == 0;
+            _hasLastCallFailed = false;
         }
         catch (Exception failure)
         {
+            _hasLastCallFailed = true;
             if (_pace.MayWrite(0, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
                 AclLog.Unresolved(log, failure.Message + LogPace.More(leftOut));
             found = options.DownPolicy is DownPolicy.ExtendCache or DownPolicy.AsyncCache ? cached : null;

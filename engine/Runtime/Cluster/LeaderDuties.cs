@@ -49,8 +49,8 @@ public sealed record LeaderDutyDependencies
     /// <summary>Tells which members are servers. Null if all claims count.</summary>
     public VerifiedServers? Verified { get; init; }
 
-    /// <summary>Called when a member that claims to be a server has changed. Optional; must not block.</summary>
-    public Action? ServerChanged { get; init; }
+    /// <summary>Called before each pass, because members may have changed. Optional.</summary>
+    public Action? MembersChanged { get; init; }
 
     /// <summary>Records the duration of each pass and each member. Optional.</summary>
     public Meter? Meter { get; init; }
@@ -133,8 +133,6 @@ public sealed class LeaderDuties : IAsyncDisposable
         // A reaped member is no longer in the member list, so remember it here. Other servers than the leader would only collect them.
         if (change.Kind == MemberChangeKind.Reaped && _parts.Term() is not null)
             _departed.Enqueue(change.Member);
-        if (change.Member.Tags.GetValueOrDefault("role") == "consul")
-            _parts.ServerChanged?.Invoke();
         _wake.Writer.TryWrite(true);
     }
 
@@ -167,6 +165,7 @@ public sealed class LeaderDuties : IAsyncDisposable
                 continue;
             }
 
+            _parts.MembersChanged?.Invoke();
             long begun = Stopwatch.GetTimestamp();
             ILookup<string, Member> members = _parts.Members().ToLookup(static member => member.Name, StringComparer.OrdinalIgnoreCase);
             bool isDone = await ReconcileChangedAsync(members).ConfigureAwait(false);

@@ -12,6 +12,9 @@ internal static class ServerHealthEvaluator
     /// <summary>Servers whose signals arrive within this time stop together.</summary>
     public static readonly TimeSpan TogetherTime = TimeSpan.FromSeconds(2);
 
+    /// <summary>A former voter that is still unhealthy after this time may stay so.</summary>
+    private static readonly TimeSpan s_urgentTime = TimeSpan.FromSeconds(10);
+
     private static readonly Dictionary<string, string> s_noTags = [];
 
     /// <summary>Evaluates all servers of the configuration. An unchanged health keeps its timestamp.</summary>
@@ -63,8 +66,8 @@ internal static class ServerHealthEvaluator
     }
 
     /// <summary>True while a server waits for a change of its vote that should follow at once.</summary>
-    public static bool IsUrgent(AutopilotState state) =>
-        state.Servers.Any(static server => server.IsVoter ? server.LeavingFor is not null : server.WasVoter && IsCandidate(server));
+    public static bool IsUrgent(AutopilotState state) => state.Servers.Any(static server =>
+        server.IsVoter ? server.LeavingFor is not null : server.WasVoter && IsCandidate(server) && server.StableFor < s_urgentTime);
 
     /// <summary>
     /// Returns the dead voter whose place a newcomer takes, if any. It must go first: beside it the newcomer would raise the majority, and

@@ -45,7 +45,7 @@ public static class JoinNeeds
         JoinNeed.Server => "No known Consul servers: all have left or failed",
         JoinNeed.Peer => "No other server is alive",
         JoinNeed.Leader => "No leader is known",
-        _ => "No server of another datacenter is alive",
+        _ => "A datacenter of the WAN pool has no alive server, or no other is known",
     };
 
     private static bool IsAlive(Member member) => member.Status == MemberStatus.Alive;

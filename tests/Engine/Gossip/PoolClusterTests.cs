@@ -115,6 +115,22 @@ public class PoolClusterTests
     }
 
     [Fact]
+    public void A_client_agent_in_both_clusters_takes_its_servers_back_after_a_cut()
+    {
+        (VirtualMember prod, VirtualMember test, VirtualMember client) = (Server("prod", "a"), Server("test", ""), _pool.Add("client"));
+        Assert.Null(Join(client, prod));
+        Assert.Null(Join(client, test));
+        var tags = new SortedList<string, string>(test.Identity.Tags.ToDictionary()) { [PoolClusters.Tag] = "b" };
+        test.Do((pool, nowUs, effects) => pool.SetTags(nowUs, tags, effects));
+        _pool.Passes = (from, to) => from != prod && to != prod;
+        Assert.True(_pool.RunUntil(() => client.StatusOf("prod") == MemberStatus.Failed, TimeSpan.FromMinutes(1)));
+
+        _pool.Passes = static (_, _) => true;
+
+        Assert.True(_pool.RunUntil(() => client.StatusOf("prod") == MemberStatus.Alive, TimeSpan.FromMinutes(2)));
+    }
+
+    [Fact]
     public void A_forged_member_does_not_prevent_others_from_joining()
     {
         VirtualMember prod = Server("prod", "a");

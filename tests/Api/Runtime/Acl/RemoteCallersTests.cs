@@ -224,9 +224,11 @@ public class RemoteCallersTests
     }
 
     [Theory]
-    [InlineData(DownPolicy.ExtendCache, true)]
-    [InlineData(DownPolicy.Deny, false)]
-    public async Task A_frozen_server_holds_up_a_cached_token_only_if_the_down_policy_would_not_use_it(DownPolicy policy, bool isAnswered)
+    [InlineData(DownPolicy.ExtendCache, 4, true)]
+    [InlineData(DownPolicy.ExtendCache, 5, false)]
+    [InlineData(DownPolicy.Deny, 0, false)]
+    public async Task A_silent_server_holds_up_a_cached_token_unless_it_is_recent_and_the_down_policy_uses_it(
+        DownPolicy policy, int overdueMinutes, bool isAnswered)
     {
         var frozen = new TaskCompletionSource<TokenAnswer>();
         Task<TokenAnswer> answer = Task.FromResult(AnswerOf("web"));
@@ -235,7 +237,7 @@ public class RemoteCallersTests
             Patience = TimeSpan.FromSeconds(1),
         };
         await ResolveAsync(callers);
-        _time.Advance(s_ttl);
+        _time.Advance(s_ttl + TimeSpan.FromMinutes(overdueMinutes));
         answer = frozen.Task;
 
         Task<Caller> resolved = ResolveAsync(callers);
