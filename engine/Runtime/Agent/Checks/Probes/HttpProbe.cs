@@ -19,7 +19,7 @@ namespace Praetor.Runtime.Agent.Checks.Probes;
 internal sealed class HttpProbe : ICheckProbe
 {
     /// <summary>For the headers that reach the handler: all of HTTP/2, and the few that <see cref="LenientHeadStream"/> keeps.</summary>
-    public const int MaxResponseHeadersKb = 2 * LenientHeadStream.MaxLineBytes / 1024;
+    public static int MaxResponseHeadersKb => 2 * LenientHeadStream.MaxLineBytes / 1024;
 
     private const string DeadlineExceeded = SocketErrors.DeadlineExceeded + " (Client.Timeout exceeded while awaiting headers)";
     private const int MaxRedirects = 10;
