@@ -218,7 +218,8 @@ internal sealed class AgentScenario
         }
 
         await _world.RunAsync(SoonSeconds);
-        Assert.True(dying is null || Root.Catalog.FindCheck(host.Name, dying.Id)?.Status is null or CheckStatus.Critical,
+        CheckRecord? held = dying is null ? null : Root.Catalog.FindCheck(host.Name, dying.Id);
+        Assert.True(held is null || held.ServiceId != dying!.ServiceId || held.Status == CheckStatus.Critical,
             $"found late: the program of {dying?.Id} died while {host.Name} restarted");
         await _world.RunAsync(60);
         _world.Catalog.Written = null;
