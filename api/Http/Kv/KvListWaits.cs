@@ -44,7 +44,7 @@ internal sealed class KvListWaits
         if (request.State is not ServerState)
             return BlockingQueryRunner.ReadAsync(request, isBack ? new DeliveredRead(read, request.State) : read, options);
         KvTable now = request.State.Root.Kv;
-        if (isBack && KvNeighbours.IsUnused(now, read.Prefix) && !KvNeighbours.MayHaveChanged(now, read.Prefix, options.Index))
+        if (isBack && KvNeighbours.IsUnused(now, read.Prefix) && !KvNeighbours.HaveChanged(now, read.Prefix, options.Index))
             options = options with { Index = Math.Max(options.Index, now.TableIndex) };
         return BlockingQueryRunner.ReadAsync(request, new NeighboursRead(read), options);
     }

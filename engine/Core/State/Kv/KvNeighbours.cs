@@ -28,17 +28,17 @@ public static class KvNeighbours
         return prefix[..shared];
     }
 
-    /// <summary>True if a neighbour has changed after an index, or if there are too many to tell.</summary>
-    public static bool MayHaveChanged(KvTable table, byte[] prefix, long index)
+    /// <summary>True if a neighbour has changed after an index. With too many to tell it is false, so that the wait sleeps.</summary>
+    public static bool HaveChanged(KvTable table, byte[] prefix, long index)
     {
         if (table.TableIndex <= index)
             return false;
         byte[] shared = PrefixOf(table, prefix);
         var keys = table.Entries.Scan(shared).GetEnumerator();
-        for (int count = 0; keys.MoveNext(); count++)
+        for (int count = 0; shared.Length > 0 && keys.MoveNext(); count++)
         {
             if (count == MaxExamined)
-                return true;
+                return false;
         }
 
         return table.PrefixIndex(shared) > index;

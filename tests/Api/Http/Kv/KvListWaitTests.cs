@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Api.Http.Txn;
 using Praetor.Core.State.Kv;
 using Praetor.Tests.Host.Views;
 using Praetor.Tests.Support;
@@ -51,9 +52,18 @@ public sealed class KvListWaitTests
     [Theory]
     [InlineData("config/flags/?recurse", "other/a")]
     [InlineData("config/flags/?keys", "config/shop/data")]
-    public async Task A_watcher_that_comes_straight_back_sleeps_on_although_other_keys_raise_the_index(string read, string earlier)
+    [InlineData("config/flags/?recurse", "other/a", 65)]
+    public async Task A_watcher_that_comes_straight_back_sleeps_on_although_other_keys_raise_the_index(
+        string read, string earlier, int batchesOfNeighbours = 0)
     {
         await using TestServer server = await StartAsync();
+        for (int batch = 0; batch < batchesOfNeighbours; batch++)
+        {
+            var sets = Enumerable.Range(batch * 64, 64)
+                .Select(static at => $$$"""{"KV": {"Verb": "set", "Key": "config/many/{{{at}}}"}}""");
+            Assert.Equal(200, (await server.SendAsync("PUT", "/v1/txn", $"[{string.Join(',', sets)}]")).Status);
+        }
+
         long index = (await server.GetAsync($"/v1/kv/{read}")).Index;
         await server.PutAsync($"/v1/kv/{earlier}", "2");
         index = (await server.GetAsync($"/v1/kv/{read}&index={index}")).Index;
@@ -119,7 +129,7 @@ public sealed class KvListWaitTests
 
     private async Task<TestServer> StartAsync()
     {
-        TestServer server = await TestServer.StartAsync(new() { Time = _time });
+        TestServer server = await TestServer.StartAsync(new() { Time = _time, Map = static (routes, _) => TxnEndpoints.Map(routes) });
         _time.Advance(TimeSpan.FromSeconds(1));
         foreach (string key in new[] { "config/shop/data", "config/cart/data", "other/a" })
             await server.PutAsync($"/v1/kv/{key}", "1");
