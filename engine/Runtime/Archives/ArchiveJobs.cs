@@ -110,8 +110,8 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
     {
         ServerWrites writes = server.Writes;
         using var state = new SnapshotPieces(archive.Open(), RestorePieceBytes);
-        bool isVain = archive.Summary.IsUnused && archive.Summary.ClusterId == server.ClusterId;
-        string id = Guid.NewGuid() + (isVain ? UnusedState.VainRestore : "");
+        bool isEmpty = archive.Summary.IsUnused && archive.Summary.ClusterId == server.ClusterId;
+        string id = Guid.NewGuid() + (isEmpty ? UnusedState.EmptyRestoreSuffix : "");
         Insist(writes, () => new BeginRestore(id, state.HighestIndex + margin).Encode(), ended);
         long pieces = 0;
         for (ReadOnlyMemory<byte> piece; !(piece = state.Next()).IsEmpty; pieces++)

@@ -11,14 +11,17 @@ namespace Praetor.Core.State.Restore;
 /// </summary>
 public static class UnusedState
 {
-    /// <summary>Ends the id of a restore that brought nothing back, because its archive was this cluster's own, and unused.</summary>
-    public const string VainRestore = "-unused";
+    /// <summary>
+    /// Ends the id of a restore from this cluster's own, unused archive. Any other restore counts as use, but this one brings nothing
+    /// back, so it must not hide a loss.
+    /// </summary>
+    public const string EmptyRestoreSuffix = "-unused";
 
     /// <summary>True if the state has only what servers and agents write by themselves.</summary>
     /// <param name="root">The state.</param>
     /// <param name="configuredEntries">The number of entries in <c>config_entries.bootstrap</c>.</param>
     public static bool Is(StateRoot root, int configuredEntries) =>
-        (root.LastRestore.Length == 0 || root.LastRestore.EndsWith(VainRestore, StringComparison.Ordinal))
+        (root.LastRestore.Length == 0 || root.LastRestore.EndsWith(EmptyRestoreSuffix, StringComparison.Ordinal))
         && IsEmpty(root, configuredEntries);
 
     private static bool IsEmpty(StateRoot root, int configuredEntries)
