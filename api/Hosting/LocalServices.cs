@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
+using Praetor.Api.Config.Sources;
 using Praetor.Api.Grpc.Patches;
 using Praetor.Api.Hosting.Doctor;
 using Praetor.Core;
@@ -41,6 +42,7 @@ internal sealed class LocalServices : IAsyncDisposable
             Callers = datacenter.Callers,
             LanMembers = () => datacenter.Pools.LanMembers.Count,
             Meter = context.Meter,
+            BootId = HostIdentity.BootId(),
         };
         Agent = new LocalAgent(IdentityOf(_config), parts);
         context.Troubles = Agent.Troubles;

@@ -7,7 +7,12 @@ namespace Praetor.Api.Config.Sources;
 /// <summary>The node id of a machine that keeps its id over installations if disable_host_node_id is false (config 5.1).</summary>
 public static class HostIdentity
 {
-    private static readonly string[] s_paths = ["/sys/class/dmi/id/product_uuid", "/etc/machine-id", "/proc/sys/kernel/random/boot_id"];
+    private const string BootIdPath = "/proc/sys/kernel/random/boot_id";
+
+    private static readonly string[] s_paths = ["/sys/class/dmi/id/product_uuid", "/etc/machine-id", BootIdPath];
+
+    /// <summary>An id that changes with each boot of the machine; null where the system has none.</summary>
+    public static string? BootId() => Read(BootIdPath);
 
     /// <summary>Hides the machine's own id behind a hash, so that knowing a node's id tells nothing of the hardware; a random id where the machine has none.</summary>
     public static Guid NodeId() => HostId() is { } hostId ? Derive(hostId) : Guid.NewGuid();

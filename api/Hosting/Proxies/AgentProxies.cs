@@ -204,8 +204,10 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
     private void KeepResults()
     {
         // Before the ports close and the checks notice it. Critical checks after a restart would keep callers away from open ports.
-        if (_proxies.Count > 0)
-            _agent?.KeepResults();
+        if (_proxies.Count == 0)
+            return;
+        _agent?.FreezeResults(_agent.Snapshot.Services.Values.Where(RunsHere)
+            .SelectMany(static proxy => new[] { proxy.Record.Id, proxy.Record.Proxy?.DestinationServiceId ?? "" }));
     }
 
     /// <summary>Call it under the lock.</summary>

@@ -29,6 +29,9 @@ public sealed record AgentParts(ICatalogAccess Catalog, IAgentStore Store, Check
 
     /// <summary>Counts failures of background duties; optional.</summary>
     public Meter? Meter { get; init; }
+
+    /// <summary>Changes with each boot of the host. Without it, a reboot looks like a restart of the agent.</summary>
+    public string? BootId { get; init; }
 }
 
 /// <summary>
@@ -41,7 +44,6 @@ public sealed class LocalAgent : IAsyncDisposable
     private static readonly TimeSpan s_catalogPatience = TimeSpan.FromMilliseconds(1300);
 
     private readonly AgentParts _parts;
-    private readonly RegistrationFiles _files;
     private readonly LocalState _state;
     private readonly RunningChecks _running;
     private readonly LocalRegistry _registry;
@@ -49,7 +51,8 @@ public sealed class LocalAgent : IAsyncDisposable
     private readonly CriticalReaper _reaper;
     private readonly SemaphoreSlim _changes = new(1, 1);
     private readonly Random _jitter;
-    private int _hasResultsToKeep;
+    private volatile HashSet<string> _frozenServices = [];
+    private volatile bool _hasStarted;
     private int _disposing;
     private bool _disposed;
 
@@ -58,7 +61,6 @@ public sealed class LocalAgent : IAsyncDisposable
     {
         Options = options;
         _parts = parts;
-        _files = new RegistrationFiles(parts.Store, parts.Logger);
         _jitter = Split(parts.Random);
         _state = new LocalState(options, parts.CheckOptions, parts.Time, Split(parts.Random), parts.Logger);
         _running = new RunningChecks(_state, parts, Split(parts.Random));
@@ -96,7 +98,7 @@ public sealed class LocalAgent : IAsyncDisposable
                 return refusal;
         }
 
-        Volatile.Write(ref _hasResultsToKeep, 1);
+        _hasStarted = true;
         // A proxy may have outlived the last agent, and gets no calls until the catalog has it.
         _antiEntropy.Start(isHurried: Snapshot.Services.Values.Any(static service => service.Record.Kind.Length > 0));
         _reaper.Start();
@@ -201,23 +203,21 @@ public sealed class LocalAgent : IAsyncDisposable
         if (_running.FindTtl(checkId) is not { } ttl)
             return AgentRefusal.Failed($"CheckID {GoQuote.Quote(checkId)} does not have associated TTL");
         string kept = ttl.SetStatus(status, output);
-        _files.PutResult(checkId, status, kept, _parts.Time.GetUtcNow() + ttl.Ttl);
-        if (Snapshot.Checks.GetValueOrDefault(checkId) is { InSync: false })
+        _registry.Files.PutResult(checkId, status, kept, _parts.Time.GetUtcNow() + ttl.Ttl);
+        LocalSnapshot local = Snapshot;
+        if (local.Checks.GetValueOrDefault(checkId) is { InSync: false } check && local.IsShown(check))
             await TellCatalogAsync(cancellation).ConfigureAwait(false);
         return null;
     }
 
-    /// <summary>Keeps the results of the checks for a restart within a minute. Only the first call counts; disposing is one.</summary>
-    public void KeepResults()
+    /// <summary>
+    /// Stores the results of these services and of the node as they are now, for a restart within a minute. Disposing stores the others.
+    /// </summary>
+    public void FreezeResults(IEnumerable<string> serviceIds)
     {
-        if (Interlocked.Exchange(ref _hasResultsToKeep, 0) == 0)
-            return;
-        DateTimeOffset expires = _parts.Time.GetUtcNow().AddMinutes(1);
-        foreach (LocalCheck check in Snapshot.Checks.Values)
-        {
-            if (check is { IsUndecided: false, Spec: { } spec } && CheckRules.KindThatRuns(spec) != CheckKind.Ttl)
-                _files.PutResult(spec.CheckId, check.Record.Status, check.Record.Output, expires);
-        }
+        _frozenServices = [.. serviceIds, ""];
+        foreach (LocalCheck check in Snapshot.Checks.Values.Where(IsFrozen))
+            KeepResult(check);
     }
 
     /// <summary>Lists why the catalog does not say what was registered here, the worst first. Reads every service.</summary>
@@ -230,8 +230,9 @@ public sealed class LocalAgent : IAsyncDisposable
             return;
         await _reaper.DisposeAsync().ConfigureAwait(false);
         await _changes.WaitAsync().ConfigureAwait(false);
+        foreach (LocalCheck check in Snapshot.Checks.Values.Where(check => !IsFrozen(check)))
+            KeepResult(check);
         await _running.DisposeAsync().ConfigureAwait(false);
-        KeepResults();
         await _antiEntropy.DisposeAsync().ConfigureAwait(false);
         _state.Dispose();
         _disposed = true;
@@ -239,6 +240,18 @@ public sealed class LocalAgent : IAsyncDisposable
     }
 
     private static Random Split(Random random) => new(random.Next());
+
+    private bool IsFrozen(LocalCheck check) =>
+        _frozenServices.Contains(check.Record.ServiceId) && _running.FindTtl(check.Record.CheckId) is null;
+
+    private void KeepResult(LocalCheck check)
+    {
+        if (!_hasStarted || check is not { IsUndecided: false, Spec: { } spec })
+            return;
+        TimeSpan life = _running.FindTtl(spec.CheckId)?.LeftOfRenewal ?? TimeSpan.FromMinutes(1);
+        if (life > TimeSpan.Zero)
+            _registry.Files.PutResult(spec.CheckId, check.Record.Status, check.Record.Output, _parts.Time.GetUtcNow() + life);
+    }
 
     private async Task<AgentRefusal?> ChangeAsync(Func<Task<AgentRefusal?>> change, CancellationToken cancellation)
     {

@@ -13,14 +13,15 @@ namespace Praetor.Runtime.Agent;
 /// </summary>
 internal sealed class LocalRegistry(LocalState state, RunningChecks? running, AgentOptions options, AgentParts parts)
 {
-    private readonly RegistrationFiles _files = new(parts.Store, parts.Logger);
-
     /// <summary>Ids that the current change concerns. Only these are exposed anew, or undone.</summary>
     private readonly SortedSet<string> _touchedServices = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _touchedChecks = new(StringComparer.Ordinal);
 
     /// <summary>No check runs before all are loaded, because an alias would miss what it follows.</summary>
     private bool _isLoading;
+
+    /// <summary>What is kept on disk. Results may be put there at any time.</summary>
+    public RegistrationFiles Files { get; } = new(parts.Store, parts.Logger);
 
     /// <summary>The warnings of <see cref="RepeatedIds"/> about the files that were last applied. Thread-safe.</summary>
     public IReadOnlyList<string> RepeatedInFiles { get; private set; } = [];
@@ -32,14 +33,14 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         state.Node = options.NodeRecord(definitions.NodeMeta);
         _isLoading = true;
         // A file that defines a check of the same id removes the stored one.
-        List<StoredCheck> storedChecks = [.. _files.Checks()];
+        List<StoredCheck> storedChecks = [.. Files.Checks()];
         if (await PutDefinitionsAsync(definitions, freshTags: false, [], []).ConfigureAwait(false) is { } refusal)
             return refusal;
-        foreach (StoredService stored in _files.Services())
+        foreach (StoredService stored in Files.Services())
         {
             var service = new LocalService { Record = stored.Record with { Node = options.NodeName }, Token = stored.Token };
             if (state.Snapshot.Services.ContainsKey(stored.Record.Id))
-                _files.RemoveService(stored.Record.Id);
+                Files.RemoveService(stored.Record.Id);
             else
                 state.Put(service with { IsSidecar = stored.IsSidecar, LostChecks = stored.LostChecks }, []);
         }
@@ -52,8 +53,9 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         _isLoading = false;
         if (notExposed is null && running is not null)
         {
-            state.EndLoading();
-            RestoreResults();
+            List<StoredCheckState> results = Files.Results(parts.BootId, out bool isRebooted);
+            state.EndLoading(isRebooted);
+            RestoreResults(results);
             running.Resume();
         }
 
@@ -230,7 +232,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         Touch(before.Services.GetValueOrDefault(record.Id));
         Touch(service);
         state.Put(service, checks);
-        _files.Put(service);
+        Files.Put(service);
         bool isNewOverHttp = source.Defined == DefinitionSource.Api && !before.Services.ContainsKey(record.Id);
         if (isNewOverHttp && before.FindServiceIgnoringCase(record.Id) is { } twin)
             Warn(RepeatedIds.Twins("service", twin.Record.Id, record.Id));
@@ -248,7 +250,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
     private async Task RunAsync(LocalCheck check, bool isNew)
     {
         _touchedChecks.Add(check.Record.CheckId);
-        _files.Put(check);
+        Files.Put(check);
         if (check.Spec is not { } spec || running is null)
             return;
         if (isNew && spec.DeregisterCriticalServiceAfter > TimeSpan.Zero && spec.DeregisterCriticalServiceAfter < CriticalReaper.Minimum)
@@ -257,28 +259,27 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
             return;
         bool renewsTtl = check.Source == DefinitionSource.Api;
         await running.StartAsync(spec, renewsTtl).ConfigureAwait(false);
-        if (renewsTtl && IsTtl(check) && state.Snapshot.Checks[spec.CheckId].Record is { Status: not CheckStatus.Critical } now)
-            _files.PutResult(spec.CheckId, now.Status, now.Output, parts.Time.GetUtcNow() + spec.Ttl);
+        if (renewsTtl && running.FindTtl(spec.CheckId) is { IsRenewal: false }
+            && state.Snapshot.Checks[spec.CheckId].Record is { Status: not CheckStatus.Critical } now)
+            Files.PutResult(spec.CheckId, now.Status, now.Output, parts.Time.GetUtcNow() + spec.Ttl);
     }
-
-    private static bool IsTtl(LocalCheck check) => check.Spec is { } spec && CheckRules.KindThatRuns(spec) == CheckKind.Ttl;
 
     /// <summary>
     /// Gives the checks their results from before the restart. Only a TTL keeps its file up to date, so the others count once.
     /// </summary>
-    private void RestoreResults()
+    private void RestoreResults(List<StoredCheckState> results)
     {
         long nowUnixMs = parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        foreach (StoredCheckState saved in _files.Results())
+        foreach (StoredCheckState saved in results)
         {
             LocalCheck? check = state.Snapshot.Checks.GetValueOrDefault(saved.CheckId);
-            bool isTtl = check is not null && IsTtl(check);
-            if (check is { IsUndecided: true } && saved.ExpiresUnixMs > nowUnixMs)
+            bool isTtl = check?.Spec is { } spec && CheckRules.KindThatRuns(spec) == CheckKind.Ttl;
+            if ((isTtl || check is { IsUndecided: true }) && saved.ExpiresUnixMs > nowUnixMs)
                 state.Report(saved.CheckId, saved.Status, saved.Output);
             else if (isTtl)
                 state.Report(saved.CheckId, CheckStatus.Critical, TtlCheck.ExpiredAfter(saved.Output));
             if (!isTtl)
-                _files.RemoveResult(saved.CheckId);
+                Files.RemoveResult(saved.CheckId);
         }
     }
 
@@ -309,7 +310,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
     {
         Touch(service);
         state.Put(service, []);
-        _files.Put(service);
+        Files.Put(service);
     }
 
     private void Warn(string warning)
@@ -332,7 +333,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         if (isDefined)
             NoteLoss(stored.Record, state.Snapshot.Checks[id].Record);
         if (isDefined || obstacle is not null)
-            _files.RemoveCheck(id);
+            Files.RemoveCheck(id);
         else
             await RunAsync(check, isNew: true).ConfigureAwait(false);
     }
@@ -342,7 +343,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         Touch(state.Snapshot.Services.GetValueOrDefault(id));
         if (state.RemoveService(id) is not { } checkIds)
             return;
-        _files.RemoveService(id);
+        Files.RemoveService(id);
         foreach (string checkId in checkIds)
             await ForgetCheckAsync(checkId).ConfigureAwait(false);
         if (state.Snapshot.Services.TryGetValue(id + Sidecar.Suffix, out LocalService? sidecar) && sidecar.IsSidecar)
@@ -360,8 +361,8 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         _touchedChecks.Add(id);
         if (running is not null)
             await running.StopAsync(id).ConfigureAwait(false);
-        _files.RemoveCheck(id);
-        _files.RemoveResult(id);
+        Files.RemoveCheck(id);
+        Files.RemoveResult(id);
     }
 
     /// <summary>Notes a service that comes or goes, with the checks that it exposes.</summary>
@@ -399,7 +400,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
     /// <returns>Null, or why the change was not made.</returns>
     private async Task<AgentRefusal?> KeepAsync(LocalSnapshot before)
     {
-        AgentRefusal? obstacle = await ExposeAsync().ConfigureAwait(false) ?? await _files.FlushAsync().ConfigureAwait(false);
+        AgentRefusal? obstacle = await ExposeAsync().ConfigureAwait(false) ?? await Files.FlushAsync().ConfigureAwait(false);
         if (obstacle is not null)
             await UndoAsync(before).ConfigureAwait(false);
         ForgetTouched();
@@ -415,7 +416,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         foreach (LocalService service in _touchedServices.Select(id => before.Services.GetValueOrDefault(id)).OfType<LocalService>())
         {
             state.Put(service, []);
-            _files.Put(service);
+            Files.Put(service);
         }
 
         foreach (LocalCheck check in _touchedChecks.Select(id => before.Checks.GetValueOrDefault(id)).OfType<LocalCheck>().ToList())
@@ -428,7 +429,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         }
 
         // Files that were replaced before the disk failed are written back, too. If even that fails, the log names them.
-        await _files.FlushAsync().ConfigureAwait(false);
+        await Files.FlushAsync().ConfigureAwait(false);
     }
 
     /// <summary>Who registers, and how.</summary>

@@ -91,6 +91,12 @@ public sealed record LocalSnapshot
     /// <summary>False if a twin takes its place in the catalog, or that of its service.</summary>
     internal bool IsShown(LocalCheck check) => !HasTwins || ShownCheck(check.Record.CheckId)?.Record.CheckId == check.Record.CheckId;
 
+    /// <summary>True if a registered service has another spelling.</summary>
+    internal bool HasTwin(string serviceId) => HasTwins && ServicesByIdIgnoringCase[serviceId].Count > 1;
+
+    /// <summary>True if a registered check or its service has another spelling.</summary>
+    internal bool HasTwin(CheckRecord check) => HasTwins && (ChecksByIdIgnoringCase[check.CheckId].Count > 1 || HasTwin(check.ServiceId));
+
     /// <summary>The first proxy that exposes the checks of a service; null if there is none.</summary>
     internal ServiceRecord? FindExposingProxy(string serviceId) =>
         ProxiesByExposedService[serviceId].Min is { } found ? Services[found].Record : null;

@@ -23,12 +23,13 @@ internal sealed partial class LocalState
     private long _startVersion;
 
     /// <summary>Ends the loading at a start: all checks that run are undecided, until they have a result or the catalog is read.</summary>
-    public void EndLoading()
+    /// <param name="isRebooted">True if the services have gone down with their host. Then no check takes over its old status.</param>
+    public void EndLoading(bool isRebooted)
     {
         lock (_gate)
         {
             (_startedAt, _startVersion) = (_time.GetTimestamp(), _version);
-            foreach (LocalCheck check in _snapshot.Checks.Values.Where(static check => check.Spec is not null))
+            foreach (LocalCheck check in _snapshot.Checks.Values.Where(check => !isRebooted && check.Spec is not null))
                 Set(check with { IsUndecided = true });
             Publish();
         }

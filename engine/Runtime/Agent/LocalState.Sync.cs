@@ -37,6 +37,12 @@ internal sealed partial class LocalState
         }
     }
 
+    /// <summary>
+    /// One of several ids that differ only in case has come, gone or changed since the last comparison. Only a comparison shows what the
+    /// catalog needs then, because writing one replaces another. Written under the lock.
+    /// </summary>
+    public bool HasChangedTwins { get; private set; }
+
     /// <summary>Everything the catalog does not know. Nothing is copied, so a sync that fails at once costs nothing.</summary>
     public PendingSync TakePending()
     {
@@ -116,6 +122,8 @@ internal sealed partial class LocalState
     /// <summary>Learns from the catalog what is out of sync (http-agent 4.2). What changed here meanwhile keeps its own mark.</summary>
     public void Compare(NodeView? held)
     {
+        lock (_gate)
+            HasChangedTwins = false;
         if (Snapshot.HasTwins)
             PreferHeldTwins(held?.Services ?? []);
         LocalSnapshot local = Snapshot;
@@ -186,6 +194,7 @@ internal sealed partial class LocalState
     {
         ForgetDeferral(check.Record.CheckId);
         ForgetGrace(check.Record.CheckId);
+        HasChangedTwins |= _snapshot.HasTwin(check.Record);
         _snapshot = _snapshot.WithCheck(check.Record.CheckId, null);
         _departedChecks = _departedChecks.Add(check.Record.CheckId);
     }

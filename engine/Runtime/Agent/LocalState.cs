@@ -73,6 +73,7 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
                 : service with { InSync = false, Version = ++_version };
             _departedServices = _departedServices.Remove(id);
             _snapshot = _snapshot.WithService(id, service);
+            HasChangedTwins |= !same && _snapshot.HasTwin(id);
             foreach (LocalCheck check in _snapshot.ChecksOfService(id))
                 Set(Adopt(check, service.Record.Name, service.Record.Tags));
             foreach (LocalCheck check in checks)
@@ -136,6 +137,7 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
                 Depart(check);
             }
 
+            HasChangedTwins |= _snapshot.HasTwin(id);
             _snapshot = _snapshot.WithService(id, null);
             _departedServices = _departedServices.Add(id);
             Publish();
@@ -200,7 +202,10 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
             check = check with { Deferral = 0 };
         }
 
-        _snapshot = _snapshot.WithCheck(check.Record.CheckId, check);
+        LocalSnapshot before = _snapshot;
+        _snapshot = before.WithCheck(check.Record.CheckId, check);
+        HasChangedTwins |= _snapshot.HasTwin(check.Record)
+            && before.Checks.GetValueOrDefault(check.Record.CheckId)?.Version != check.Version;
     }
 
     /// <summary>Stores a registered check. Returns the service (empty: the node) that loses it, or null. Called under the lock.</summary>

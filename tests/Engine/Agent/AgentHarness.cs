@@ -30,13 +30,19 @@ internal sealed class AgentHarness : IAsyncDisposable
 
     public static async Task<AgentHarness> StartAsync(AgentOptions? options = null, AgentDefinitions? definitions = null, FakeCatalog? catalog = null,
         ManualTime? time = null, IAgentStore? store = null, CheckRunnerOptions? checks = null,
-        ILogger? log = null, AgentTokens? tokens = null, ICallerResolver? callers = null)
+        ILogger? log = null, AgentTokens? tokens = null, ICallerResolver? callers = null, string? bootId = null)
     {
         time ??= new ManualTime();
         catalog ??= new FakeCatalog();
         store ??= new MemoryAgentStore(isPersistent: true);
         options ??= Options;
-        var agent = new LocalAgent(options, new AgentParts(catalog, store, checks ?? new CheckRunnerOptions(), time, new Random(1), log ?? NullLogger.Instance) { Tokens = tokens ?? new AgentTokens(), Callers = callers });
+        var parts = new AgentParts(catalog, store, checks ?? new CheckRunnerOptions(), time, new Random(1), log ?? NullLogger.Instance)
+        {
+            Tokens = tokens ?? new AgentTokens(),
+            Callers = callers,
+            BootId = bootId,
+        };
+        var agent = new LocalAgent(options, parts);
         Assert.Null(await agent.StartAsync(definitions ?? new AgentDefinitions(), CancellationToken.None));
         var harness = new AgentHarness(agent, time, catalog, store);
         await harness.SettleAsync();

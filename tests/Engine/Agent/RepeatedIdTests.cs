@@ -122,6 +122,23 @@ public sealed class RepeatedIdTests
         Assert.Equal((service, "critical"), (agent.Catalog.Check("alive")!.ServiceId, agent.Catalog.Check("alive")!.Status));
     }
 
+    [Fact]
+    public async Task Two_spellings_cause_no_comparison_while_they_stay_as_they_are()
+    {
+        await using AgentHarness agent = await TwinsAsync("Tele", "tele");
+        await agent.TtlAsync("check-84", "passing");
+        await agent.SettleAsync();
+        int reads = agent.Catalog.Reads;
+
+        await agent.RegisterAsync(AgentHarness.Service("other", s_alive));
+        await agent.TtlAsync("alive", "passing");
+        using (agent.Catalog.Hold())
+            Assert.True(agent.Agent.UpdateTtlAsync("check-84", "passing", "", CancellationToken.None).IsCompletedSuccessfully);
+        await agent.SettleAsync();
+
+        Assert.Equal(reads, agent.Catalog.Reads);
+    }
+
     private static async Task<AgentHarness> TwinsAsync(params string[] ids)
     {
         AgentHarness agent = await AgentHarness.StartAsync();

@@ -119,6 +119,66 @@ public sealed class SteadyStatusTests : IDisposable
         Assert.Equal(status, second.Catalog.Check(Web)?.Status);
     }
 
+    [Theory]
+    [InlineData("one", "one", 0, "passing")]
+    [InlineData("one", "one", 90, "passing")]
+    [InlineData(null, "one", 0, "passing")]
+    [InlineData("one", "two", 0, "critical")]
+    [InlineData("one", "two", 90, "critical")]
+    public async Task After_a_reboot_only_a_TTL_keeps_its_status(string? lastBoot, string boot, int secondsAway, string status)
+    {
+        await using AgentHarness first = await AgentHarness.StartAsync(bootId: lastBoot);
+        await first.RegisterAsync(AgentHarness.Service("web", Slow with { FailuresBeforeCritical = 3 }));
+        await first.RegisterAsync(AgentHarness.Ttl(600, "ttl") with { Status = "passing" });
+        await first.DisposeAsync();
+        first.Time.Advance(TimeSpan.FromSeconds(secondsAway));
+
+        await using AgentHarness second =
+            await AgentHarness.StartAsync(catalog: first.Catalog, time: first.Time, store: first.Store, bootId: boot);
+
+        Assert.Equal((status, "passing"), (second.Catalog.Check(Web)?.Status, second.Catalog.Check("ttl")?.Status));
+        Assert.Single(first.Store.Load(AgentFileKind.CheckState), stored => AgentFiles.DecodeState(stored.Json).Output == boot);
+    }
+
+    [Fact]
+    public async Task What_fails_during_a_stop_is_stored_as_failed_unless_it_was_frozen()
+    {
+        await using AgentHarness agent = await AgentHarness.StartAsync();
+        await agent.RegisterAsync(AgentHarness.Service("web", AgentHarness.Ttl(600) with { Status = "passing" }));
+        foreach (string name in new[] { "meshed", "plain" })
+            await agent.RegisterAsync(AgentHarness.Service(name, new CheckSpec { AliasService = "web" }));
+        bool AllAre(string status) => agent.Agent.Snapshot.Checks.Values.All(check => check.Record.Status == status);
+        await agent.UntilAsync(() => AllAre("passing"));
+
+        agent.Agent.FreezeResults(["meshed"]);
+        await agent.TtlAsync(Web, "critical");
+        await agent.UntilAsync(() => AllAre("critical"));
+        await agent.DisposeAsync();
+
+        Assert.Equal(["service:meshed"], agent.Store.Load(AgentFileKind.CheckState)
+            .Where(static stored => AgentFiles.DecodeState(stored.Json).Status == "passing").Select(static stored => stored.Place));
+    }
+
+    [Theory]
+    [InlineData(9, "passing")]
+    [InlineData(10, "critical")]
+    public async Task A_repeated_registration_renews_a_TTL_on_disk_only_at_the_stop(int secondsAway, string status)
+    {
+        ServiceDefinition web = AgentHarness.Service("web", AgentHarness.Ttl(10) with { Status = "passing" });
+        await using AgentHarness first = await AgentHarness.StartAsync();
+        await first.RegisterAsync(web);
+        byte[] stored = Assert.Single(first.Store.Load(AgentFileKind.CheckState)).Json;
+        first.Time.Advance(TimeSpan.FromSeconds(8));
+
+        await first.RegisterAsync(web);
+
+        Assert.Same(stored, Assert.Single(first.Store.Load(AgentFileKind.CheckState)).Json);
+        await first.DisposeAsync();
+        first.Time.Advance(TimeSpan.FromSeconds(secondsAway));
+        await using AgentHarness second = await RestartAsync(first);
+        Assert.Equal(status, second.Check(Web).Record.Status);
+    }
+
     [Fact]
     public async Task A_start_runs_a_few_checks_at_once_and_all_within_three_seconds()
     {

@@ -101,8 +101,8 @@ public class SyncTokenTests
         var log = new RecordedLog();
         var refusals = new SyncRefusals(log, meter);
 
-        Assert.True(refusals.Handle(kind, action, "x", Core.RequestFailure.OfWire("Permission denied")));
-        Assert.False(refusals.Handle(kind, action, "x", Core.RequestFailure.OfWire("too long")));
+        Assert.True(refusals.Handle(new(kind, "x"), action, Core.RequestFailure.OfWire("Permission denied")));
+        Assert.False(refusals.Handle(new(kind, "x"), action, Core.RequestFailure.OfWire("too long")));
 
         Assert.Equal([$"acl.blocked.{kind}.{action}"], counted);
         Assert.Equal([kind == "node" ? Advised : $"{text} blocked by ACLs: {kind}=x error=\"Permission denied\"", $"sync refused by the catalog: {kind}=x error=\"too long\""], log.Lines.Select(static line => line.Text));

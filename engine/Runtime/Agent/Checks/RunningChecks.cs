@@ -28,11 +28,15 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
     /// <param name="renewsTtl">True for a registration that is a sign of life. A reload is none.</param>
     public async ValueTask StartAsync(CheckSpec spec, bool renewsTtl)
     {
-        if (_running.TryGetValue(spec.CheckId, out Running? before) && !(renewsTtl && before.Runner is TtlCheck)
-            && before.Definition.AsSpan().SequenceEqual(AgentFiles.EncodeSpec(spec)))
+        bool isRepeated = _running.TryGetValue(spec.CheckId, out Running? before)
+            && before.Definition.AsSpan().SequenceEqual(AgentFiles.EncodeSpec(spec));
+        if (isRepeated && !(renewsTtl && before!.Runner is TtlCheck))
             return;
         await StopAsync(spec.CheckId).ConfigureAwait(false);
-        Add(spec, isResumed: false)?.Start();
+        ICheckRunner? runner = Add(spec, isResumed: false);
+        if (runner is TtlCheck ttl)
+            ttl.IsRenewal = isRepeated;
+        runner?.Start();
     }
 
     /// <summary>Runs the checks that a start has loaded. Those with an interval run within seconds, a few at a time.</summary>

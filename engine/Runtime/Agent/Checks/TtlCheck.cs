@@ -35,6 +35,19 @@ internal sealed class TtlCheck : ICheckRunner
     /// <summary>How long a sign of life counts.</summary>
     public TimeSpan Ttl => _ttl;
 
+    /// <summary>True while the last sign of life is a repeated registration. That one is not written to disk.</summary>
+    public bool IsRenewal { get; set; }
+
+    /// <summary>How long such a sign still counts; not positive without one.</summary>
+    public TimeSpan LeftOfRenewal
+    {
+        get
+        {
+            lock (_gate)
+                return IsRenewal ? _ttl - _time.GetElapsedTime(_lastSign) : TimeSpan.Zero;
+        }
+    }
+
     /// <summary>The output of a check that has expired.</summary>
     public static string ExpiredAfter(string lastOutput) =>
         lastOutput.Length == 0 ? "TTL expired" : $"TTL expired (last output before timeout follows): {lastOutput}";
@@ -54,6 +67,7 @@ internal sealed class TtlCheck : ICheckRunner
             _lastOutput = CheckOutput.Shorten(output, _maxOutputBytes);
             if (_stopped)
                 return _lastOutput;
+            IsRenewal = false;
             _report.Report(_checkId, status, _lastOutput);
             Restart();
             return _lastOutput;

@@ -19,8 +19,19 @@ internal sealed class RegistrationFiles(IAgentStore store, ILogger logger)
         return [.. checks, .. damaged.Select(file => DamagedCheck.For(file, services)).OfType<StoredCheck>()];
     }
 
-    /// <summary>Results of the last run, expired or not.</summary>
-    public IEnumerable<StoredCheckState> Results() => Load(AgentFileKind.CheckState, AgentFiles.DecodeState);
+    /// <summary>
+    /// Results of the last run, expired or not. Also tells whether that run had another boot id, and queues this one. The id is stored as
+    /// an expired result of no check, so that an earlier release removes it and leaves no outdated one.
+    /// </summary>
+    public List<StoredCheckState> Results(string? bootId, out bool isRebooted)
+    {
+        List<StoredCheckState> results = Load(AgentFileKind.CheckState, AgentFiles.DecodeState);
+        string? lastBoot = results.Find(static result => result.CheckId.Length == 0)?.Output;
+        isRebooted = bootId is not null && lastBoot is not null && lastBoot != bootId;
+        if (bootId is not null && lastBoot != bootId)
+            PutResult("", "", bootId, DateTimeOffset.UnixEpoch);
+        return results.FindAll(static result => result.CheckId.Length > 0);
+    }
 
     /// <summary>Queues the result of a check, which counts at a start before <paramref name="expires"/>.</summary>
     public void PutResult(string checkId, string status, string output, DateTimeOffset expires) => store.Put(

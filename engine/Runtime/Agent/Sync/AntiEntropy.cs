@@ -147,8 +147,8 @@ internal sealed class AntiEntropy : IAsyncDisposable
                 return;
             }
 
-            // Twins need a comparison, and so does a caller whose registration may be among the undecided ones.
-            full |= _push.SawTwins || _state.Snapshot.HasTwins || (!_hasAnswer && _waiters.Count > 0 && HasUndecided);
+            // A caller needs a comparison if its registration may be among the undecided ones.
+            full |= _state.HasChangedTwins || (!_hasAnswer && _waiters.Count > 0 && HasUndecided);
             _changesWanted = false;
             waiters = _waiters;
             _waiters = [];
@@ -223,7 +223,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
             BackgroundLoop.CountFailure(_meter, Duty);
             _state.Decide(HeldNode.Unseen);
             _state.Repeat(Refusals.Lasting);
-            Refusals.Handle(SyncSubject.Node, "registration", node, denial);
+            Refusals.Handle(new(SyncSubject.Node, node), "registration", denial);
             return false;
         }
     }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.State.Catalog;
+using static Praetor.Runtime.Agent.Sync.ParallelRequests;
 
 namespace Praetor.Runtime.Agent.Sync;
 
@@ -10,20 +11,14 @@ namespace Praetor.Runtime.Agent.Sync;
 /// </summary>
 internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusals refusals)
 {
-    private const int MaxUnderWay = 64;
-
     private readonly ILogger _logger = parts.Logger;
     private readonly Demotion _demotion = new(parts, refusals);
-
-    /// <summary>The last push has met ids that differ only in case. Writing one replaces another, which only a comparison shows.</summary>
-    public bool SawTwins { get; private set; }
 
     /// <summary>False if a request failed in a way that may pass. Throws if there is no use in going on.</summary>
     public async Task<bool> PushAsync(CancellationToken cancellation)
     {
         PendingSync pending = state.TakePending();
         (NodeRecord node, LocalSnapshot local) = (pending.Node, pending.Local);
-        SawTwins = local.HasTwins;
         bool nodeInSync = pending.NodeInSync || await PushNodeAsync(node, cancellation).ConfigureAwait(false);
         if (!nodeInSync && await IsOfAnotherAgentAsync(node, cancellation).ConfigureAwait(false))
             return false;
@@ -49,13 +44,6 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
             check => PushCheckAsync(node, nodeInSync, check, refused, cancellation)).ConfigureAwait(false);
         await _demotion.RunAsync(node, refused.Services, refused.Checks, cancellation).ConfigureAwait(false);
         return nodeInSync;
-    }
-
-    /// <summary>Runs a request for each item, a bounded number at a time.</summary>
-    public static async Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> push)
-    {
-        foreach (T[] some in items.Chunk(MaxUnderWay))
-            await Task.WhenAll(some.Select(push)).ConfigureAwait(false);
     }
 
     private string TokenOf(LocalService service) => parts.Tokens.OfRegistration(service.Token, service.Source);
@@ -145,7 +133,7 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
         if (refusal is null)
             refusals.Forget(subject);
         else
-            refusals.Handle(subject.Kind, action, subject.Id, refusal);
+            refusals.Handle(subject, action, refusal);
         return refusal is null;
     }
 

@@ -24,15 +24,15 @@ internal sealed class Demotion(AgentParts parts, SyncRefusals refusals)
 
         // No check looks at the old address any more.
         List<string> moved = [.. services.Where(service => HasMoved(service.Record, held)).Select(static service => service.Record.Id)];
-        await CatalogPush.ForEachAsync(services, async service => refusals.NoteLeftHealthy(SyncSubject.Of(service),
+        await ParallelRequests.ForEachAsync(services, async service => refusals.NoteLeftHealthy(SyncSubject.Of(service),
             moved.Contains(service.Record.Id) ? await WithdrawAsync(node, service.Record.Id, cancellation).ConfigureAwait(false) : null))
             .ConfigureAwait(false);
-        await CatalogPush.ForEachAsync(checks.Where(check => IsFailing(check) && !moved.Contains(check.Record.ServiceId)),
+        await ParallelRequests.ForEachAsync(checks.Where(check => IsFailing(check) && !moved.Contains(check.Record.ServiceId)),
             async check => refusals.NoteLeftHealthy(SyncSubject.Of(check),
                 await DemoteAsync(node, check.Record, held, cancellation).ConfigureAwait(false))).ConfigureAwait(false);
     }
 
-    /// <summary>A check that has not run yet is critical, but says nothing of its service.</summary>
+    /// <summary>True if a check does not pass by a result, or means maintenance. An initial status says nothing of a service.</summary>
     private static bool IsFailing(LocalCheck check) =>
         check.Record.Status != CheckStatus.Passing && (check.HasResult || check.Spec is null);
 
@@ -77,7 +77,8 @@ internal sealed class Demotion(AgentParts parts, SyncRefusals refusals)
             return null;
         }
 
-        var request = new RegisterRequest { Node = node, SkipNodeUpdate = true, Checks = [check] };
+        // Without the name of the service, the server takes it for a demotion.
+        var request = new RegisterRequest { Node = node, SkipNodeUpdate = true, Checks = [check with { ServiceName = "" }] };
         var refusal = await parts.Catalog.RegisterAsync(request, parts.Tokens.OfAgent, cancellation).ConfigureAwait(false);
         if (refusal is null)
             AgentLog.CheckDemoted(parts.Logger, check.CheckId, check.Status);

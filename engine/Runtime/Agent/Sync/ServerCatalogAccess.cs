@@ -122,11 +122,12 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
 
     /// <summary>
     /// Lets an agent with node:write report that a check of a service has become worse (acl 9). That right could deregister the service.
-    /// Returns what is written for such a request, which changes only status and output; null for all others.
+    /// Returns what is written for such a request, which changes only status and output; null for all others. An agent asks for it by
+    /// leaving out the name of the service. Its ordinary update stays refused, or it would not learn that the check cannot pass again.
     /// </summary>
     internal static RegisterRequest? Demoted(CatalogTables catalog, Authorizer rights, RegisterRequest request)
     {
-        if (request is not { Service: null, Checks: [{ ServiceId.Length: > 0, Status: not CheckStatus.Passing } check] }
+        if (request is not { Service: null, Checks: [{ ServiceId.Length: > 0, ServiceName: "", Status: not CheckStatus.Passing } check] }
             || catalog.FindNode(request.Node.Name) is not { } node || CatalogRights.OfNode(rights, node.Name) is not null
             || catalog.FindCheck(node.Name, check.CheckId) is not { } held || held.ServiceId != check.ServiceId)
             return null;

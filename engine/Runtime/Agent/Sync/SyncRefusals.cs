@@ -67,13 +67,12 @@ internal sealed class SyncRefusals(ILogger logger, Meter? meter, ChangeSignal? n
     }
 
     /// <summary>Handles one refusal. Returns true if the token lacks a right or does not exist.</summary>
-    /// <param name="kind">node, service or check.</param>
+    /// <param name="subject">The node, service or check.</param>
     /// <param name="action">registration or deregistration.</param>
-    /// <param name="id">Id of the node, service or check.</param>
     /// <param name="refusal">Answer of the catalog.</param>
-    public bool Handle(string kind, string action, string id, RequestFailure refusal)
+    public bool Handle(SyncSubject subject, string action, RequestFailure refusal)
     {
-        var subject = new SyncSubject(kind, id);
+        (string kind, string id) = subject;
         // The leader registers the node as well, so its refusal changes nobody's health.
         if (kind != SyncSubject.Node)
             Keep(new(subject, action, refusal.Text) { IsLeftHealthy = _kept.GetValueOrDefault(subject) is { IsLeftHealthy: true } });
@@ -84,7 +83,7 @@ internal sealed class SyncRefusals(ILogger logger, Meter? meter, ChangeSignal? n
         }
 
         _blocked[(kind, action)]?.Add(1);
-        if (kind == "node")
+        if (kind == SyncSubject.Node)
             AgentLog.NodeBlocked(logger, id, refusal.Text, TokenAdvice);
         else
             AgentLog.SyncBlocked(logger, $"{char.ToUpperInvariant(kind[0])}{kind[1..]} {action}", kind, id, GoQuote.Quote(refusal.Text));

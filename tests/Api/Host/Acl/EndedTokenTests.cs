@@ -42,6 +42,23 @@ public sealed class EndedTokenTests(GuardedCluster cluster) : IClassFixture<Guar
     }
 
     [Fact]
+    public async Task The_doctor_names_a_check_whose_own_token_may_only_write_the_node()
+    {
+        await cluster.PutAsync("c1", "/v1/agent/token/agent", $$"""{"Token": "{{GuardedCluster.Root}}"}""");
+        await TokenAsync("only-node", Node);
+        JsonElement own = await TokenAsync("narrowed", """service \"narrowed\" { policy = \"write\" }""");
+        await cluster.PutAsync("c1", "/v1/agent/service/register", Definition("narrowed"), own.GetProperty("SecretID").GetString()!);
+        await UntilStatusAsync("narrowed", "passing");
+        await cluster.PutAsync("s1", $"/v1/acl/token/{own.GetProperty("AccessorID")}", """{"Policies": [{"Name": "only-node"}]}""");
+
+        await cluster.PutAsync("c1", "/v1/agent/check/fail/service:narrowed", "");
+
+        await UntilStatusAsync("narrowed", "critical");
+        await UntilDoctorAsync("c1", "warning c1 An agent is out of sync: the catalog refuses the registration of check");
+        await cluster.PutAsync("c1", "/v1/agent/service/deregister/narrowed", "");
+    }
+
+    [Fact]
     public async Task Without_an_agent_token_that_may_write_the_node_the_finding_is_critical()
     {
         await RegisterWithEndedTokenAsync("stuck", """node \"c1\" { policy = \"read\" }""" + Reading);
