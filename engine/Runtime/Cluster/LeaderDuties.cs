@@ -228,7 +228,8 @@ public sealed class LeaderDuties : IAsyncDisposable
                 MemberStatus.Alive when !await AdmitAsync(member, node).ConfigureAwait(false) => true,
                 MemberStatus.Alive => (!decides || await TakeInAsync(member, node).ConfigureAwait(false))
                     && (_parts.Servers is null || await _parts.Servers.EnsureAsync(member, _stopping.Token).ConfigureAwait(false)),
-                MemberStatus.Failed => await RegisterAsync(member, MemberReconciliation.Failed(member, node), AgentLog.MemberFailed).ConfigureAwait(false),
+                MemberStatus.Failed => await RegisterAsync(member, MemberReconciliation.Failed(member, node), AgentLog.MemberFailed)
+                    .ConfigureAwait(false),
                 MemberStatus.Left when member.Name != _parts.Self => await TakeOutAsync(member, node, members).ConfigureAwait(false),
                 _ => true,
             };

@@ -116,7 +116,8 @@ public sealed class ConfiguredWatchTests : IDisposable
     {
         string address = Loopback.FreshAddress();
         HostedAgent agent = await HostedAgent.StartAsync("alone", address, isServer: true,
-            [$"node_name = \"alone\" bind_addr = \"{address}\" client_addr = \"{address}\" server = true bootstrap = true data_dir = \"{_files.Path}\"", watches],
+            [$"node_name = \"alone\" bind_addr = \"{address}\" client_addr = \"{address}\" server = true bootstrap = true "
+                + $"data_dir = \"{_files.Path}\"", watches],
                 files);
         await agent.UntilAsync(async () => (await agent.SendAsync("PUT", "/v1/kv/ready", "x")).Status == 200, "leader");
         return agent;

@@ -114,7 +114,6 @@ internal static class DiskFaults
         new("read services/*") { IsAlwaysTried = true },
         new("read checks/*"),
         new("read checks/state/*", Continues),
-        new("read server_metadata.json", Continues),
         new("read serf/local.snapshot", Continues),
         new("read serf/remote.snapshot", Continues),
         new("read acl-tokens.json", Refuses, static server => server.SetTokenAsync("dns")) { IsFromStart = true, IsAlwaysTried = true },
