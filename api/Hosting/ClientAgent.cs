@@ -57,7 +57,7 @@ internal sealed class ClientAgent : IDatacenter
             Directory = pools.Servers,
         };
         _own = new OwnRequests(AskAsync, context.Config.NodeName);
-        _tokens = context.Config.Acl.Enabled ? RemoteTokens.Of(context, ResolveAsync) : null;
+        _tokens = context.Config.Acl.Enabled ? RemoteTokens.Of(context, ResolveAsync, HasServers) : null;
         _callers = _tokens is not null ? new AgentCallers(_tokens, context.Tokens, context.Config.NodeName) : null;
         string data = context.Config.DataDirectory;
         _cluster = new KnownCluster(data.Length > 0 ? Path.Join(data, "serf", "cluster") : null, context.Time, context.Log);
@@ -151,6 +151,8 @@ internal sealed class ClientAgent : IDatacenter
 
     /// <summary>The rights of the DNS token for the time in which no server answers (dns 10.1).</summary>
     private Core.Acl.Caller? LastKnownCaller(string token) => _tokens is null ? Core.Acl.Caller.Unrestricted : _context.Config.Acl.DownPolicy == "deny" ? null : _tokens.FindCached(token);
+
+    private bool HasServers() => Pools.Servers.All.Any(static server => server.Status != MemberStatus.Failed);
 
     private async Task<TokenAnswer> ResolveAsync(string secret)
     {

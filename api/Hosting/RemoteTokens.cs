@@ -9,7 +9,8 @@ internal static class RemoteTokens
     /// <summary>Creates a resolver with the times and the down policy of the configuration.</summary>
     /// <param name="context">The agent.</param>
     /// <param name="ask">Asks for the token with a secret.</param>
-    public static RemoteCallers Of(AgentContext context, Func<string, Task<TokenAnswer>> ask)
+    /// <param name="hasServers">On a client agent, tells whether a server is alive.</param>
+    public static RemoteCallers Of(AgentContext context, Func<string, Task<TokenAnswer>> ask, Func<bool>? hasServers = null)
     {
         AclSettings acl = context.Config.Acl;
         DownPolicy downPolicy = acl.DownPolicy switch
@@ -25,7 +26,8 @@ internal static class RemoteTokens
             context.Time, context.LogOf("agent.acl"))
         {
             // Local calls must answer while the servers cannot. Whatever a client agent passes on, a server checks again.
-            Patience = context.Config.Server ? null : TimeSpan.FromMilliseconds(400),
+            Patience = hasServers is null ? null : TimeSpan.FromMilliseconds(400),
+            HasServers = hasServers ?? (static () => true),
         };
     }
 }

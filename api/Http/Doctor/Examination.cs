@@ -87,14 +87,14 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
         HasAcls = member.Tags.GetValueOrDefault("acls") != "0",
     };
 
-    /// <summary>This server's cluster; for a client agent the one with the most servers, as for its other calls.</summary>
+    /// <summary>This server's cluster; for a client agent the one with the most alive servers, as for its other calls.</summary>
     private string ClusterOf(List<Member> servers)
     {
         static string Of(Member member) => member.Tags.GetValueOrDefault(PoolClusters.Tag, "");
         (string best, int most) = ("", 0);
         foreach (Member server in servers.Where(static member => Of(member).Length > 0))
         {
-            int count = server.Id == ownId ? int.MaxValue : servers.Count(other => Of(other) == Of(server));
+            int count = server.Id == ownId ? int.MaxValue : 1 + servers.Count(other => Of(other) == Of(server) && IsAlive(other));
             if (count > most || (count == most && string.CompareOrdinal(Of(server), best) < 0))
                 (best, most) = (Of(server), count);
         }

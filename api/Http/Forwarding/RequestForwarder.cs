@@ -4,6 +4,7 @@ using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Tracing;
 using Praetor.Transport.Http1;
@@ -71,7 +72,18 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         sign(request);
         WanAddresses.Ask(request);
         request.RequestHeaders.Set(HeaderNames.MayStream, MayRepeat(request) ? "1" : null);
-        ReadOnlyMemory<byte> answer = await CallAsync(request).ConfigureAwait(false);
+        ReadOnlyMemory<byte> answer;
+        try
+        {
+            answer = await CallAsync(request).ConfigureAwait(false);
+        }
+        catch (ClusterReplacedException) when (request.Method == "GET")
+        {
+            // The wait ends as at a restore. The client then goes on with an index of the new cluster.
+            request.RemoveParameter("index");
+            answer = await CallAsync(request).ConfigureAwait(false);
+        }
+
         if (answer.IsEmpty && Here is not null)
             await Here(request).ConfigureAwait(false);
         else

@@ -59,15 +59,18 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     private readonly Dictionary<string, Entry> _cache = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Task<Entry>> _asked = new(StringComparer.Ordinal);
     private TimeSpan _disabledUntil = TimeSpan.MinValue;
-    private volatile bool _hasLastCallFailed;
 
     /// <summary>Memory for the rules of all tokens. The least recently used ones make room.</summary>
     public long MaxBytes { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>
-    /// With extend-cache, the time after which a recent cached answer counts while the server is silent. Null waits for the call.
+    /// The time after which the down policy applies while the server is silent: to a recent answer under extend-cache, and to any token
+    /// without <see cref="HasServers"/>. Null waits for the call.
     /// </summary>
     public TimeSpan? Patience { get; init; }
+
+    /// <summary>False while gossip holds no server alive.</summary>
+    public Func<bool> HasServers { get; init; } = static () => true;
 
     /// <summary>True for the same rights. While no server answers, each check of a token makes new objects for them.</summary>
     public static bool AreSame(Caller one, Caller other) =>
@@ -94,12 +97,12 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
                 return cached.CallerNow(time);
         }
 
-        if (cached is not null && options.DownPolicy == DownPolicy.ExtendCache && Patience is { } patience
-            && (_hasLastCallFailed || now - cached.FreshUntil < s_longestOverdue))
+        bool isRecent = options.DownPolicy == DownPolicy.ExtendCache && now - cached?.FreshUntil < s_longestOverdue;
+        while (Patience is { } patience && !answer.IsCompleted && !cancellation.IsCancellationRequested)
         {
             await ((Task)answer).WaitAsync(patience, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!answer.IsCompleted && !cancellation.IsCancellationRequested)
-                return cached.CallerNow(time);
+            if (!answer.IsCompleted && !cancellation.IsCancellationRequested && (isRecent || !HasServers()))
+                return (Extended(cached) ?? OfDownPolicy()).CallerNow(time);
         }
 
         return (await answer.WaitAsync(cancellation).ConfigureAwait(false)).CallerNow(time);
@@ -133,14 +136,12 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         {
             found = EntryOf(await ask(secret).ConfigureAwait(false), cached);
             isCached = found.Refusal.Length == 0;
-            _hasLastCallFailed = false;
         }
         catch (Exception failure)
         {
-            _hasLastCallFailed = true;
             if (_pace.MayWrite(0, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
                 AclLog.Unresolved(log, failure.Message + LogPace.More(leftOut));
-            found = options.DownPolicy is DownPolicy.ExtendCache or DownPolicy.AsyncCache ? cached : null;
+            found = Extended(cached);
         }
 
         TimeSpan now = time.GetElapsedTime(0);
@@ -148,7 +149,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         {
             _asked.Remove(secret);
             if (found is null)
-                return new Entry(new Caller(Unresolved, new Authorizer([], options.DownPolicy == DownPolicy.Allow || (options.DownPolicy != DownPolicy.Deny && options.AllowsByDefault))));
+                return OfDownPolicy();
             if (found.Refusal == TokenAnswer.Disabled)
             {
                 _disabledUntil = now + s_disabledTime;
@@ -166,6 +167,11 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
             return _cache[secret] = found;
         }
     }
+
+    private Entry? Extended(Entry? cached) => options.DownPolicy is DownPolicy.ExtendCache or DownPolicy.AsyncCache ? cached : null;
+
+    private Entry OfDownPolicy() => new(new Caller(Unresolved,
+        new Authorizer([], options.DownPolicy == DownPolicy.Allow || (options.DownPolicy != DownPolicy.Deny && options.AllowsByDefault))));
 
     private Entry EntryOf(TokenAnswer answer, Entry? cached) =>
         answer.Token is not { } token ? new Entry(Caller.Unrestricted) { Refusal = answer.Refusal }

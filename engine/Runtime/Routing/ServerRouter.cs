@@ -15,6 +15,9 @@ public sealed class NoServersException() : IOException("No known Consul servers"
 /// <summary>The server of a stream has failed, or the agent has left it for one with a leader. Shown as 500.</summary>
 public sealed class ServerGoneException() : IOException("rpc error making call: the server has failed");
 
+/// <summary>Another cluster has taken the place of the one at which a request began to wait. Its index means nothing there.</summary>
+public sealed class ClusterReplacedException() : IOException("rpc error making call: the servers have been replaced");
+
 /// <summary>This agent has exceeded its call rate (limits.rpc_rate). Shown as 429.</summary>
 public sealed class CallRateException() : IOException("RPC rate limit exceeded");
 
@@ -80,11 +83,15 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     {
         long start = time.GetTimestamp();
         TimeSpan limit = wait + holdTime;
+        string cluster = "";
         Count();
         for (int attempt = 1; ; attempt++)
         {
             using var counted = new CountedWrite(isRead ? null : this);
             ServerAddress server = Choose() ?? throw new NoServersException();
+            if (wait > TimeSpan.Zero && cluster.Length > 0 && cluster != _cluster.Id)
+                throw new ClusterReplacedException();
+            cluster = _cluster.Id;
             string failure;
             long sent = attempt == 1 ? start : time.GetTimestamp();
             // Only its server knows whether a write may be repeated, so a write stays there until that answers or dies.

@@ -48,6 +48,18 @@ public sealed class ExaminationTests
     }
 
     [Fact]
+    public async Task The_failed_servers_of_a_replaced_cluster_are_the_foreign_ones()
+    {
+        for (int i = 1000; i < 1004; i++)
+            _members[i] = _members[i] with { Status = MemberStatus.Failed };
+
+        Task<List<SeenAgent>> asking = Open().AskServersAsync("secret", TestContext.Current.CancellationToken);
+        _time.Advance(TimeSpan.FromSeconds(3));
+
+        Assert.Equal("s5", Assert.Single(await asking, static server => !server.IsForeign).Name);
+    }
+
+    [Fact]
     public async Task A_thousand_agents_cost_a_bounded_number_of_connections_and_few_findings()
     {
         List<SeenAgent> all = await Open().CompleteAsync([], Authorizer.Everything);

@@ -11,7 +11,7 @@ public sealed class ComebackTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_client_agent_finds_the_server_that_replaces_a_crashed_one()
+    public async Task A_blocking_query_of_a_client_agent_ends_at_the_server_that_replaces_a_crashed_one()
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
         string next = Loopback.FreshAddress();
@@ -19,8 +19,11 @@ public sealed class ComebackTests
         await cluster.WaitUntilWholeAsync();
 
         await cluster.Agents[0].StopAsync();
+        Task<Reply> waiting = client.GetAsync("/v1/session/list?index=100000&wait=5m");
+        await client.UntilAsync(async () => await client.StatusOfAsync("s1") == "failed", "failed member");
         await using HostedAgent server = await StartAloneAsync(cluster, "new", next, "{}");
 
+        Assert.Equal(200, (await waiting).Status);
         await client.UntilBodyAsync("/v1/catalog/nodes", "\"new\"");
     }
 

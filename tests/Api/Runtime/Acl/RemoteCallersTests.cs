@@ -250,6 +250,23 @@ public class RemoteCallersTests
     }
 
     [Fact]
+    public async Task An_unknown_token_gets_the_down_policy_once_no_server_is_alive()
+    {
+        var options = new RemoteCallerOptions(false, DownPolicy.ExtendCache, s_ttl);
+        var callers = new RemoteCallers(static _ => new TaskCompletionSource<TokenAnswer>().Task, options, _time, NullLogger.Instance)
+        {
+            Patience = TimeSpan.FromSeconds(1),
+            HasServers = static () => false,
+        };
+
+        Task<Caller> resolved = ResolveAsync(callers);
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await AgentHarness.UntilAsync(() => resolved.IsCompleted, "the token was not resolved");
+        Assert.Equal(RemoteCallers.Unresolved, (await resolved).AccessorId);
+    }
+
+    [Fact]
     public void An_answer_survives_its_encoding()
     {
         var token = new ResolvedToken("accessor", new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero), [new AclPolicyRecord { Id = "id", Name = "name", Rules = "acl = \"read\"" }]);
