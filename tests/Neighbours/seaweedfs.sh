@@ -47,7 +47,8 @@ END
 }
 
 has_file() { compgen -G "s?/backups/*$1"; }
-is_fresh() { answers agent/metrics '.Gauges[] | select(.Name | endswith("backup.age")) | .Value < 8'; }
+# A follower asks the leader every 10 s, and the newest backup may then be 3 s old.
+is_fresh() { answers agent/metrics '.Gauges[] | select(.Name | endswith("backup.age")) | .Value < 14'; }
 
 missing_bucket() {
   start_servers missing
@@ -63,6 +64,8 @@ both_places() {
   eventually has consul-snapshot 'snap$' 2
   eventually has consul-snapshot "$(keys consul-snapshot | sed -n 1p)" 0
   has_file .snap
+  # Without news of a backup, the age counts from the start.
+  sleep 15
   for n in 1 2 3; do agent=127.0.0.$n eventually is_fresh; done
 }
 
