@@ -214,8 +214,13 @@ public sealed class FileAgentStore : IAgentStore
         _ => Path.Combine("checks", "state"),
     });
 
-    /// <summary>Returns the name of the file for an id.</summary>
-    public static string NameOf(string id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
+    /// <summary>
+    /// Returns the name of the file for an id. Every agent stores the empty one, whose hash is a constant here: the first hash loads
+    /// OpenSSL, which costs an idle agent 0.7 MB.
+    /// </summary>
+    public static string NameOf(string id) => id.Length == 0
+        ? "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+        : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
 
     private string PathOf(AgentFileKind kind, string id) => Path.Combine(FolderOf(_directory, kind), NameOf(id));
 
