@@ -10,16 +10,11 @@ namespace Praetor.Core;
 /// </summary>
 public static class OfflineTrust
 {
-    /// <summary>Returns a policy for these CAs; null for those of the system. <see cref="FaultOf"/> judges its chains.</summary>
+    /// <summary>
+    /// Returns a policy for these CAs; null for those of the system. <see cref="FaultOf"/> judges its chains, which may lack the CAs of the
+    /// system until then.
+    /// </summary>
     public static X509ChainPolicy Policy(X509Certificate2Collection? roots)
-    {
-        if (roots is null)
-            SystemAuthorities.Allow();
-        return DeferredPolicy(roots);
-    }
-
-    /// <summary>Its chains may lack the CAs of the system until <see cref="FaultOf"/> has seen them.</summary>
-    private static X509ChainPolicy DeferredPolicy(X509Certificate2Collection? roots)
     {
         SystemAuthorities.Defer();
         var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
@@ -35,7 +30,7 @@ public static class OfflineTrust
     /// <summary>Returns the settings of a TLS client that verifies chain and name. A refused handshake throws the reason.</summary>
     public static SslClientAuthenticationOptions ClientOptions(X509Certificate2Collection? roots = null) => new()
     {
-        CertificateChainPolicy = DeferredPolicy(roots),
+        CertificateChainPolicy = Policy(roots),
         RemoteCertificateValidationCallback = static (stream, certificate, chain, errors) =>
         {
             CertificateFault? fault = FaultOf(chain, out _);
