@@ -22,15 +22,19 @@ public sealed class SystemAuthorityTests : IDisposable
     }
 
     /// <summary>A read would set the file's time of access.</summary>
-    [Fact]
-    public async Task A_start_and_a_handshake_with_listed_CAs_read_none_of_the_system()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_start_and_a_check_with_listed_CAs_or_without_verification_read_none_of_the_system(bool hasCAs)
     {
         await File.WriteAllTextAsync(PathOf("system/a.pem"), _root.ExportCertificatePem(), TestContext.Current.CancellationToken);
         File.SetLastAccessTimeUtc(PathOf("system/a.pem"), DateTime.UnixEpoch);
+        await using var service = new CannedServer(static _ => CannedServer.Answer("200 OK"), _root);
 
-        using AgentProcess agent = Launch();
+        using AgentProcess agent = Launch(checksUseAgentTls: hasCAs);
 
-        Assert.Equal("passing", await CheckAsync(agent, $"https://{_address}:8501/v1/status/leader"));
+        string url = hasCAs ? $"https://{_address}:8501/v1/status/leader" : $"https://127.0.0.1:{service.Port}";
+        Assert.Equal("passing", await CheckAsync(agent, url, verifies: hasCAs));
         Assert.Equal(DateTime.UnixEpoch, File.GetLastAccessTimeUtc(PathOf("system/a.pem")));
     }
 
@@ -61,9 +65,12 @@ public sealed class SystemAuthorityTests : IDisposable
     }
 
     /// <summary>Returns the first result of a check.</summary>
-    private static async Task<string> CheckAsync(AgentProcess agent, string url)
+    private static async Task<string> CheckAsync(AgentProcess agent, string url, bool verifies = true)
     {
-        string check = $$"""{"Name":"c","HTTP":"{{url}}","TLSServerName":"a.test","Interval":"1s","Timeout":"1m","Status":"warning"}""";
+        string check = $$"""
+            {"Name":"c","HTTP":"{{url}}","TLSServerName":"a.test","TLSSkipVerify":{{(verifies ? "false" : "true")}},
+             "Interval":"1s","Timeout":"1m","Status":"warning"}
+            """;
         await agent.WaitAsync(() => agent.PutAsync("/v1/agent/check/register", check), "a check");
         string checks = "";
         await agent.WaitAsync(
