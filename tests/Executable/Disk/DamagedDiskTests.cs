@@ -33,6 +33,7 @@ public sealed class DamagedDiskTests
             Assert.DoesNotContain(ClusterOfProcesses.NameOf(server), await DamagedAsync(cluster.Agents[3], finding));
             if (fault == "a damaged snapshot")
                 await UntilSnapshotAsync(cluster, server);
+            await cluster.Agents[3].WaitAsync(() => HaveAllAcknowledgedAsync(cluster.Agents[3]), "equal logs");
             string term = await TermAsync(cluster.Agents[server]);
 
             cluster.Agents[server].Kill();
@@ -214,6 +215,14 @@ public sealed class DamagedDiskTests
     {
         using var self = JsonDocument.Parse(await server.Http.GetStringAsync("/v1/agent/self"));
         return self.RootElement.GetProperty("Stats").GetProperty("raft").GetProperty("term").GetString()!;
+    }
+
+    /// <summary>A follower applies entries before it has synced them. It can only lose what it has acknowledged.</summary>
+    private static async Task<bool> HaveAllAcknowledgedAsync(AgentProcess client)
+    {
+        using var health = JsonDocument.Parse(await client.Http.GetStringAsync("/v1/operator/autopilot/health"));
+        return health.RootElement.GetProperty("Servers").EnumerateArray()
+            .Select(static server => server.GetProperty("LastIndex").GetInt64()).Distinct().Count() == 1;
     }
 
     private async Task WriteAsync(ClusterOfProcesses cluster, int count)
