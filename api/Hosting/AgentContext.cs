@@ -9,6 +9,7 @@ using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Mesh.Local;
+using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
 
 namespace Praetor.Api.Hosting;
@@ -71,6 +72,9 @@ internal sealed class AgentContext(AgentSetup setup)
 
     /// <summary>Traces requests; null while traces are off. Set by <see cref="Telemetry"/>.</summary>
     public Tracer? Tracer { get; set; }
+
+    /// <summary>The pauses of the collector. Set by <see cref="Telemetry"/>.</summary>
+    public CollectorPauses? Pauses { get; set; }
 
     /// <summary>Slows clients that flood; null until the HTTP API starts.</summary>
     public FairGate? Fairness { get; set; }

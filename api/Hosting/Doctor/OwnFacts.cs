@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Doctor;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
@@ -44,6 +45,8 @@ internal sealed class OwnFacts(
             SyncMs = (long)(gauges.SyncTime(syncTime)?.TotalMilliseconds ?? 0),
             HeapBytes = heapBytes,
             HeapLimitBytes = heapLimit / 100 * percent,
+            PauseMs = (long)gauges.Pause(context.Pauses?.Longest() ?? default).TotalMilliseconds,
+            ElectionTimeoutMs = config.Server ? ServerStart.RaftOf(current).ElectionTimeoutMs : 0,
             WarningDays = current.Telemetry.Expiry.WarningDays,
             CriticalDays = current.Telemetry.Expiry.CriticalDays,
             Certificates = Certificates(),

@@ -18,6 +18,9 @@ internal class DoctorGauges
     /// <summary>The median time of a sync.</summary>
     public virtual TimeSpan? SyncTime(TimeSpan? measured) => measured;
 
+    /// <summary>The longest pause of the collector.</summary>
+    public virtual TimeSpan Pause(TimeSpan measured) => measured;
+
     /// <summary>Size and free space of the disk of a directory; zeros if the system does not tell.</summary>
     public virtual (long Size, long Free) Disk(string directory)
     {

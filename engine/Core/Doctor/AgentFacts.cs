@@ -103,6 +103,12 @@ public sealed record AgentFacts
     /// <summary>The faults that it sees. They travel after the notes.</summary>
     public IReadOnlyList<Symptom> Symptoms { get; init; } = [];
 
+    /// <summary>The longest pause of its collector in the last hour. It travels at the end of a server's report.</summary>
+    public long PauseMs { get; init; }
+
+    /// <summary>The silence of a leader after which this server calls an election. It travels after the pause.</summary>
+    public long ElectionTimeoutMs { get; init; }
+
     internal void Write(FieldWriter writer)
     {
         writer.Int(Now.UtcTicks);

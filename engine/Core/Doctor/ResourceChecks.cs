@@ -30,6 +30,14 @@ internal static class ResourceChecks
                 + (agent.IsServer ? "the server takes no more data." : "the agent exits."),
                 agent.IsServer ? "Give the servers more memory, or delete data." : "Give the agent more memory, or lower views.max_bytes.");
         }
+
+        if (facts.ElectionTimeoutMs > 0 && facts.PauseMs >= facts.ElectionTimeoutMs * Thresholds.PauseWarningPercent / 100)
+        {
+            found.Warn(Topics.Memory, [agent],
+                $"Within the last hour the garbage collector paused the server for {Words.Number(facts.PauseMs)} ms. "
+                + $"A leader that is silent for the election timeout of {Words.Number(facts.ElectionTimeoutMs)} ms is replaced.",
+                "Give the server more memory and processor time, or raise performance.raft_multiplier above 5 on all servers.");
+        }
     }
 
     private static void CheckDamage(SeenAgent server, FindingList found)

@@ -61,6 +61,8 @@ public sealed record ServerReport(
             to.Text(symptom.Detail);
         });
         writer.Int(MinQuorum);
+        writer.Int(Facts?.PauseMs ?? 0);
+        writer.Int(Facts?.ElectionTimeoutMs ?? 0);
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -76,11 +78,15 @@ public sealed record ServerReport(
             Damage = reader.AtEnd ? DiskDamage.None : (DiskDamage)reader.Byte(),
             AwaitsFinish = !reader.AtEnd && reader.Bool(),
         };
-        return reader.AtEnd || report.Facts is null ? report : report with
+        if (reader.AtEnd || report.Facts is null)
+            return report;
+        report = report with
         {
             Facts = report.Facts with { Notes = reader.TextList() ?? [], Symptoms = reader.AtEnd ? [] : reader.List(3, ReadSymptom) ?? [] },
             MinQuorum = reader.AtEnd ? 0 : reader.Int32(),
         };
+        return reader.AtEnd ? report
+            : report with { Facts = report.Facts with { PauseMs = reader.Int(), ElectionTimeoutMs = reader.Int() } };
     }
 
     private static Symptom ReadSymptom(ref FieldReader reader) => new((SymptomKind)reader.Byte(), reader.Text(), reader.Text());

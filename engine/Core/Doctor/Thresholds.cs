@@ -42,6 +42,9 @@ public static class Thresholds
     /// <summary>Of the memory at which a server refuses writes. The rest is time to act.</summary>
     internal const int MemoryWarningPercent = 80;
 
+    /// <summary>Of the election timeout. Pauses grow with the state, and a busy moment doubles one.</summary>
+    internal const int PauseWarningPercent = 50;
+
     /// <summary>Renewal happens between 60 and 90 percent of a lifetime. With this little left, it has failed for a while.</summary>
     internal const int RenewalOverduePercent = 5;
 

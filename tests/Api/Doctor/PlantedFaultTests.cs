@@ -24,6 +24,7 @@ public sealed class PlantedFaultTests : IAsyncLifetime
             new("WARNING disk: s1", "2000 MiB of 100 GiB free", planted => Set(gauges["s1"].FreeMiB = planted ? 2000 : 50_000)),
             new("WARNING sync: s2", "take 400 ms", planted => Set(gauges["s2"].SyncMs = planted ? 400 : 1)),
             new("WARNING memory: s3", "900 MiB of memory", planted => Set(gauges["s3"].HeapMiB = planted ? 900 : 100)),
+            new("WARNING memory: s2", "paused the server for 9000 ms", planted => Set(gauges["s2"].PauseMs = planted ? 9000 : 10)),
             new("CRITICAL clock: s2", "ahead of that of s[13]", planted => Set(gauges["s2"].ClockMinutes = planted ? 5 : 0)),
             new("CRITICAL clock: c1", "behind that of s", planted => Set(gauges["c1"].ClockMinutes = planted ? -5 : 0)),
             new("WARNING certificates: s1, s2, s3", "of tls.internal_rpc expires at", planted => RenewAsync(planted ? 20 : 365)),

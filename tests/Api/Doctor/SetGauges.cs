@@ -19,6 +19,10 @@ internal sealed class SetGauges : DoctorGauges
 
     public long HeapMiB { get; set; } = 100;
 
+    public long PauseMs { get; set; } = 10;
+
+    public override TimeSpan Pause(TimeSpan measured) => TimeSpan.FromMilliseconds(PauseMs);
+
     public override DateTimeOffset Now(TimeProvider time) => time.GetUtcNow().AddMinutes(ClockMinutes);
 
     public override TimeSpan? SyncTime(TimeSpan? measured) => TimeSpan.FromMilliseconds(SyncMs);

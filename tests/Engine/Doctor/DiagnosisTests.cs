@@ -90,6 +90,11 @@ public sealed class DiagnosisTests
             "warning disk s1: an acknowledged write may be lost|warning disk s1: one of its snapshots"),
         ["syncs are slow"] = (Facts("s2", s_well with { SyncMs = 1500 }), "critical sync s2: 1500 ms"),
         ["memory is full"] = (Facts("s2", s_well with { HeapBytes = 1000 }), "critical memory s2: takes no more data"),
+        ["pauses are short"] = (Facts("s2", s_well with { PauseMs = 299, ElectionTimeoutMs = 600 }), ""),
+        ["a pause nears the election timeout"] = (Facts("s2", s_well with { PauseMs = 300, ElectionTimeoutMs = 600 }),
+            "warning memory s2: for 300 ms. A leader that is silent for the election timeout of 600 ms"),
+        ["a client agent pauses"] = (Facts("c1", s_well with { PauseMs = 5000 }), ""),
+        ["a server of an older release tells no pause"] = (Reporting(report => ServerReport.Decode(report.Encode().AsSpan(..^2))), ""),
         ["a certificate has a month"] = (Ending(CertificateUse.File, 31 * 24), ""),
         ["a certificate has weeks"] = (Ending(CertificateUse.File, 20 * 24), "warning certificates s1 s2: expires at 2027-01-21 00:00"),
         ["the CA has days"] = (Ending(CertificateUse.Authority, 48), "critical certificates s1 s2: The CA of tls.https expires"),
@@ -151,6 +156,7 @@ public sealed class DiagnosisTests
     {
         ServerReport report = Healthy().First().Report! with { Facts = Ending(CertificateUse.File, 1)(Healthy().First())!.Facts };
         report = report with { MinQuorum = 5, Facts = report.Facts! with { Symptoms = [new(SymptomKind.DeadToken, "c1", "dns")] } };
+        report = report with { Facts = report.Facts with { PauseMs = 7, ElectionTimeoutMs = 600 } };
 
         Assert.Equivalent(report, ServerReport.Decode([.. report.Encode(), 1, 2, 3]), strict: true);
     }
