@@ -72,10 +72,16 @@ public sealed class ConsulImport
         return state.ReadAtLeast(head, head.Length, throwOnEndOfStream: false) == head.Length && head is [0x81, 0xa9, ..] && head.EndsWith("LastIndex"u8);
     }
 
-    /// <summary>Begins the second pass. The result reads as a snapshot of this program.</summary>
+    /// <summary>
+    /// Returns what makes a snapshot of this program from the same state.bin. It keeps nothing else of this import, whose tables would be
+    /// one more copy in memory while the snapshot is restored.
+    /// </summary>
     /// <param name="tables">A snapshot of <see cref="Tables"/>.</param>
-    /// <param name="state">The same state.bin again.</param>
-    public Stream WithKeys(ReadOnlyMemory<byte> tables, Stream state) => new TranslatedState(tables, new RecordScanner(state), _keys);
+    public Func<Stream, Stream> SecondPass(ReadOnlyMemory<byte> tables)
+    {
+        SessionFates sessions = _sessions.Fates;
+        return state => new TranslatedState(tables, new RecordScanner(state), sessions);
+    }
 
     private void ReadAll(RecordScanner records)
     {

@@ -80,15 +80,15 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions)
     }
 
     /// <summary>Writes a key as a snapshot record in the second pass, or nothing if it is left out.</summary>
-    public void Translate(ReadOnlySpan<byte> record, FieldWriter to)
+    public static void Translate(ReadOnlySpan<byte> record, SessionFates fates, FieldWriter to)
     {
         var key = new ConsulKey(record);
         string? session = key.Entry.Session;
-        if (key.Obstacle is not null || (session is not null && sessions.DeletesKeysOf(session)))
+        if (key.Obstacle is not null || (session is not null && fates.Deleting.Contains(session)))
             return;
         to.Byte((byte)SnapshotTag.KvEntry);
         to.Bytes(key.Name);
-        KvSnapshot.WriteFields(to, session is null || sessions.Has(session) ? key.Entry : key.Entry with { Session = null });
+        KvSnapshot.WriteFields(to, session is null || fates.Kept.Contains(session) ? key.Entry : key.Entry with { Session = null });
         to.Raw(key.Value);
     }
 

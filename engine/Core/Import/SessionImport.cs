@@ -10,14 +10,15 @@ internal sealed class SessionImport(ImportContext context)
 {
     private readonly List<SessionRecord> _sessions = [];
     private readonly List<PreparedQuery> _queries = [];
-    private readonly HashSet<string> _kept = [];
-    private readonly HashSet<string> _deleting = [];
+
+    /// <summary>Valid after <see cref="Finish"/>.</summary>
+    public SessionFates Fates { get; } = new();
 
     /// <summary>True if a session is imported. Valid after <see cref="Finish"/>.</summary>
-    public bool Has(string session) => _kept.Contains(session);
+    public bool Has(string session) => Fates.Kept.Contains(session);
 
     /// <summary>True if a session is left out, and its keys end with it.</summary>
-    public bool DeletesKeysOf(string session) => _deleting.Contains(session);
+    public bool DeletesKeysOf(string session) => Fates.Deleting.Contains(session);
 
     public void Add(PackMap from)
     {
@@ -83,13 +84,13 @@ internal sealed class SessionImport(ImportContext context)
             if (catalog.HasNode(session.Node) && session.BoundChecks.All(check => catalog.FindCheck(session.Node, check) is not null))
             {
                 context.State.Sessions.Restore(session);
-                _kept.Add(session.Id);
+                Fates.Kept.Add(session.Id);
                 continue;
             }
 
             context.Report.LeftOut.Add("sessions without their node or check", $"{session.Node}/{session.Name}");
             if (session.Behavior == SessionBehavior.Delete)
-                _deleting.Add(session.Id);
+                Fates.Deleting.Add(session.Id);
         }
 
         foreach (PreparedQuery query in _queries)

@@ -13,13 +13,13 @@ internal sealed class TranslatedState : Stream
 
     private readonly ArrayBufferWriter<byte> _record = new();
     private readonly RecordScanner _records;
-    private readonly KeyImport _keys;
+    private readonly SessionFates _sessions;
     private ReadOnlyMemory<byte> _ready;
     private ReadOnlyMemory<byte> _end;
 
-    public TranslatedState(ReadOnlyMemory<byte> tables, RecordScanner records, KeyImport keys)
+    public TranslatedState(ReadOnlyMemory<byte> tables, RecordScanner records, SessionFates sessions)
     {
-        (_records, _keys) = (records, keys);
+        (_records, _sessions) = (records, sessions);
         _ready = tables[..^EndBytes];
         _end = tables[^EndBytes..];
         records.ReadHeader();
@@ -62,7 +62,7 @@ internal sealed class TranslatedState : Stream
         while (_records.Next())
         {
             if (_records.Type == ConsulType.Key)
-                _keys.Translate(_records.Value, new FieldWriter(_record));
+                KeyImport.Translate(_records.Value, _sessions, new FieldWriter(_record));
             if (_record.WrittenCount == sizeof(int))
                 continue;
             BinaryPrimitives.WriteInt32LittleEndian(MemoryMarshal.AsMemory(_record.WrittenMemory).Span, _record.WrittenCount - sizeof(int));

@@ -48,7 +48,8 @@ public sealed class ArchiveState
             SnapshotPieces.WriteWithoutValues(import.Tables with { CertificateAuthority = ImportedAuthority.Of(import, now) }, tables);
             tables.Position = 0;
             int level = Math.Max(ArchiveReader.CheckState(tables), import.KeysLevel);
-            return new ArchiveState(summary with { Level = level, IsOfConsul = true }, () => import.WithKeys(tables.GetBuffer().AsMemory(0, (int)tables.Length), open()), import.Report);
+            Func<Stream, Stream> withKeys = import.SecondPass(tables.GetBuffer().AsMemory(0, (int)tables.Length));
+            return new ArchiveState(summary with { Level = level, IsOfConsul = true }, () => withKeys(open()), import.Report);
         }
         catch (InvalidDataException unfit)
         {
