@@ -1,6 +1,6 @@
 using System.Text;
+using Praetor.Core.Mvcc;
 using Praetor.Core.State;
-using Praetor.Core.State.Kv;
 
 namespace Praetor.Api.Http.Kv;
 
@@ -18,21 +18,17 @@ internal static class KvKeysGet
         byte[] separator = Encoding.UTF8.GetBytes(request.Query.Get(request.Query.Has("separator") ? "separator" : "seperator"));
         using StreamedJson body = request.StreamJson();
         bool any = false;
-        ReadOnlyMemory<byte> last = default;
         body.Json.BeginArray();
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, KvEntry> pair in root.Kv.Scan(read.Prefix))
+        for (var keys = root.Kv.Scan(read.Prefix).GetEnumerator(); visible.MoveNext(ref keys); any = true)
         {
-            if (!visible.Has(pair.Key.Span))
-                continue;
-            int length = CutAfter(pair.Key.Span, read.Prefix.Length, separator);
-            ReadOnlyMemory<byte> cut = pair.Key[..length];
-            // Keys come in byte order, so all that share a cut stand together: comparing with the last one removes every duplicate.
-            bool isRepeated = any && length < pair.Key.Length && cut.Span.SequenceEqual(last.Span);
-            any = true;
-            if (isRepeated)
-                continue;
-            last = cut;
-            body.Json.Utf8String(cut.Span);
+            ReadOnlySpan<byte> name = keys.Current.Key.Span;
+            if (separator.Length > 0 && name[read.Prefix.Length..].IndexOf(separator) is >= 0 and int at)
+            {
+                name = name[..(read.Prefix.Length + at + separator.Length)];
+                keys.SkipTo(OrderedIndexTotals.EndOf(name));
+            }
+
+            body.Json.Utf8String(name);
             await body.FlushIfFullAsync().ConfigureAwait(false);
         }
         body.Json.EndArray();
@@ -40,14 +36,5 @@ internal static class KvKeysGet
             await body.EndAsync().ConfigureAwait(false);
         else
             await request.RespondStatusAsync(404).ConfigureAwait(false);
-    }
-
-    /// <summary>Length of the key up to and with the first separator behind the prefix.</summary>
-    private static int CutAfter(ReadOnlySpan<byte> key, int prefixLength, byte[] separator)
-    {
-        if (separator.Length == 0)
-            return key.Length;
-        int at = key[prefixLength..].IndexOf(separator);
-        return at < 0 ? key.Length : prefixLength + at + separator.Length;
     }
 }

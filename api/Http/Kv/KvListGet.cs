@@ -52,10 +52,9 @@ internal static class KvListGet
         visible.SetHeader(request, root, page.Prefix);
         body.Json.BeginArray();
         int count = 0;
-        foreach ((ReadOnlyMemory<byte> key, KvEntry entry) in root.Kv.ScanFrom(page.Prefix, page.From))
+        for (var keys = root.Kv.ScanFrom(page.Prefix, page.From).GetEnumerator(); visible.MoveNext(ref keys);)
         {
-            if (!visible.Has(key.Span))
-                continue;
+            (ReadOnlyMemory<byte> key, KvEntry entry) = keys.Current;
             if (count++ == page.Limit)
                 break;
             if (await WriteAsync(request, body, key, entry).ConfigureAwait(false) == Written.Gone)

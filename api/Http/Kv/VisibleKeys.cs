@@ -1,5 +1,6 @@
 using Praetor.Core.Acl;
 using Praetor.Core.State;
+using KeyScan = Praetor.Core.Mvcc.OrderedIndexScan<Praetor.Core.State.Kv.KvEntry>.Enumerator;
 
 namespace Praetor.Api.Http.Kv;
 
@@ -31,16 +32,32 @@ internal readonly struct VisibleKeys
     /// <summary>Whether a key is visible.</summary>
     public bool Has(ReadOnlySpan<byte> key) => _rights is null || _rights.KeyRead(key);
 
-    /// <summary>Reports that a list leaves keys out. The header goes first, so this looks at the keys before any is sent.</summary>
+    /// <summary>The keys from this one up to the result are all visible, or all hidden. Null stands for all further keys.</summary>
+    public byte[]? EndOfAlike(ReadOnlySpan<byte> key) => _rights?.EndOfKeyRule(key);
+
+    /// <summary>Moves a scan to its next visible key; false at its end. The keys that one rule hides cost one step.</summary>
+    public bool MoveNext(ref KeyScan keys)
+    {
+        while (keys.MoveNext())
+        {
+            if (Has(keys.Current.Key.Span))
+                return true;
+            keys.SkipTo(EndOfAlike(keys.Current.Key.Span));
+        }
+
+        return false;
+    }
+
+    /// <summary>Reports that a list leaves keys out. The header goes first, so this looks at one key of each rule beforehand.</summary>
     public void SetHeader(ApiRequest request, StateRoot root, byte[] prefix)
     {
         if (root.LacksHiddenRows)
             request.SetFilteredHeader();
         if (_rights is null)
             return;
-        foreach ((ReadOnlyMemory<byte> key, _) in root.Kv.Scan(prefix))
+        for (KeyScan keys = root.Kv.Scan(prefix).GetEnumerator(); keys.MoveNext(); keys.SkipTo(EndOfAlike(keys.Current.Key.Span)))
         {
-            if (_rights.KeyRead(key.Span))
+            if (Has(keys.Current.Key.Span))
                 continue;
             request.SetFilteredHeader();
             return;

@@ -3,6 +3,7 @@ using System.Text;
 using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Json;
+using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 
@@ -25,7 +26,7 @@ internal static class KvLevelEndpoint
         StateRoot root = await request.Services.Runtime.ReadAsync(request.ReadOptions.Consistency, request.Aborted).ConfigureAwait(false);
         List<Row> rows = RowsOf(root.Kv, prefix, after, limit + 1, visible);
         request.SetMetadata(root.Kv.PrefixIndex(prefix), request.ReadOptions, effectiveConsistency: true);
-        // This scans the whole prefix, so the first page tells it for all.
+        // This concerns the whole prefix, so the first page tells it for all.
         if (after.Length == 0)
             visible.SetHeader(request, root, prefix);
         await request.RespondJsonAsync(json =>
@@ -44,61 +45,48 @@ internal static class KvLevelEndpoint
     private static List<Row> RowsOf(KvTable table, byte[] prefix, byte[] after, int limit, VisibleKeys visible)
     {
         var rows = new List<Row>();
-        Row? folder = null;
-        foreach ((ReadOnlyMemory<byte> key, KvEntry entry) in table.ScanFrom(prefix, [.. prefix, .. after]))
+        for (var keys = table.ScanFrom(prefix, [.. prefix, .. after]).GetEnumerator(); visible.MoveNext(ref keys);)
         {
-            if (!visible.Has(key.Span))
-                continue;
+            (ReadOnlyMemory<byte> key, KvEntry entry) = keys.Current;
             ReadOnlySpan<byte> rest = key.Span[prefix.Length..];
             int slash = rest.IndexOf((byte)'/');
             ReadOnlySpan<byte> name = slash < 0 ? rest : rest[..slash];
+            var total = new RangeTotal(1, entry.ValueLength, entry.ModifyIndex);
+            if (slash >= 0)
+            {
+                byte[]? end = OrderedIndexTotals.EndOf(key.Span[..(prefix.Length + slash + 1)]);
+                end = OrderedIndexTotals.FirstOf(end, visible.EndOfAlike(key.Span));
+                total = table.TotalOf(key.Span, end);
+                keys.SkipTo(end);
+            }
+
             // The page begins behind the last row of the one before, and a folder is named with its slash: a key can have the same name.
             if (after.Length > 0 && (slash < 0 ? rest : rest[..(slash + 1)]).SequenceEqual(after))
                 continue;
-            if (slash >= 0 && folder is not null && name.SequenceEqual(folder.Name))
-            {
-                folder.Add(entry);
-                continue;
-            }
-
-            if (rows.Count == limit)
+            if (slash >= 0 && rows is [.., { Entry: null } folder] && name.SequenceEqual(folder.Name))
+                rows[^1] = folder with { Total = folder.Total.Plus(total) };
+            else if (rows.Count < limit)
+                rows.Add(new Row(name.ToArray(), slash < 0 ? entry : null, total));
+            else
                 break;
-            var row = new Row(name.ToArray(), isFolder: slash >= 0);
-            row.Add(entry);
-            rows.Add(row);
-            folder = slash >= 0 ? row : folder;
         }
 
         return rows;
     }
 
-    private sealed class Row(byte[] name, bool isFolder)
+    /// <summary>A key with its entry, or a folder without one.</summary>
+    private sealed record Row(byte[] Name, KvEntry? Entry, RangeTotal Total)
     {
-        private int _keys;
-        private long _bytes;
-        private long _index;
-        private KvEntry? _entry;
-
-        public byte[] Name { get; } = name;
-
-        public void Add(KvEntry entry)
-        {
-            _keys++;
-            _bytes += entry.ValueLength;
-            _index = Math.Max(_index, entry.ModifyIndex);
-            _entry = entry;
-        }
-
         public void Write(GoJsonWriter json)
         {
             json.BeginArray();
             json.Utf8String(Name);
-            json.Bool(isFolder);
-            json.Number(_keys);
-            json.Number(_bytes);
-            json.Number(isFolder ? 0 : _entry!.Flags);
-            json.String(isFolder ? "" : _entry!.Session ?? "");
-            json.Number(_index);
+            json.Bool(Entry is null);
+            json.Number(Total.Count);
+            json.Number(Total.Bytes);
+            json.Number(Entry?.Flags ?? 0);
+            json.String(Entry?.Session ?? "");
+            json.Number(Total.Index);
             json.EndArray();
         }
     }

@@ -11,6 +11,9 @@ public sealed partial class Authorizer
     /// <summary>Getting all keys with a prefix.</summary>
     public bool KeyReadTree(ReadOnlySpan<byte> prefix) => Of(AclResource.Key).AllowsTree(AclLevel.Read, prefix);
 
+    /// <summary>The first key behind this one to which the rights may differ; null if there is none. Do not change it.</summary>
+    public byte[]? EndOfKeyRule(ReadOnlySpan<byte> key) => Of(AclResource.Key).EndOfRule(key);
+
     /// <summary>The same as <see cref="Missing"/> for a key, or for all keys with a prefix. Allocates only if the right is missing.</summary>
     public AclRight? MissingKey(AclLevel access, ReadOnlySpan<byte> key, bool isPrefix = false)
     {

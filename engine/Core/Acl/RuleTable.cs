@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Praetor.Core.Mvcc;
 
 namespace Praetor.Core.Acl;
 
@@ -100,6 +101,15 @@ internal sealed class RuleTable
     /// <summary>True if access to all names with a prefix is allowed.</summary>
     public bool AllowsTree(AclLevel access, ReadOnlySpan<byte> prefix) =>
         access <= _least || (access <= _most && access <= Level(Extreme(prefix, isStrongest: false)) && _also?.AllowsTree(access, prefix) != false);
+
+    /// <summary>Returns the first name behind this one for which another rule may decide; null if there is none.</summary>
+    public byte[]? EndOfRule(ReadOnlySpan<byte> name)
+    {
+        (int found, int next) = (Find(name), LastUpTo(name) + 1);
+        byte[]? end = found == Default ? null : _entries[found].IsPrefix ? OrderedIndexTotals.EndOf(_entries[found].Label) : [.. name, 0];
+        end = OrderedIndexTotals.FirstOf(end, next < _entries.Length ? _entries[next].Label : null);
+        return OrderedIndexTotals.FirstOf(end, _also?.EndOfRule(name));
+    }
 
     /// <summary>True if access to all names is allowed.</summary>
     public bool AllowsAll(AclLevel access) => access <= _least;

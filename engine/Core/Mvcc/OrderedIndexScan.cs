@@ -40,16 +40,7 @@ public readonly struct OrderedIndexScan<T> : IEnumerable<KeyValuePair<ReadOnlyMe
         {
             _prefix = prefix;
             _path = root is Branch ? new (Branch, int)[MaxDepth] : [];
-            TreeNode node = root;
-            while (node is Branch branch)
-            {
-                int child = branch.ChildFor(from);
-                _path[_depth++] = (branch, child);
-                node = branch.Items[child];
-            }
-
-            _leaf = (TreeNode<T>)node;
-            _at = _leaf.Keys.LowerBound(from) - 1;
+            Descend(root, from);
         }
 
         /// <summary>The current entry. Its key stays valid, but keeps all keys of its node in memory.</summary>
@@ -77,12 +68,36 @@ public readonly struct OrderedIndexScan<T> : IEnumerable<KeyValuePair<ReadOnlyMe
             return false;
         }
 
+        /// <summary>Passes all entries before a key above the current one, without visiting them. Null passes all.</summary>
+        public void SkipTo(byte[]? key)
+        {
+            if (key is null || _leaf is null)
+                _leaf = null;
+            else if (_depth > 0 && _leaf.Keys[_leaf.Count - 1].SequenceCompareTo(key) < 0)
+                Descend(_path[0].Node, key);
+            else
+                _at = _leaf.Keys.LowerBound(key) - 1;
+        }
+
         /// <summary>Not supported; start a new scan.</summary>
         public void Reset() => throw new NotSupportedException();
 
         /// <summary>Does nothing.</summary>
         public readonly void Dispose()
         {
+        }
+
+        private void Descend(TreeNode node, byte[] key)
+        {
+            for (_depth = 0; node is Branch branch; _depth++)
+            {
+                int child = branch.ChildFor(key);
+                _path[_depth] = (branch, child);
+                node = branch.Items[child];
+            }
+
+            _leaf = (TreeNode<T>)node;
+            _at = _leaf.Keys.LowerBound(key) - 1;
         }
 
         private TreeNode<T>? NextLeaf()

@@ -2,7 +2,7 @@ namespace Praetor.Core.Mvcc;
 
 /// <summary>
 /// A B+tree node. Only the batch that created it (<see cref="Owner"/>) may change it. After the commit, no code holds that token, so the
-/// node never changes again.
+/// node's keys and items never change again.
 /// </summary>
 internal abstract class TreeNode(object? owner, KeyBlock keys)
 {
@@ -20,7 +20,11 @@ internal abstract class TreeNode(object? owner, KeyBlock keys)
     /// <summary>Minimum number of keys for this limit, so that splitting a branch leaves two children on each side.</summary>
     private const int FewKeys = 4;
 
-    public readonly object? Owner = owner;
+    /// <summary>
+    /// The token of the batch. After the commit, <see cref="OrderedIndexTotals"/> may put the node's total here, which needs no room in all
+    /// other trees.
+    /// </summary>
+    public object? Owner = owner;
 
     /// <summary>Leaf: the keys. Branch: Keys[i] is a lower bound of all keys below Items[i]. Keys[0] is never compared.</summary>
     public KeyBlock Keys = keys;

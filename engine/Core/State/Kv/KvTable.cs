@@ -115,6 +115,10 @@ public sealed class KvTable
     /// <summary>As above, beginning with a key.</summary>
     public OrderedIndexScan<KvEntry> ScanFrom(byte[] prefix, byte[] from) => Entries.ScanFrom(prefix, from);
 
+    /// <summary>Counts the keys from one up to another, with their bytes and last change, without visiting them all.</summary>
+    public RangeTotal TotalOf(ReadOnlySpan<byte> from, byte[]? until) =>
+        OrderedIndexTotals.Of(Entries, from, until, static entry => new(1, entry.ValueLength, entry.ModifyIndex));
+
     /// <summary>Visits each key of two tables in order, with its entry here and in the other one. A missing entry is null.</summary>
     public void Pair(KvTable other, Action<ReadOnlyMemory<byte>, KvEntry?, KvEntry?> visit)
     {
@@ -175,14 +179,11 @@ public sealed class KvTable
     /// <param name="isUnused">True if it has no keys, and no deletion since the last recursive delete of a shorter prefix.</param>
     internal long LastChangeBelow(byte[] prefix, out bool isUnused)
     {
-        long index = 0;
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, KvEntry> pair in Entries.Scan(prefix))
-            index = Math.Max(index, pair.Value.ModifyIndex);
+        byte[]? end = OrderedIndexTotals.EndOf(prefix);
+        long index = TotalOf(prefix, end).Index;
         bool hasKeys = index > 0;
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, long> pair in Tombstones.Scan(prefix))
-            index = Math.Max(index, pair.Value);
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, long> pair in TreeTombstones.Scan(prefix))
-            index = Math.Max(index, pair.Value);
+        foreach (OrderedIndex<long> deletions in (ReadOnlySpan<OrderedIndex<long>>)[Tombstones, TreeTombstones])
+            index = Math.Max(index, OrderedIndexTotals.Of(deletions, prefix, end, static deleted => new(1, 0, deleted)).Index);
         long above = DeletedAbove(prefix);
         isUnused = !hasKeys && index <= above;
         return Math.Max(index, above);

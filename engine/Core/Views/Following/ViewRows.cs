@@ -77,7 +77,8 @@ internal sealed class ViewRows
         }
 
         Earlier? earlier = _built is not null ? new Earlier(this, []) : _earlier;
-        bool isUpdate = _kind is ServiceTopic && replaced.Length == 0 && (long)count + earlier?.Keys.Length <= MaxUpdatedRows;
+        bool isUpdate = _kind is ServiceTopic or PrefixTopic && replaced.Length == 0
+            && (long)count + earlier?.Keys.Length <= MaxUpdatedRows;
         HashSet<string>? updated = isUpdate ? [.. earlier!.Keys] : null;
         while (count-- > 0)
         {
@@ -118,9 +119,9 @@ internal sealed class ViewRows
             yield return KeyValuePair.Create(key, row.Value);
     }
 
-    private StateRoot? Update() => _earlier is var (before, keys)
-        ? ServiceTopic.Update(before._built!, Head, before.ValuesOf(keys), ValuesOf(keys))
-        : null;
+    private StateRoot? Update() => _earlier is not { } earlier ? null
+        : _kind is PrefixTopic ? KeyRows.Update(earlier.Rows._built!.Kv, _kind.Build(_name, Head, []), earlier.Keys, this)
+        : ServiceTopic.Update(earlier.Rows._built!, Head, earlier.Rows.ValuesOf(earlier.Keys), ValuesOf(earlier.Keys));
 
     private IEnumerable<KeyValuePair<string, object>> ValuesOf(string[] keys)
     {
