@@ -109,23 +109,37 @@ public sealed partial class ApiRequest
     /// <summary>Answers with a JSON value that depends on a filter. A slow filter is executed with <see cref="FilterTime"/>.</summary>
     public async ValueTask RespondFilteredAsync(Action<GoJsonWriter> write)
     {
+        await FilterAsync(() => write(BeginJson())).ConfigureAwait(false);
+        await RespondJsonAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Runs work that applies a filter. If that is slow, the work starts again when it is its turn.</summary>
+    internal async ValueTask FilterAsync(Action work)
+    {
         FilterTime.Begin();
         try
         {
-            using (Services.Budgets.FilterPace.Measure(this))
-                write(BeginJson());
+            Run();
         }
         catch (RegexMatchTimeoutException)
         {
-            await Services.Budgets.Filters.TakeTurnAsync(() =>
-            {
-                using (Services.Budgets.FilterPace.Measure(this))
-                    write(BeginJson());
-                return true;
-            }, Aborted).ConfigureAwait(false);
+            await Services.Budgets.Filters.TakeTurnAsync(Run, Aborted).ConfigureAwait(false);
         }
 
-        await RespondJsonAsync().ConfigureAwait(false);
+        bool Run()
+        {
+            using (Bill.Measure())
+            using (Services.Budgets.FilterPace.Measure(this))
+                work();
+            return true;
+        }
+    }
+
+    /// <summary>True if more has been written since <see cref="BeginJson"/>.</summary>
+    internal bool IsJsonLongerThan(long bytes)
+    {
+        _json!.Flush();
+        return Rendering.Length > bytes;
     }
 
     /// <summary>Gives a sender within this process the result or the exception itself, so that it need not read the answer.</summary>

@@ -11,6 +11,9 @@ public readonly record struct ReadOutcome(int Status, string? Text)
     /// <summary>404 without body, with index headers.</summary>
     public static ReadOutcome NotFoundEmpty => new(404, null);
 
+    /// <summary>A list was given up, because it is too long to be held. It must be sent in pieces.</summary>
+    public static ReadOutcome TooLong => new(0, null);
+
     /// <summary>An error text with index headers.</summary>
     public static ReadOutcome Refused(int status, string text) => new(status, text);
 }

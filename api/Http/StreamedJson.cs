@@ -16,6 +16,7 @@ public sealed class StreamedJson : IDisposable
     private readonly PooledBuffer _piece = new();
     private readonly PooledBuffer _compressed = new();
     private GZipStream? _gzip;
+    private long _sentBytes;
 
     internal StreamedJson(ApiRequest request)
     {
@@ -39,12 +40,15 @@ public sealed class StreamedJson : IDisposable
         Json.Reset(_piece, _request.IsPretty);
     }
 
-    /// <summary>Sends a piece if it is long enough. Call it between items.</summary>
-    public ValueTask FlushIfFullAsync()
+    /// <summary>True if a piece is due.</summary>
+    public bool IsFull()
     {
         Json.Flush();
-        return _piece.Length < PieceBytes ? ValueTask.CompletedTask : SendPieceAsync(ended: false);
+        return _piece.Length >= PieceBytes;
     }
+
+    /// <summary>Sends a piece if it is long enough. Call it between items.</summary>
+    public ValueTask FlushIfFullAsync() => IsFull() ? SendPieceAsync(ended: false) : ValueTask.CompletedTask;
 
     /// <summary>Ends the answer.</summary>
     public ValueTask EndAsync()
@@ -73,6 +77,9 @@ public sealed class StreamedJson : IDisposable
             Start();
         ReadOnlyMemory<byte> bytes = _piece.Memory;
         _request.Bill.StreamedBytes += bytes.Length;
+        // The answer to another agent's call is collected, and held whole at both ends.
+        if ((_sentBytes += bytes.Length) > _request.Options.WholeListBytes)
+            _request.ExpectLargeAnswer();
         if (_gzip is not null)
         {
             _gzip.Write(bytes.Span);
@@ -80,11 +87,17 @@ public sealed class StreamedJson : IDisposable
                 await _gzip.DisposeAsync().ConfigureAwait(false);
             bytes = _compressed.Memory;
         }
-        FlushResult flushed = await _request.BodyWriter.WriteAsync(bytes, _request.Aborted).ConfigureAwait(false);
+        ValueTask<FlushResult> writing = _request.BodyWriter.WriteAsync(bytes, _request.Aborted);
+        FlushResult flushed;
+        // A client that reads nothing keeps an old state in memory.
+        using (writing.IsCompleted ? null : _request.LimitTransfer())
+            flushed = await writing.ConfigureAwait(false);
         _piece.Clear();
         _compressed.Clear();
         if (flushed.IsCompleted && !ended)
             throw new OperationCanceledException("The client has gone.", _request.Aborted);
+        // The next piece is not rendered on the thread that has completed the write, and other requests get their turn.
+        await Task.Yield();
     }
 
     private void Start()

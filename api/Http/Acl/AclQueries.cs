@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Reads;
+using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
@@ -23,14 +24,10 @@ internal sealed class AclListQuery<T>(Func<AclTables, AclTable<T>> table, Func<T
 {
     private readonly Func<AclTables, AclTable<T>> _table = table;
 
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
-    {
-        json.BeginArray();
-        foreach (T record in _table(root.Acl).All().Where(isWanted))
-            write(json, record, root.Acl);
-        json.EndArray();
-        return ReadOutcome.Found;
-    }
+    public override bool MayHide(Authorizer rights) => false;
+
+    public override RowList Rows(StateRoot root) =>
+        RowList.Of(_table(root.Acl).All(), record => isWanted(record), (json, record) => write(json, record, root.Acl));
 }
 
 /// <summary>A single record.</summary>

@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Reads;
+using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -29,6 +30,9 @@ internal delegate void InstanceForm(GoJsonWriter json, ServiceInstance instance)
 /// </summary>
 internal sealed class InstancesQuery(string service, InstanceForm form, InstanceSelection selection, string shareKey) : BlockingQuery
 {
+    /// <summary>A service has many more watchers than a whole table, so its answer is shared up to so many times the length.</summary>
+    private const int SharedLengths = 4;
+
     private static readonly ServiceView s_none = new(0, 0, []);
 
     /// <summary>The query of an endpoint, with the order, addresses and settings that the request asks for.</summary>
@@ -93,30 +97,27 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
         return view.Instances.Length == 0 || Near is not null || IsMerged || IsForWan ? null : view.Derived;
     }
 
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
+    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
+
+    public override RowList Rows(StateRoot root)
     {
-        json.BeginArray();
         ServiceInstance[] instances = ViewOf(root).Instances;
-        foreach (ServiceInstance instance in Near?.Apply(root, instances, static instance => instance.Node.Name) ?? instances)
+        IEnumerable<ServiceInstance> ordered = Near?.Apply(root, instances, static instance => instance.Node.Name) ?? instances;
+        return RowList.Of(ordered, selection.Keeps, (json, instance) =>
         {
-            if (!selection.Keeps(instance))
-                continue;
             ServiceInstance shown = IsMerged ? instance with { Service = CentralConfigRead.Merge(root, instance.Service) } : instance;
             form(json, IsForWan ? WanAddresses.Of(shown) : shown);
-        }
-
-        json.EndArray();
-        return ReadOutcome.Found;
+        });
     }
 
-    public override ReadOutcome RenderShared(StateRoot root, ApiRequest request)
+    public override ReadOutcome RenderShared(long maxBytes, StateRoot root, ApiRequest request)
     {
+        maxBytes *= SharedLengths;
         if (request.State is not { Carried: { } carried, Rendered: { } budget } || request.IsPretty
             || ViewOf(root).Instances is not { Length: >= RenderedInstances.MinCount } instances)
-            return base.RenderShared(root, request);
-        carried.Keep(WithChecks ? "health" : "catalog", new RenderedInstances(form))
-            .Write(request.BeginJson(), instances, selection.Keeps, budget);
-        return ReadOutcome.Found;
+            return RenderUpTo(maxBytes, root, request);
+        return carried.Keep(WithChecks ? "health" : "catalog", new RenderedInstances(form))
+            .Write(request.BeginJson(), instances, selection.Keeps, budget, maxBytes);
     }
 
     private long IndexOf(ServiceView view) => WithChecks ? view.Index : view.IndexWithoutChecks;

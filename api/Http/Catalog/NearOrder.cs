@@ -21,4 +21,9 @@ internal sealed class NearOrder
 
     /// <summary>The rows in this order.</summary>
     public IEnumerable<T> Apply<T>(StateRoot root, IEnumerable<T> rows, Func<T, string> nodeOf) => root.Coordinates.FromNode(_node, rows, nodeOf);
+
+    /// <summary>The same for a whole table that is sorted by node. It keeps only names, and reads each node's rows again.</summary>
+    public IEnumerable<T> ByNode<T>(StateRoot root, IEnumerable<T> rows, Func<T, string> nodeOf, Func<string, IEnumerable<T>> rowsOf) =>
+        root.Coordinates.Find(_node) is null ? rows
+        : Apply(root, rows.Select(row => nodeOf(row).ToLowerInvariant()).Distinct(), static node => node).SelectMany(rowsOf);
 }

@@ -1,8 +1,8 @@
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
+using Praetor.Core.Acl;
 using Praetor.Core.Filtering;
-using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 
@@ -25,17 +25,14 @@ internal sealed class NodeListQuery(NodeMetaFilter nodeMeta, Filter<NodeRecord> 
 
     public override DerivedAnswers? Shared(StateRoot root) => Near is null && !IsForWan ? root.Catalog.NodesDerived : null;
 
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
-    {
-        json.BeginArray();
-        IEnumerable<NodeRecord> nodes = root.Catalog.Nodes();
-        foreach (NodeRecord node in Near?.Apply(root, nodes, static node => node.Name) ?? nodes)
-        {
-            if (nodeMeta.Matches(node) && filter.Matches(node))
-                CatalogJson.Node(json, IsForWan ? WanAddresses.Of(node) : node);
-        }
+    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
 
-        json.EndArray();
-        return ReadOutcome.Found;
+    public override RowList Rows(StateRoot root)
+    {
+        IEnumerable<NodeRecord> nodes = root.Catalog.Nodes();
+        return RowList.Of(
+            Near?.ByNode(root, nodes, static node => node.Name, name => new[] { root.Catalog.FindNode(name)! }) ?? nodes,
+            node => nodeMeta.Matches(node) && filter.Matches(node),
+            (json, node) => CatalogJson.Node(json, IsForWan ? WanAddresses.Of(node) : node));
     }
 }

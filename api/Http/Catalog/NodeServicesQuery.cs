@@ -39,6 +39,8 @@ internal sealed class NodeServicesQuery(string nodeOrIdPrefix, bool asList, Filt
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
+        if (Rows(root) is { } rows)
+            return rows.Render(json);
         NodeRecord? node = root.Catalog.FindNodeByNameOrId(nodeOrIdPrefix);
         if (node is null && !asList)
         {
@@ -46,6 +48,39 @@ internal sealed class NodeServicesQuery(string nodeOrIdPrefix, bool asList, Filt
             return ReadOutcome.Found;
         }
 
+        WriteHead(json, node);
+        json.Null();
+        json.EndObject();
+        return ReadOutcome.Found;
+    }
+
+    /// <summary>As in Consul, a list is <c>null</c> if the node has no services, but <c>[]</c> if rights or a filter leave none.</summary>
+    public override RowList? Rows(StateRoot root)
+    {
+        if (root.Catalog.FindNodeByNameOrId(nodeOrIdPrefix) is not { } node)
+            return null;
+        IEnumerable<ServiceRecord> services = root.Catalog.ServicesOfNode(node.Name);
+        if (asList && filter.IsEmpty && !services.Any() && root.Viewer?.HasHidden != true)
+            return null;
+        var rows = RowList.Of(asList ? services : services.OrderBy(static s => s.Id, StringComparer.Ordinal), filter.Matches, Write);
+        rows.Open = json => WriteHead(json, node);
+        rows.Open += asList ? static json => json.BeginArray() : static json => json.BeginObject();
+        rows.Close = asList ? static json => json.EndArray() : static json => json.EndObject();
+        rows.Close += static json => json.EndObject();
+        return rows;
+
+        void Write(GoJsonWriter json, ServiceRecord service)
+        {
+            if (!asList)
+                json.Name(service.Id);
+            else if (IsMerged)
+                service = CentralConfigRead.Merge(root, service);
+            CatalogJson.RegisteredService(json, IsForWan ? WanAddresses.Of(service) : service);
+        }
+    }
+
+    private void WriteHead(GoJsonWriter json, NodeRecord? node)
+    {
         json.BeginObject();
         json.Name("Node"u8);
         if (node is null)
@@ -53,48 +88,5 @@ internal sealed class NodeServicesQuery(string nodeOrIdPrefix, bool asList, Filt
         else
             CatalogJson.Node(json, IsForWan ? WanAddresses.Of(node) : node);
         json.Name("Services"u8);
-        if (asList)
-            WriteList(root, node, json);
-        else
-            WriteMap(root.Catalog, node!, json);
-        json.EndObject();
-        return ReadOutcome.Found;
-    }
-
-    private ServiceRecord Shown(ServiceRecord service) => IsForWan ? WanAddresses.Of(service) : service;
-
-    /// <summary>By id; <c>{}</c> if there are none.</summary>
-    private void WriteMap(CatalogTables catalog, NodeRecord node, GoJsonWriter json)
-    {
-        json.BeginObject();
-        foreach (ServiceRecord service in catalog.ServicesOfNode(node.Name).OrderBy(static s => s.Id, StringComparer.Ordinal))
-        {
-            if (!filter.Matches(service))
-                continue;
-            json.Name(service.Id);
-            CatalogJson.RegisteredService(json, Shown(service));
-        }
-
-        json.EndObject();
-    }
-
-    /// <summary>As in Consul: <c>null</c> if the node has none, but <c>[]</c> if rights or a filter leave none.</summary>
-    private void WriteList(StateRoot root, NodeRecord? node, GoJsonWriter json)
-    {
-        List<ServiceRecord> services = node is null ? [] : [.. root.Catalog.ServicesOfNode(node.Name)];
-        if (node is null || (services.Count == 0 && filter.IsEmpty && root.Viewer?.HasHidden != true))
-        {
-            json.Null();
-            return;
-        }
-
-        json.BeginArray();
-        foreach (ServiceRecord service in services)
-        {
-            if (filter.Matches(service))
-                CatalogJson.RegisteredService(json, Shown(IsMerged ? CentralConfigRead.Merge(root, service) : service));
-        }
-
-        json.EndArray();
     }
 }

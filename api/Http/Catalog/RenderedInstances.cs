@@ -15,8 +15,9 @@ internal sealed class RenderedInstances(InstanceForm form)
     /// <summary>Each version has an owner of its own, so that the budget drops only what it has counted.</summary>
     private volatile DerivedAnswers _last = new();
 
-    /// <summary>Writes the array of the selected instances.</summary>
-    public void Write(GoJsonWriter json, ServiceInstance[] instances, Predicate<ServiceInstance> isSelected, RenderedBudget budget)
+    /// <summary>Writes the array of the selected instances, unless they have more than so many bytes.</summary>
+    public ReadOutcome Write(
+        GoJsonWriter json, ServiceInstance[] instances, Predicate<ServiceInstance> isSelected, RenderedBudget budget, long maxBytes)
     {
         Dictionary<ServiceRecord, Row>? before = _last.Find<Dictionary<ServiceRecord, Row>>("");
         var rows = new Dictionary<ServiceRecord, Row>(instances.Length, ReferenceEqualityComparer.Instance);
@@ -27,7 +28,12 @@ internal sealed class RenderedInstances(InstanceForm form)
         {
             Row? row = before?.GetValueOrDefault(instance.Service) is { } known && known.Shows(instance) ? known : null;
             if (isSelected(instance))
+            {
                 json.Raw((row ??= Render(instance, writer, buffer)).Json);
+                if ((maxBytes -= row.Json.Length) < 0)
+                    return ReadOutcome.TooLong;
+            }
+
             if (row is not null && rows.TryAdd(instance.Service, row))
                 bytes += RowBytes + row.Json.Length;
         }
@@ -36,15 +42,16 @@ internal sealed class RenderedInstances(InstanceForm form)
         var owner = new DerivedAnswers();
         owner.Keep("", rows);
         budget.Add(_last = owner, "", bytes);
+        return ReadOutcome.Found;
     }
 
     private Row Render(ServiceInstance instance, GoJsonWriter writer, PooledBuffer buffer)
     {
-        int start = buffer.Length;
+        buffer.Clear();
         writer.Reset(buffer, pretty: false);
         form(writer, instance);
         writer.Flush();
-        return new Row(instance, buffer.Span[start..].ToArray());
+        return new Row(instance, buffer.Span.ToArray());
     }
 
     private sealed record Row(ServiceInstance Of, byte[] Json)

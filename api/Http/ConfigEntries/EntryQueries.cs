@@ -58,18 +58,10 @@ internal sealed class EntryListQuery(EntryKind? kind, Predicate<ConfigEntry> fil
         return content.ToHashCode();
     }
 
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
-    {
-        json.BeginArray();
-        foreach (EntryRecord record in All(root))
-        {
-            if (root.Viewer?.Sees(record) != false && record.Entry is { } entry && filter(entry))
-                record.Show(json);
-        }
-
-        json.EndArray();
-        return ReadOutcome.Found;
-    }
+    public override RowList Rows(StateRoot root) => RowList.Of(
+        All(root).Where(record => root.Viewer?.Sees(record) != false),
+        record => record.Entry is { } entry && filter(entry),
+        static (json, record) => record.Show(json));
 
     private IEnumerable<EntryRecord> All(StateRoot root) => kind is null ? EntryKinds.All.SelectMany(each => root.ConfigEntries.All(each.Name)) : root.ConfigEntries.All(kind.Name);
 }

@@ -17,16 +17,14 @@ internal sealed class CoordinatesQuery(string? node, string segment) : BlockingQ
 
     public override object? ContentOf(StateRoot root) => node is null ? null : HashOfBody(root);
 
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
+    public override ReadOutcome Render(StateRoot root, GoJsonWriter json) => Rows(root)?.Render(json) ?? ReadOutcome.NotFoundEmpty;
+
+    public override RowList? Rows(StateRoot root)
     {
         // The table finds hidden nodes, too, because distances are no secret.
         NodeCoordinate? one = node is null || root.Catalog.FindNode(node) is null ? null : root.Coordinates.Find(node);
-        if (node is not null && one is null)
-            return ReadOutcome.NotFoundEmpty;
-        json.BeginArray();
-        foreach (NodeCoordinate each in segment.Length > 0 ? [] : one is null ? root.Coordinates.All() : [one])
-            CoordinateJson.OfNode(json, each);
-        json.EndArray();
-        return ReadOutcome.Found;
+        return node is not null && one is null
+            ? null
+            : RowList.Of(segment.Length > 0 ? [] : one is null ? root.Coordinates.All() : [one], CoordinateJson.OfNode);
     }
 }

@@ -1,9 +1,8 @@
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
-using Praetor.Core.Codec;
+using Praetor.Core.Acl;
 using Praetor.Core.Filtering;
-using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 
@@ -16,18 +15,7 @@ internal sealed class NodeChecksQuery(string node, Filter<CheckRecord> filter) :
 
     public override long IndexOf(StateRoot root) => root.Catalog.NodeIndex(node);
 
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
-    {
-        json.BeginArray();
-        foreach (CheckRecord check in root.Catalog.ChecksOfNode(node))
-        {
-            if (filter.Matches(check))
-                CatalogJson.HealthCheck(json, check);
-        }
-
-        json.EndArray();
-        return ReadOutcome.Found;
-    }
+    public override RowList Rows(StateRoot root) => RowList.Of(root.Catalog.ChecksOfNode(node), filter.Matches, CatalogJson.HealthCheck);
 }
 
 /// <summary>health/checks: the service-level checks of one service name, at the index of the service.</summary>
@@ -48,28 +36,22 @@ internal sealed class ServiceChecksQuery(string service, NodeMetaFilter nodeMeta
         return view.Instances.Length == 0 || Near is not null || !root.Catalog.InstancesOwnAllChecks(service) ? null : view.Derived;
     }
 
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
-    {
-        json.BeginArray();
-        foreach (CheckRecord check in ChecksIn(root))
-            CatalogJson.HealthCheck(json, check);
-        json.EndArray();
-        return ReadOutcome.Found;
-    }
+    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
+
+    public override RowList Rows(StateRoot root) => RowList.Of(InOrder(root), check => IsWanted(root, check), CatalogJson.HealthCheck);
 
     /// <summary>Returns the wanted checks in order.</summary>
-    public IEnumerable<CheckRecord> ChecksIn(StateRoot root)
+    public IEnumerable<CheckRecord> ChecksIn(StateRoot root) => InOrder(root).Where(check => IsWanted(root, check));
+
+    private IEnumerable<CheckRecord> InOrder(StateRoot root)
     {
         IEnumerable<CheckRecord> checks = root.Catalog.ChecksOfService(service);
-        foreach (CheckRecord check in Near?.Apply(root, checks, static check => check.Node) ?? checks)
-        {
-            // A node-level check may carry the name of a service, but it is not one of its checks.
-            if (check.ServiceId.Length > 0
-                && (nodeMeta.IsEmpty || nodeMeta.Matches(root.Catalog.FindNode(check.Node)))
-                && filter.Matches(check))
-                yield return check;
-        }
+        return Near?.Apply(root, checks, static check => check.Node) ?? checks;
     }
+
+    /// <summary>A node-level check may carry the name of a service, but it is not one of its checks.</summary>
+    private bool IsWanted(StateRoot root, CheckRecord check) =>
+        check.ServiceId.Length > 0 && (nodeMeta.IsEmpty || nodeMeta.Matches(root.Catalog.FindNode(check.Node))) && filter.Matches(check);
 }
 
 /// <summary>health/state: the checks in one state, or in any, at the index of the checks table.</summary>
@@ -100,32 +82,21 @@ internal sealed class StateChecksQuery(string state, NodeMetaFilter nodeMeta, Fi
             return null;
         string key = $"content of {state}";
         DerivedAnswers shared = root.Catalog.ChecksDerived;
-        return shared.Find<object>(key) ?? shared.Keep<object>(key, Fnv64.Of(CompactJson.BytesOf(Write)));
-
-        void Write(GoJsonWriter json)
-        {
-            json.BeginArray();
-            foreach (CheckRecord check in root.Catalog.Checks().Where(IsInState))
-                CatalogJson.HealthCheck(json, check);
-            json.EndArray();
-        }
+        return shared.Find<object>(key) ?? shared.Keep<object>(key, RowList.Of(InState(root), CatalogJson.HealthCheck).Hash());
     }
+
+    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
+
+    public override RowList Rows(StateRoot root)
+    {
+        IEnumerable<CheckRecord> checks = InState(root);
+        return RowList.Of(
+            Near?.ByNode(root, checks, static check => check.Node, node => root.Catalog.ChecksOfNode(node).Where(IsInState)) ?? checks,
+            check => (nodeMeta.IsEmpty || nodeMeta.Matches(root.Catalog.FindNode(check.Node))) && filter.Matches(check),
+            CatalogJson.HealthCheck);
+    }
+
+    private IEnumerable<CheckRecord> InState(StateRoot root) => root.Catalog.Checks().Where(IsInState);
 
     private bool IsInState(CheckRecord check) => _isAny || string.Equals(check.Status, state, StringComparison.OrdinalIgnoreCase);
-
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
-    {
-        json.BeginArray();
-        IEnumerable<CheckRecord> checks = root.Catalog.Checks();
-        foreach (CheckRecord check in Near?.Apply(root, checks, static check => check.Node) ?? checks)
-        {
-            if (IsInState(check)
-                && (nodeMeta.IsEmpty || nodeMeta.Matches(root.Catalog.FindNode(check.Node)))
-                && filter.Matches(check))
-                CatalogJson.HealthCheck(json, check);
-        }
-
-        json.EndArray();
-        return ReadOutcome.Found;
-    }
 }

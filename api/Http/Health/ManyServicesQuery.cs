@@ -1,7 +1,7 @@
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Reads;
-using Praetor.Core.Json;
+using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 
@@ -38,21 +38,12 @@ internal sealed class ManyServicesQuery(IReadOnlyList<string> names, InstanceFor
 
     public override DerivedAnswers? Shared(StateRoot root) => IsForWan ? null : root.Catalog.Derived;
 
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
-    {
-        json.BeginArray();
-        foreach (string name in _names.Length == 0 ? root.Catalog.ServiceNames() : _names)
-        {
-            foreach (ServiceInstance instance in root.Catalog.Service(name).Instances)
-            {
-                if (selection.Keeps(instance))
-                    form(json, IsForWan ? WanAddresses.Of(instance) : instance);
-            }
-        }
+    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
 
-        json.EndArray();
-        return ReadOutcome.Found;
-    }
+    public override RowList Rows(StateRoot root) => RowList.Of(
+        (_names.Length == 0 ? root.Catalog.ServiceNames() : _names).SelectMany(name => root.Catalog.Service(name).Instances),
+        selection.Keeps,
+        (json, instance) => form(json, IsForWan ? WanAddresses.Of(instance) : instance));
 
     private static WatchTopic TopicOf(string service) => WatchTopic.Named(WatchKind.Service, service);
 }

@@ -45,19 +45,11 @@ internal sealed class IntentionListQuery(Filter<Intention> filter, Authorizer ri
         return content.ToHashCode();
     }
 
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
-    {
-        json.BeginArray();
-        foreach (Intention intention in IntentionMatches.All(root.ConfigEntries))
-        {
-            // Rights count first, so that a filter finds nothing hidden (acl 7).
-            if (root.Viewer?.Sees(intention) != false && filter.Matches(intention))
-                Write(json, intention, root);
-        }
-
-        json.EndArray();
-        return ReadOutcome.Found;
-    }
+    /// <summary>Rights count first, so that a filter finds nothing hidden (acl 7).</summary>
+    public override RowList Rows(StateRoot root) => RowList.Of(
+        IntentionMatches.All(root.ConfigEntries).Where(intention => root.Viewer?.Sees(intention) != false),
+        filter.Matches,
+        (json, intention) => Write(json, intention, root));
 }
 
 /// <summary>The intentions that apply to some services, by the names as the client gave them. Agents also ask for the trust domains of peers (mesh 14).</summary>

@@ -113,6 +113,9 @@ public sealed record HttpOptions
     /// <summary>Memory of the long answers that clients have not read yet (http-core 1.9).</summary>
     public long UnreadAnswerBytes { get; init; } = 128 << 20;
 
+    /// <summary>A longer list is sent in pieces (http-core 1.9). A buffer of 4 MiB leaves room for one more row.</summary>
+    public int WholeListBytes { get; init; } = 4_000_000;
+
     /// <summary>Maximum time for the filter of one answer.</summary>
     public TimeSpan FilterTime { get; init; } = TimeSpan.FromSeconds(3);
 

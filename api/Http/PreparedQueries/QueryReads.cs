@@ -26,28 +26,20 @@ internal sealed class DefinitionsQuery(string? id) : BlockingQuery
 
     public override object? ContentOf(StateRoot root) => id is null ? null : HashOfBody(root);
 
+    public override RowList? Rows(StateRoot root) =>
+        id is null ? RowList.Of(root.Queries.All(), (json, query) => QueryJson.Write(json, query, root.Viewer)) : null;
+
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
-        json.BeginArray();
         if (id is null)
-        {
-            foreach (PreparedQuery query in root.Queries.All())
-                QueryJson.Write(json, query, root.Viewer);
-        }
-        else if (root.Queries.Find(id) is not { } query)
-        {
+            return base.Render(root, json);
+        if (root.Queries.Find(id) is not { } query)
             return ReadOutcome.Refused(404, PreparedQueryEndpoints.NotFound);
-        }
-        else if (!query.IsUnnamed && root.Viewer?.Sees(query) == false)
-        {
-            // Whoever knows the id of a query without a name may read it.
+        // Whoever knows the id of a query without a name may read it.
+        if (!query.IsUnnamed && root.Viewer?.Sees(query) == false)
             return Denied;
-        }
-        else
-        {
-            QueryJson.Write(json, query, root.Viewer);
-        }
-
+        json.BeginArray();
+        QueryJson.Write(json, query, root.Viewer);
         json.EndArray();
         return ReadOutcome.Found;
     }

@@ -32,6 +32,7 @@ public abstract class WatchableQuery
 }
 
 /// <summary>A read of the replicated state with a JSON answer, which clients can wait for. Immutable.</summary>
+/// <remarks>Override <see cref="Rows"/> if the answer grows with the state, otherwise <see cref="Render"/>.</remarks>
 public abstract class BlockingQuery : WatchableQuery
 {
     /// <summary>Answers a request whose route has read parameters. Waits if the client wants that.</summary>
@@ -50,10 +51,20 @@ public abstract class BlockingQuery : WatchableQuery
     public virtual string ShareKey => "";
 
     /// <summary>Writes the body; called at most once per root. The body is discarded unless the result is <see cref="ReadOutcome.Found"/>.</summary>
-    public abstract ReadOutcome Render(StateRoot root, GoJsonWriter json);
+    public virtual ReadOutcome Render(StateRoot root, GoJsonWriter json) => Rows(root)!.Render(json);
 
-    /// <summary>The same for an answer that is <see cref="Shared"/>. It may reuse parts of an earlier one.</summary>
-    public virtual ReadOutcome RenderShared(StateRoot root, ApiRequest request) => Render(root, request.BeginJson());
+    /// <summary>Starts a pass over the body, if it is a list that may be too long to be held; otherwise null.</summary>
+    public virtual RowList? Rows(StateRoot root) => null;
+
+    /// <summary>False if no row can be hidden from a caller. A long answer then needs no search for one.</summary>
+    public virtual bool MayHide(Authorizer rights) => true;
+
+    /// <summary>Writes the body into the buffer of a request. The result is <see cref="ReadOutcome.TooLong"/> for a longer list.</summary>
+    public ReadOutcome RenderUpTo(long maxBytes, StateRoot root, ApiRequest request) =>
+        Rows(root)?.Render(request.BeginJson(), () => request.IsJsonLongerThan(maxBytes)) ?? Render(root, request.BeginJson());
+
+    /// <summary>The same for an answer that is <see cref="Shared"/>. It may be longer, and reuse parts of an earlier one.</summary>
+    public virtual ReadOutcome RenderShared(long maxBytes, StateRoot root, ApiRequest request) => RenderUpTo(maxBytes, root, request);
 
     /// <summary>Refuses callers who may not make this read at all, whatever its rows are. Optional.</summary>
     public Action<ApiRequest>? Guard { get; init; }

@@ -147,7 +147,7 @@ internal static class BlockingQueryRunner
 
         try
         {
-            RenderedAnswer answer = RenderedAnswer.Of(query, root, request, out bool isShared, out bool isReused);
+            var answer = RenderedAnswer.Of(query, root, request, request.Options.WholeListBytes, out bool isShared, out bool isReused);
             return SendAsync(request, query, options, root, index, answer, isShared, isReused);
         }
         catch (RegexMatchTimeoutException)
@@ -158,11 +158,33 @@ internal static class BlockingQueryRunner
 
     private static async ValueTask SendInTurnAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index)
     {
-        RenderedAnswer answer = await RenderedAnswer.InTurnAsync(query, root, request).ConfigureAwait(false);
+        var answer = await RenderedAnswer.InTurnAsync(query, root, request, request.Options.WholeListBytes).ConfigureAwait(false);
         await SendAsync(request, query, options, root, index, answer, isShared: false, isReused: false).ConfigureAwait(false);
     }
 
     private static ValueTask SendAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index, RenderedAnswer answer, bool isShared, bool isReused)
+    {
+        if (answer.Outcome == ReadOutcome.TooLong)
+            return SendLongAsync(request, query, options, root, index);
+        SetHeaders(request, query, options, root, index, isReused);
+        if (answer.Outcome.Text is { } text)
+            return request.RespondErrorAsync(answer.Outcome.Status, text);
+        if (answer.Outcome.Status != 200)
+            return request.RespondStatusAsync(answer.Outcome.Status);
+        return isShared && answer.IsSentCompressed(request)
+            ? request.SendCompressedAsync(200, ContentTypes.Json, answer.Compressed())
+            : request.SendAsync(200, ContentTypes.Json, answer.Body);
+    }
+
+    private static async ValueTask SendLongAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index)
+    {
+        var list = new LongList(request, query, root);
+        await list.PrepareAsync().ConfigureAwait(false);
+        SetHeaders(request, query, options, root, index, isReused: false);
+        await list.SendAsync().ConfigureAwait(false);
+    }
+
+    private static void SetHeaders(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index, bool isReused)
     {
         request.SetMetadata(index, options, query.EffectiveConsistencyHeader);
         if (query.Cacheable && options.Cached)
@@ -175,12 +197,5 @@ internal static class BlockingQueryRunner
 
         if (root.Viewer is { HasHidden: true })
             request.SetFilteredHeader();
-        if (answer.Outcome.Text is { } text)
-            return request.RespondErrorAsync(answer.Outcome.Status, text);
-        if (answer.Outcome.Status != 200)
-            return request.RespondStatusAsync(answer.Outcome.Status);
-        return isShared && answer.IsSentCompressed(request)
-            ? request.SendCompressedAsync(200, ContentTypes.Json, answer.Compressed())
-            : request.SendAsync(200, ContentTypes.Json, answer.Body);
     }
 }

@@ -44,4 +44,11 @@ internal sealed class ImportedQuery(BlockingQuery read, string peer) : BlockingQ
     public override DerivedAnswers? Shared(StateRoot root) => read.Shared(root);
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json) => read.Render(root, json);
+
+    public override RowList? Rows(StateRoot root) => read.Rows(root);
+
+    public override bool MayHide(Authorizer rights) => read.MayHide(rights);
+
+    public override ReadOutcome RenderShared(long maxBytes, StateRoot root, ApiRequest request) =>
+        read.RenderShared(maxBytes, root, request);
 }

@@ -9,6 +9,9 @@ namespace Praetor.Api.Http.Reads;
 /// <summary>The body of an answer. Requests that share it render and compress it only once. Thread-safe.</summary>
 internal sealed class RenderedAnswer
 {
+    /// <summary>As a limit: the list is rendered whole. Such a query needs a share key that no read has.</summary>
+    public const int AnyLength = int.MaxValue;
+
     private const int UsualForms = 4;
 
     private readonly Lock _gate = new();
@@ -30,10 +33,12 @@ internal sealed class RenderedAnswer
     /// <param name="query">The query.</param>
     /// <param name="root">The state.</param>
     /// <param name="request">The request. It determines the indentation.</param>
+    /// <param name="maxBytes">A longer list is <see cref="ReadOutcome.TooLong"/>. Only that fact is shared.</param>
     /// <param name="isShared">True if the answer can be used after the end of the request.</param>
     /// <param name="isReused">True if another request has rendered it.</param>
     /// <exception cref="RegexMatchTimeoutException">The filter is slow: use <see cref="InTurnAsync"/>.</exception>
-    public static RenderedAnswer Of(BlockingQuery query, StateRoot root, ApiRequest request, out bool isShared, out bool isReused)
+    public static RenderedAnswer Of(
+        BlockingQuery query, StateRoot root, ApiRequest request, int maxBytes, out bool isShared, out bool isReused)
     {
         DerivedAnswers? owner = query.Shared(root);
         string key = owner is null ? "" : FormKey(query.ShareKey, request);
@@ -43,10 +48,10 @@ internal sealed class RenderedAnswer
         if (shared is null)
         {
             FilterTime.Begin();
-            return OwnOf(query, root, request);
+            return OwnOf(query, root, request, maxBytes);
         }
 
-        isReused = shared._isRendered || !shared.TryRender(query, root, request);
+        isReused = shared._isRendered || !shared.TryRender(query, root, request, maxBytes);
         if (!isReused)
             BudgetOf(owner!, request)?.Add(owner!, key, shared.Body.Length);
         return shared;
@@ -55,7 +60,7 @@ internal sealed class RenderedAnswer
     /// <summary>Returns the shared answer if no work is left to send it to this request; otherwise null.</summary>
     public static RenderedAnswer? ReadyOf(BlockingQuery query, StateRoot root, ApiRequest request) =>
         query.Shared(root)?.Find<RenderedAnswer>(FormKey(query.ShareKey, request)) is { _isRendered: true } kept
-        && (kept._isCompressed || !kept.IsSentCompressed(request))
+        && kept.Outcome != ReadOutcome.TooLong && (kept._isCompressed || !kept.IsSentCompressed(request))
             ? kept
             : null;
 
@@ -63,21 +68,21 @@ internal sealed class RenderedAnswer
     public bool IsSentCompressed(ApiRequest request) => Body.Length >= GzipEncoding.MinBodyBytes && request.AcceptsGzip;
 
     /// <summary>Renders an answer that is not shared, in the buffer of the request.</summary>
-    public static RenderedAnswer OwnOf(BlockingQuery query, StateRoot root, ApiRequest request)
+    public static RenderedAnswer OwnOf(BlockingQuery query, StateRoot root, ApiRequest request, int maxBytes)
     {
         using FilterPace.Work paced = request.Services.Budgets.FilterPace.Measure(request);
-        var own = new RenderedAnswer { Outcome = query.Render(root, request.BeginJson()) };
+        var own = new RenderedAnswer { Outcome = query.RenderUpTo(maxBytes, root, request) };
         own.Body = request.TakeJson(own.Outcome);
         return own;
     }
 
     /// <summary>Renders an answer with a slow filter. Only a few of them run at a time.</summary>
     /// <exception cref="FilterTimeException">It takes too long.</exception>
-    public static ValueTask<RenderedAnswer> InTurnAsync(BlockingQuery query, StateRoot root, ApiRequest request) =>
+    public static ValueTask<RenderedAnswer> InTurnAsync(BlockingQuery query, StateRoot root, ApiRequest request, int maxBytes) =>
         request.Services.Budgets.Filters.TakeTurnAsync(() =>
         {
             using WorkTimer work = request.Bill.Measure();
-            return OwnOf(query, root, request);
+            return OwnOf(query, root, request, maxBytes);
         }, request.Aborted);
 
     /// <summary>Returns the compressed body. For shared answers only.</summary>
@@ -112,7 +117,7 @@ internal sealed class RenderedAnswer
     }
 
     /// <summary>Renders the answer. Returns false if another request has done it.</summary>
-    private bool TryRender(BlockingQuery query, StateRoot root, ApiRequest request)
+    private bool TryRender(BlockingQuery query, StateRoot root, ApiRequest request, int maxBytes)
     {
         lock (_gate)
         {
@@ -124,7 +129,7 @@ internal sealed class RenderedAnswer
             _isCostly = true;
             using FilterPace.Work paced = request.Services.Budgets.FilterPace.Measure(request);
             FilterTime.Begin();
-            Outcome = query.RenderShared(root, request);
+            Outcome = query.RenderShared(maxBytes, root, request);
             _isCostly = false;
             Body = SharedBytes.Of(request.TakeJson(Outcome).ToArray());
             request.ReleaseBuffers();

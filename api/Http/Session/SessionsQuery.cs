@@ -1,8 +1,6 @@
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
-using Praetor.Core.Json;
 using Praetor.Core.State;
-using Praetor.Core.State.Sessions;
 
 namespace Praetor.Api.Http.Session;
 
@@ -17,22 +15,9 @@ internal sealed class SessionsQuery(string? id, string? node) : BlockingQuery
 
     public override long IndexOf(StateRoot root) => root.Sessions.Index;
 
-    public override object? ContentOf(StateRoot root) => id is null && node is null ? null : HashOfBody(root);
+    public override object? ContentOf(StateRoot root) => id is null && node is null ? null : Rows(root).Hash();
 
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
-    {
-        json.BeginArray();
-        if (id is null)
-        {
-            foreach (SessionRecord session in node is null ? root.Sessions.All() : root.Sessions.OfNode(node))
-                SessionJson.Write(json, session);
-        }
-        else if (root.Sessions.Find(id) is { } session)
-        {
-            SessionJson.Write(json, session);
-        }
-
-        json.EndArray();
-        return ReadOutcome.Found;
-    }
+    public override RowList Rows(StateRoot root) => RowList.Of(
+        id is null ? (node is null ? root.Sessions.All() : root.Sessions.OfNode(node)) : root.Sessions.Find(id) is { } one ? [one] : [],
+        SessionJson.Write);
 }

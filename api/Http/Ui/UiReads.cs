@@ -63,14 +63,10 @@ internal abstract class UiMeshRead : UiRead
 /// <summary>internal/ui/nodes: all nodes with everything on them.</summary>
 internal sealed class UiNodesQuery(Filter<NodeView> filter) : UiRead
 {
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
-    {
-        json.BeginArray();
-        foreach (NodeView view in Catalogs(root).SelectMany(static each => each.Catalog.Nodes().Select(node => ViewOf(each, node))).Where(filter.Matches))
-            WriteNode(json, view);
-        json.EndArray();
-        return ReadOutcome.Found;
-    }
+    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
+
+    public override RowList Rows(StateRoot root) => RowList.Of(
+        Catalogs(root).SelectMany(static each => each.Catalog.Nodes().Select(node => ViewOf(each, node))), filter.Matches, WriteNode);
 }
 
 /// <summary>internal/ui/node: one of them.</summary>

@@ -143,11 +143,11 @@ internal sealed class ListWatchTarget(BlockingQuery query) : WatchTarget
         RenderedAnswer answer;
         try
         {
-            answer = RenderedAnswer.Of(query, root, events.Request, out _, out _);
+            answer = RenderedAnswer.Of(query, root, events.Request, RenderedAnswer.AnyLength, out _, out _);
         }
         catch (RegexMatchTimeoutException)
         {
-            answer = await RenderedAnswer.InTurnAsync(query, root, events.Request).ConfigureAwait(false);
+            answer = await RenderedAnswer.InTurnAsync(query, root, events.Request, RenderedAnswer.AnyLength).ConfigureAwait(false);
         }
 
         events.SetData(answer.Body);

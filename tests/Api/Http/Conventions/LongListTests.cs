@@ -1,0 +1,226 @@
+using System.Buffers;
+using System.IO.Compression;
+using System.IO.Pipelines;
+using System.Net;
+using System.Text.RegularExpressions;
+using Praetor.Api.Http.Catalog;
+using Praetor.Api.Http.Forwarding;
+using Praetor.Api.Http.Health;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Http.Reads;
+using Praetor.Api.Http.Session;
+using Praetor.Api.Http.Ui;
+using Praetor.Api.Http.Watch;
+using Praetor.Core.Mesh.Intentions;
+using Praetor.Core.State;
+using Praetor.Core.State.Coordinates;
+using Praetor.Tests.Host;
+using Praetor.Tests.Http.Catalog;
+using Praetor.Tests.Support;
+using Praetor.Tests.Transport;
+
+namespace Praetor.Tests.Http.Conventions;
+
+/// <summary>Lists that are sent in pieces (http-core 1.9).</summary>
+public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<LongListTests.Twins>
+{
+    private const int Nodes = 40;
+    private const string Filtered = "X-Consul-Results-Filtered-By-ACLs";
+
+    private static readonly string s_text = new('x', 4000);
+
+    [Theory]
+    [InlineData("health/state/any?")]
+    [InlineData("health/state/passing?pretty")]
+    [InlineData("health/state/any?index=1&filter=Node!=n7")]
+    [InlineData("health/state/any?filter=Node+not+matches+%227%22")]
+    [InlineData("health/state/any?near=n20")]
+    [InlineData("health/checks/web?near=n20")]
+    [InlineData("health/service/web?passing")]
+    [InlineData("health/services?")]
+    [InlineData("catalog/nodes?near=n20")]
+    [InlineData("catalog/service/web?")]
+    [InlineData("catalog/node/n0?pretty")]
+    [InlineData("catalog/node-services/n0?")]
+    [InlineData("internal/ui/nodes?")]
+    [InlineData("session/list?")]
+    public async Task A_long_list_arrives_in_pieces_with_the_body_and_headers_of_a_whole_one(string target)
+    {
+        foreach (string token in new[] { "root", "all-but-last", "all-but-none" })
+        {
+            Reply whole = await twins.Whole.GetAsync($"/v1/{target}&token={token}");
+            Reply plain = await twins.InPieces.GetAsync($"/v1/{target}&token={token}");
+            Reply compressed = await twins.InPieces.GetAsync($"/v1/{target}&token={token}", ("Accept-Encoding", "gzip"));
+
+            using var text = new StreamReader(new GZipStream(new MemoryStream(compressed.Bytes), CompressionMode.Decompress));
+            Assert.Equal((200, null, "chunked"), (whole.Status, whole.Header("Transfer-Encoding"), plain.Header("Transfer-Encoding")));
+            Assert.Equal([whole.Body, whole.Body], [plain.Body, await text.ReadToEndAsync()]);
+            Assert.Equal((whole.Index, whole.Header(Filtered)), (plain.Index, plain.Header(Filtered)));
+        }
+    }
+
+    [Theory]
+    [InlineData("all-but-last", "true")]
+    [InlineData("all-but-none", null)]
+    public async Task The_header_tells_of_a_hidden_row_at_the_very_end(string token, string? header) =>
+        Assert.Equal(header, (await twins.InPieces.GetAsync($"/v1/health/state/any?token={token}")).Header(Filtered));
+
+    [Theory]
+    [InlineData("health/state/passing")]
+    [InlineData("catalog/nodes")]
+    public async Task Near_nodes_come_first_and_those_without_a_coordinate_keep_their_order(string path) => Assert.StartsWith(
+        "n20 n19 n21 n18 n22 n23 n0 n1 n10 ",
+        CatalogServer.Pluck(await twins.InPieces.GetAsync($"/v1/{path}?near=n20&token=root"), "Node"), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_watch_gets_the_list_that_was_too_long_for_a_read()
+    {
+        await twins.InPieces.GetAsync("/v1/catalog/nodes?token=root");
+        using RawConnection watch = await twins.InPieces.ConnectAsync();
+        await watch.SendAsync("GET /v1/watch?type=nodes&token=root HTTP/1.0\r\n\r\n");
+        await watch.ReadUntilAsync("\"Node\":\"n9\"");
+    }
+
+    [Fact]
+    public async Task A_client_that_reads_nothing_stops_the_list_and_is_disconnected_after_five_minutes()
+    {
+        var time = new ManualTime();
+        int rows = 0;
+        await using TestServer server = await StartAsync(time, static _ => true);
+        var routes = new RouteTable();
+        routes.Map("GET", "/v1/list", new Numbers(_ => Interlocked.Increment(ref rows) > 0).AnswerAsync, RouteRules.Read);
+        var request = new ArrayBufferWriter<byte>();
+        ForwardedCodec.Write(request, "n2", IPAddress.Loopback, "GET", "/v1/list", null, []);
+        var pipe = new Pipe(new PipeOptions(useSynchronizationContext: false));
+
+        Task served = new ForwardedHttp(new ApiApplication(server.Services, routes))
+            .StreamAsync(request.WrittenMemory, Stream.Null, pipe.Writer.AsStream(), CancellationToken.None);
+        await pipe.Reader.ReadAsync();
+        await Wire.UntilAsync(() =>
+        {
+            time.Advance(TimeSpan.FromMinutes(1));
+            return served.IsCompleted;
+        });
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => served);
+        Assert.InRange(rows, 1, Numbers.Count / 10);
+    }
+
+    [Fact]
+    public async Task An_error_after_the_first_byte_breaks_the_connection()
+    {
+        await using TestServer server = await StartAsync(TimeProvider.System, static row => row != "900" ? true : throw new IOException());
+        await Assert.ThrowsAsync<HttpRequestException>(() => server.GetAsync("/v1/list"));
+    }
+
+    [Fact]
+    public async Task A_regular_expression_that_is_too_slow_for_a_late_row_is_refused_with_a_status()
+    {
+        await using TestServer server =
+            await StartAsync(TimeProvider.System, static row => row != "900" ? true : throw new RegexMatchTimeoutException());
+        await server.AssertAsync("GET /v1/list?filter=matches||500|The filter took longer");
+    }
+
+    [Fact]
+    public async Task A_client_agent_passes_long_lists_on_in_pieces()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, clients: 1);
+        (HostedAgent server, HostedAgent client) = (cluster.Agents[0], cluster.Agents[1]);
+        await server.SendAsync("PUT", "/v1/catalog/register", """{"Node":"n","Address":"a"}""");
+        foreach (int[] numbers in Enumerable.Range(0, 1100).Chunk(50))
+        {
+            IEnumerable<string> writes = numbers.Select(static n =>
+                $$$$"""{"KV":{"Verb":"set","Key":"k/{{{{n}}}}{{{{s_text}}}}"}},"""
+                + $$$$"""{"Check":{"Verb":"set","Check":{"Node":"n","CheckID":"c{{{{n}}}}","Notes":"{{{{s_text}}}}"}}}""");
+            Assert.Equal(200, (await server.SendAsync("PUT", "/v1/txn", $"[{string.Join(',', writes)}]")).Status);
+        }
+
+        foreach (string target in new[] { "/v1/health/state/critical", "/v1/health/state/critical?index=1", "/v1/kv/k/?keys" })
+        {
+            Reply passed = await client.GetAsync(target);
+            Assert.Equal(("chunked", (await server.GetAsync(target)).Body), (passed.Header("Transfer-Encoding"), passed.Body));
+        }
+    }
+
+    private static Task<TestServer> StartAsync(TimeProvider time, Predicate<string> isWanted) => TestServer.StartAsync(new TestServerOptions
+    {
+        Time = time,
+        Http = new HttpOptions { WholeListBytes = 1 },
+        Map = (routes, _) => routes.Map("GET", "/v1/list", new Numbers(isWanted).AnswerAsync, RouteRules.Read),
+    });
+
+    private sealed class Numbers(Predicate<string> isWanted) : BlockingQuery
+    {
+        public const int Count = 1000;
+
+        public override WatchTopic Topic => WatchTopic.Table(WatchTable.Nodes);
+
+        public override long IndexOf(StateRoot root) => 1;
+
+        public override RowList Rows(StateRoot root) =>
+            RowList.Of(Enumerable.Range(0, Count).Select(static n => $"{n}"), isWanted, static (json, _) => json.String(s_text));
+    }
+
+    /// <summary>Two servers with the same state. One holds no list whole.</summary>
+    public sealed class Twins : IAsyncLifetime
+    {
+        private static readonly Dictionary<string, string> s_rules = new()
+        {
+            ["root"] = Rules("none", "write"),
+            ["all-but-last"] = Rules("n9", "deny"),
+            ["all-but-none"] = Rules("none", "deny"),
+        };
+
+        public TestServer Whole { get; private set; } = null!;
+
+        public TestServer InPieces { get; private set; } = null!;
+
+        public async ValueTask InitializeAsync() =>
+            (Whole, InPieces) = (await StartAsync(new HttpOptions()), await StartAsync(new HttpOptions { WholeListBytes = 1 }));
+
+        public async ValueTask DisposeAsync()
+        {
+            await Whole.DisposeAsync();
+            await InPieces.DisposeAsync();
+        }
+
+        private static string Rules(string node, string policy) => $$"""
+            node_prefix "" { policy = "write" } service_prefix "" { policy = "write" } session_prefix "" { policy = "write" }
+            node "{{node}}" { policy = "{{policy}}" } session "{{node}}" { policy = "{{policy}}" }
+            """;
+
+        private static async Task<TestServer> StartAsync(HttpOptions http)
+        {
+            int sessions = 0;
+            TestServer server = await TestServer.StartAsync(new TestServerOptions
+            {
+                Http = http,
+                Callers = new RuledCallers(s_rules),
+                Map = (routes, _) =>
+                {
+                    CatalogEndpoints.Map(routes);
+                    HealthEndpoints.Map(routes);
+                    WatchEndpoints.Map(routes);
+                    UiEndpoints.Map(routes, IntentionDecision.Default("", aclAllows: false), []);
+                    new SessionEndpoints(TimeSpan.FromSeconds(10), () => new Guid(++sessions, 0, 0, new byte[8])).Map(routes);
+                },
+            });
+            for (int n = 0; n < Nodes; n++)
+            {
+                await PutAsync("catalog/register", $$$"""
+                    {"Node":"n{{{n}}}","Address":"a","TaggedAddresses":{"a":"{{{s_text}}}"},"Service":{"Service":"web"},
+                     "Check":{"CheckID":"c","ServiceID":"web","Status":"passing","Notes":"{{{s_text}}}"}}
+                    """);
+                await PutAsync("catalog/register",
+                    $$$"""{"Node":"n0","SkipNodeUpdate":true,"Service":{"Service":"s{{{n}}}","Tags":["{{{s_text}}}"]}}""");
+                await PutAsync("session/create", $$"""{"Node":"n{{n}}","Name":"{{s_text}}","NodeChecks":[]}""");
+            }
+
+            NodeCoordinate[] line = [.. Enumerable.Range(18, 6).Select(static n => new NodeCoordinate($"n{n}", CoordinateLine.At(n * n)))];
+            await server.Runtime.ProposeAsync(new UpdateCoordinates(line).Encode(), CancellationToken.None);
+            return server;
+
+            Task PutAsync(string path, string body) => server.AssertAsync($"PUT /v1/{path}?token=root|{body}|200|");
+        }
+    }
+}
