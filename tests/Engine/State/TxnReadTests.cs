@@ -35,6 +35,25 @@ public sealed class TxnReadTests
         Assert.Equal([(1, "key \"none\" doesn't exist")], outcome.Errors);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(41, false)]
+    [InlineData(41, true)]
+    [InlineData(100, false)]
+    public void A_write_returns_each_result_once_however_many_were_encoded_on_the_way(int nodes, bool withKey)
+    {
+        string[] names = [.. Enumerable.Range(0, nodes).Select(static n => $"n{n}")];
+        TxnOp[] ops =
+        [
+            .. names.Select(static name => new TxnOp { Verb = TxnVerb.NodeSet, Node = StateHarness.Node(name, new('a', 1000)).Node }),
+            .. withKey ? [new TxnOp { Verb = TxnVerb.KvSet, Key = [1] }] : Array.Empty<TxnOp>(),
+        ];
+
+        var outcome = TxnOutcome.Decode(_state.Apply(new RunTxn(ops).Encode()).Payload);
+
+        Assert.Equal(withKey ? [.. names, "key"] : names, outcome.Results.Select(static result => result.Node?.Name ?? "key"));
+    }
+
     private static TxnOp Get(string key) => new() { Verb = TxnVerb.KvGet, Key = StateHarness.Bytes(key) };
 
     /// <summary>Nothing is in memory.</summary>

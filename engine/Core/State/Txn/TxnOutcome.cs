@@ -21,6 +21,9 @@ public sealed record TxnOutcome(IReadOnlyList<TxnResult> Results, IReadOnlyList<
 {
     private const byte Format = 1;
 
+    /// <summary>All results in their encoding, if the run has made that anyway; otherwise empty.</summary>
+    internal ReadOnlyMemory<byte> EncodedResults { private get; init; }
+
     /// <summary>Encodes the result for the client's server.</summary>
     public byte[] Encode()
     {
@@ -35,6 +38,8 @@ public sealed record TxnOutcome(IReadOnlyList<TxnResult> Results, IReadOnlyList<
         }
 
         writer.UInt((ulong)Results.Count + 1);
+        if (!EncodedResults.IsEmpty)
+            return [.. output.WrittenSpan, .. EncodedResults.Span];
         foreach (TxnResult result in Results)
             Write(writer, result);
         return output.WrittenSpan.ToArray();

@@ -22,9 +22,13 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
     /// <summary>What a result costs beside its key and value.</summary>
     private const int ResultBytes = 64;
 
+    /// <summary>Catalog results are encoded to count their bytes. Up to the second size, that encoding serves the outcome, too.</summary>
+    private const int FirstEncodedBytes = 512, MaxEncodedBytes = 64 * 1024;
+
     private readonly List<TxnResult> _results = [];
     private readonly List<(int, string)> _errors = [];
     private ArrayBufferWriter<byte>? _encoded;
+    private int _encodedCount;
     private long _readBytes;
 
     /// <summary>Releases before this level have no such limit, and all servers must get the same result.</summary>
@@ -54,7 +58,9 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
                 return new TxnOutcome([], [(i, $"the transaction reads more than {UploadLimits.MaxTxnReadBytes} bytes")]);
         }
 
-        return _errors.Count == 0 ? new TxnOutcome(_results, []) : new TxnOutcome([], _errors);
+        return _errors.Count > 0 ? new TxnOutcome([], _errors)
+            : _encoded is null || _encodedCount < _results.Count ? new TxnOutcome(_results, [])
+            : new TxnOutcome(_results, []) { EncodedResults = _encoded.WrittenMemory };
     }
 
     /// <summary>Executes one operation; null on success, otherwise the error.</summary>
@@ -130,7 +136,8 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
     private string? DoNode(TxnOp op, NodeRecord node)
     {
         TxnVerb verb = op.Verb;
-        NodeRecord? there = verb == TxnVerb.NodeGet && node.Id.Length > 0 ? batch.Catalog.FindNodeById(node.Id) : batch.Catalog.FindNode(node.Name);
+        NodeRecord? there = verb == TxnVerb.NodeSet ? null
+            : verb == TxnVerb.NodeGet && node.Id.Length > 0 ? batch.Catalog.FindNodeById(node.Id) : batch.Catalog.FindNode(node.Name);
         if (Conflict(verb - TxnVerb.NodeGet, there?.ModifyIndex, node.ModifyIndex, op) is { } conflict)
             return conflict;
         if (verb is TxnVerb.NodeDelete or TxnVerb.NodeDeleteCas)
@@ -144,7 +151,7 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
     private string? DoService(TxnOp op, ServiceRecord service)
     {
         TxnVerb verb = op.Verb;
-        long? there = batch.Catalog.FindService(service.Node, service.Id)?.ModifyIndex;
+        long? there = verb == TxnVerb.ServiceSet ? null : batch.Catalog.FindService(service.Node, service.Id)?.ModifyIndex;
         if (Conflict(verb - TxnVerb.ServiceGet, there, service.ModifyIndex, op) is { } conflict)
             return conflict;
         if (verb is TxnVerb.ServiceDelete or TxnVerb.ServiceDeleteCas)
@@ -158,7 +165,7 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
     private string? DoCheck(TxnOp op, CheckRecord check)
     {
         TxnVerb verb = op.Verb;
-        long? there = batch.Catalog.FindCheck(check.Node, check.CheckId)?.ModifyIndex;
+        long? there = verb == TxnVerb.CheckSet ? null : batch.Catalog.FindCheck(check.Node, check.CheckId)?.ModifyIndex;
         if (Conflict(verb - TxnVerb.CheckGet, there, check.ModifyIndex, op) is { } conflict)
             return conflict;
         if (verb is TxnVerb.CheckDelete or TxnVerb.CheckDeleteCas)
@@ -198,9 +205,17 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
     /// <summary>Results share their record, but each is encoded in full on every server.</summary>
     private void AddOfCatalog(TxnResult result)
     {
-        (_encoded ??= new()).ResetWrittenCount();
+        _encoded ??= new(FirstEncodedBytes);
+        if (_encoded.WrittenCount > MaxEncodedBytes)
+        {
+            _encoded.ResetWrittenCount();
+            _encodedCount = 0;
+        }
+
+        int before = _encoded.WrittenCount;
         TxnOutcome.Write(new FieldWriter(_encoded), result);
-        _readBytes += _encoded.WrittenCount;
+        _readBytes += _encoded.WrittenCount - before;
+        _encodedCount++;
         _results.Add(result);
     }
 
