@@ -8,14 +8,13 @@ using Praetor.Runtime.Agent.Checks;
 namespace Praetor.Api.Config;
 
 /// <summary>Reads a service's block (config 5.12).</summary>
-internal static class ServiceBlock
+internal static partial class ServiceBlock
 {
     /// <summary>Bad values are reported through <paramref name="keys"/>.</summary>
     public static ServiceDefinition Read(ConfigValue block, ConfigReader keys)
     {
-        var connect = block.Find("connect") ?? ConfigValue.NewObject();
-        var sidecar = connect.Find("sidecar_service");
-        var service = ReadRecord(block, connect);
+        var sidecar = block.FindPath("connect.sidecar_service");
+        var service = ReadRecord(block);
         ReportValues(service, keys);
         if (sidecar is not null && sidecar.Text("id").Length > 0)
             keys.Report("sidecar_service can't specify an ID");
@@ -46,44 +45,36 @@ internal static class ServiceBlock
         return null;
     }
 
-    /// <summary>Named ports; null without any.</summary>
-    public static ServicePort[]? ReadPorts(ConfigValue block, string key)
-    {
-        ServicePort[] ports =
-            [.. block.Blocks(key).Select(static port => new ServicePort(port.Text("name"), port.Integer("port"), port.Flag("default")))];
-        return ports.Length == 0 ? null : ports;
-    }
+    [Mapping(Except = "Node PeerName", Names = "Service=name")]
+    private static partial ServiceRecord ReadRecord(ConfigValue block);
 
-    private static ServiceRecord ReadRecord(ConfigValue block, ConfigValue connect) => new()
-    {
-        Kind = block.Text("kind") is var kind && (kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(kind)) ? kind : ServiceKinds.Typical,
-        Id = block.Text("id"),
-        Name = block.Text("name"),
-        Tags = block.Find("tags") is null ? null : block.Texts("tags"),
-        Address = block.Text("address"),
-        Port = block.Integer("port"),
-        Ports = ReadPorts(block, "ports"),
-        SocketPath = block.Text("socket_path"),
-        TaggedAddresses = ReadTaggedAddresses(block.Find("tagged_addresses")),
-        Meta = block.TextMap("meta"),
-        Weights = block.Find("weights") is { } weights
-            ? new ServiceWeights(weights.Integer("passing", 1), weights.Integer("warning", 1))
-            : ServiceWeights.Default,
-        EnableTagOverride = block.Flag("enable_tag_override"),
-        Locality = block.Find("locality") is { } locality ? new Locality(locality.Text("region"), locality.Text("zone")) : null,
-        Proxy = block.Find("proxy") is { } proxy ? ProxyBlock.Read(proxy) : null,
-        ConnectNative = connect.Flag("native"),
-    };
+    [Mapping]
+    private static partial ServiceProxy ReadProxy(ConfigValue block);
 
-    private static SortedList<string, ServiceAddress>? ReadTaggedAddresses(ConfigValue? map)
-    {
-        if (map is null)
-            return null;
-        var addresses = new SortedList<string, ServiceAddress>(StringComparer.Ordinal);
-        foreach (var (name, address) in map.Members)
-            addresses[name] = new ServiceAddress(address.Text("address"), address.Integer("port"));
-        return addresses;
-    }
+    [Mapping]
+    private static partial ServiceUpstream ReadUpstream(ConfigValue block);
+
+    [Mapping(Except = "ParsedFromCheck")]
+    private static partial ExposePath ReadPath(ConfigValue block);
+
+    [Mapping]
+    private static partial ServicePort ReadPort(ConfigValue block);
+
+    private static string KindOfRecord(ConfigValue block) =>
+        block.Text("kind") is var kind && (kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(kind)) ? kind : ServiceKinds.Typical;
+
+    private static ServiceWeights WeightsOfRecord(ConfigValue block) =>
+        block.Find("weights") is { } weights ? new(weights.Integer("passing", 1), weights.Integer("warning", 1)) : ServiceWeights.Default;
+
+    private static ServicePort[]? PortsOfRecord(ConfigValue block) => Ports(block, "ports");
+
+    private static ServicePort[]? LocalServicePortsOfProxy(ConfigValue block) => Ports(block, "local_service_ports");
+
+    private static ServicePort[]? Ports(ConfigValue block, string key) => block.List(key, ReadPort) is { Length: > 0 } ports ? ports : null;
+
+    /// <summary>Files spell the default out, as the agent shows it.</summary>
+    private static string DestinationTypeOfUpstream(ConfigValue block) =>
+        block.Text("destination_type") is { Length: > 0 } type ? type : "service";
 
     private static void ReportValues(ServiceRecord service, ConfigReader keys)
     {

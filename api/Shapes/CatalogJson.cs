@@ -1,3 +1,4 @@
+using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Leases;
@@ -10,30 +11,11 @@ namespace Praetor.Api.Shapes;
 /// </summary>
 public static partial class CatalogJson
 {
-    /// <summary>A node.</summary>
-    public static void Node(GoJsonWriter json, NodeRecord node)
-    {
-        json.BeginObject();
-        json.Member("ID"u8, node.Id);
-        json.Member("Node"u8, node.Name);
-        json.Member("Address"u8, node.Address);
-        json.Member("Datacenter"u8, node.Datacenter);
-        json.MemberIfNotEmpty("PeerName"u8, node.PeerName);
-        json.Name("TaggedAddresses"u8);
-        json.StringMap(node.TaggedAddresses);
-        json.Name("Meta"u8);
-        json.StringMap(node.Meta);
-        if (node.Locality is not null)
-        {
-            json.Name("Locality"u8);
-            Locality(json, node.Locality);
-        }
+    private const string LeaseLast = "* Lease CreateIndex ModifyIndex";
 
-        json.MemberIfNotEmpty("Lease"u8, Lease.Format(node.LeaseMs));
-        json.Member("CreateIndex"u8, node.CreateIndex);
-        json.Member("ModifyIndex"u8, node.ModifyIndex);
-        json.EndObject();
-    }
+    /// <summary>A node.</summary>
+    [Mapping(Order = LeaseLast)]
+    public static partial void Node(GoJsonWriter json, NodeRecord node);
 
     /// <summary>A service as node lists and health answers show it.</summary>
     public static void NodeService(GoJsonWriter json, ServiceRecord service) =>
@@ -44,45 +26,23 @@ public static partial class CatalogJson
         NodeService(json, service, service.Tags ?? [], service.GivenPort);
 
     /// <summary>The same with this port and these tags, which transactions show as null if none were given.</summary>
-    public static void NodeService(GoJsonWriter json, ServiceRecord service, string[]? tags, int port)
-    {
-        json.BeginObject();
-        json.MemberIfNotEmpty("Kind"u8, service.Kind);
-        json.Member("ID"u8, service.Id);
-        json.Member("Service"u8, service.Name);
-        json.Name("Tags"u8);
-        json.StringList(tags);
-        json.Member("Address"u8, service.Address);
-        if (service.TaggedAddresses is { Count: > 0 })
-        {
-            json.Name("TaggedAddresses"u8);
-            TaggedAddresses(json, service.TaggedAddresses);
-        }
+    [Mapping(Except = "Node", Order = LeaseLast)]
+    public static partial void NodeService(GoJsonWriter json, ServiceRecord service, string[]? tags, int port);
 
-        json.Name("Meta"u8);
-        json.StringMap(service.Meta);
-        json.MemberIfNotZero("Port"u8, port);
-        WritePorts(json, "Ports"u8, service.Ports);
-        json.MemberIfNotEmpty("SocketPath"u8, service.SocketPath);
-        json.Name("Weights"u8);
-        Weights(json, service.Weights);
-        json.Member("EnableTagOverride"u8, service.EnableTagOverride);
-        if (service.Locality is not null)
-        {
-            json.Name("Locality"u8);
-            Locality(json, service.Locality);
-        }
+    /// <summary>A check of a node or service.</summary>
+    public static void HealthCheck(GoJsonWriter json, CheckRecord check) => HealthCheck(json, check, check.ServiceTags ?? []);
 
-        json.Name("Proxy"u8);
-        Proxy(json, service.Proxy);
-        json.Name("Connect"u8);
-        Connect(json, service);
-        json.Member("PeerName"u8, service.PeerName);
-        json.MemberIfNotEmpty("Lease"u8, Lease.Format(service.LeaseMs));
-        json.Member("CreateIndex"u8, service.CreateIndex);
-        json.Member("ModifyIndex"u8, service.ModifyIndex);
-        json.EndObject();
-    }
+    /// <summary>The same with these tags of its service, which transactions show as null if none were given.</summary>
+    [Mapping]
+    public static partial void HealthCheck(GoJsonWriter json, CheckRecord check, string[]? serviceTags);
+
+    /// <summary>The definition given with a check: what is not zero; <c>{}</c> if there is none.</summary>
+    [Mapping]
+    public static partial void Definition(GoJsonWriter json, CheckDefinitionRecord? definition);
+
+    /// <summary>The Proxy block; at least <c>{"Mode":"","MeshGateway":{},"Expose":{}}</c>.</summary>
+    [Mapping]
+    public static partial void Proxy(GoJsonWriter json, ServiceProxy? proxy);
 
     /// <summary>An instance with its node, flattened, as catalog/service and catalog/connect show it.</summary>
     public static void ServiceNode(GoJsonWriter json, NodeRecord node, ServiceRecord service)
@@ -113,7 +73,12 @@ public static partial class CatalogJson
         json.Name("ServiceMeta"u8);
         json.StringMapOrEmpty(service.Meta);
         json.Member("ServicePort"u8, service.Port);
-        WritePorts(json, "ServicePorts"u8, service.Ports);
+        if (service.Ports is not null)
+        {
+            json.Name("ServicePorts"u8);
+            Ports(json, service.Ports);
+        }
+
         json.Member("ServiceSocketPath"u8, service.SocketPath);
         json.Member("ServiceEnableTagOverride"u8, service.EnableTagOverride);
         json.Name("ServiceProxy"u8);
@@ -155,22 +120,10 @@ public static partial class CatalogJson
         foreach ((string tag, ServiceAddress address) in addresses)
         {
             json.Name(tag);
-            json.BeginObject();
-            json.Member("Address"u8, address.Address);
-            json.Member("Port"u8, address.Port);
-            json.EndObject();
+            Address(json, address);
         }
 
         json.EndObject();
-    }
-
-    /// <summary>Named ports as a member; nothing at all without any.</summary>
-    public static void WritePorts(GoJsonWriter json, ReadOnlySpan<byte> name, ServicePort[]? ports)
-    {
-        if (ports is null)
-            return;
-        json.Name(name);
-        Ports(json, ports);
     }
 
     /// <summary>Named ports as a list.</summary>
@@ -178,33 +131,8 @@ public static partial class CatalogJson
     {
         json.BeginArray();
         foreach (ServicePort port in ports)
-        {
-            json.BeginObject();
-            json.Member("Name"u8, port.Name);
-            json.Member("Port"u8, port.Port);
-            json.Member("Default"u8, port.IsDefault);
-            json.EndObject();
-        }
-
+            Port(json, port);
         json.EndArray();
-    }
-
-    /// <summary>DNS weights.</summary>
-    public static void Weights(GoJsonWriter json, ServiceWeights weights)
-    {
-        json.BeginObject();
-        json.Member("Passing"u8, weights.Passing);
-        json.Member("Warning"u8, weights.Warning);
-        json.EndObject();
-    }
-
-    /// <summary>Region and zone.</summary>
-    public static void Locality(GoJsonWriter json, Locality locality)
-    {
-        json.BeginObject();
-        json.Member("Region"u8, locality.Region);
-        json.Member("Zone"u8, locality.Zone);
-        json.EndObject();
     }
 
     /// <summary><c>{"Native":true}</c>, <c>{}</c>, or how the proxy of a peer is called (mesh 10).</summary>
@@ -226,4 +154,33 @@ public static partial class CatalogJson
 
         json.EndObject();
     }
+
+    [Mapping]
+    internal static partial void Weights(GoJsonWriter json, ServiceWeights weights);
+
+    [Mapping]
+    internal static partial void Locality(GoJsonWriter json, Locality locality);
+
+    [Mapping]
+    internal static partial void Address(GoJsonWriter json, ServiceAddress address);
+
+    [Mapping]
+    internal static partial void Port(GoJsonWriter json, ServicePort port);
+
+    [Mapping(Order = "* CentrallyConfigured")]
+    private static partial void Upstream(GoJsonWriter json, ServiceUpstream upstream);
+
+    private static void LeaseOfNode(GoJsonWriter json, NodeRecord node) => json.MemberIfNotEmpty("Lease"u8, Lease.Format(node.LeaseMs));
+
+    private static void LeaseOfNodeService(GoJsonWriter json, ServiceRecord service) =>
+        json.MemberIfNotEmpty("Lease"u8, Lease.Format(service.LeaseMs));
+
+    private static void ConnectNativeOfNodeService(GoJsonWriter json, ServiceRecord service)
+    {
+        json.Name("Connect"u8);
+        Connect(json, service);
+    }
+
+    private static void CentrallyConfiguredOfUpstream(GoJsonWriter json, ServiceUpstream upstream) =>
+        json.MemberIfTrue("CentrallyConfigured"u8, upstream.IsCentral);
 }

@@ -1,50 +1,75 @@
 using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp;
+using Praetor.Core.Codec;
 
 namespace Praetor.Generators;
 
-/// <summary>A property as a member of a JSON object, with what its <c>FieldAttribute</c> and that of its class say.</summary>
-internal sealed class Field(IPropertySymbol property)
+/// <summary>The types that a field may have. Each emitter supports some of them.</summary>
+internal enum Kind
 {
-    public string Property => property.Name;
+    Unsupported,
+    Text,
+    Opaque,
+    Flag,
+    Int32,
+    Int64,
+    Index,
+    Duration,
+    OptionalNumber,
+    OptionalDuration,
+    Real,
+    Span,
+    Record,
+    List,
+    Map,
+}
 
-    public INamedTypeSymbol Type => (INamedTypeSymbol)property.Type;
+/// <summary>The type of a field, or of the items of its list or map.</summary>
+internal sealed class FieldType(Kind kind, string name, bool isOptional)
+{
+    public Kind Kind => kind;
 
-    public bool IsDuration => Property.EndsWith("Ns", StringComparison.Ordinal);
+    /// <summary>The full name in C#, without a question mark.</summary>
+    public string Name => name;
 
-    /// <summary>The name in JSON, as a literal.</summary>
-    public string Name => Literal(Arguments.Select(static each => each.Value).OfType<string>().FirstOrDefault()
-        ?? (IsDuration ? Property.Remove(Property.Length - 2) : Property));
+    public bool IsOptional => isOptional;
 
-    /// <summary>The bits of its <c>FieldStyle</c>.</summary>
-    public int Style => Arguments.Select(static each => each.Value).OfType<int>().Aggregate(0, static (all, each) => all | each);
+    /// <summary>Set for a list or map.</summary>
+    public FieldType? Item { get; set; }
 
-    /// <summary>Null unless it is positional.</summary>
-    public IParameterSymbol? Parameter => property.ContainingType.InstanceConstructors
-        .SelectMany(static each => each.Parameters).FirstOrDefault(each => each.Name == Property);
+    /// <summary>Set for a record.</summary>
+    public Record? Record { get; set; }
 
-    private IEnumerable<AttributeData> Attributes => ((ISymbol?)Parameter ?? property).GetAttributes()
-        .Concat(property.ContainingType.GetAttributes()).Where(static each => each.AttributeClass?.Name == "FieldAttribute");
+    public void Deconstruct(out Kind outer, out Kind? inner) => (outer, inner) = (kind, Item?.Kind);
+}
 
-    private IEnumerable<TypedConstant> Arguments => Attributes.SelectMany(static each => each.ConstructorArguments);
+/// <summary>A property, with what its <c>FieldAttribute</c> and that of its class say.</summary>
+internal sealed class Field(string property, string name, FieldType type, FieldStyle style, Location? location)
+{
+    public string Property => property;
 
-    /// <summary>The fields of a type, in the order in which they are written.</summary>
-    public static Field[] Of(INamedTypeSymbol type) => [.. Declared(type).OrderBy(static field => field.Has("Last"))];
+    /// <summary>The name in JSON. With a dot, it is a member of an object that has no record of its own: a group.</summary>
+    public string Name => name;
 
-    public static bool IsDocument(ITypeSymbol type) => type.AllInterfaces.Any(static each => each.Name == "IDocument");
+    public FieldType Type => type;
 
-    public static string NameOf(ITypeSymbol type) => type.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat);
+    public FieldStyle Style => style;
 
-    public static string Literal(string? text) => text is null ? "null" : SymbolDisplay.FormatLiteral(text, quote: true);
+    public Location? Location => location;
 
-    public bool Has(string style) => Arguments.Any(each =>
-        each.Value is int bits && each.Type!.GetMembers(style).Single() is IFieldSymbol { ConstantValue: int bit } && (bits & bit) == bit);
+    /// <summary>The place in the stored form, from 1; 0 if it has none.</summary>
+    public int Position { get; set; }
 
-    public string? Option(string name) =>
-        Attributes.SelectMany(static each => each.NamedArguments).FirstOrDefault(each => each.Key == name).Value.Value as string;
+    /// <summary>True if the constructor takes it.</summary>
+    public bool IsPositional { get; set; }
 
-    private static IEnumerable<Field> Declared(INamedTypeSymbol type) => (IsDocument(type.BaseType!) ? Declared(type.BaseType!) : [])
-        .Concat(type.GetMembers().OfType<IPropertySymbol>()
-            .Where(static each => each is { DeclaredAccessibility: Accessibility.Public, IsStatic: false, SetMethod: not null })
-            .Select(static each => new Field(each)).Where(static field => !field.Has("ByHand")));
+    public bool IsRequired { get; set; }
+
+    public string? Alias { get; set; }
+
+    public string? Default { get; set; }
+
+    /// <summary>The member of <c>FieldTypes</c> that a document names for it.</summary>
+    public string? DocumentType { get; set; }
+
+    public bool Has(FieldStyle wanted) => (style & wanted) == wanted;
 }

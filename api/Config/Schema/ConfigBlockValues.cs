@@ -14,18 +14,22 @@ internal static class ConfigBlockValues
     public static int Integer(this ConfigValue block, string key, int unset = 0) =>
         block.Find(key) is { } value ? (int)Math.Clamp(value.AsNumber, int.MinValue, int.MaxValue) : unset;
 
-    public static string[] Texts(this ConfigValue block, string key) => [.. block.Blocks(key).Select(item => item.AsString)];
-
     public static IReadOnlyList<ConfigValue> Blocks(this ConfigValue block, string key) => block.Find(key)?.Items ?? [];
 
-    /// <summary>A map of texts, sorted; null if the key is not set.</summary>
-    public static SortedList<string, string>? TextMap(this ConfigValue block, string key)
+    public static T[] ToArray<T>(this ConfigValue list, Func<ConfigValue, T> read) where T : class => [.. list.Items.Select(read)];
+
+    /// <summary>A list; null if the key is not set.</summary>
+    public static T[]? List<T>(this ConfigValue block, string key, Func<ConfigValue, T> read) where T : class =>
+        block.Find(key)?.ToArray(read);
+
+    /// <summary>A map, sorted; null if the key is not set.</summary>
+    public static SortedList<string, T>? Map<T>(this ConfigValue block, string key, Func<ConfigValue, T> read) where T : class
     {
         if (block.Find(key) is not { } map)
             return null;
-        var sorted = new SortedList<string, string>(StringComparer.Ordinal);
+        var sorted = new SortedList<string, T>(StringComparer.Ordinal);
         foreach (var (name, value) in map.Members)
-            sorted[name] = value.AsString;
+            sorted[name] = read(value);
         return sorted;
     }
 

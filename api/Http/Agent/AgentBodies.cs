@@ -1,4 +1,4 @@
-using Praetor.Api.Http.Catalog;
+using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
@@ -10,7 +10,7 @@ namespace Praetor.Api.Http.Agent;
 /// Decodes service registrations (http-agent 2.9). Names match in any case, a few have a second spelling, all others are refused;
 /// inside Connect they are passed over. No state.
 /// </summary>
-public static class AgentBodies
+public static partial class AgentBodies
 {
     /// <summary>A sidecar may not hold a sidecar; what lies deeper still is not looked at.</summary>
     private const int MaxSidecarDepth = 2;
@@ -25,49 +25,37 @@ public static class AgentBodies
 
     private static ServiceDefinition? ReadService(ref GoJsonReader json, int depth)
     {
-        if (!json.BeginObject("structs.ServiceDefinition"))
+        var rest = new Rest(depth);
+        if (ReadRecord(ref json, rest) is not { } service)
             return null;
-        var service = new ServiceRecord();
-        ServiceDefinition? sidecar = null;
-        CheckSpec? check = null;
-        List<CheckSpec> checks = [];
-        string token = "";
-        while (json.NextField(out string name))
-        {
-            switch (name)
-            {
-                case "kind": service = service with { Kind = json.ReadString(service.Kind) }; break;
-                case "id": service = service with { Id = json.ReadString(service.Id) }; break;
-                case "name": service = service with { Name = json.ReadString(service.Name) }; break;
-                case "tags": service = service with { Tags = json.ReadStringList() }; break;
-                case "address": service = service with { Address = json.ReadString(service.Address) }; break;
-                case "taggedaddresses" or "tagged_addresses": service = service with { TaggedAddresses = ServiceBodies.ReadTaggedAddresses(ref json) }; break;
-                case "meta": service = service with { Meta = json.ReadStringMap() }; break;
-                case "port": service = service with { Port = json.ReadInt(service.GivenPort) }; break;
-                case "ports": service = service with { Ports = ServiceBodies.ReadPorts(ref json) }; break;
-                case "socketpath": service = service with { SocketPath = json.ReadString(service.SocketPath) }; break;
-                case "weights": service = service with { Weights = ServiceBodies.ReadWeights(ref json) ?? ServiceWeights.Default }; break;
-                case "enabletagoverride" or "enable_tag_override": service = service with { EnableTagOverride = json.ReadBool(service.EnableTagOverride) }; break;
-                case "locality": service = service with { Locality = ServiceBodies.ReadLocality(ref json) }; break;
-                case "proxy": service = service with { Proxy = ProxyBodies.Read(ref json) }; break;
-                case "connect": service = service with { ConnectNative = ReadConnect(ref json, depth, out sidecar) }; break;
-                case "check": check = CheckSpecBodies.ReadOfService(ref json); break;
-                case "checks": ReadChecks(ref json, checks); break;
-                case "token": token = json.ReadString(token); break;
-                default: json.UnknownField(); break;
-            }
-        }
-
         // An empty Check says nothing; an empty element of Checks is a check with everything missing.
-        if (check is not null && check != CheckSpecBodies.Nothing)
-            checks.Insert(0, check);
-        return new ServiceDefinition { Service = service, Checks = checks, Sidecar = sidecar, Token = depth == 0 ? "" : token };
+        if (rest.Check is not null && rest.Check != CheckSpecBodies.Nothing)
+            rest.Checks.Insert(0, rest.Check);
+        string token = depth == 0 ? "" : rest.Token;
+        return new ServiceDefinition { Service = service, Checks = rest.Checks, Sidecar = rest.Sidecar, Token = token };
     }
 
-    private static bool ReadConnect(ref GoJsonReader json, int depth, out ServiceDefinition? sidecar)
+    [Mapping(
+        GoType = "ServiceDefinition",
+        Except = "Node PeerName CreateIndex ModifyIndex",
+        Names = "Service=name TaggedAddresses=taggedaddresses|tagged_addresses EnableTagOverride=enabletagoverride|enable_tag_override")]
+    private static partial ServiceRecord? ReadRecord(ref GoJsonReader json, Rest rest);
+
+    private static void OtherOfRecord(ref GoJsonReader json, string name, Rest rest)
+    {
+        switch (name)
+        {
+            case "check": rest.Check = CheckSpecBodies.ReadOfService(ref json); break;
+            case "checks": ReadChecks(ref json, rest.Checks); break;
+            case "token": rest.Token = json.ReadString(rest.Token); break;
+            default: json.UnknownField(); break;
+        }
+    }
+
+    private static bool ConnectNativeOfRecord(ref GoJsonReader json, Rest rest)
     {
         bool native = false;
-        sidecar = null;
+        rest.Sidecar = null;
         if (!json.BeginObject("structs.ServiceConnect"))
             return native;
         while (json.NextField(out string name))
@@ -75,7 +63,9 @@ public static class AgentBodies
             switch (name)
             {
                 case "native": native = json.ReadBool(native); break;
-                case "sidecarservice" or "sidecar_service" when depth < MaxSidecarDepth: sidecar = ReadService(ref json, depth + 1); break;
+                case "sidecarservice" or "sidecar_service" when rest.Depth < MaxSidecarDepth:
+                    rest.Sidecar = ReadService(ref json, rest.Depth + 1);
+                    break;
                 default: json.SkipValue(); break;
             }
         }
@@ -93,5 +83,19 @@ public static class AgentBodies
             if (CheckSpecBodies.ReadOfService(ref json) is { } check)
                 checks.Add(check);
         }
+    }
+
+    /// <summary>What a registration has beside its record.</summary>
+    private sealed class Rest(int depth)
+    {
+        public int Depth => depth;
+
+        public ServiceDefinition? Sidecar { get; set; }
+
+        public CheckSpec? Check { get; set; }
+
+        public List<CheckSpec> Checks { get; } = [];
+
+        public string Token { get; set; } = "";
     }
 }

@@ -1,4 +1,5 @@
 using Praetor.Api.Shapes;
+using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
@@ -7,9 +8,10 @@ using Praetor.Runtime.Agent;
 namespace Praetor.Api.Http.Agent;
 
 /// <summary>Objects of the agent's endpoints as JSON, with the field order clients know (http-agent 2.3, 2.7, 2.8). No state.</summary>
-internal static class AgentJson
+internal static partial class AgentJson
 {
     private static readonly ServiceProxy s_noProxy = new();
+    private static readonly SortedList<string, string> s_noMeta = new(StringComparer.Ordinal);
 
     /// <summary>A local service.</summary>
     /// <param name="json">Output.</param>
@@ -19,48 +21,10 @@ internal static class AgentJson
     public static void Service(GoJsonWriter json, LocalService service, string datacenter, string contentHash = "")
     {
         ServiceRecord record = service.Record;
-        json.BeginObject();
-        json.MemberIfNotEmpty("Kind"u8, record.Kind);
-        json.Member("ID"u8, record.Id);
-        json.Member("Service"u8, record.Name);
-        json.Name("Tags"u8);
-        json.StringListOrEmpty(record.Tags);
-        json.Name("Meta"u8);
-        json.StringMapOrEmpty(record.Meta);
-        json.Member("Port"u8, record.Port);
-        CatalogJson.WritePorts(json, "Ports"u8, record.Ports);
-        json.Member("Address"u8, record.Address);
-        json.MemberIfNotEmpty("SocketPath"u8, record.SocketPath);
-        if (record.TaggedAddresses is { Count: > 0 } tagged)
-        {
-            json.Name("TaggedAddresses"u8);
-            CatalogJson.TaggedAddresses(json, tagged);
-        }
-
-        json.Name("Weights"u8);
-        CatalogJson.Weights(json, record.Weights.Passing == 0 ? record.Weights with { Passing = 1 } : record.Weights);
-        json.Member("EnableTagOverride"u8, record.EnableTagOverride);
-        json.MemberIfNotEmpty("ContentHash"u8, contentHash);
-        if (record.Kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(record.Kind))
-        {
-            json.Name("Proxy"u8);
-            Proxy(json, record.Proxy ?? s_noProxy);
-        }
-
-        if (record.ConnectNative)
-        {
-            json.Name("Connect"u8);
-            CatalogJson.Connect(json, record);
-        }
-
-        json.MemberIfNotEmpty("Datacenter"u8, datacenter);
-        if (record.Locality is { } locality)
-        {
-            json.Name("Locality"u8);
-            CatalogJson.Locality(json, locality);
-        }
-
-        json.EndObject();
+        ServiceWeights weights = record.Weights.Passing == 0 ? record.Weights with { Passing = 1 } : record.Weights;
+        bool isProxy = record.Kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(record.Kind);
+        Record(json, record, record.Tags ?? [], record.Meta ?? s_noMeta, weights, isProxy ? record.Proxy ?? s_noProxy : null,
+            datacenter, contentHash);
     }
 
     /// <summary>A check as health/service shows it: the type is not filled in, the definition is one of zeros.</summary>
@@ -108,54 +72,28 @@ internal static class AgentJson
     private static ReadOnlySpan<byte> ZeroDefinition =>
         """{"Interval":"0s","Timeout":"0s","DeregisterCriticalServiceAfter":"0s","HTTP":"","Header":null,"Method":"","Body":"","TLSServerName":"","TLSSkipVerify":false,"TCP":"","TCPUseTLS":false,"UDP":"","GRPC":"","OSService":"","GRPCUseTLS":false}"""u8;
 
-    /// <summary>The Proxy block as the agent shows it: another order than the catalog's, and no Mode when it is empty.</summary>
-    private static void Proxy(GoJsonWriter json, ServiceProxy proxy)
-    {
-        json.BeginObject();
-        CatalogJson.EnvoyExtensionsIfSet(json, proxy.EnvoyExtensions);
-        json.MemberIfNotEmpty("DestinationServiceName"u8, proxy.DestinationServiceName);
-        json.MemberIfNotEmpty("DestinationServiceID"u8, proxy.DestinationServiceId);
-        json.MemberIfNotEmpty("LocalServiceAddress"u8, proxy.LocalServiceAddress);
-        json.MemberIfNotZero("LocalServicePort"u8, proxy.LocalServicePort);
-        CatalogJson.WritePorts(json, "LocalServicePorts"u8, proxy.LocalServicePorts);
-        json.MemberIfNotEmpty("LocalServiceSocketPath"u8, proxy.LocalServiceSocketPath);
-        json.MemberIfNotEmpty("Mode"u8, proxy.Mode);
-        CatalogJson.TransparentProxyIfSet(json, proxy.TransparentProxy);
-        CatalogJson.RawIfSet(json, "Config"u8, proxy.ConfigJson);
-        if (proxy.Upstreams is { Length: > 0 } upstreams)
-        {
-            json.Name("Upstreams"u8);
-            json.BeginArray();
-            foreach (ServiceUpstream upstream in upstreams)
-                Upstream(json, upstream);
-            json.EndArray();
-        }
+    [Mapping(
+        Except = "Node PeerName CreateIndex ModifyIndex",
+        Order = "Kind ID Service Tags Meta Port Ports Address SocketPath * ContentHash Proxy Connect Datacenter Locality",
+        Shown = "ID Service Tags Meta Port Address Weights EnableTagOverride")]
+    private static partial void Record(GoJsonWriter json, ServiceRecord record, string[] tags, IReadOnlyDictionary<string, string> meta,
+        ServiceWeights weights, ServiceProxy? proxy, string datacenter, string contentHash);
 
-        json.Name("MeshGateway"u8);
-        CatalogJson.MeshGateway(json, proxy.MeshGatewayMode);
-        json.Name("Expose"u8);
-        CatalogJson.Expose(json, proxy);
-        CatalogJson.AccessLogsIfSet(json, proxy.AccessLogs);
-        json.EndObject();
-    }
+    [Mapping(Order = "EnvoyExtensions * TransparentProxy Config Upstreams MeshGateway Expose AccessLogs", Shown = "")]
+    private static partial void Proxy(GoJsonWriter json, ServiceProxy proxy);
 
-    private static void Upstream(GoJsonWriter json, ServiceUpstream upstream)
+    [Mapping(Order = "DestinationType DestinationPartition", Shown = "DestinationName")]
+    private static partial void Upstream(GoJsonWriter json, ServiceUpstream upstream);
+
+    private static void ContentHashOfRecord(GoJsonWriter json, string contentHash) => json.MemberIfNotEmpty("ContentHash"u8, contentHash);
+
+    private static void DatacenterOfRecord(GoJsonWriter json, string datacenter) => json.MemberIfNotEmpty("Datacenter"u8, datacenter);
+
+    private static void ConnectNativeOfRecord(GoJsonWriter json, ServiceRecord record)
     {
-        json.BeginObject();
-        json.MemberIfNotEmpty("DestinationType"u8, upstream.DestinationType);
-        json.MemberIfNotEmpty("DestinationPartition"u8, upstream.DestinationPartition);
-        json.MemberIfNotEmpty("DestinationNamespace"u8, upstream.DestinationNamespace);
-        json.MemberIfNotEmpty("DestinationPeer"u8, upstream.DestinationPeer);
-        json.Member("DestinationName"u8, upstream.DestinationName);
-        json.MemberIfNotEmpty("DestinationPort"u8, upstream.DestinationPort);
-        json.MemberIfNotEmpty("Datacenter"u8, upstream.Datacenter);
-        json.MemberIfNotEmpty("LocalBindAddress"u8, upstream.LocalBindAddress);
-        json.MemberIfNotZero("LocalBindPort"u8, upstream.LocalBindPort);
-        json.MemberIfNotEmpty("LocalBindSocketPath"u8, upstream.LocalBindSocketPath);
-        json.MemberIfNotEmpty("LocalBindSocketMode"u8, upstream.LocalBindSocketMode);
-        CatalogJson.RawIfSet(json, "Config"u8, upstream.ConfigJson);
-        json.Name("MeshGateway"u8);
-        CatalogJson.MeshGateway(json, upstream.MeshGatewayMode);
-        json.EndObject();
+        if (!record.ConnectNative)
+            return;
+        json.Name("Connect"u8);
+        CatalogJson.Connect(json, record);
     }
 }

@@ -1,10 +1,11 @@
+using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Http.Catalog;
 
 /// <summary>Decodes the bodies of catalog/register and catalog/deregister (http-agent 5.2, 5.3). No state.</summary>
-public static class CatalogBodies
+public static partial class CatalogBodies
 {
     /// <summary>Decodes a registration.</summary>
     /// <exception cref="GoJsonException">The body does not decode.</exception>
@@ -25,7 +26,7 @@ public static class CatalogBodies
                 case "address": given.Node = given.Node with { Address = json.ReadString(given.Node.Address) }; break;
                 case "taggedaddresses": given.Node = given.Node with { TaggedAddresses = json.ReadStringMap() }; break;
                 case "nodemeta": given.Node = given.Node with { Meta = json.ReadStringMap() }; break;
-                case "locality": given.Node = given.Node with { Locality = ServiceBodies.ReadLocality(ref json) }; break;
+                case "locality": given.Node = given.Node with { Locality = RecordBodies.ReadLocality(ref json) }; break;
                 case "skipnodeupdate": given.SkipNodeUpdate = json.ReadBool(given.SkipNodeUpdate); break;
                 case "lease": given.LeaseText = json.ReadString(given.LeaseText); break;
                 case "service": ReadService(ref json, given); break;
@@ -78,42 +79,34 @@ public static class CatalogBodies
     /// <summary>A service as the catalog holds it.</summary>
     internal static void ReadService(ref GoJsonReader json, RegisterBody given)
     {
-        if (!json.BeginObject("structs.NodeService"))
+        if (ReadNodeService(ref json, given) is not { } service)
             return;
-        var service = new ServiceRecord();
-        string peer = "";
-        while (json.NextField(out string name))
-        {
-            switch (name)
-            {
-                case "kind": service = service with { Kind = json.ReadString(service.Kind) }; break;
-                case "id": service = service with { Id = json.ReadString(service.Id) }; break;
-                case "service": service = service with { Name = json.ReadString(service.Name) }; break;
-                case "tags": service = service with { Tags = json.ReadStringList() }; break;
-                case "address": service = service with { Address = json.ReadString(service.Address) }; break;
-                case "taggedaddresses": service = service with { TaggedAddresses = ServiceBodies.ReadTaggedAddresses(ref json) }; break;
-                case "meta": service = service with { Meta = json.ReadStringMap() }; break;
-                case "port": service = service with { Port = json.ReadInt(service.GivenPort) }; break;
-                case "ports": service = service with { Ports = ServiceBodies.ReadPorts(ref json) }; break;
-                case "socketpath": service = service with { SocketPath = json.ReadString(service.SocketPath) }; break;
-                case "weights": given.Weights = ServiceBodies.ReadWeights(ref json); break;
-                case "enabletagoverride": service = service with { EnableTagOverride = json.ReadBool(service.EnableTagOverride) }; break;
-                case "locality": service = service with { Locality = ServiceBodies.ReadLocality(ref json) }; break;
-                case "proxy": service = service with { Proxy = ProxyBodies.Read(ref json) }; break;
-                case "connect": service = service with { ConnectNative = ReadConnect(ref json, given) }; break;
-                case "peername": peer = json.ReadString(peer); break;
-                case "modifyindex": service = service with { ModifyIndex = (long)Math.Min(json.ReadULong(), long.MaxValue) }; break;
-                case "createindex": json.ReadULong(); break;
-                default: json.UnknownField(); break;
-            }
-        }
+        given.HasPeer |= service.PeerName.Length > 0;
+        given.Service = service.PeerName.Length > 0 ? service with { PeerName = "" } : service;
+    }
 
-        given.HasPeer |= peer.Length > 0;
-        given.Service = service;
+    /// <summary>A check as the catalog holds it; null if the value is null.</summary>
+    internal static CheckRecord? ReadCheck(ref GoJsonReader json, RegisterBody? given)
+    {
+        CheckRecord? check = RecordBodies.ReadCheck(ref json);
+        if (check is not { PeerName.Length: > 0 })
+            return check;
+        given?.HasPeer = true;
+        return check with { PeerName = "" };
+    }
+
+    [Mapping(Except = "Node")]
+    private static partial ServiceRecord? ReadNodeService(ref GoJsonReader json, RegisterBody given);
+
+    /// <summary>The rules must know whether weights were given.</summary>
+    private static ServiceWeights WeightsOfNodeService(ref GoJsonReader json, RegisterBody given)
+    {
+        given.Weights = RecordBodies.ReadWeights(ref json);
+        return ServiceWeights.Default;
     }
 
     /// <summary>The Connect block: Native counts, a sidecar is only looked at, the rest is passed over.</summary>
-    private static bool ReadConnect(ref GoJsonReader json, RegisterBody given)
+    private static bool ConnectNativeOfNodeService(ref GoJsonReader json, RegisterBody given)
     {
         bool native = false;
         if (!json.BeginObject("structs.ServiceConnect"))
@@ -163,14 +156,6 @@ public static class CatalogBodies
         }
 
         return holds;
-    }
-
-    private static CheckRecord? ReadCheck(ref GoJsonReader json, RegisterBody given)
-    {
-        bool hasPeer = false;
-        CheckRecord? check = CheckBodies.Read(ref json, ref hasPeer);
-        given.HasPeer |= hasPeer;
-        return check;
     }
 
     private static void ReadChecks(ref GoJsonReader json, RegisterBody given)

@@ -176,34 +176,11 @@ internal sealed class TxnBody
                 verb = json.ReadString(verb);
             else if (name != "node")
                 json.UnknownField();
-            else if (json.BeginObject("structs.Node"))
-                node = ReadNodeFields(ref json);
+            else if (RecordBodies.ReadNode(ref json) is { } given)
+                node = given with { PeerName = "" };
         }
 
         return (verb, node);
-    }
-
-    private static NodeRecord ReadNodeFields(ref GoJsonReader json)
-    {
-        var node = new NodeRecord { Name = "" };
-        while (json.NextField(out string name))
-        {
-            switch (name)
-            {
-                case "id": node = node with { Id = json.ReadString(node.Id) }; break;
-                case "node": node = node with { Name = json.ReadString(node.Name) }; break;
-                case "address": node = node with { Address = json.ReadString(node.Address) }; break;
-                case "taggedaddresses": node = node with { TaggedAddresses = json.ReadStringMap() }; break;
-                case "meta": node = node with { Meta = json.ReadStringMap() }; break;
-                case "locality": node = node with { Locality = ServiceBodies.ReadLocality(ref json) }; break;
-                case "modifyindex": node = node with { ModifyIndex = (long)Math.Min(json.ReadULong(), long.MaxValue) }; break;
-                case "datacenter" or "peername": json.ReadString(); break;
-                case "createindex": json.ReadULong(); break;
-                default: json.UnknownField(); break;
-            }
-        }
-
-        return node;
     }
 
     private static (string, string, RegisterBody)? ReadService(ref GoJsonReader json)
@@ -232,13 +209,12 @@ internal sealed class TxnBody
             return null;
         string verb = "";
         var check = new CheckRecord();
-        bool hasPeer = false;
         while (json.NextField(out string name))
         {
             if (name == "verb")
                 verb = json.ReadString(verb);
             else if (name == "check")
-                check = CheckBodies.Read(ref json, ref hasPeer) ?? check;
+                check = CatalogBodies.ReadCheck(ref json, given: null) ?? check;
             else
                 json.UnknownField();
         }

@@ -68,6 +68,14 @@ public ref struct FieldReader(ReadOnlySpan<byte> input)
     /// <summary>Reads an unsigned number.</summary>
     public ulong UInt()
     {
+        if (_rest is not [< 0x80 and byte small, ..])
+            return LongUInt();
+        _rest = _rest[1..];
+        return small;
+    }
+
+    private ulong LongUInt()
+    {
         ulong value = 0;
         for (int shift = 0; shift < 64; shift += 7)
         {
@@ -114,7 +122,7 @@ public ref struct FieldReader(ReadOnlySpan<byte> input)
     }
 
     /// <summary>Text.</summary>
-    public string Text() => Encoding.UTF8.GetString(Bytes());
+    public string Text() => Bytes() is { IsEmpty: false } text ? Encoding.UTF8.GetString(text) : "";
 
     /// <summary>Reads an optional text.</summary>
     public string? OptionalText() => Bool() ? Text() : null;

@@ -85,8 +85,8 @@ public readonly ref struct FieldWriter(IBufferWriter<byte> output)
         UInt(values is null ? 0 : (ulong)values.Count + 1);
         if (values is null)
             return;
-        foreach (string value in values)
-            Text(value);
+        for (int i = 0; i < values.Count; i++)
+            Text(values[i]);
     }
 
     /// <summary>Writes an optional list.</summary>
@@ -97,16 +97,28 @@ public readonly ref struct FieldWriter(IBufferWriter<byte> output)
             write(this, values[i]);
     }
 
-    /// <summary>Writes an optional map of texts, sorted by ordinal key order so that equal maps give equal bytes.</summary>
-    public void TextMap(IReadOnlyDictionary<string, string>? map)
+    /// <summary>Writes an optional map of texts.</summary>
+    public void TextMap(IReadOnlyDictionary<string, string>? map) => Map(map, static (writer, value) => writer.Text(value));
+
+    /// <summary>Writes an optional map, sorted by ordinal key order so that equal maps give equal bytes.</summary>
+    public void Map<T>(IReadOnlyDictionary<string, T>? map, WriteValue<T> write) where T : class
     {
         UInt(map is null ? 0 : (ulong)map.Count + 1);
-        if (map is null)
-            return;
-        foreach ((string key, string value) in map.OrderBy(static pair => pair.Key, StringComparer.Ordinal))
+        if (map is SortedList<string, T> sorted && ReferenceEquals(sorted.Comparer, StringComparer.Ordinal))
         {
-            Text(key);
-            Text(value);
+            for (int i = 0; i < sorted.Count; i++)
+            {
+                Text(sorted.GetKeyAtIndex(i));
+                write(this, sorted.GetValueAtIndex(i));
+            }
+        }
+        else if (map is not null)
+        {
+            foreach ((string key, T value) in map.OrderBy(static pair => pair.Key, StringComparer.Ordinal))
+            {
+                Text(key);
+                write(this, value);
+            }
         }
     }
 

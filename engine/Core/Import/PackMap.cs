@@ -91,6 +91,10 @@ internal sealed class PackMap
 
     public SortedList<string, string>? TextMap(string name) => Map(name, static (map, key) => map.Text(key));
 
+    /// <summary>A map of lists of texts; null if it is empty.</summary>
+    public SortedList<string, string[]>? TextListMap(string name) =>
+        Map(name, static (map, key) => map.Texts(key) ?? []) is { Count: > 0 } lists ? lists : null;
+
     /// <summary>A map whose keys a user has chosen.</summary>
     public SortedList<string, T>? Map<T>(string name, Func<PackMap, string, T> read) where T : class =>
         Typed<PackMap>(name) is { } map ? new(map.Members.Keys.ToDictionary(static key => key, key => read(map, key)), StringComparer.Ordinal) : null;

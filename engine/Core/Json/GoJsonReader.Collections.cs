@@ -85,6 +85,16 @@ public ref partial struct GoJsonReader
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
+    /// <summary>The same for an object of any content; null if the value is null. Other types are refused.</summary>
+    public string? ReadRawObject()
+    {
+        if (TryReadNull())
+            return null;
+        if (NextKind() != GoJsonKind.Object)
+            BeginObject("map[string]interface {}");
+        return ReadRawCompact();
+    }
+
     /// <summary>Moves to the next key of a map, spelled as written; false after the last one, the map is then closed.</summary>
     public bool NextKey(out string key)
     {

@@ -1,4 +1,4 @@
-using Praetor.Core.Mesh.Fields;
+using Praetor.Core.Codec;
 
 namespace Praetor.Core.Mesh.Entries;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Proxies;

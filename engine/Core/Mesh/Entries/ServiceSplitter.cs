@@ -1,6 +1,5 @@
 using System.Globalization;
 using Praetor.Core.Codec;
-using Praetor.Core.Mesh.Fields;
 
 namespace Praetor.Core.Mesh.Entries;
 

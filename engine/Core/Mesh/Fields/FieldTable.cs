@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 

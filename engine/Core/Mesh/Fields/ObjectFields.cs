@@ -1,3 +1,4 @@
+using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 

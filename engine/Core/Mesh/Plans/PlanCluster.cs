@@ -1,5 +1,5 @@
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Plans.Sets;
 
 namespace Praetor.Core.Mesh.Plans;

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Rates;

@@ -1,3 +1,4 @@
+using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 using Praetor.Core.Gossip;
 
@@ -10,50 +11,18 @@ public readonly record struct ServiceNodeRow(NodeRecord Node, ServiceRecord Serv
 /// The selectable fields of catalog items in filters (http-core 4.4). Indexes, Locality, Namespace, Definition and Proxy.Config are never
 /// selectable.
 /// </summary>
-public static class CatalogSelectors
+public static partial class CatalogSelectors
 {
     private static readonly ServiceProxy s_noProxy = new();
-
-    private static readonly SelectorSchema<ServiceAddress> s_address = new SelectorSchema<ServiceAddress>()
-        .String("Address", static a => a.Address)
-        .Int("Port", static a => a.Port);
-
-    private static readonly SelectorSchema<ServiceWeights> s_weights = new SelectorSchema<ServiceWeights>()
-        .Int("Passing", static w => w.Passing)
-        .Int("Warning", static w => w.Warning);
 
     private static readonly SelectorSchema<ServiceRecord> s_connect = new SelectorSchema<ServiceRecord>()
         .Bool("Native", static s => s.ConnectNative);
 
-    private static readonly SelectorSchema<ServiceProxy> s_proxy = ProxySelectors.Create();
-
     /// <summary>catalog/nodes.</summary>
-    public static SelectorSchema<NodeRecord> Node { get; } = new SelectorSchema<NodeRecord>()
-        .String("ID", static n => n.Id)
-        .String("Node", static n => n.Name)
-        .String("Partition", static _ => "")
-        .String("PeerName", static n => n.PeerName)
-        .String("Address", static n => n.Address)
-        .String("Datacenter", static n => n.Datacenter)
-        .StringMap("TaggedAddresses", static n => n.TaggedAddresses)
-        .StringMap("Meta", static n => n.Meta);
+    public static SelectorSchema<NodeRecord> Node { get; } = NodeFields().String("Partition", static _ => "");
 
     /// <summary>catalog/node, catalog/node-services, agent/services.</summary>
-    public static SelectorSchema<ServiceRecord> NodeService { get; } = new SelectorSchema<ServiceRecord>()
-        .String("Kind", static s => s.Kind)
-        .String("ID", static s => s.Id)
-        .String("Service", static s => s.Name)
-        .String("Address", static s => s.Address)
-        .String("SocketPath", static s => s.SocketPath)
-        .String("PeerName", static s => s.PeerName)
-        .StringList("Tags", static s => s.Tags)
-        .Int("Port", static s => s.Port)
-        .Object("Weights", static s => s.Weights, s_weights)
-        .Bool("EnableTagOverride", static s => s.EnableTagOverride)
-        .Object("Connect", static s => s, s_connect)
-        .StringMap("Meta", static s => s.Meta)
-        .ObjectMap("TaggedAddresses", static s => s.TaggedAddresses, s_address)
-        .Object("Proxy", static s => s.Proxy ?? s_noProxy, s_proxy);
+    public static SelectorSchema<ServiceRecord> NodeService { get; } = ServiceFields();
 
     /// <summary>catalog/services, catalog/service, catalog/connect.</summary>
     public static SelectorSchema<ServiceNodeRow> ServiceNode { get; } = new SelectorSchema<ServiceNodeRow>()
@@ -71,29 +40,15 @@ public static class CatalogSelectors
         .String("ServiceSocketPath", static r => r.Service.SocketPath)
         .StringList("ServiceTags", static r => r.Service.Tags)
         .StringMap("ServiceMeta", static r => r.Service.Meta)
-        .ObjectMap("ServiceTaggedAddresses", static r => r.Service.TaggedAddresses, s_address)
+        .ObjectMap("ServiceTaggedAddresses", static r => r.Service.TaggedAddresses, AddressFields())
         .Int("ServicePort", static r => r.Service.Port)
-        .Object("ServiceWeights", static r => r.Service.Weights, s_weights)
+        .Object("ServiceWeights", static r => r.Service.Weights, WeightFields())
         .Bool("ServiceEnableTagOverride", static r => r.Service.EnableTagOverride)
         .Object("ServiceConnect", static r => r.Service, s_connect)
-        .Object("ServiceProxy", static r => r.Service.Proxy ?? s_noProxy, s_proxy);
+        .Object("ServiceProxy", static r => r.Service.Proxy ?? s_noProxy, ProxyFields());
 
     /// <summary>health/node, health/checks, health/state, agent/checks.</summary>
-    public static SelectorSchema<CheckRecord> HealthCheck { get; } = new SelectorSchema<CheckRecord>()
-        .String("Node", static c => c.Node)
-        .String("CheckID", static c => c.CheckId)
-        .String("Name", static c => c.Name)
-        .String("Status", static c => c.Status)
-        .String("Notes", static c => c.Notes)
-        .String("Output", static c => c.Output)
-        .String("ServiceID", static c => c.ServiceId)
-        .String("ServiceName", static c => c.ServiceName)
-        .String("Type", static c => c.Type)
-        .String("Interval", static c => c.Interval)
-        .String("Timeout", static c => c.Timeout)
-        .String("PeerName", static c => c.PeerName)
-        .StringList("ServiceTags", static c => c.ServiceTags)
-        .Int("ExposedPort", static c => c.ExposedPort);
+    public static SelectorSchema<CheckRecord> HealthCheck { get; } = CheckFields();
 
     /// <summary>health/service, health/connect, health/ingress, internal/ui/services.</summary>
     public static SelectorSchema<ServiceInstance> CheckServiceNode { get; } = new SelectorSchema<ServiceInstance>()
@@ -126,4 +81,27 @@ public static class CatalogSelectors
         .Uint("DelegateMin", 8, static m => (ulong)m.DelegateMin)
         .Uint("DelegateMax", 8, static m => (ulong)m.DelegateMax)
         .Uint("DelegateCur", 8, static m => (ulong)m.DelegateCur);
+
+    [Mapping(Except = "Locality")]
+    private static partial SelectorSchema<NodeRecord> NodeFields();
+
+    [Mapping(Except = "Node Ports Locality")]
+    private static partial SelectorSchema<ServiceRecord> ServiceFields();
+
+    [Mapping(Except = "Definition")]
+    private static partial SelectorSchema<CheckRecord> CheckFields();
+
+    [Mapping]
+    private static partial SelectorSchema<ServiceAddress> AddressFields();
+
+    [Mapping]
+    private static partial SelectorSchema<ServiceWeights> WeightFields();
+
+    [Mapping]
+    private static partial SelectorSchema<ServiceProxy> ProxyFields();
+
+    [Mapping(Except = "Port Default")]
+    private static partial SelectorSchema<ServicePort> PortFields();
+
+    private static string NameOfPortFields(ServicePort value) => value.Name.ToLowerInvariant();
 }

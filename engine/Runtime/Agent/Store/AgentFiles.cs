@@ -55,7 +55,7 @@ internal static class AgentFiles
         if (stored.LostChecks.Length > 0)
             json.TextList("LostChecks", stored.LostChecks);
         json.WriteStartObject("Service");
-        ServiceJson.Write(json, stored.Record);
+        RecordFiles.WriteService(json, stored.Record);
         json.WriteEndObject();
     });
 
@@ -63,7 +63,7 @@ internal static class AgentFiles
     {
         using JsonDocument json = JsonDocument.Parse(document, s_deep);
         JsonElement root = json.RootElement;
-        ServiceRecord record = ServiceJson.Read(root.GetProperty("Service"));
+        ServiceRecord record = RecordFiles.ReadService(root.GetProperty("Service"));
         return record.Id.Length == 0 || record.Name.Length == 0
             ? throw new JsonException("service without ID or name")
             : new StoredService(record, root.Text("Token"), root.Flag("LocallyRegisteredAsSidecar"))
@@ -87,7 +87,7 @@ internal static class AgentFiles
         if (stored.Spec is null)
             return;
         json.WriteStartObject("ChkType");
-        CheckSpecJson.Write(json, stored.Spec);
+        RecordFiles.WriteSpec(json, stored.Spec);
         json.WriteEndObject();
     });
 
@@ -109,7 +109,7 @@ internal static class AgentFiles
         };
         if (record.CheckId.Length == 0)
             throw new JsonException("check without ID");
-        CheckSpec? spec = root.Child("ChkType") is { } type ? CheckSpecJson.Read(type) with { CheckId = record.CheckId } : null;
+        CheckSpec? spec = root.Child("ChkType") is { } type ? RecordFiles.ReadSpec(type) with { CheckId = record.CheckId } : null;
         return new StoredCheck(record, spec, root.Text("Token"));
     }
 
@@ -130,7 +130,7 @@ internal static class AgentFiles
     }
 
     /// <summary>Equal specs give equal bytes.</summary>
-    public static byte[] EncodeSpec(CheckSpec spec) => Write(json => CheckSpecJson.Write(json, spec));
+    public static byte[] EncodeSpec(CheckSpec spec) => Write(json => RecordFiles.WriteSpec(json, spec));
 
     private static byte[] Write(Action<Utf8JsonWriter> members)
     {

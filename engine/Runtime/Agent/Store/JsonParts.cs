@@ -6,7 +6,9 @@ namespace Praetor.Runtime.Agent.Store;
 internal static class JsonParts
 {
     public static string Text(this JsonElement parent, string name) =>
-        parent.TryGetProperty(name, out JsonElement value) ? value.GetString() ?? "" : "";
+        parent.TryGetProperty(name, out JsonElement value) ? TextOf(value) : "";
+
+    public static string TextOf(JsonElement value) => value.GetString() ?? "";
 
     public static bool Flag(this JsonElement parent, string name, bool missing = false) =>
         parent.TryGetProperty(name, out JsonElement value) ? value.GetBoolean() : missing;
@@ -30,7 +32,7 @@ internal static class JsonParts
 
     public static string? Raw(this JsonElement parent, string name) => parent.Child(name)?.GetRawText();
 
-    public static string[]? TextList(this JsonElement parent, string name) => parent.List(name, static item => item.GetString() ?? "");
+    public static string[]? TextList(this JsonElement parent, string name) => parent.List(name, TextOf);
 
     public static T[]? List<T>(this JsonElement parent, string name, Func<JsonElement, T> read) =>
         parent.Child(name) is { } list ? Read(list, read) : null;
@@ -70,8 +72,6 @@ internal static class JsonParts
         if (value)
             json.WriteBoolean(name, true);
     }
-
-    public static void SpanIfAny(this Utf8JsonWriter json, string name, TimeSpan value) => json.IntIfAny(name, value.Ticks);
 
     public static void RawIfAny(this Utf8JsonWriter json, string name, string? compactJson)
     {

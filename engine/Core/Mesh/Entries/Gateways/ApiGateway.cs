@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Praetor.Core.Codec;
-using Praetor.Core.Mesh.Fields;
 using Praetor.Core.State;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;

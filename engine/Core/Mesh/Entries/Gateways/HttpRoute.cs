@@ -1,5 +1,4 @@
 using Praetor.Core.Codec;
-using Praetor.Core.Mesh.Fields;
 using Praetor.Core.State;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;

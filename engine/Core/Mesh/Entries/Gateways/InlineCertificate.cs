@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core.Codec;
-using Praetor.Core.Mesh.Fields;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;
 

@@ -1,4 +1,4 @@
-using Praetor.Core.Mesh.Fields;
+using Praetor.Core.Codec;
 using Praetor.Core.State;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;

@@ -1,5 +1,4 @@
 using Praetor.Core.Codec;
-using Praetor.Core.Mesh.Fields;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;
 

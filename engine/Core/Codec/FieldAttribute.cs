@@ -1,4 +1,4 @@
-namespace Praetor.Core.Mesh.Fields;
+namespace Praetor.Core.Codec;
 
 /// <summary>
 /// A class whose public properties with a setter are its fields, in their order, after those of a base class that is a document.
@@ -8,18 +8,30 @@ internal interface IDocument;
 
 /// <summary>Describes a field that is not plain, or not named as its property. On a class, it is for all fields declared there.</summary>
 [AttributeUsage(AttributeTargets.Property | AttributeTargets.Parameter | AttributeTargets.Class)]
-internal sealed class FieldAttribute(string? name = null, FieldStyle style = default) : Attribute
+public sealed class FieldAttribute(string? name = null, FieldStyle style = default) : Attribute
 {
     public FieldAttribute(FieldStyle style)
         : this(null, style)
     {
     }
 
+    public FieldAttribute(int position, string? name = null, FieldStyle style = default)
+        : this(name, style) => Position = position;
+
+    public FieldAttribute(int position, FieldStyle style)
+        : this(position, null, style)
+    {
+    }
+
+    /// <summary>The place in the stored form, from 1. It never changes.</summary>
+    public int Position { get; }
+
+    /// <summary>The name in JSON. In a mapping, <c>Expose.Checks</c> is the member <c>Checks</c> of an object <c>Expose</c>.</summary>
     public string? Name => name;
 
     public FieldStyle Style => style;
 
-    /// <summary>A member of <see cref="FieldTypes"/>, if the type of the property does not tell it.</summary>
+    /// <summary>A member of <c>FieldTypes</c>, if the type of the property does not tell it.</summary>
     public string? Type { get; set; }
 
     /// <summary>Another name, which is accepted wherever the one with underscores is.</summary>

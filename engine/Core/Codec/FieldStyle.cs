@@ -1,6 +1,6 @@
-namespace Praetor.Core.Mesh.Fields;
+namespace Praetor.Core.Codec;
 
-/// <summary>How a field is spelled in documents (mesh 3.1).</summary>
+/// <summary>How a field is spelled in documents (mesh 3.1), and in the forms of a <c>MappingAttribute</c>.</summary>
 [Flags]
 public enum FieldStyle
 {
@@ -33,4 +33,13 @@ public enum FieldStyle
 
     /// <summary>No field: other code reads and writes the property.</summary>
     ByHand = 256,
+
+    /// <summary>The stored form of its record does not have it.</summary>
+    Unstored = 512,
+
+    /// <summary>The text is a JSON object of any content, in compact form.</summary>
+    Opaque = 1024,
+
+    /// <summary>A Raft index. Files and filters have none, and the stored form only on demand.</summary>
+    Index = 2048 | Shown,
 }
