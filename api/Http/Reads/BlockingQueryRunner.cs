@@ -147,7 +147,7 @@ internal static class BlockingQueryRunner
 
         try
         {
-            var answer = RenderedAnswer.Of(query, root, request, request.Options.WholeListBytes, out bool isShared, out bool isReused);
+            RenderedAnswer answer = RenderedAnswer.Of(query, root, request, out bool isShared, out bool isReused);
             return SendAsync(request, query, options, root, index, answer, isShared, isReused);
         }
         catch (RegexMatchTimeoutException)
@@ -158,7 +158,7 @@ internal static class BlockingQueryRunner
 
     private static async ValueTask SendInTurnAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index)
     {
-        var answer = await RenderedAnswer.InTurnAsync(query, root, request, request.Options.WholeListBytes).ConfigureAwait(false);
+        RenderedAnswer answer = await RenderedAnswer.InTurnAsync(query, root, request).ConfigureAwait(false);
         await SendAsync(request, query, options, root, index, answer, isShared: false, isReused: false).ConfigureAwait(false);
     }
 
@@ -178,10 +178,14 @@ internal static class BlockingQueryRunner
 
     private static async ValueTask SendLongAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index)
     {
+        request.ExpectLargeAnswer();
         var list = new LongList(request, query, root);
         await list.PrepareAsync().ConfigureAwait(false);
         SetHeaders(request, query, options, root, index, isReused: false);
-        await list.SendAsync().ConfigureAwait(false);
+        using StreamedJson body = request.StreamJson();
+        while (list.WritePiece(body.Json, body.IsFull))
+            await body.FlushIfFullAsync().ConfigureAwait(false);
+        await body.EndAsync().ConfigureAwait(false);
     }
 
     private static void SetHeaders(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index, bool isReused)

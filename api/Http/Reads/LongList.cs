@@ -1,13 +1,16 @@
 using System.Collections;
+using Praetor.Core.Json;
 using Praetor.Core.State;
 
 namespace Praetor.Api.Http.Reads;
 
-/// <summary>Sends a list that is too long to be held, as fast as the client reads (http-core 1.9). Not thread-safe.</summary>
+/// <summary>Writes a list that is too long to be held, piece by piece (http-core 1.9). Not thread-safe.</summary>
 internal sealed class LongList(ApiRequest request, BlockingQuery query, StateRoot root)
 {
     /// <summary>For each row, whether it is wanted. Null if that is decided while the rows are sent.</summary>
     private BitArray? _wanted;
+    private RowList? _rows;
+    private int _next;
 
     /// <summary>
     /// Finds out what status and headers depend on, because they go first: whether a row is hidden, and whether a regular expression ends
@@ -16,23 +19,31 @@ internal sealed class LongList(ApiRequest request, BlockingQuery query, StateRoo
     public async ValueTask PrepareAsync()
     {
         request.ReleaseBuffers();
-        request.ExpectLargeAnswer();
         if (FilterPace.Concerns(request))
             await request.FilterAsync(Select).ConfigureAwait(false);
         else if (root.Viewer is { } viewer && query.MayHide(viewer.Rights))
             SearchHidden(viewer);
     }
 
-    /// <summary>Answers the request.</summary>
-    public async ValueTask SendAsync()
+    /// <summary>Goes on with the list until <paramref name="isFull"/> says so after a row. False if the list is complete.</summary>
+    public bool WritePiece(GoJsonWriter json, Func<bool> isFull)
     {
-        using StreamedJson body = request.StreamJson();
-        RowList rows = query.Rows(root)!;
-        rows.Open(body.Json);
-        for (int next = 0; WritePiece(rows, ref next, body);)
-            await body.FlushIfFullAsync().ConfigureAwait(false);
-        rows.Close(body.Json);
-        await body.EndAsync().ConfigureAwait(false);
+        using (request.Bill.Measure())
+        {
+            if (_rows is null)
+                (_rows = query.Rows(root)!).Open(json);
+            while (_rows.MoveNext())
+            {
+                if (!(_wanted?[_next++] ?? _rows.IsWanted()))
+                    continue;
+                _rows.Write(json);
+                if (isFull())
+                    return true;
+            }
+
+            _rows.Close(json);
+            return false;
+        }
     }
 
     private void Select()
@@ -53,24 +64,6 @@ internal sealed class LongList(ApiRequest request, BlockingQuery query, StateRoo
         {
             for (RowList rows = query.Rows(root)!; !viewer.HasHidden && rows.MoveNext();)
                 rows.IsWanted();
-        }
-    }
-
-    /// <summary>False if the rows have ended.</summary>
-    private bool WritePiece(RowList rows, ref int next, StreamedJson body)
-    {
-        using (request.Bill.Measure())
-        {
-            while (rows.MoveNext())
-            {
-                if (!(_wanted?[next++] ?? rows.IsWanted()))
-                    continue;
-                rows.Write(body.Json);
-                if (body.IsFull())
-                    return true;
-            }
-
-            return false;
         }
     }
 }

@@ -9,9 +9,6 @@ namespace Praetor.Api.Http.Reads;
 /// <summary>The body of an answer. Requests that share it render and compress it only once. Thread-safe.</summary>
 internal sealed class RenderedAnswer
 {
-    /// <summary>As a limit: the list is rendered whole. Such a query needs a share key that no read has.</summary>
-    public const int AnyLength = int.MaxValue;
-
     private const int UsualForms = 4;
 
     private readonly Lock _gate = new();
@@ -20,7 +17,7 @@ internal sealed class RenderedAnswer
     private volatile bool _isCompressed;
     private bool _isCostly;
 
-    /// <summary>Result of the read.</summary>
+    /// <summary>Result of the read. Of a list that is <see cref="ReadOutcome.TooLong"/>, only that fact is shared.</summary>
     public ReadOutcome Outcome { get; private set; }
 
     /// <summary>JSON, empty unless found.</summary>
@@ -33,12 +30,10 @@ internal sealed class RenderedAnswer
     /// <param name="query">The query.</param>
     /// <param name="root">The state.</param>
     /// <param name="request">The request. It determines the indentation.</param>
-    /// <param name="maxBytes">A longer list is <see cref="ReadOutcome.TooLong"/>. Only that fact is shared.</param>
     /// <param name="isShared">True if the answer can be used after the end of the request.</param>
     /// <param name="isReused">True if another request has rendered it.</param>
     /// <exception cref="RegexMatchTimeoutException">The filter is slow: use <see cref="InTurnAsync"/>.</exception>
-    public static RenderedAnswer Of(
-        BlockingQuery query, StateRoot root, ApiRequest request, int maxBytes, out bool isShared, out bool isReused)
+    public static RenderedAnswer Of(BlockingQuery query, StateRoot root, ApiRequest request, out bool isShared, out bool isReused)
     {
         DerivedAnswers? owner = query.Shared(root);
         string key = owner is null ? "" : FormKey(query.ShareKey, request);
@@ -48,10 +43,10 @@ internal sealed class RenderedAnswer
         if (shared is null)
         {
             FilterTime.Begin();
-            return OwnOf(query, root, request, maxBytes);
+            return OwnOf(query, root, request);
         }
 
-        isReused = shared._isRendered || !shared.TryRender(query, root, request, maxBytes);
+        isReused = shared._isRendered || !shared.TryRender(query, root, request);
         if (!isReused)
             BudgetOf(owner!, request)?.Add(owner!, key, shared.Body.Length);
         return shared;
@@ -68,21 +63,21 @@ internal sealed class RenderedAnswer
     public bool IsSentCompressed(ApiRequest request) => Body.Length >= GzipEncoding.MinBodyBytes && request.AcceptsGzip;
 
     /// <summary>Renders an answer that is not shared, in the buffer of the request.</summary>
-    public static RenderedAnswer OwnOf(BlockingQuery query, StateRoot root, ApiRequest request, int maxBytes)
+    public static RenderedAnswer OwnOf(BlockingQuery query, StateRoot root, ApiRequest request)
     {
         using FilterPace.Work paced = request.Services.Budgets.FilterPace.Measure(request);
-        var own = new RenderedAnswer { Outcome = query.RenderUpTo(maxBytes, root, request) };
+        var own = new RenderedAnswer { Outcome = query.RenderUpTo(request.Options.WholeListBytes, root, request) };
         own.Body = request.TakeJson(own.Outcome);
         return own;
     }
 
     /// <summary>Renders an answer with a slow filter. Only a few of them run at a time.</summary>
     /// <exception cref="FilterTimeException">It takes too long.</exception>
-    public static ValueTask<RenderedAnswer> InTurnAsync(BlockingQuery query, StateRoot root, ApiRequest request, int maxBytes) =>
+    public static ValueTask<RenderedAnswer> InTurnAsync(BlockingQuery query, StateRoot root, ApiRequest request) =>
         request.Services.Budgets.Filters.TakeTurnAsync(() =>
         {
             using WorkTimer work = request.Bill.Measure();
-            return OwnOf(query, root, request, maxBytes);
+            return OwnOf(query, root, request);
         }, request.Aborted);
 
     /// <summary>Returns the compressed body. For shared answers only.</summary>
@@ -117,7 +112,7 @@ internal sealed class RenderedAnswer
     }
 
     /// <summary>Renders the answer. Returns false if another request has done it.</summary>
-    private bool TryRender(BlockingQuery query, StateRoot root, ApiRequest request, int maxBytes)
+    private bool TryRender(BlockingQuery query, StateRoot root, ApiRequest request)
     {
         lock (_gate)
         {
@@ -129,7 +124,7 @@ internal sealed class RenderedAnswer
             _isCostly = true;
             using FilterPace.Work paced = request.Services.Budgets.FilterPace.Measure(request);
             FilterTime.Begin();
-            Outcome = query.RenderShared(maxBytes, root, request);
+            Outcome = query.RenderShared(request.Options.WholeListBytes, root, request);
             _isCostly = false;
             Body = SharedBytes.Of(request.TakeJson(Outcome).ToArray());
             request.ReleaseBuffers();

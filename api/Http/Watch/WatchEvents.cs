@@ -20,6 +20,7 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     private readonly PooledBuffer _piece = new();
     private readonly GoJsonWriter _json = new();
     private ReadOnlyMemory<byte> _rendered;
+    private LongList? _list;
     private long _sentBytes;
 
     /// <summary>The request that is answered.</summary>
@@ -34,7 +35,7 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     /// <summary>Begins the data of an event: write one JSON value.</summary>
     public GoJsonWriter BeginData()
     {
-        _rendered = default;
+        (_rendered, _list) = (default, null);
         _written.Clear();
         _json.Reset(_written, pretty: false);
         return _json;
@@ -46,6 +47,13 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
         BeginData();
         _written.Release();
         _rendered = rendered.IsEmpty ? "null"u8.ToArray() : rendered;
+    }
+
+    /// <summary>The same with a list that is written while it is sent.</summary>
+    public void SetList(LongList list)
+    {
+        BeginData().Reset(_written, request.IsPretty);
+        _list = list;
     }
 
     /// <summary>Sends 200 and how long a browser waits before it connects again.</summary>
@@ -127,7 +135,7 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
 
     private void ReleaseData()
     {
-        _rendered = default;
+        (_rendered, _list) = (default, null);
         _written.Release();
         request.ReleaseBuffers();
     }
@@ -135,21 +143,47 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     private async ValueTask SendAsync(long index, string kind, UnreadAnswers.Hold? hold)
     {
         Encoding.UTF8.GetBytes($"id: {index.ToString(CultureInfo.InvariantCulture)}\nevent: {kind}\ndata: ", _piece);
+        for (bool hasMore = true; hasMore && !HasEnded;)
+        {
+            hasMore = _list is not null && WritePiece(_list);
+            // A client that reads nothing keeps an old state in memory.
+            using (_list is null ? null : request.LimitTransfer())
+                await SendDataAsync(isLast: !hasMore, hold).ConfigureAwait(false);
+            if (hasMore)
+                await Task.Yield();
+        }
+
+        _piece.Release();
+        // The buffer counts until here: another answer may rent it next.
+        hold?.Dispose();
+        ReleaseData();
+    }
+
+    /// <summary>Replaces the data with the next part of a list. False if it is the last.</summary>
+    private bool WritePiece(LongList list)
+    {
+        _written.Clear();
+        if (list.WritePiece(_json, () => Data().Length >= PieceBytes))
+            return true;
+        _json.Flush();
+        if (request.Query.Has("pretty"))
+            _written.Append("\n"u8);
+        return false;
+    }
+
+    private async ValueTask SendDataAsync(bool isLast, UnreadAnswers.Hold? hold)
+    {
         ReadOnlyMemory<byte> data = Data();
         do
         {
             data = data[Fill(data.Span)..];
-            if (data.IsEmpty)
+            if (data.IsEmpty && isLast)
                 _piece.Write("\n\n"u8);
             await WriteAsync(_piece.Memory).ConfigureAwait(false);
             _piece.Clear();
             hold?.Wrote();
         }
         while (!data.IsEmpty && !HasEnded);
-        _piece.Release();
-        // The buffer counts until here: another answer may rent it next.
-        hold?.Dispose();
-        ReleaseData();
     }
 
     /// <summary>Fills the piece with lines of data. Returns how many bytes of the data it took.</summary>

@@ -143,14 +143,22 @@ internal sealed class ListWatchTarget(BlockingQuery query) : WatchTarget
         RenderedAnswer answer;
         try
         {
-            answer = RenderedAnswer.Of(query, root, events.Request, RenderedAnswer.AnyLength, out _, out _);
+            answer = RenderedAnswer.Of(query, root, events.Request, out _, out _);
         }
         catch (RegexMatchTimeoutException)
         {
-            answer = await RenderedAnswer.InTurnAsync(query, root, events.Request, RenderedAnswer.AnyLength).ConfigureAwait(false);
+            answer = await RenderedAnswer.InTurnAsync(query, root, events.Request).ConfigureAwait(false);
         }
 
-        events.SetData(answer.Body);
+        if (answer.Outcome != ReadOutcome.TooLong)
+        {
+            events.SetData(answer.Body);
+            return;
+        }
+
+        var list = new LongList(events.Request, query, root);
+        await list.PrepareAsync().ConfigureAwait(false);
+        events.SetList(list);
     }
 
     public override async ValueTask<bool> TryWriteChangesAsync(WatchEvents events, StateRoot root, long after)

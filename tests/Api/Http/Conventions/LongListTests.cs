@@ -72,13 +72,25 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
         "n20 n19 n21 n18 n22 n23 n0 n1 n10 ",
         CatalogServer.Pluck(await twins.InPieces.GetAsync($"/v1/{path}?near=n20&token=root"), "Node"), StringComparison.Ordinal);
 
-    [Fact]
-    public async Task A_watch_gets_the_list_that_was_too_long_for_a_read()
+    [Theory]
+    [InlineData("type=nodes")]
+    [InlineData("type=checks&pretty")]
+    [InlineData("type=service&service=web&filter=Node.Node+not+matches+%227%22")]
+    public async Task An_event_with_a_long_list_is_the_same_as_with_a_whole_one(string query)
     {
-        await twins.InPieces.GetAsync("/v1/catalog/nodes?token=root");
-        using RawConnection watch = await twins.InPieces.ConnectAsync();
-        await watch.SendAsync("GET /v1/watch?type=nodes&token=root HTTP/1.0\r\n\r\n");
-        await watch.ReadUntilAsync("\"Node\":\"n9\"");
+        string whole = await FirstEventAsync(twins.Whole), inPieces = await FirstEventAsync(twins.InPieces);
+
+        Assert.Contains("\"n9\"", whole, StringComparison.Ordinal);
+        Assert.Equal(whole, inPieces);
+
+        async Task<string> FirstEventAsync(TestServer server)
+        {
+            using var events = new StreamReader(await server.Client.GetStreamAsync($"/v1/watch?token=root&{query}"));
+            List<string> lines = [];
+            while (await events.ReadLineAsync() is { } line && (line.Length > 0 || lines.Count < 2))
+                lines.Add(line);
+            return string.Join('\n', lines);
+        }
     }
 
     [Fact]
