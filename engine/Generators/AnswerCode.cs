@@ -10,7 +10,8 @@ internal sealed class AnswerCode(MappingClass owner, Mapping mapping)
     public IEnumerable<string> Write() =>
         [mapping.TakesNull ? $"{mapping.Value} ??= {owner.Empty(mapping.Record)};" : "", .. Object(mapping.Members)];
 
-    private IEnumerable<string> Object(List<Member> members) => [$"{_json}.BeginObject();", .. members.Select(Member), $"{_json}.EndObject();"];
+    private IEnumerable<string> Object(List<Member> members) =>
+        [$"{_json}.BeginObject();", .. members.Select(Member), $"{_json}.EndObject();"];
 
     private string Member(Member member)
     {
@@ -46,6 +47,8 @@ internal sealed class AnswerCode(MappingClass owner, Mapping mapping)
     private string Value(Field field, FieldType type, string value, bool mayBeNull) => type switch
     {
         (Kind.List or Kind.Map, Kind.Text) => $"{_json}.String{type.Kind}({value});",
+        (Kind.Record, _) when mayBeNull && type.Record!.IsBlock =>
+            $"if ({value} is null) {Source.Block(Object([]))}\nelse {Value(field, type, value, mayBeNull: false)}",
         (Kind.Record, _) =>
             $"{owner.MethodFor(mapping, type.Record!)}({_json}, {value}{(mayBeNull ? $" ?? {owner.Empty(type.Record!)}" : "")});",
         _ when mayBeNull => $"if ({value} is null) {_json}.Null();\nelse {Source.Block([Value(field, type, value, mayBeNull: false)])}",

@@ -22,6 +22,8 @@ internal sealed class BodyCode(MappingClass owner, Mapping mapping)
         member.Field?.Alias,
     }.OfType<string>().Distinct();
 
+    private static string GoListOf(Record item) => item.GoList is null ? $"[]structs.{item.GoType}" : $"structs.{item.GoList}";
+
     private string DefaultOf(Member member) => $"{owner.Empty(mapping.Record)}.{member.Field!.Property}";
 
     private string Loop(List<Member> members, string name, string? other) =>
@@ -39,7 +41,7 @@ internal sealed class BodyCode(MappingClass owner, Mapping mapping)
             + $"if ({_json}.BeginObject(\"structs.{member.Name}Config\")) {Loop(group, "inner", null)}",
         { Field.Type: (Kind.List, Kind.Record) list } => $$"""
             List<{{list.Item!.Name}}>? items = null;
-            if ({{_json}}.BeginArray("{{(list.Item.Record!.GoList is { } named ? $"structs.{named}" : $"[]structs.{list.Item.Record.GoType}")}}"))
+            if ({{_json}}.BeginArray("{{GoListOf(list.Item.Record!)}}"))
                 while ({{_json}}.NextElement()) (items ??= []).Add({{Item(list)}});
             {{member.Variable}} = items?.ToArray() ?? {{DefaultOf(member)}};
             """,
@@ -48,7 +50,8 @@ internal sealed class BodyCode(MappingClass owner, Mapping mapping)
             var items = {{_json}}.BeginObject("map[string]structs.{{map.Item!.Record!.GoType}}")
                 ? new Dictionary<string, {{map.Item.Name}}>(StringComparer.Ordinal) : null;
             while (items is not null && {{_json}}.NextKey(out string key)) items[key] = {{Item(map)}};
-            {{member.Variable}} = items is null ? {{DefaultOf(member)}} : new SortedList<string, {{map.Item.Name}}>(items, StringComparer.Ordinal);
+            {{member.Variable}} = items is null ? {{DefaultOf(member)}}
+                : new SortedList<string, {{map.Item.Name}}>(items, StringComparer.Ordinal);
             """,
         _ => $"{(member.Field!.Has(FieldStyle.FromServers) ? "_" : member.Variable)} = {Value(member, member.Field)};",
     };

@@ -20,7 +20,9 @@ public sealed class FieldsGenerator : IIncrementalGenerator
             CompleteType);
         context.RegisterSourceOutput(
             context.SyntaxProvider.ForAttributeWithMetadataName(
-                "Praetor.Core.Codec.MappingAttribute", static (_, _) => true, static (found, _) => (IMethodSymbol)found.TargetSymbol).Collect(),
+                "Praetor.Core.Codec.MappingAttribute",
+                static (_, _) => true,
+                static (found, _) => (IMethodSymbol)found.TargetSymbol).Collect(),
             CompleteMethods);
     }
 
@@ -63,7 +65,8 @@ public sealed class FieldsGenerator : IIncrementalGenerator
         problems.Found.Distinct().ToList().ForEach(output.ReportDiagnostic);
     }
 
-    private static void Add(SourceProductionContext output, INamedTypeSymbol type, IEnumerable<string> members, params string[] namespaces) =>
+    private static void Add(
+        SourceProductionContext output, INamedTypeSymbol type, IEnumerable<string> members, params string[] namespaces) =>
         output.AddSource($"{type}.g.cs", Source.FileOf(type, members, namespaces));
 
     private static T[] Listed<T>(ISymbol type, string attribute) => [.. RecordParser.Attributes(type, attribute)

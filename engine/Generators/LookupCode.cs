@@ -2,7 +2,7 @@ using static Praetor.Generators.Source;
 
 namespace Praetor.Generators;
 
-/// <summary>Emits readers that look each field up by its name: in an agent's file, in a snapshot of Consul, or in the configuration.</summary>
+/// <summary>Emits readers that look each field up by name: in an agent's file, a snapshot of Consul, or the configuration.</summary>
 internal sealed class LookupCode(MappingClass owner, Mapping mapping)
 {
     private readonly string _from = mapping.Stream;
@@ -30,10 +30,12 @@ internal sealed class LookupCode(MappingClass owner, Mapping mapping)
         (Form.Config, _) => InConfig(member, $"({_from}.Find({NameOf(group)}) ?? ConfigValue.Null)"),
         (_, null) => InFile(member, _from, NameOf(member)),
         // Consul's files have the group, and this program's are flat.
-        _ => $"{InFile(member, $"{_from}.Child({NameOf(group)})?", NameOf(member))} ?? {InFile(member, _from, Literal(group.Name + member.Name))}",
+        _ => $"{InFile(member, $"{_from}.Child({NameOf(group)})?", NameOf(member))}"
+            + $" ?? {InFile(member, _from, Literal(group.Name + member.Name))}",
     };
 
-    private string NameOf(Member member) => Literal(member.Names?[0] ?? (mapping.Form == Form.Config ? WithUnderscores(member.Name) : member.Name));
+    private string NameOf(Member member) =>
+        Literal(member.Names?[0] ?? (mapping.Form == Form.Config ? WithUnderscores(member.Name) : member.Name));
 
     private string Reader(FieldType type) => owner.MethodFor(mapping, (type.Item ?? type).Record!);
 

@@ -44,11 +44,13 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
     public Mapping? Parse(IMethodSymbol method)
     {
         IParameterSymbol? stream = method.Parameters.FirstOrDefault(static each => s_forms.ContainsKey(each.Type.Name));
-        IParameterSymbol? value = method.ReturnsVoid && stream is not null ? method.Parameters.ElementAtOrDefault(stream.Ordinal + 1) : null;
+        IParameterSymbol? value = method.Parameters.FirstOrDefault(each => method.ReturnsVoid && each.Ordinal == stream?.Ordinal + 1);
         ITypeSymbol? type = stream is not null ? value?.Type ?? method.ReturnType
             : method.ReturnType is INamedTypeSymbol { Name: "SelectorSchema" } schema ? schema.TypeArguments[0] : null;
-        Mapping? mapping = type is null || !RecordParser.IsRecord(type) ? null : new Mapping(
-            stream is null ? Form.Selectors : s_forms[stream.Type.Name], records.Parse(type), RecordParser.NameOf(method.ContainingType), method.Name);
+        Form form = stream is null ? Form.Selectors : s_forms[stream.Type.Name];
+        Mapping? mapping = type is not null && RecordParser.IsRecord(type)
+            ? new Mapping(form, records.Parse(type), RecordParser.NameOf(method.ContainingType), method.Name)
+            : null;
         if (mapping is null || !method.IsStatic || !method.IsPartialDefinition || mapping.IsWriter != method.ReturnsVoid)
         {
             problems.NoForm(method);
@@ -57,8 +59,9 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
 
         AttributeData[] options = [.. RecordParser.Attributes(method, "Mapping")];
         mapping.Location = method.Locations[0];
-        mapping.Signature = $"{SyntaxFacts.GetText(method.DeclaredAccessibility)} static partial {method.ReturnType.ToDisplayString(s_withNulls)}"
-            + $" {method.Name}({string.Join(", ", method.Parameters.Select(static each => $"{TypeOf(each)} {each.Name}"))})";
+        mapping.Signature = $"{SyntaxFacts.GetText(method.DeclaredAccessibility)} static partial "
+            + $"{method.ReturnType.ToDisplayString(s_withNulls)} {method.Name}"
+            + $"({string.Join(", ", method.Parameters.Select(static each => $"{TypeOf(each)} {each.Name}"))})";
         mapping.IsShared = method.DeclaredAccessibility != Accessibility.Private;
         mapping.Stream = stream?.Name ?? "";
         mapping.StreamType = stream is null ? "" : TypeOf(stream);
@@ -78,6 +81,9 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
 
     private static string TypeOf(IParameterSymbol parameter) => Ref(parameter) + parameter.Type.ToDisplayString(s_withNulls);
 
+    private static string CallOf(IMethodSymbol hook) =>
+        $"{hook.Name}({string.Join(", ", hook.Parameters.Select(static each => Ref(each) + each.Name))})";
+
     /// <summary>The calls of the methods <c>XOfStem</c> that take the same stream, by X. Arguments are passed by their names.</summary>
     private static Dictionary<string, string> HooksOf(IMethodSymbol method, ITypeSymbol stream)
     {
@@ -86,8 +92,7 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
         return method.ContainingType.GetMembers().OfType<IMethodSymbol>()
             .Where(each => each.Name.EndsWith(ending, StringComparison.Ordinal) && !each.IsPartialDefinition
                 && each.Parameters.Any(parameter => SymbolEqualityComparer.Default.Equals(parameter.Type, stream)))
-            .ToDictionary(each => each.Name.Remove(each.Name.Length - ending.Length),
-                static each => $"{each.Name}({string.Join(", ", each.Parameters.Select(static parameter => Ref(parameter) + parameter.Name))})");
+            .ToDictionary(each => each.Name.Remove(each.Name.Length - ending.Length), CallOf);
     }
 
     private static string? Take(Dictionary<string, string> hooks, string name) =>

@@ -26,7 +26,8 @@ internal sealed class Problems
         return "default";
     }
 
-    public void UnknownName(Mapping mapping, string name) => Add(s_unknownName, mapping.Location, mapping.Method, name, mapping.Record.Name);
+    public void UnknownName(Mapping mapping, string name) =>
+        Add(s_unknownName, mapping.Location, mapping.Method, name, mapping.Record.Name);
 
     public void NoForm(IMethodSymbol method) => Add(s_noForm, method.Locations[0], method.Name);
 

@@ -24,7 +24,7 @@ internal sealed class Record(string name, string fullName, bool isDocument)
     public Field[] Stored => [.. Fields.Where(static each => each.Position > 0).OrderBy(static each => each.Position)];
 
     /// <summary>True if it is <c>{}</c> when it sets nothing, which then counts as absent.</summary>
-    public bool IsBlock => !Fields.Exists(static each => each.Has(FieldStyle.Shown));
+    public bool IsBlock => !Fields.Exists(static each => each.Has(FieldStyle.Shown) || each.Name.Contains('.'));
 
     /// <summary>The expression that creates one. A field for which the function returns null keeps its default.</summary>
     public string Create(Func<Field, string?> valueOf)

@@ -44,7 +44,8 @@ internal sealed class RecordParser
     {
         IParameterSymbol? parameter = property.ContainingType.InstanceConstructors
             .SelectMany(static each => each.Parameters).FirstOrDefault(each => each.Name == property.Name);
-        AttributeData[] attributes = [.. Attributes((ISymbol?)parameter ?? property, "Field"), .. Attributes(property.ContainingType, "Field")];
+        AttributeData[] attributes =
+            [.. Attributes((ISymbol?)parameter ?? property, "Field"), .. Attributes(property.ContainingType, "Field")];
         TypedConstant[] arguments = [.. attributes.SelectMany(static each => each.ConstructorArguments)];
         FieldStyle style = arguments.Where(static each => each.Kind == TypedConstantKind.Enum)
             .Aggregate(FieldStyle.Plain, static (all, each) => all | (FieldStyle)(int)each.Value!);

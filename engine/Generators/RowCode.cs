@@ -56,7 +56,8 @@ internal static class RowCode
         Kind.Flag => "from.Bool();",
         Kind.Int32 => "from.Int32();",
         Kind.Int64 or Kind.Duration or Kind.Index => "from.UInt();",
-        Kind.List or Kind.Map => $"for (int left{depth} = from.OptionalCount({StoredCode.MinItemBytes(type)}); left{depth} > 0; left{depth}--)"
+        Kind.List or Kind.Map =>
+            $"for (int left{depth} = from.OptionalCount({StoredCode.MinItemBytes(type)}); left{depth} > 0; left{depth}--)"
             + $" {{ {(type.Kind == Kind.Map ? "from.Bytes(); " : "")}{Skip(record, field, type.Item!, depth + 1, problems)} }}",
         // A record that holds itself has no end to write out.
         Kind.Record when depth < MaxDepth => (type.IsOptional ? "if (from.Bool()) " : "")

@@ -23,7 +23,9 @@ public static partial class CheckSpecBodies
         ReadInner(ref json) is { } spec ? Settled(spec) with { ServiceId = "" } : null;
 
     [Mapping(
-        GoType = "CheckDefinition", Except = "ProxyHTTP ProxyGRPC", Names = "CheckID=id DisableRedirects=disableredirects|disable_redirects")]
+        GoType = "CheckDefinition",
+        Except = "ProxyHTTP ProxyGRPC",
+        Names = "CheckID=id DisableRedirects=disableredirects|disable_redirects")]
     private static partial CheckSpec? ReadAlone(ref GoJsonReader json);
 
     [Mapping(GoType = "CheckType", Except = "Token")]

@@ -9,7 +9,8 @@ namespace Praetor.Tests.Shapes;
 /// <summary>Edits JSON as text, where a name may stand twice, and converts it for the readers of other formats.</summary>
 internal static partial class Document
 {
-    private static readonly string[] s_oddValues = ["null", "\"\"", "\"3s\"", "0", "7", "-1.5", "4294967296", "false", "{}", "[]", "[null]"];
+    private static readonly string[] s_oddValues =
+        ["null", "\"\"", "\"3s\"", "0", "7", "-1.5", "4294967296", "false", "{}", "[]", "[null]"];
 
     /// <summary>The document with one change each: every member missing, respelled, odd, repeated, and beside an unknown one.</summary>
     public static IEnumerable<string> Variants(string json) => Variants(JsonElement.Parse(json));
@@ -30,7 +31,8 @@ internal static partial class Document
 
     public static ConfigValue ToConfig(JsonElement json) => json.ValueKind switch
     {
-        JsonValueKind.Object => ConfigValue.OfMembers(json.EnumerateObject().Where(static each => each.Value.ValueKind != JsonValueKind.Null)
+        JsonValueKind.Object => ConfigValue.OfMembers(json.EnumerateObject()
+            .Where(static each => each.Value.ValueKind != JsonValueKind.Null)
             .Select(static each => KeyValuePair.Create(each.Name, ToConfig(each.Value))).DistinctBy(static each => each.Key)),
         JsonValueKind.Array => ConfigValue.OfList(json.EnumerateArray().Select(ToConfig)),
         JsonValueKind.String => ConfigValue.Of(json.GetString()!),
@@ -76,8 +78,8 @@ internal static partial class Document
 
     private static string Renamed(JsonElement json, Func<string, string?> rename) => json.ValueKind switch
     {
-        JsonValueKind.Object =>
-            Object(json.EnumerateObject().Select(each => rename(each.Name) is { } name ? Member(name, Renamed(each.Value, rename)) : null)),
+        JsonValueKind.Object => Object(json.EnumerateObject()
+            .Select(each => rename(each.Name) is { } name ? Member(name, Renamed(each.Value, rename)) : null)),
         JsonValueKind.Array => $"[{string.Join(',', json.EnumerateArray().Select(item => Renamed(item, rename)))}]",
         _ => json.GetRawText(),
     };

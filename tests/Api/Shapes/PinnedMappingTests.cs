@@ -200,7 +200,8 @@ public partial class PinnedMappingTests
         return
             from member in Document.Paths(JsonElement.Parse(write(0))).Concat(Document.Paths(JsonElement.Parse(Unshown)))
             let value = member.Value.ValueKind is JsonValueKind.Object or JsonValueKind.Array ? "0" : member.Value.ToString()
-            from expression in new[] { $"{member.Path} == `{value}`", $"{member.Path} != 0", $"{member.Path} is empty", $"t1 in {member.Path}" }
+            let path = member.Path
+            from expression in new[] { $"{path} == `{value}`", $"{path} != 0", $"{path} is empty", $"t1 in {path}" }
             select Filter.TryCompile(expression, schema, out Filter<T>? filter, out FilterRefusal? refusal)
                 ? $"{expression}: {string.Concat(records.Select(record => filter.Matches(record) ? '1' : '0'))}"
                 : refusal.Text;

@@ -6,7 +6,7 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Tests.Shapes;
 
-/// <summary>Fills records by reflection, so that no field is forgotten. Seed 0 sets every field; others mix in null, empty and odd.</summary>
+/// <summary>Fills records by reflection, so that no field is forgotten. Seed 0 sets all; others mix in null, empty and odd.</summary>
 internal sealed class RandomRecords(int seed)
 {
     private static readonly string[] s_oddTexts =

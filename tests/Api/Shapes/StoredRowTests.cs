@@ -18,7 +18,8 @@ public class StoredRowTests
             var row = new NodeRow([.. FieldWriter.ToBytes(to => CatalogCodec.Write(to, node, withIndexes: true)), 0xff]);
             Assert.Equal((node.Id, node.Name, node.Address), (Text(row.Id), Text(row.Name), Text(row.Address)));
             Assert.Equal(FieldWriter.ToBytes(to => to.TextMap(node.Meta)), row.Meta.ToArray());
-            Assert.Equal((node.Locality is not null, node.CreateIndex, node.ModifyIndex), (row.HasLocality, row.CreateIndex, row.ModifyIndex));
+            Assert.Equal(node.Locality is not null, row.HasLocality);
+            Assert.Equal((node.CreateIndex, node.ModifyIndex), (row.CreateIndex, row.ModifyIndex));
             Assert.Equal(FieldWriter.ToBytes(to => CatalogCodec.Write(to, node, withIndexes: false)).Length, row.ContentLength);
             Assert.Equal(FieldWriter.ToBytes(to => CatalogCodec.Write(to, node, withIndexes: true)).Length, row.Length);
         }
@@ -79,7 +80,8 @@ public class StoredRowTests
     [InlineData("")]
     public void Decoded_checks_share_a_usual_status(string status)
     {
-        var reader = new FieldReader(FieldWriter.ToBytes(to => CatalogCodec.Write(to, new CheckRecord { Status = status }, withIndexes: true)));
+        var check = new CheckRecord { Status = status };
+        var reader = new FieldReader(FieldWriter.ToBytes(to => CatalogCodec.Write(to, check, withIndexes: true)));
         Assert.Same(string.Intern(status), CatalogCodec.ReadCheck(ref reader, withIndexes: true).Status);
     }
 

@@ -5,7 +5,6 @@ using System.Reflection;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Emit;
-using Praetor.Core.Codec;
 
 namespace Praetor.Tests.Generators;
 
@@ -16,8 +15,8 @@ public class GeneratorTests
 
     private static readonly MetadataReference[] s_references =
     [
-        .. new[] { typeof(object).Assembly, typeof(FieldWriter).Assembly, Assembly.Load("System.Runtime"), Assembly.Load("System.Collections") }
-            .Select(static each => MetadataReference.CreateFromFile(each.Location)),
+        .. new[] { "System.Private.CoreLib", "System.Runtime", "System.Collections", "Praetor.Core" }
+            .Select(static each => MetadataReference.CreateFromFile(Assembly.Load(each).Location)),
     ];
 
     [Theory]
@@ -34,7 +33,8 @@ public class GeneratorTests
         "Show names B, which is no member of Item")]
     [InlineData("int A", "[Mapping(Order = \"B *\")] private static partial void Show(GoJsonWriter json, Item item);",
         "Show names B, which is no member of Item")]
-    [InlineData("int A", "[Mapping] private static partial void Show(GoJsonWriter json, Item item); static void BOfShow(GoJsonWriter json) { }",
+    [InlineData("int A",
+        "[Mapping] private static partial void Show(GoJsonWriter json, Item item); static void BOfShow(GoJsonWriter json) { }",
         "Show names B, which is no member of Item")]
     [InlineData("int A", "[Mapping] private static partial void Show(string text, Item item);",
         "Show must be a static partial method with a record and a known form")]
@@ -65,7 +65,8 @@ public class GeneratorTests
             """));
 
     [Theory]
-    [InlineData("""{"TLS_Name":"a","oneword":2,"b":{"flag":true}}""", "Item { TLSName = a, OneWord = 2, B = Inner { Number = 0, Flag = True } }")]
+    [InlineData("""{"TLS_Name":"a","oneword":2,"b":{"flag":true}}""",
+        "Item { TLSName = a, OneWord = 2, B = Inner { Number = 0, Flag = True } }")]
     [InlineData("""{"one_word":2}""", "json: unknown field \"one_word\"")]
     public void A_body_takes_underscores_unless_a_name_is_one_word(string body, string expected) => Assert.Equal(expected, Run(
         "string TLSName, [Field(FieldStyle.OneWord)] int OneWord, Inner? B", $$"""""
