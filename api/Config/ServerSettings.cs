@@ -18,6 +18,10 @@ public sealed class RaftSettings(ConfigReader keys)
     public int SnapshotThreshold { get; } = keys.Integer("raft_snapshot_threshold", 16384);
     public TimeSpan SnapshotInterval { get; } = keys.Duration("raft_snapshot_interval", TimeSpan.FromSeconds(30));
     public int TrailingLogs { get; } = keys.Integer("raft_trailing_logs", 10240);
+    /// <summary>Where one of these three keys is not set, bytes decide, and its default holds only for a small log.</summary>
+    public bool HasSnapshotThreshold { get; } = keys.IsSet("raft_snapshot_threshold");
+    public bool HasSnapshotInterval { get; } = keys.IsSet("raft_snapshot_interval");
+    public bool HasTrailingLogs { get; } = keys.IsSet("raft_trailing_logs");
     public bool PreVoteDisabled { get; } = keys.Flag("raft_prevote_disabled");
     public TimeSpan LeaveDrainTime { get; } = keys.Duration("performance.leave_drain_time", TimeSpan.FromSeconds(5));
     public TimeSpan RpcHoldTimeout { get; } = keys.Duration("performance.rpc_hold_timeout", TimeSpan.FromSeconds(7));

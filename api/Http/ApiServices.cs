@@ -36,6 +36,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>True on a server whose state is not yet as new as before its start.</summary>
     internal bool IsRecovering => runtime is { HasHadLeader: false };
 
+    /// <inheritdoc cref="ServerRuntime.IsLoading"/>
+    internal bool IsLoading => runtime is { IsLoading: true };
+
     /// <summary>Health of the servers. Only on a server, as <see cref="Runtime"/>.</summary>
     public Autopilot Autopilot { get => field ?? throw new InvalidOperationException("this agent has no autopilot"); init; }
 

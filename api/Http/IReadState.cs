@@ -57,7 +57,7 @@ internal sealed class ServerState(ServerRuntime server) : IReadState
         server.ReadAsync(consistency, cancellation);
 
     public bool NeedsConfirmation(ReadConsistency consistency) =>
-        consistency == ReadConsistency.Consistent || (consistency == ReadConsistency.Default && !KnowsLeader);
+        consistency == ReadConsistency.Consistent || (consistency == ReadConsistency.Default && !KnowsLeader) || server.IsLoading;
 
     public TimeSpan? CacheAge(bool isReused) => isReused ? TimeSpan.Zero : null;
 }

@@ -67,6 +67,17 @@ internal static partial class RuntimeLog
     [LoggerMessage(106, LogLevel.Information, "snapshot received: index={Index} from={From}")]
     public static partial void SnapshotReceived(ILogger logger, long index, string from);
 
+    [LoggerMessage(127, LogLevel.Warning, "a snapshot was sent in vain: the writes since then are more than the log keeps, so it is sent "
+        + "again. The follower's network or disk is too slow for the rate of writes: id={Id} address={Address}")]
+    public static partial void SnapshotInVain(ILogger logger, string id, string address);
+
+    [LoggerMessage(128, LogLevel.Information, "the old state is released to make room for the leader's snapshot, requests wait until it "
+        + "is loaded: bytes={Bytes}")]
+    public static partial void StateReleased(ILogger logger, long bytes);
+
+    [LoggerMessage(129, LogLevel.Warning, "a slow request still holds the old state, so the leader's snapshot may lack memory")]
+    public static partial void StateStillRead(ILogger logger);
+
     [LoggerMessage(107, LogLevel.Warning, "failed to send snapshot: to={To} error={Error}")]
     public static partial void SnapshotNotSent(ILogger logger, string to, string error);
 }

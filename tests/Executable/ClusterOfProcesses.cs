@@ -53,7 +53,7 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
     }
 
     /// <summary>Starts an agent, for the first time or again on what it has left.</summary>
-    public void Start(int number)
+    public void Start(int number, params (string Name, string Value)[] environment)
     {
         string address = $"{Prefix}.{number + 1}";
         string known = Network is null ? Prefix : _relayed;
@@ -71,7 +71,9 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
         if (Agents[number] is { } before)
             _ended.Add(before);
         string[] flags = number < Servers ? ["-server", "-bootstrap-expect=3", .. common, .. _settings] : [.. common, .. _ofClients];
-        Agents[number] = Program is null ? AgentProcess.LaunchAgent(address, flags) : AgentProcess.LaunchRelease(Program, address, flags);
+        Agents[number] = Program is null
+            ? AgentProcess.LaunchAgent(address, flags, environment)
+            : AgentProcess.LaunchRelease(Program, address, flags);
         if (Token is not null)
             Agents[number].Http.DefaultRequestHeaders.Add("X-Consul-Token", Token);
     }

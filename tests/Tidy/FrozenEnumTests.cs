@@ -19,7 +19,7 @@ public class FrozenEnumTests
     [Fact]
     public void What_servers_say_of_their_disks_keeps_its_values()
     {
-        Assert.Equal("None=0 Recovering=1 NotAdvancing=2 SnapshotsFail=4", Values<Core.Consensus.ServerFaults>());
+        Assert.Equal("None=0 Recovering=1 NotAdvancing=2 SnapshotsFail=4 FarBehind=8", Values<Core.Consensus.ServerFaults>());
         Assert.Equal("Unknown=0 None=1 Lost=2 CaughtUp=3", Values<Core.Consensus.DiskVerdict>());
         Assert.Equal("None=0 LostData=1 DroppedWrite=2 Snapshot=4", Values<Core.Doctor.DiskDamage>());
     }

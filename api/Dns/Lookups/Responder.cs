@@ -262,7 +262,8 @@ public sealed class Responder
     private async Task ForgetLaterAsync()
     {
         _keepsState = true;
-        await Task.Delay(s_cacheTime, TimeProvider.System).ConfigureAwait(false);
+        await _backend.State.NextRelease().WaitAsync(s_cacheTime, TimeProvider.System)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         ForgetState();
     }
 
@@ -296,6 +297,12 @@ public sealed class Responder
         }
 
         bool needsState = _question.Parts is not { Zone: ZoneKind.Catalog, Kind: NameKind.Invalid or NameKind.Address };
+        if ((needsState || IsAboutDomain) && _backend.State.IsLoading())
+        {
+            _reply.Fail(ResponseCode.ServerFailure);
+            return;
+        }
+
         if (needsState && gathered.Fresh is null && MustAskLeader(settings) && !TryUseLastKnown(scope, gathered.IsLeaderSilent))
             return;
 

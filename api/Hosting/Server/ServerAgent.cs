@@ -17,6 +17,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
+using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Changes;
@@ -48,6 +49,7 @@ internal sealed class ServerAgent : IDatacenter
     private readonly DatacenterForwarder _forwarder;
     private readonly HttpMeters _meters;
     private readonly RecentChanges _changes;
+    private readonly ChangeSignal _released = new();
     private readonly DiskTimes _disks;
     private readonly ServerDirectory _directory;
     private readonly MoveControl _move;
@@ -67,6 +69,9 @@ internal sealed class ServerAgent : IDatacenter
         pools.OnWanMember = _federation.OnWanMember;
         _duties = new ServerDuties(context, server, directory, calls, pools, _federation, callee);
         _changes = new RecentChanges(server, context.Time);
+        server.StateReleased += _changes.ForgetState;
+        server.StateReleased += () => tokens.InState?.ForgetState();
+        server.StateReleased += _released.Raise;
         _leadership = new LeadershipWatch(context, server, directory, pools, _duties.Leader, _changes);
         _loss = new LeaderLoss(server, context.Config.Raft.RpcHoldTimeout, context.Time);
         callee.Serve(ServerMethod.Leader, _loss.AnswerAsync);
@@ -122,7 +127,7 @@ internal sealed class ServerAgent : IDatacenter
         var tokens = new ServerTokens(context, () => server.Root);
         var callee = new ServerRpcHandler(server, tokens.InState, tokens.Callers, context.Meter) { Syncs = syncs, Commits = commits, AskPrimary = context.Config.IsPrimary ? null : tokens.AskPrimaryAsync };
         if (context.Config.Enrollment is { AllowsAutoEncrypt: true } or { AllowsAutoConfig: true })
-            certificates.Rpc.AgentAuthority = () => server.Root.CertificateAuthority;
+            certificates.Rpc.AgentAuthority = () => server.Authority;
         var port = new ServerPort(context, identity, callee, certificates);
         pools = GossipPools.OfServer(context, server.ClusterId);
         pools.Verified = new VerifiedServers(server, context.Config.NodeName, () => pools.Lan.Loop.Servers,
@@ -293,6 +298,8 @@ internal sealed class ServerAgent : IDatacenter
         Failover = _federation.Failover,
         SinceLeader = () => _server.SinceLeaderContact,
         HasHadLeader = () => _server.HasHadLeader,
+        IsLoading = () => _server.IsLoading,
+        NextRelease = () => _released.Next,
         IsFresh = () => _server.IsFresh,
         ReadFreshAsync = cancellation => _server.ReadAsync(ReadConsistency.Default, cancellation),
     };

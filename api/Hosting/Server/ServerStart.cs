@@ -54,7 +54,7 @@ internal static class ServerStart
     public static RaftOptions RaftOf(AgentConfig config)
     {
         double ms = Math.Max(config.Raft.ElectionTimeout.TotalMilliseconds, 5000);
-        return new RaftOptions
+        var options = new RaftOptions
         {
             ElectionTimeoutMs = (int)(ms * 0.12),
             LeaseMs = (int)(ms * LeaseShare),
@@ -63,10 +63,13 @@ internal static class ServerStart
             PreVote = !config.Raft.PreVoteDisabled,
             LongestLeaseMs = (int)(RaftSettings.MaxMultiplier * 1000 * LeaseShare),
         };
+        return config.Raft.HasTrailingLogs ? options with { TrailingBytes = long.MaxValue } : options;
     }
 
     /// <summary>Returns the conditions for taking snapshots.</summary>
-    public static SnapshotOptions SnapshotsOf(AgentConfig config) => new(config.Raft.SnapshotThreshold, (long)config.Raft.SnapshotInterval.TotalMilliseconds);
+    public static SnapshotOptions SnapshotsOf(AgentConfig config) => new(
+        config.Raft.HasSnapshotThreshold ? config.Raft.SnapshotThreshold : null,
+        config.Raft.HasSnapshotInterval ? (long)config.Raft.SnapshotInterval.TotalMilliseconds : null);
 
     private static ServerRuntime Start(AgentContext context, ServerStores stores, IRpcClient calls, ServerOptions options)
     {

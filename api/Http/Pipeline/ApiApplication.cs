@@ -187,9 +187,18 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
         if (method == "GET" && request.ContentLength > 0)
             HttpLog.BodyIgnored(services.Log, request.LoggedPath);
         request.BeginMeasuring(route);
+        // The state also has the tokens.
+        if (services.IsLoading && (route.Rules.IsLimited || (services.Callers is not null && !route.Rules.IsPublic)))
+            return RunWhenLoadedAsync(request, route);
         return EventLoop.Current is null || route.Rules.IsQuick?.Invoke(request) == true
             ? route.AnswerAsync(request)
             : RunOnPoolAsync(request, route);
+    }
+
+    private async ValueTask RunWhenLoadedAsync(ApiRequest request, Route route)
+    {
+        await services.Runtime.WaitUntilLoadedAsync(request.Aborted).ConfigureAwait(false);
+        await RunOnPoolAsync(request, route).ConfigureAwait(false);
     }
 
     private static async ValueTask RunOnPoolAsync(ApiRequest request, Route route)

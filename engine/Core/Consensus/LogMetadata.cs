@@ -6,6 +6,9 @@ namespace Praetor.Core.Consensus;
 /// </summary>
 public sealed class LogMetadata
 {
+    /// <summary>What an entry takes on disk beside its payload.</summary>
+    public const int EntryHeaderBytes = 13;
+
     private readonly List<(long First, long Term)> _runs = [];
     private int[] _sizes = new int[256];
     private int _head;
@@ -120,6 +123,18 @@ public sealed class LogMetadata
             last++;
         }
 
+        return last;
+    }
+
+    /// <summary>
+    /// The lowest index, at least <paramref name="floor"/>, after which the entries through <paramref name="last"/> take at most
+    /// <paramref name="maxBytes"/> on disk.
+    /// </summary>
+    public long BaseWithin(long floor, long last, long maxBytes)
+    {
+        floor = Math.Max(floor, BaseIndex);
+        while (last > floor && (maxBytes -= EntryHeaderBytes + SizeAt(last)) >= 0)
+            last--;
         return last;
     }
 

@@ -28,6 +28,12 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     private long _lostThrough;
     private long _watchedMatch;
     private long _advancedMs = nowMs;
+    private long _snapshotIndex;
+    private bool _isFarBehind;
+
+    // An earlier end of the leader's log, and its time. The time that the follower needs to get there is its lag.
+    private long _markIndex = next - 1;
+    private long _markMs = nowMs;
 
     public string Id { get; } = id;
 
@@ -37,6 +43,12 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
 
     /// <summary>The follower's log is durable and matches this one up to this index.</summary>
     public long Match { get; private set; }
+
+    /// <summary>The follower needs the entries after this index, as far as the leader knows. A snapshot on its way counts.</summary>
+    public long ContinuesAfter => Math.Max(Match, _snapshotIndex);
+
+    /// <summary>True from the arrival of a snapshot until the follower has caught up.</summary>
+    public bool IsAfterSnapshot { get; private set; }
 
     /// <summary>The leader's heartbeat round when <see cref="Match"/> last rose.</summary>
     public long MatchRound { get; private set; }
@@ -121,16 +133,26 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
         (Match, RecoveryRound, RecoveryIndex) = (0, round, lastIndex);
     }
 
-    /// <summary>Called regularly, to find a follower that answers but stores nothing.</summary>
-    public void Watch(long lastIndex, long nowMs)
+    /// <summary>Called regularly, to find a follower that answers but stores nothing, or too little.</summary>
+    public void Watch(long lastIndex, long nowMs, int caughtUpLagMs)
     {
         if (Match >= lastIndex || Match > _watchedMatch)
             _advancedMs = nowMs;
         _watchedMatch = Match;
+        if (Match < _markIndex)
+        {
+            _isFarBehind |= nowMs - _markMs >= Raft.FarBehindMs;
+            return;
+        }
+
+        if (Match >= lastIndex || (Match >= _snapshotIndex && nowMs - _markMs < caughtUpLagMs))
+            _isFarBehind = IsAfterSnapshot = false;
+        (_markIndex, _markMs) = (lastIndex, nowMs);
     }
 
     public ServerFaults FaultsAt(long nowMs) => _reported
         | (HasLostEntries ? ServerFaults.Recovering : ServerFaults.None)
+        | (_isFarBehind ? ServerFaults.FarBehind : ServerFaults.None)
         | (nowMs - _advancedMs >= Raft.NoProgressMs ? ServerFaults.NotAdvancing : ServerFaults.None);
 
     /// <summary>Records that the follower's log matches up to an index.</summary>
@@ -146,7 +168,8 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
         if (State == PeerState.Probe)
         {
             State = PeerState.Replicate;
-            Next = Match + 1;
+            // The answer to a heartbeat from before a snapshot's arrival must not cause another snapshot.
+            Next = ContinuesAfter + 1;
         }
 
         Next = Math.Min(Math.Max(Next, Match + 1), lastIndex + 1);
@@ -159,13 +182,23 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
         IsProbing = false;
         _inFlight.Clear();
         Next = Math.Max(next, Match + 1);
+        if (Next <= _snapshotIndex)
+            _snapshotIndex = 0;
+    }
+
+    /// <summary>True, once, if the log has dropped entries that the follower needs to catch up from its snapshot.</summary>
+    public bool TakeVainSnapshot(long baseIndex)
+    {
+        bool wasInVain = IsAfterSnapshot && _snapshotIndex > 0 && ContinuesAfter < baseIndex;
+        IsAfterSnapshot = false;
+        return wasInVain;
     }
 
     /// <summary>
     /// Starts a snapshot, because the log no longer has the entries that the follower needs. False during the pause after a failed
     /// snapshot; the follower then only gets probes.
     /// </summary>
-    public bool TryBeginSnapshot(long nowMs)
+    public bool TryBeginSnapshot(long index, long nowMs)
     {
         if (nowMs < _snapshotDueMs)
         {
@@ -175,6 +208,7 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
         }
 
         State = PeerState.Snapshot;
+        _snapshotIndex = index;
         _inFlight.Clear();
         return true;
     }
@@ -193,7 +227,8 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     /// </summary>
     public void SnapshotEnded(long index, bool isOk, long nowMs, int firstPauseMs)
     {
-        Probe(isOk ? index + 1 : Match + 1);
+        (_snapshotIndex, IsAfterSnapshot) = (isOk ? index : 0, isOk);
+        Probe(ContinuesAfter + 1);
         IsProbing = !isOk;
         _snapshotFailures = isOk ? 0 : _snapshotFailures + 1;
         var backoff = new Backoff(TimeSpan.FromMilliseconds(firstPauseMs), s_longestSnapshotPause);

@@ -135,27 +135,12 @@ public sealed partial class Raft
         }, effects);
     }
 
-    private void OnSnapshotPersisted(long index, RaftEffects effects)
-    {
-        long through = Math.Min(index - _options.TrailingEntries, _log.LastIndex);
-        if (through <= _log.BaseIndex)
-            return;
-        effects.CompactThrough = through;
-        Compact(through);
-    }
-
-    private void Compact(long through)
-    {
-        _log.CompactThrough(through);
-        while (_configurations.Count > 1 && _configurations[1].Index <= through)
-            _configurations.RemoveAt(0);
-    }
-
     /// <summary>Replaces the log with a leader's snapshot, unless the log continues after it (Raft section 7).</summary>
     private void OnSnapshotReceived(long index, long term, ClusterConfiguration servers, RaftEffects effects)
     {
         if (index <= CommitIndex)
             return;
+        _snapshotIndex = index;
         if (_log.TermAt(index) == term)
         {
             Compact(index);

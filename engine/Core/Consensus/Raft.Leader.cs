@@ -81,7 +81,7 @@ public sealed partial class Raft
         }
 
         foreach (PeerProgress peer in _peers)
-            peer.Watch(_log.LastIndex, _nowMs);
+            peer.Watch(_log.LastIndex, _nowMs, _options.ElectionTimeoutMs);
         TransferTick(effects);
         if (_nowMs >= _heartbeatDueMs)
             BeginHeartbeats();
@@ -115,7 +115,7 @@ public sealed partial class Raft
                 peer.IsProbing = false;
             // The log no longer has the entry sent last, so no acknowledgement will arrive.
             if (isRound && peer.State == PeerState.Replicate && _log.TermAt(peer.Next - 1) < 0)
-                peer.Probe(peer.Match + 1);
+                peer.Probe(peer.ContinuesAfter + 1);
             bool sent = SendEntries(peer, effects);
             if (!sent && (isRound || (peer.CommitSent < CommitIndex && peer.State == PeerState.Replicate)))
                 SendHeartbeat(peer, effects);
@@ -138,7 +138,9 @@ public sealed partial class Raft
         {
             if (_log.TermAt(peer.Next - 1) < 0)
             {
-                if (peer.TryBeginSnapshot(_nowMs))
+                if (peer.TakeVainSnapshot(_log.BaseIndex))
+                    effects.VainSnapshots.Add(peer.Id);
+                if (peer.TryBeginSnapshot(_snapshotIndex, _nowMs))
                     effects.Snapshots.Add(peer.Id);
                 break;
             }

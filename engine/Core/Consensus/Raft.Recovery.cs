@@ -9,6 +9,9 @@ public sealed partial class Raft
     /// <summary>Time without progress after which a server is unhealthy. No pause of a busy machine is this long.</summary>
     public const int NoProgressMs = 5000;
 
+    /// <summary>A follower that lacks entries of this age is far behind.</summary>
+    public const int FarBehindMs = 10_000;
+
     /// <summary>Faults that only the shell sees. The leader receives them with each answer.</summary>
     public ServerFaults ShellFaults { get; set; }
 

@@ -99,7 +99,7 @@ public sealed partial class Raft
         if (Servers.Servers.Count == 0)
             _hardState = _hardState with { IsRecovering = true };
         _durableIndex = _log.LastIndex;
-        CommitIndex = start.SnapshotIndex;
+        CommitIndex = _snapshotIndex = start.SnapshotIndex;
         _nowMs = nowMs;
         // Before the restart it may have promised a leader not to vote, so it waits out the longest lease.
         _leaderContactMs = nowMs;
@@ -184,7 +184,7 @@ public sealed partial class Raft
                 OnPersisted(happened.Number, effects);
                 break;
             case RaftEventKind.SnapshotPersisted:
-                OnSnapshotPersisted(happened.Number, effects);
+                OnSnapshotPersisted(happened.Number, happened.Bytes, effects);
                 break;
             case RaftEventKind.SnapshotReceived:
                 OnSnapshotReceived(happened.Number, happened.Term, happened.Servers!, effects);
@@ -215,6 +215,7 @@ public sealed partial class Raft
     {
         if (Role == RaftRole.Leader)
             Replicate(effects);
+        CompactIfCaughtUp(effects);
         effects.NextTickMs = NextTickMs();
     }
 

@@ -56,6 +56,9 @@ public sealed class RaftEffects
     /// <summary>Servers that need a snapshot. Report the end of each with <see cref="RaftEvent.SnapshotSent"/>.</summary>
     public List<string> Snapshots { get; } = [];
 
+    /// <summary>Servers that got a snapshot in vain, because the log no longer has the entries after it. For the log.</summary>
+    public List<string> VainSnapshots { get; } = [];
+
     /// <summary>Reads that may be served.</summary>
     public List<ReadyRead> Reads { get; } = [];
 
@@ -105,6 +108,7 @@ public sealed class RaftEffects
         Entries.Clear();
         Messages.Clear();
         Snapshots.Clear();
+        VainSnapshots.Clear();
         Reads.Clear();
         ReadsLost = false;
         Refused = ProposalRefusal.None;

@@ -51,6 +51,9 @@ public readonly record struct RaftEvent(RaftEventKind Kind, long NowMs)
     /// <summary>SnapshotReceived: term of the last index.</summary>
     public long Term { get; init; }
 
+    /// <summary>SnapshotPersisted: size of the snapshot.</summary>
+    public long Bytes { get; init; }
+
     /// <summary>Propose: payload sizes in bytes, valid only during the step.</summary>
     public ReadOnlyMemory<int> Sizes { get; init; }
 
@@ -79,7 +82,8 @@ public readonly record struct RaftEvent(RaftEventKind Kind, long NowMs)
     public static RaftEvent Persisted(long nowMs, long write) => new(RaftEventKind.Persisted, nowMs) { Number = write };
 
     /// <summary>A snapshot of this server's state is durable.</summary>
-    public static RaftEvent SnapshotPersisted(long nowMs, long index) => new(RaftEventKind.SnapshotPersisted, nowMs) { Number = index };
+    public static RaftEvent SnapshotPersisted(long nowMs, long index, long bytes = 0) =>
+        new(RaftEventKind.SnapshotPersisted, nowMs) { Number = index, Bytes = bytes };
 
     /// <summary>A snapshot received from the leader is durable.</summary>
     public static RaftEvent SnapshotReceived(long nowMs, long index, long term, ClusterConfiguration servers) =>

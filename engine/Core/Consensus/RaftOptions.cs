@@ -14,4 +14,11 @@ namespace Praetor.Core.Consensus;
 /// <param name="LongestLeaseMs">After its start a server does not vote for this long. Before the restart it may have promised this much
 /// under other options.</param>
 public sealed record RaftOptions(int ElectionTimeoutMs = 600, int LeaseMs = 500, int HeartbeatMs = 100, long TrailingEntries = 10_240, int MaxAppendBytes = 512 * 1024,
-    int MaxInFlight = 8, int DiskStallMs = 2000, bool PreVote = true, int LongestLeaseMs = 0);
+    int MaxInFlight = 8, int DiskStallMs = 2000, bool PreVote = true, int LongestLeaseMs = 0)
+{
+    /// <summary>Most bytes of the <see cref="TrailingEntries"/>.</summary>
+    public long TrailingBytes { get; init; } = 8 << 20;
+
+    /// <summary>For a follower that catches up, a leader keeps as many bytes of entries as its snapshot has, and this many more.</summary>
+    public long CatchUpBytes { get; init; } = 64 << 20;
+}

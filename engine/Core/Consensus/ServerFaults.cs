@@ -15,6 +15,9 @@ public enum ServerFaults : byte
 
     /// <summary>Its last snapshot failed.</summary>
     SnapshotsFail = 4,
+
+    /// <summary>It has lacked entries for <see cref="Raft.FarBehindMs"/>, and has not caught up since. Only a leader sees this.</summary>
+    FarBehind = 8,
 }
 
 /// <summary>The faults of the server with this id.</summary>

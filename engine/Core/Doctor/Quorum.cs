@@ -196,6 +196,16 @@ internal sealed class Quorum
                 found.Add(spare <= 0, Topics.Quorum, servers, $"{text}: {Labels(servers)}. {outlook}", remedy);
         }
 
+        List<SeenAgent> behind = _servers.FindAll(server => server.HasAnswered && Has(server, ServerFaults.FarBehind)
+            && !cutOff.Contains(server) && !(faulty.Contains(server) && Has(server, ServerFaults.NotAdvancing)));
+        if (behind.Count > 0)
+        {
+            found.Add(spare <= 0 && behind.Exists(_voters.Contains), Topics.Quorum, behind,
+                $"Far behind the leader: {Labels(behind)}. {outlook}",
+                "Wait if it is new or was down: it receives the state, and then the writes since. If this lasts, or the leader logs "
+                + "snapshots sent in vain, its network or disk is too slow for the rate of writes.");
+        }
+
         // Autopilot removes a dead server, after which none is missing. A new one that does not vote yet will fill the gap.
         int peers = Newest!.Report!.Peers.Count;
         if (_missing.Count == 0 && (peers == 2 || peers < Expected()))

@@ -1,9 +1,10 @@
 namespace Praetor.Core.Mvcc;
 
-/// <summary>Limits for keeping old versions. A version is dropped when it exceeds either of them.</summary>
+/// <summary>Limits for keeping old versions. A version is dropped when it exceeds any of them.</summary>
 /// <param name="MaxIndexes">Maximum distance to the newest root, in log indexes.</param>
 /// <param name="MaxAgeMs">Maximum time since the version was superseded, in milliseconds.</param>
-public sealed record HistoryOptions(long MaxIndexes = 1024, long MaxAgeMs = 300_000);
+/// <param name="MaxBytes">Maximum bytes of log entries since the version was superseded.</param>
+public sealed record HistoryOptions(long MaxIndexes = 1024, long MaxAgeMs = 300_000, long MaxBytes = 16 << 20);
 
 /// <summary>
 /// Keeps the newest roots and reports which record versions are no longer reachable. Owned by the apply loop. Other threads may read the
@@ -16,17 +17,29 @@ public sealed class HistoryWindow<TRoot>(HistoryOptions options) where TRoot : c
     private readonly Lock _gate = new();
     private readonly Lock _pinGate = new();
     private readonly List<long> _pins = [];
+    private long _logBytes;
 
-    private readonly record struct Kept(TRoot? Root, long Index, long SupersededAtMs, long[] Superseded);
+    private readonly record struct Kept(TRoot? Root, long Index, long SupersededAtMs, long[] Superseded, long LogBytes);
 
     /// <summary>Number of kept roots, including the newest.</summary>
     public int Count => _kept.Count;
 
     /// <summary>Adds the newest root, and the versions that it no longer uses but its predecessor did.</summary>
-    public void Add(TRoot root, long index, IReadOnlyList<long> superseded, long nowMs)
+    public void Add(TRoot root, long index, IReadOnlyList<long> superseded, long nowMs, long logBytes = 0)
     {
         lock (_gate)
-            _kept.Enqueue(new Kept(root, index, nowMs, [.. superseded]));
+            _kept.Enqueue(new Kept(root, index, nowMs, [.. superseded], _logBytes += logBytes));
+    }
+
+    /// <summary>
+    /// Lets go of all roots, and reports their versions at once unless they are pinned. <see cref="Roots"/> is empty until the next root.
+    /// </summary>
+    public void Release(long nextIndex, IReadOnlyList<long> superseded, long nowMs, List<long> free)
+    {
+        lock (_gate)
+            _kept.Enqueue(new Kept(null, nextIndex, nowMs, [.. superseded], _logBytes));
+        ForgetOldRoots();
+        Trim(long.MaxValue, nowMs, free);
     }
 
     /// <summary>The kept roots, oldest first. Any thread.</summary>
@@ -75,7 +88,8 @@ public sealed class HistoryWindow<TRoot>(HistoryOptions options) where TRoot : c
             walk.MoveNext();
             walk.MoveNext();
             Kept successor = walk.Current;
-            bool tooOld = newestIndex - _kept.Peek().Index > options.MaxIndexes || nowMs - successor.SupersededAtMs > options.MaxAgeMs;
+            bool tooOld = newestIndex - _kept.Peek().Index > options.MaxIndexes || nowMs - successor.SupersededAtMs > options.MaxAgeMs
+                || _logBytes - successor.LogBytes > options.MaxBytes;
             if (!tooOld)
                 return;
             _kept.Dequeue();
@@ -90,7 +104,7 @@ public sealed class HistoryWindow<TRoot>(HistoryOptions options) where TRoot : c
     {
         lock (_pinGate)
             _pins.Add(index);
-        return new Release(this, index);
+        return new Pinned(this, index);
     }
 
     private long LowestPin()
@@ -99,7 +113,7 @@ public sealed class HistoryWindow<TRoot>(HistoryOptions options) where TRoot : c
             return _pins.Count == 0 ? long.MaxValue : _pins.Min();
     }
 
-    private sealed class Release(HistoryWindow<TRoot> window, long index) : IDisposable
+    private sealed class Pinned(HistoryWindow<TRoot> window, long index) : IDisposable
     {
         private bool _released;
 

@@ -24,6 +24,9 @@ public interface ISnapshotSource : IDisposable
 
     /// <summary>The state's bytes as they were written.</summary>
     Stream Body { get; }
+
+    /// <summary>Length of <see cref="Body"/>.</summary>
+    long Bytes { get; }
 }
 
 /// <summary>Durable snapshots of the state machine. One writer at a time.</summary>

@@ -82,7 +82,6 @@ public sealed class StateMachine(IRecordHeap heap)
     /// <exception cref="InvalidDataException">The snapshot is malformed. The state is unchanged.</exception>
     public void Restore(Stream input, ChangeSet changes)
     {
-        changes.Clear();
         StateRoot before = Root;
         var restored = new StateBatch(StateRoot.Empty, heap, _versions, new ChangeSet(onTrial: true));
         try
@@ -95,6 +94,19 @@ public sealed class StateMachine(IRecordHeap heap)
             throw;
         }
 
+        Replaced(before, changes);
+    }
+
+    /// <summary>Empties the state, to make room for <see cref="Restore"/>.</summary>
+    public void Release(ChangeSet changes)
+    {
+        Replaced(Root, changes);
+        Root = StateRoot.Empty;
+    }
+
+    private static void Replaced(StateRoot before, ChangeSet changes)
+    {
+        changes.Clear();
         changes.Everything = true;
         changes.DroppedAll(before);
         if (before.Staged is { } staged)

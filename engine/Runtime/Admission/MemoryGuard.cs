@@ -24,6 +24,9 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     /// <summary>The collector needs this much, however small the heap is.</summary>
     private const int LeastFreeBytes = 16 << 20;
 
+    /// <summary>No state takes more memory for a byte of its snapshot.</summary>
+    private const int MostBytesPerStoredByte = 24;
+
     private readonly Lock _gate = new();
     private Task<long>? _collection;
     private long _liveBytes;
@@ -37,6 +40,10 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     // Not atomic: a lost update delays a look by one write.
     private int _bytesUntilLook;
     private long _seenBytes;
+
+    /// <summary>True if the state of a snapshot certainly fits beside all that the heap holds. A quarter stays free.</summary>
+    public static bool FitsSecondState(long snapshotBytes, long usedBytes, long limitBytes) =>
+        usedBytes + (snapshotBytes * MostBytesPerStoredByte) < limitBytes / 4 * 3;
 
     /// <summary>False if no write can lack memory. Called for every write.</summary>
     public bool MayBeShort(int commandBytes, int percent)

@@ -26,6 +26,12 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
     /// <summary>False if deletes that were admitted one by one may exhaust the heap when they are applied together.</summary>
     internal bool FitsAnyBatch(StateRoot root) => limits().MemoryPercent == 0 || _memory.FitsAnyDelete(root);
 
+    /// <inheritdoc cref="MemoryGuard.FitsSecondState"/>
+    internal bool FitsSecondState(long snapshotBytes) => MemoryGuard.FitsSecondState(snapshotBytes, heap.UsedBytes, heap.LimitBytes);
+
+    /// <inheritdoc cref="IManagedHeap.CollectAsync"/>
+    internal Task CollectAsync() => heap.CollectAsync();
+
     /// <summary>Returns why a command is refused, or null. Far from all limits it completes at once and allocates nothing.</summary>
     /// <param name="command">The command.</param>
     /// <param name="root">The newest state.</param>

@@ -58,6 +58,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     private readonly Dictionary<string, long> _sessions = [];
     private long _startedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
     private StateRoot? _seen;
+    private bool _hasBegun;
     private volatile Lazy<RecentChange[]> _past = PastOf(server, time, long.MaxValue, DateTime.MaxValue);
     private long _lastId;
     private long _bytes;
@@ -123,11 +124,12 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         }
 
         if (isElected)
-            Take([new StateChange(ChangedThing.Node, name, "election", "", "became the leader", server.Root.Index)]);
+            Take([new StateChange(ChangedThing.Node, name, "election", "", "became the leader", server.AppliedIndex)]);
     }
 
     /// <summary>Notes that a server has left the cluster configuration: by autopilot, by an operator or by itself.</summary>
-    public void OnServerRemoved(string name) => Take([new StateChange(ChangedThing.Node, name, "raft", "", "removed from the servers", server.Root.Index)]);
+    public void OnServerRemoved(string name) =>
+        Take([new StateChange(ChangedThing.Node, name, "raft", "", "removed from the servers", server.AppliedIndex)]);
 
     /// <summary>Returns the changes after an id, the newest first.</summary>
     public IReadOnlyList<RecentChange> After(long id)
@@ -157,19 +159,34 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         WatchTicket[] others = [.. s_topics.Skip(1).Select(topic => server.Watches.Register(topic, first))];
         try
         {
-            await CatchUpAsync(cancellation).ConfigureAwait(false);
             while (true)
             {
+                await CatchUpAsync(cancellation).ConfigureAwait(false);
                 await first.WaitAsync(Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
                 cancellation.ThrowIfCancellationRequested();
                 await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false);
-                Follow(server.Root);
+                if (server.LoadedRoot is { } root)
+                    Follow(root);
             }
         }
         finally
         {
             foreach (WatchTicket ticket in others)
                 ticket.Dispose();
+        }
+    }
+
+    /// <summary>Lets go of the state that it compares with. It begins again with the next current one, as after a start.</summary>
+    public void ForgetState()
+    {
+        lock (_comparing)
+        {
+            _seen = null;
+            lock (_gate)
+            {
+                _since.Clear();
+                _sessions.Clear();
+            }
         }
     }
 
@@ -210,7 +227,9 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
             {
                 StateRoot current = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
                 Volatile.Write(ref _startedMs, time.GetUtcNow().ToUnixTimeMilliseconds());
-                _past = PastOf(server, time, current.ClientIndex, DateTime.MaxValue);
+                if (!_hasBegun)
+                    _past = PastOf(server, time, current.ClientIndex, DateTime.MaxValue);
+                _hasBegun = true;
                 lock (_comparing)
                     _seen = current;
             }

@@ -91,15 +91,27 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
 
     /// <inheritdoc/>
     public Task TakeStreamAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream reply, CancellationToken cancellation) =>
-        method is ServerMethod.HttpStream or ServerMethod.CopyKeys
-            ? (method == ServerMethod.CopyKeys ? KeyStream : HttpStream) is { } answer ? answer(header, body, reply, cancellation) : throw new ServerErrorException((byte)ServerError.NotLeader, "the server is starting")
-            : server.TakeStreamAsync(from, method, header, body, reply, cancellation);
+        method switch
+        {
+            not (ServerMethod.HttpStream or ServerMethod.CopyKeys) =>
+                server.TakeStreamAsync(from, method, header, body, reply, cancellation),
+            _ when server.IsLoading => throw Loading(),
+            _ => (method == ServerMethod.CopyKeys ? KeyStream : HttpStream)?.Invoke(header, body, reply, cancellation)
+                ?? throw new ServerErrorException((byte)ServerError.NotLeader, "the server is starting"),
+        };
+
+    /// <summary>The caller tries another server.</summary>
+    private static ServerErrorException Loading() => new((byte)ServerError.NotLeader, "the server is loading a snapshot");
 
     /// <summary>After a restart without a quorum. What an agent has kept is newer, and another server may be ready.</summary>
     private bool HasNoState => !server.HasHadLeader && server.LeaderId is null;
 
     private ValueTask<ReadOnlyMemory<byte>> DispatchAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation) => method switch
     {
+        ServerMethod.ReadNode or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.ResolveToken or ServerMethod.Http
+            or ServerMethod.Dns or ServerMethod.Views or ServerMethod.Doctor or ServerMethod.Replicate or ServerMethod.CopyKeys
+            or ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.AutoEncrypt
+            or ServerMethod.AutoConfig when server.IsLoading => throw Loading(),
         ServerMethod.ReadNode or ServerMethod.Write => UseCatalogAsync(new TokenCall("", method, request), cancellation),
         ServerMethod.WithToken => UseCatalogAsync(TokenCall.Decode(request), cancellation),
         ServerMethod.ResolveToken => ResolveAsync(TokenQuestion.Decode(request.Span), cancellation),

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Praetor.Core.Consensus;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
@@ -27,6 +28,9 @@ internal sealed class ApplyLoop : LoopThread
     /// <summary>Number of deleted keys between two looks at the heap.</summary>
     private const int DeletesPerLook = 256;
 
+    /// <summary>Longest wait for the readers of a released state. A stalled client must not keep the server behind.</summary>
+    private static readonly TimeSpan s_readersPatience = TimeSpan.FromSeconds(20);
+
     private readonly IRaftLog _log;
     private readonly IRecordHeap _heap;
     private readonly StateMachine _state;
@@ -48,7 +52,6 @@ internal sealed class ApplyLoop : LoopThread
     private long _appliedAt;
     private long _deletedKeys;
     private bool _isReportDue;
-    private StateRoot _root;
 
     public ApplyLoop(IRaftLog log, IRecordHeap heap, ISnapshotStore snapshots, StateMachine state, WatchHub watches, TimeProvider time,
         HistoryOptions history, Action<AppliedBatch> onApplied, Action<ChangeSet> onChanged, Action<Exception> onDeath)
@@ -64,9 +67,9 @@ internal sealed class ApplyLoop : LoopThread
         _onApplied = onApplied;
         _onChanged = onChanged;
         _onCommand = OnCommand;
-        _root = state.Root;
-        _queue = new ApplyQueue<Proposal>(_root.Index);
-        _history.Add(new KvEpoch(_root, null), _root.Index, [], NowMs);
+        Published = new PublishedState(state.Root);
+        _queue = new ApplyQueue<Proposal>(AppliedIndex);
+        _history.Add(new KvEpoch(state.Root, null), AppliedIndex, [], NowMs);
     }
 
     /// <summary>Wakes the duties.</summary>
@@ -84,8 +87,22 @@ internal sealed class ApplyLoop : LoopThread
     /// <summary>Entries of traced writes. Optional; set before the start.</summary>
     public TracedEntries? Traces { get; set; }
 
-    /// <summary>The newest published root.</summary>
-    public StateRoot Root => Volatile.Read(ref _root);
+    /// <summary>Called before a leader's snapshot is loaded.</summary>
+    public required Action Restoring { get; init; }
+
+    /// <summary>Called after the state was released, with the size of the snapshot. Must not block.</summary>
+    public required Action<long> Released { get; init; }
+
+    /// <summary>Called when the load begins although a reader still holds the released state.</summary>
+    public required Action StillRead { get; init; }
+
+    /// <summary>Called with the state of a leader's snapshot and its size, before the next batch.</summary>
+    public required Action<StateRoot, long> Restored { get; init; }
+
+    /// <summary>The newest root.</summary>
+    public PublishedState Published { get; }
+
+    private long AppliedIndex => Published.Index;
 
     /// <summary>Large values that are being read.</summary>
     public HeldValues Held { get; } = new();
@@ -93,7 +110,7 @@ internal sealed class ApplyLoop : LoopThread
     private long NowMs => (long)_time.GetElapsedTime(0).TotalMilliseconds;
 
     /// <summary>Old versions of keys, as far back as they are kept. Any thread.</summary>
-    public KvHistory History => new(_history.Roots);
+    public KvHistory History => new(_history.Roots is { Count: > 0 } roots ? roots : [new KvEpoch(Published.Root, null)]);
 
     /// <summary>Receives an entry that was added to the log, with its proposer. Entries arrive in index order.</summary>
     public void Stage(in LogEntry entry, Proposal? owner)
@@ -111,6 +128,13 @@ internal sealed class ApplyLoop : LoopThread
         lock (Gate)
             _queue.Commit(index);
         Wake();
+    }
+
+    /// <inheritdoc cref="ApplyQueue{TOwner}.Trim"/>
+    public void Trim(long durableIndex, long budgetBytes)
+    {
+        lock (Gate)
+            _queue.Trim(durableIndex, budgetBytes);
     }
 
     /// <inheritdoc cref="ApplyQueue{TOwner}.Unstage"/>
@@ -174,13 +198,13 @@ internal sealed class ApplyLoop : LoopThread
                     Apply((int)count);
                     break;
                 case ApplyStep.Replay:
-                    Replay(_root.Index + count);
+                    Replay(AppliedIndex + count);
                     break;
                 case ApplyStep.Restore:
                     RestoreSnapshot();
                     break;
                 case ApplyStep.None when !Stopping:
-                    _onApplied(new AppliedBatch(_root, LastTerm, Entries: 0, Bytes: 0));
+                    ReportBatch(entries: 0, bytes: 0);
                     break;
                 default:
                     return;
@@ -194,7 +218,7 @@ internal sealed class ApplyLoop : LoopThread
         lock (Gate)
         {
             Meters?.Raft.ApplyThread.Waits();
-            while (!_queue.IsAheadOf(_root.Index) && !Stopping && !_isReportDue)
+            while (!_queue.IsAheadOf(AppliedIndex) && !Stopping && !_isReportDue)
             {
                 if (_history.Count <= 1)
                 {
@@ -204,42 +228,103 @@ internal sealed class ApplyLoop : LoopThread
                 {
                     TrimHistory();
                     ForgetOldRootsIfShort();
+                    // Deleted values may have made a snapshot due.
+                    _isReportDue |= _freed.Count > 0;
                 }
             }
 
             Meters?.Raft.ApplyThread.Works();
             (count, _isReportDue) = (0, false);
-            if (Stopping || !_queue.IsAheadOf(_root.Index))
+            if (Stopping || !_queue.IsAheadOf(AppliedIndex))
                 return ApplyStep.None;
-            return _queue.Take(_root.Index, _batch, _owners, _passed, _lost, out count);
+            return _queue.Take(AppliedIndex, _batch, _owners, _passed, _lost, out count);
         }
     }
 
-    /// <summary>Loads a leader's snapshot. Old roots keep their records for the history window, as after any batch.</summary>
+    /// <summary>
+    /// Loads a leader's snapshot. If both states fit, old roots keep their records for the history window, as after any batch.
+    /// </summary>
     private void RestoreSnapshot()
     {
         long begun = Stopwatch.GetTimestamp();
+        Restoring();
         using (ISnapshotSource source = _snapshots.OpenLatest() ?? throw new InvalidDataException("the snapshot that was just stored is gone"))
         {
+            if (Admission is { } admission && !admission.FitsSecondState(source.Bytes))
+            {
+                List<WeakReference> old = Release(source.Meta.Index);
+                Released(source.Bytes);
+                WaitForReaders(old, admission);
+            }
+
             _state.Restore(source.Body, _changes);
             Servers = ClusterConfiguration.Decode(source.Meta.Configuration).After(Servers);
             LastTerm = source.Meta.Term;
             if (_state.Root.Index != source.Meta.Index)
                 throw new InvalidDataException($"snapshot {source.Meta.Index} holds the state of index {_state.Root.Index}");
+            Restored(_state.Root, source.Bytes);
         }
 
         Meters?.Restored(ServerMeters.Since(begun));
-        Publish();
-        _onApplied(new AppliedBatch(_root, LastTerm, Entries: 0, Bytes: 0));
+        Publish(logBytes: 0);
+        ReportBatch(entries: 0, bytes: 0);
     }
 
-    private void Publish()
+    /// <summary>Lets go of all roots and values, and returns what readers may hold. Not inlined, so that no frame keeps it.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private List<WeakReference> Release(long nextIndex)
+    {
+        StateRoot old = _state.Root;
+        // Older roots share a table with this one, unless it has changed since.
+        object?[] parts =
+            [old.Index > 0 ? old : null, old.Kv.Count > 0 ? old.Kv : null, old.Catalog.NodeCount > 0 ? old.Catalog : null];
+        Published.Release();
+        _state.Release(_changes);
+        _freed.Clear();
+        _history.Release(nextIndex, _changes.Superseded, NowMs, _freed);
+        FreeVersions();
+        return [.. parts.Select(static part => new WeakReference(part))];
+    }
+
+    /// <summary>Requests that have begun still read the old state. It runs in real time, as the collector does.</summary>
+    private void WaitForReaders(List<WeakReference> old, WriteAdmission admission)
+    {
+        long begun = Stopwatch.GetTimestamp();
+        for (int pauseMs = 20; old.Exists(static part => part.IsAlive); pauseMs = Math.Min(2 * pauseMs, 2000))
+        {
+            if (Stopwatch.GetElapsedTime(begun) > s_readersPatience)
+            {
+                StillRead();
+                return;
+            }
+
+            long paused = Stopwatch.GetTimestamp();
+            lock (Gate)
+            {
+                // Each commit wakes this thread.
+                while (!Stopping && Stopwatch.GetElapsedTime(paused).TotalMilliseconds < pauseMs)
+                    Sleep(20);
+                if (Stopping)
+                    return;
+            }
+
+            admission.CollectAsync().GetAwaiter().GetResult();
+        }
+    }
+
+    /// <summary>Not inlined, so that the frame of the loop keeps no root.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void ReportBatch(int entries, long bytes) => _onApplied(new AppliedBatch(_state.Root, LastTerm, entries, bytes));
+
+    private void Publish(long logBytes)
     {
         StateRoot root = _state.Root;
-        _history.Add(new KvEpoch(root, _changes.Everything ? null : _changes.KvChanges is { } writes ? [.. writes] : null) { Purges = _changes.KvPurges.Count == 0 ? [] : [.. _changes.KvPurges] }, root.Index, _changes.Superseded, NowMs);
-        if ((_deletedKeys += Math.Max(0, _root.Kv.Count - root.Kv.Count)) >= DeletesPerLook)
+        KvChange[]? writes = !_changes.Everything && _changes.KvChanges is { } known ? [.. known] : null;
+        var epoch = new KvEpoch(root, writes) { Purges = _changes.KvPurges.Count == 0 ? [] : [.. _changes.KvPurges] };
+        _history.Add(epoch, root.Index, _changes.Superseded, NowMs, logBytes);
+        if ((_deletedKeys += Math.Max(0, (Published.Loaded ?? root).Kv.Count - root.Kv.Count)) >= DeletesPerLook)
             ForgetOldRootsIfShort();
-        Volatile.Write(ref _root, root);
+        Published.Publish(root);
         _watches.Publish(_changes);
         Signals.Raise(root.FeatureLevel, Servers, _changes);
         _onChanged(_changes);
@@ -250,18 +335,18 @@ internal sealed class ApplyLoop : LoopThread
     /// </summary>
     private void Replay(long through)
     {
-        IReadOnlyList<LogEntry> entries = _log.Read(_root.Index + 1, MaxReplayBytes);
-        if (entries.Count == 0 || entries[0].Index != _root.Index + 1)
+        IReadOnlyList<LogEntry> entries = _log.Read(AppliedIndex + 1, MaxReplayBytes);
+        if (entries.Count == 0 || entries[0].Index != AppliedIndex + 1)
         {
             if (!IsRestoreDue())
-                throw new InvalidDataException($"log entry {_root.Index + 1} is missing");
+                throw new InvalidDataException($"log entry {AppliedIndex + 1} is missing");
             return;
         }
 
         for (int from = 0; from < entries.Count && entries[from].Index <= through;)
         {
             // A batch frees nothing before its end.
-            int most = Admission?.FitsAnyBatch(_root) == false ? 1 : MaxBatch;
+            int most = Admission?.FitsAnyBatch(_state.Root) == false ? 1 : MaxBatch;
             int count = 0;
             while (count < most && from < entries.Count && entries[from].Index <= through)
                 _batch[count++] = entries[from++];
@@ -274,7 +359,7 @@ internal sealed class ApplyLoop : LoopThread
     private bool IsRestoreDue()
     {
         lock (Gate)
-            return _queue.IsRestoreDue(_root.Index);
+            return _queue.IsRestoreDue(AppliedIndex);
     }
 
     private void Apply(int count)
@@ -283,13 +368,14 @@ internal sealed class ApplyLoop : LoopThread
         _appliedAt = begun;
         _state.Apply(_batch.AsSpan(0, count), _results.AsSpan(0, count), _changes, Meters is { WantsApplied: true } ? _onCommand : null);
         Meters?.AppliedTogether(count, ServerMeters.Since(begun));
-        using EventLoop.Batch wakes = EventLoop.BeginBatch();
-        Publish();
-        Traces?.Applied(_root.Index, count, begun);
         long bytes = 0;
         for (int i = 0; i < count; i++)
-        {
             bytes += _batch[i].Payload.Length;
+        using EventLoop.Batch wakes = EventLoop.BeginBatch();
+        Publish(bytes);
+        Traces?.Applied(AppliedIndex, count, begun);
+        for (int i = 0; i < count; i++)
+        {
             if (_owners[i] is { } owner)
                 Meters?.CommitTime.Record(ServerMeters.Since(owner.RentedAt));
             if (_batch[i].Kind == LogEntryKind.Configuration)
@@ -308,7 +394,7 @@ internal sealed class ApplyLoop : LoopThread
         Array.Clear(_batch, 0, count);
         Array.Clear(_owners, 0, count);
         TrimHistory();
-        _onApplied(new AppliedBatch(_root, LastTerm, count, bytes));
+        ReportBatch(count, bytes);
     }
 
     private void OnCommand(CommandKind kind)
@@ -337,7 +423,12 @@ internal sealed class ApplyLoop : LoopThread
     private void TrimHistory()
     {
         _freed.Clear();
-        _history.Trim(_root.Index, NowMs, _freed);
+        _history.Trim(AppliedIndex, NowMs, _freed);
+        FreeVersions();
+    }
+
+    private void FreeVersions()
+    {
         Held.Filter(_freed);
         foreach (long version in _freed)
             _heap.Free(version);

@@ -26,6 +26,9 @@ internal enum ApplyStep : byte
 internal sealed class ApplyQueue<TOwner>(long commitIndex)
     where TOwner : class
 {
+    /// <summary>Memory of an entry beside its payload.</summary>
+    private const int EntryBytes = 128;
+
     private readonly StagedEntries<TOwner> _staged = new();
     private readonly Dictionary<(long Index, long Term), TOwner> _removed = [];
     private long _commitIndex = commitIndex;
@@ -37,6 +40,19 @@ internal sealed class ApplyQueue<TOwner>(long commitIndex)
         if (_removed.Count > 0 && _removed.Remove((entry.Index, entry.Term), out TOwner? waiting))
             owner = waiting;
         _staged.Add(new StagedEntry<TOwner>(entry, owner));
+    }
+
+    /// <summary>The memory that the entries take.</summary>
+    public long Bytes => _staged.PayloadBytes + ((long)_staged.Count * EntryBytes);
+
+    /// <summary>
+    /// Drops the oldest entries beyond a budget, as far as they can be read back from the log. A follower that loads a snapshot receives
+    /// all entries since then, and applies none.
+    /// </summary>
+    public void Trim(long durableIndex, long budgetBytes)
+    {
+        while (Bytes > budgetBytes && _staged.First.Owner is null && _staged.First.Entry.Index <= durableIndex)
+            _staged.TakeFirst();
     }
 
     /// <summary>Allows all entries up to this index to be applied.</summary>
@@ -77,16 +93,16 @@ internal sealed class ApplyQueue<TOwner>(long commitIndex)
         count = 0;
         if (!IsAheadOf(applied))
             return ApplyStep.None;
+        while (_staged.Count > 0 && _staged.First.Entry.Index <= Math.Max(applied, _restoreThrough))
+        {
+            if (_staged.TakeFirst().Owner is { } owner)
+                passed.Add(owner);
+        }
+
         if (IsRestoreDue(applied))
         {
             TakeRemoved(long.MaxValue, passed);
             return ApplyStep.Restore;
-        }
-
-        while (_staged.Count > 0 && _staged.First.Entry.Index <= applied)
-        {
-            if (_staged.TakeFirst().Owner is { } owner)
-                passed.Add(owner);
         }
 
         if (_staged.Count == 0 || _staged.First.Entry.Index > applied + 1)

@@ -32,6 +32,9 @@ internal sealed record RaftEffectHandlers
     /// <summary>Called when a follower lacks entries that it had acknowledged.</summary>
     public required Action<LostEntries> Lost { get; init; }
 
+    /// <summary>Called with the id of a follower that could not catch up from its snapshot.</summary>
+    public required Action<string> SentInVain { get; init; }
+
     /// <summary>Called when a server of another cluster has sent a message.</summary>
     public required Action<string> ForeignServer { get; init; }
 }

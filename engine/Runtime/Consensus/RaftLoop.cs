@@ -185,6 +185,8 @@ internal sealed partial class RaftLoop : LoopThread
         _nextTickMs = _effects.NextTickMs;
         CarryOut();
         _tail.Trim(_raft.DurableIndex, _raft.ReplicatedIndex);
+        if (_raft.Role != RaftRole.Leader)
+            _sinks.Apply.Trim(_raft.DurableIndex, TailBytes);
         _effects.Clear();
         Look();
     }
@@ -307,6 +309,7 @@ internal sealed partial class RaftLoop : LoopThread
             case TurnPart.Send:
                 foreach (RaftMessage message in _effects.Messages)
                     Send(message);
+                _effects.VainSnapshots.ForEach(_sinks.SentInVain);
                 foreach (string peer in _effects.Snapshots)
                     _sinks.Links?.SendSnapshot(peer, _raft.Term);
                 break;

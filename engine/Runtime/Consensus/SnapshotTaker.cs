@@ -6,19 +6,13 @@ using Praetor.Runtime.Telemetry;
 
 namespace Praetor.Runtime.Consensus;
 
-/// <summary>Conditions for taking a snapshot.</summary>
-/// <param name="MinEntries">Minimum number of entries since the last one.</param>
-/// <param name="IntervalMs">Minimum time since the last one, in milliseconds.</param>
-/// <param name="MinLogBytes">Log size that triggers a snapshot before the interval has passed. It limits how much a restart must replay to
-/// a few times the size of the state.</param>
-public sealed record SnapshotOptions(long MinEntries = 16_384, long IntervalMs = 30_000, long MinLogBytes = 16 * 1024 * 1024);
-
 /// <summary>
 /// Takes snapshots in the background, one at a time. It streams a pinned root to the store while writes continue. If a snapshot fails (full
 /// disk, no file handles), the log only stays longer. The failure is reported to <c>onFailure</c>, and the snapshot is retried.
 /// </summary>
 internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, SnapshotOptions first, TimeProvider time,
-    Func<StateRoot, IDisposable> pin, Action<long, long> onSnapshot, Action<Exception> onFailure, CancellationToken stopping)
+    Func<StateRoot, IDisposable> pin, Action<long, long, long> onSnapshot, Action<Exception> onFailure, CancellationToken stopping)
+    : IDisposable
 {
     /// <summary>Pause before retrying a failed snapshot.</summary>
     internal const long RetryMs = 30_000;
@@ -26,13 +20,16 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     /// <summary>After a check, the next one waits this many times its duration. So no caller can keep the disk busy.</summary>
     private const int CheckPauseFactor = 20;
 
+    /// <summary>About what a row takes in a snapshot, without a value.</summary>
+    private const int RowBytes = 100;
+
+    private readonly SnapshotSchedule _schedule = new();
     private long _checkThrough;
     private long _nextCheckMs;
-    private long _entries;
-    private long _bytes;
-    private long _lastBytes;
-    private long _lastAtMs;
     private Thread? _thread;
+    private CancellationTokenSource? _abandoned;
+    private volatile SnapshotSize _last = new(0, 0);
+    private volatile bool _isNextWaiting;
     private volatile bool _running;
     private volatile bool _hasFailed;
     private volatile SnapshotOptions _options = first;
@@ -49,6 +46,9 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     /// <summary>Receives the problem of a snapshot that is about to be replaced. Optional.</summary>
     public Action<string>? Damaged { get; init; }
 
+    /// <summary>Asks for a call of <see cref="OnApplied"/>, because no write may come to cause one. Optional.</summary>
+    public Action? LookAgain { get; init; }
+
     /// <summary>True from a failed snapshot until the next good one.</summary>
     public bool HasFailed => _hasFailed;
 
@@ -60,13 +60,14 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     /// <summary>Called by the apply loop after each batch.</summary>
     public void OnApplied(in AppliedBatch applied, ClusterConfiguration servers)
     {
-        _entries += applied.Entries;
-        _bytes += applied.Bytes;
+        _schedule.Add(applied.Entries, applied.Bytes);
+        _isNextWaiting = _schedule.LogBytes >= _options.MinLogBytes;
         if (_running)
             return;
-        if (IsDue(_options))
+        if (_hasFailed ? NowMs - _schedule.BegunMs >= RetryMs : _schedule.IsDue(_options, _last, WeightOf(applied.Root), NowMs))
         {
-            (_entries, _bytes, _lastAtMs) = (0, 0, NowMs);
+            _schedule.Restart(NowMs);
+            _isNextWaiting = false;
             Begin(applied.Root, applied.LastTerm, servers, checkThrough: 0);
         }
         else if (Volatile.Read(ref _checkThrough) > 0 && !_hasFailed && NowMs >= _nextCheckMs)
@@ -78,10 +79,29 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     /// <summary>Waits for a running snapshot.</summary>
     public void Finish() => _thread?.Join();
 
-    private bool IsDue(SnapshotOptions options) => _hasFailed
-        ? NowMs - _lastAtMs >= RetryMs
-        : _entries >= options.MinEntries
-            && (NowMs - _lastAtMs >= options.IntervalMs || _bytes >= options.MinLogBytes + (4 * Volatile.Read(ref _lastBytes)));
+    /// <summary>Waits for a running snapshot. Call it after the apply loop has ended.</summary>
+    public void Dispose()
+    {
+        Finish();
+        _abandoned?.Dispose();
+    }
+
+    /// <summary>Ends a running snapshot, which a leader's has made useless. Called by the apply loop.</summary>
+    public void Abandon()
+    {
+        _abandoned?.Cancel();
+        Finish();
+    }
+
+    /// <summary>Notes that the state was loaded from a snapshot of this size. Called before the next batch.</summary>
+    public void OnLoaded(StateRoot root, long bytes)
+    {
+        _schedule.Restart(_schedule.BegunMs);
+        _last = new SnapshotSize(bytes, WeightOf(root));
+    }
+
+    private long WeightOf(StateRoot root) =>
+        heap.LiveBytes + (RowBytes * ((long)root.Kv.Count + root.Catalog.NodeCount + root.Catalog.ServiceCount));
 
     private bool IsUsable(long through)
     {
@@ -111,12 +131,24 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
         long begun = Stopwatch.GetTimestamp();
         IDisposable pinned = pin(root);
         Meters?.PinTime.Record(ServerMeters.Since(begun));
-        _thread = new Thread(() => Take(root, term, servers, pinned, checkThrough)) { Name = "praetor-snapshot", IsBackground = true };
+        long weight = WeightOf(root);
+        _abandoned?.Dispose();
+        CancellationToken abandoned = (_abandoned = new CancellationTokenSource()).Token;
+        _thread = new Thread(() =>
+        {
+            using (pinned)
+                Take(root, weight, term, servers, checkThrough, abandoned);
+            _running = false;
+            if (_isNextWaiting)
+                LookAgain?.Invoke();
+        })
+        { Name = "praetor-snapshot", IsBackground = true };
         _thread.Start();
     }
 
-    private void Take(StateRoot root, long term, ClusterConfiguration servers, IDisposable pinned, long checkThrough)
+    private void Take(StateRoot root, long weight, long term, ClusterConfiguration servers, long checkThrough, CancellationToken abandoned)
     {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, abandoned);
         try
         {
             if (checkThrough > 0 && IsUsable(checkThrough))
@@ -127,21 +159,21 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
                 Meters?.SnapshotCreate.Record(ServerMeters.Since(begun));
                 long writing = Stopwatch.GetTimestamp();
                 // Combines the many small records. Not disposed, because the sink owns the body.
-                var gathered = new BufferedStream(new ThrottledStream(sink.Body, stopping), 64 * 1024);
+                var gathered = new BufferedStream(new ThrottledStream(sink.Body, ending.Token), 64 * 1024);
                 long written = StateMachine.WriteSnapshot(root, heap, gathered);
                 gathered.Flush();
                 sink.Commit();
                 Meters?.Persisted(ServerMeters.Since(writing));
-                Volatile.Write(ref _lastBytes, written);
+                _last = new SnapshotSize(written, weight);
             }
 
             Meters?.SnapshotTime.Record(ServerMeters.Since(begun));
             _hasFailed = false;
-            onSnapshot(root.Index, term);
+            onSnapshot(root.Index, term, _last.Bytes);
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (ending.IsCancellationRequested)
         {
-            // The server is stopping. The next start takes a snapshot if it is due.
+            // The server has a newer snapshot, or it is stopping. The next start takes one if it is due.
         }
 #pragma warning disable CA1031 // After any failure the log still contains everything.
         catch (Exception cause)
@@ -149,11 +181,6 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
         {
             _hasFailed = true;
             onFailure(cause);
-        }
-        finally
-        {
-            pinned.Dispose();
-            _running = false;
         }
     }
 }

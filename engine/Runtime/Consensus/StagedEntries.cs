@@ -16,6 +16,9 @@ internal sealed class StagedEntries<TOwner>
     /// <summary>Number of entries.</summary>
     public int Count { get; private set; }
 
+    /// <summary>Their payloads together.</summary>
+    public long PayloadBytes { get; private set; }
+
     /// <summary>The oldest entry.</summary>
     public ref StagedEntry<TOwner> First => ref _ring[_head];
 
@@ -25,6 +28,7 @@ internal sealed class StagedEntries<TOwner>
         if (Count == _ring.Length)
             Grow();
         _ring[(_head + Count++) % _ring.Length] = entry;
+        PayloadBytes += entry.Entry.Payload.Length;
     }
 
     /// <summary>Removes and returns the oldest entry.</summary>
@@ -32,6 +36,7 @@ internal sealed class StagedEntries<TOwner>
     {
         StagedEntry<TOwner> first = First;
         First = default;
+        PayloadBytes -= first.Entry.Payload.Length;
         _head = (_head + 1) % _ring.Length;
         Count--;
         return first;
@@ -47,6 +52,7 @@ internal sealed class StagedEntries<TOwner>
                 return;
             if (last.Owner is not null)
                 owners.Add((last.Entry.Index, last.Entry.Term), last.Owner);
+            PayloadBytes -= last.Entry.Payload.Length;
             last = default;
             Count--;
         }

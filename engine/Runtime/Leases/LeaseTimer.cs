@@ -36,7 +36,10 @@ internal sealed class LeaseTimer : IDisposable
     private ExpireLeases? Look()
     {
         lock (_gate)
-            return _clock.Look(_server.ReadyTerm, _server.Root, _time.GetElapsedTime(0));
+        {
+            long? term = _server.ReadyTerm;
+            return _clock.Look(term, term is null ? StateRoot.Empty : _server.Root, _time.GetElapsedTime(0));
+        }
     }
 
     private async Task ExpireAsync(ExpireLeases first)

@@ -34,8 +34,11 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
 
     public ConsensusPosition Now => Volatile.Read(ref _now);
 
-    /// <summary>The newest published state.</summary>
-    public StateRoot Root => apply.Root;
+    /// <inheritdoc cref="PublishedState.Root"/>
+    public StateRoot Root => Published.Root;
+
+    /// <summary>The state, for callers that must not block.</summary>
+    public PublishedState Published { get; } = apply.Published;
 
     /// <summary>Cancelled when the server stops.</summary>
     public CancellationToken Stopping => stopping;
@@ -59,7 +62,7 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
     public ServerSetUp? SetUp { get => _setUp; set => _setUp = value; }
 
     /// <summary>The current term if this server leads and has applied an entry of its own term; otherwise null.</summary>
-    public long? ReadyTerm => Now is { Role: RaftRole.Leader } now && Root.Index >= now.TermStartIndex ? now.Term : null;
+    public long? ReadyTerm => Now is { Role: RaftRole.Leader } now && Published.Index >= now.TermStartIndex ? now.Term : null;
 
     public bool IsReadyLeader => ReadyTerm is not null;
 
@@ -88,10 +91,10 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
     /// <exception cref="ServerStoppedException">The server has stopped.</exception>
     public async Task<bool> WaitForStateAsync<T>(Func<StateRoot, T, bool> isReached, T wanted, HoldTime hold, CancellationToken cancellation)
     {
-        while (!isReached(Root, wanted))
+        while (!IsReached(isReached, wanted))
         {
             Task applied = Applied.Next;
-            if (isReached(Root, wanted))
+            if (IsReached(isReached, wanted))
                 break;
             ThrowIfStopped();
             TimeSpan left = hold.Left;
@@ -103,7 +106,7 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
             }
             catch (TimeoutException)
             {
-                return isReached(Root, wanted);
+                return IsReached(isReached, wanted);
             }
         }
 
@@ -113,4 +116,6 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
     /// <summary>Waits until an entry is applied; false if the hold time has passed.</summary>
     public Task<bool> WaitUntilAppliedAsync(long index, HoldTime hold, CancellationToken cancellation) =>
         WaitForStateAsync(static (root, index) => root.Index >= index, index, hold, cancellation);
+
+    private bool IsReached<T>(Func<StateRoot, T, bool> isReached, T wanted) => Published.Loaded is { } root && isReached(root, wanted);
 }

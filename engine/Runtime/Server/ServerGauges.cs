@@ -29,7 +29,7 @@ internal sealed class ServerGauges : IDisposable
 
     private void CreateGauges(Meter meter)
     {
-        meter.CreateObservableGauge("raft.applied_index", () => _server.Root.Index);
+        meter.CreateObservableGauge("raft.applied_index", () => _server.AppliedIndex);
         meter.CreateObservableGauge("raft.last_index", () => _server.Status.LastLogIndex);
         meter.CreateObservableGauge("raft.peers", () => (long)_server.Status.Servers.Count);
         meter.CreateObservableGauge("server.isLeader", () => _server.IsReadyLeader ? 1L : 0L);
@@ -48,14 +48,20 @@ internal sealed class ServerGauges : IDisposable
         meter.CreateObservableGauge("state.connect_instances", ConnectInstances);
     }
 
-    private void Counted(Meter meter, string name, Func<StateRoot, int> count) =>
-        meter.CreateObservableGauge(name, () => new Measurement<long>(count(_server.Root), _datacenter));
+    private void Counted(Meter meter, string name, Func<StateRoot, int> count)
+    {
+        long last = 0;
+        meter.CreateObservableGauge(name, () =>
+            new Measurement<long>(last = _server.LoadedRoot is { } root ? count(root) : last, _datacenter));
+    }
 
     /// <summary>Plain and native instances, without the servers' own (http-core 10).</summary>
     private static bool IsBillable(ServiceRecord service) => service.Kind.Length == 0 && service.Name != ServiceRecord.OfServers;
 
     private IEnumerable<Measurement<long>> ConnectInstances()
     {
+        if (_server.LoadedRoot is not { } root)
+            yield break;
         var counts = new Dictionary<string, long>(StringComparer.Ordinal)
         {
             ["connect-native"] = 0,
@@ -65,7 +71,7 @@ internal sealed class ServerGauges : IDisposable
             [ServiceKinds.IngressGateway] = 0,
             [ServiceKinds.ApiGateway] = 0,
         };
-        foreach (ServiceRecord service in _server.Root.Catalog.Services())
+        foreach (ServiceRecord service in root.Catalog.Services())
         {
             if (service.ConnectNative)
                 counts["connect-native"]++;

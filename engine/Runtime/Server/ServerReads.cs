@@ -42,7 +42,8 @@ internal sealed class ServerReads
     /// <inheritdoc cref="ServerRuntime.HasHadLeader"/>
     public bool HasHadLeader => _consensus.SetUp is null && HasState;
 
-    private bool HasState => _wasConfirmed || (_hasHeardOfLeader && _consensus.Root.Index >= _recoveredIndex);
+    private bool HasState =>
+        _consensus.Published.Loaded is { } root && (_wasConfirmed || (_hasHeardOfLeader && root.Index >= _recoveredIndex));
 
     /// <summary>Updates the facts about consensus after each Raft turn. Called by the Raft loop.</summary>
     public void Publish(in ReadFacts known)
@@ -88,7 +89,8 @@ internal sealed class ServerReads
         return MayReadAtOnce(consistency) ? ValueTask.FromResult(_consensus.Root) : ReadConfirmedAsync(consistency, cancellation);
     }
 
-    private bool MayReadAtOnce(ReadConsistency consistency) => _gate.TryGetIndex(consistency, _raftLoop.NowMs, out long index) && _consensus.Root.Index >= index;
+    private bool MayReadAtOnce(ReadConsistency consistency) =>
+        _gate.TryGetIndex(consistency, _raftLoop.NowMs, out long index) && _consensus.Published.Index >= index;
 
     private async ValueTask<StateRoot> ReadConfirmedAsync(ReadConsistency consistency, CancellationToken cancellation)
     {

@@ -12,6 +12,9 @@ namespace Praetor.Runtime.Server;
 /// <param name="SnapshotTerm">Term of the snapshot's last entry.</param>
 internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long SnapshotTerm)
 {
+    /// <summary>Size of the snapshot that was loaded; 0 without one.</summary>
+    public long SnapshotBytes { get; private init; }
+
     /// <summary>Number of log bytes to read at once when applying the whole log.</summary>
     private const int ReadBytes = 4 * 1024 * 1024;
 
@@ -20,11 +23,12 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
     {
         var state = new StateMachine(stores.Heap);
         SnapshotMeta? snapshot = null;
+        long snapshotBytes = 0;
         using (ISnapshotSource? source = OpenSnapshot(stores, found, logger))
         {
             if (source is not null)
             {
-                snapshot = source.Meta;
+                (snapshot, snapshotBytes) = (source.Meta, source.Bytes);
                 state.Restore(source.Body, new ChangeSet());
                 if (state.Root.Index != snapshot.Index)
                     throw new InvalidDataException($"snapshot {snapshot.Index} holds the state of index {state.Root.Index}");
@@ -59,7 +63,7 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
         if (newest.Servers.Count > 0 && !newest.IsOnlyVoter(options.ServerId))
             options.BeforeRejoin?.Invoke();
         var start = new RaftStart(options.ServerId, servers, configurations, log.HardState, shape, snapshotIndex) { NewClusterId = options.NewClusterId };
-        return new ServerRecovery(RecordLoss(start, log, found, logger), state, snapshot?.Term ?? 0);
+        return new ServerRecovery(RecordLoss(start, log, found, logger), state, snapshot?.Term ?? 0) { SnapshotBytes = snapshotBytes };
     }
 
     /// <summary>Opens the newest snapshot that is not damaged, as far as the log reaches back.</summary>

@@ -1,12 +1,15 @@
+using Praetor.Core;
 using Praetor.Core.Consensus;
 using Praetor.Core.Doctor;
 using Praetor.Core.Ports;
+using Praetor.Core.State;
+using Praetor.Core.State.Mesh;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
 
 namespace Praetor.Runtime.Server;
 
-/// <summary>Keeps the newest snapshot usable, and reports what keeps this server from working.</summary>
+/// <summary>Keeps the newest snapshot usable, tells when a leader's is loaded, and reports what keeps this server from working.</summary>
 public sealed partial class ServerRuntime
 {
     /// <summary>Damage should be found while the state is in memory, not at the next start.</summary>
@@ -19,6 +22,24 @@ public sealed partial class ServerRuntime
     private long _behindAtIndex = -1;
     private long _behindSinceMs;
 
+    /// <summary>Raised on the thread pool when <see cref="IsLoading"/> begins. Whoever keeps a root or a table must let go of it.</summary>
+    public event Action? StateReleased;
+
+    /// <summary>The newest published state. Blocks while <see cref="IsLoading"/>.</summary>
+    public StateRoot Root => _apply.Published.Root;
+
+    /// <summary>The same without blocking; null while <see cref="IsLoading"/>.</summary>
+    public StateRoot? LoadedRoot => _apply.Published.Loaded;
+
+    /// <summary>True while this server has no state: it loads a leader's snapshot, and may lack the memory for two.</summary>
+    public bool IsLoading => LoadedRoot is null;
+
+    /// <inheritdoc cref="PublishedState.Index"/>
+    public long AppliedIndex => _apply.Published.Index;
+
+    /// <inheritdoc cref="PublishedState.Authority"/>
+    public CertificateAuthority Authority => _apply.Published.Authority;
+
     /// <summary>True while this server counts for no majority, because its disk is new or has lost data.</summary>
     public bool IsRecovering => _consensus.Now.IsRecovering;
 
@@ -30,6 +51,14 @@ public sealed partial class ServerRuntime
     {
         _snapshots.Check(Math.Max(Volatile.Read(ref _lastSnapshotIndex), _stores.Log.FirstIndex - 1));
         _apply.Report();
+    }
+
+    /// <summary>Waits until <see cref="IsLoading"/> has ended.</summary>
+    /// <exception cref="NoLeaderException">The hold time has passed.</exception>
+    public async Task WaitUntilLoadedAsync(CancellationToken cancellation)
+    {
+        if (!await _consensus.WaitUntilAppliedAsync(0, _consensus.Hold(), cancellation).ConfigureAwait(false))
+            throw new NoLeaderException();
     }
 
     /// <summary>The faults of this server, and on a leader those of its followers.</summary>
@@ -45,7 +74,7 @@ public sealed partial class ServerRuntime
     private ServerFaults ShellFaultsAt(long commitIndex)
     {
         ServerFaults faults = _snapshots.HasFailed ? ServerFaults.SnapshotsFail : ServerFaults.None;
-        long applied = Root.Index;
+        long applied = AppliedIndex;
         if (applied >= commitIndex)
             return faults;
         if (applied != _behindAtIndex)
@@ -75,11 +104,19 @@ public sealed partial class ServerRuntime
         _raftLoop.Post(RaftEvent.SnapshotSent(_raftLoop.NowMs, server, index, isOk));
     }
 
-    private void OnSnapshot(long index, long term)
+    /// <summary>Not on the apply loop: a listener may need a lock whose holder waits for the new state.</summary>
+    private void OnReleased(long snapshotBytes)
+    {
+        RuntimeLog.StateReleased(_logger, snapshotBytes);
+        foreach (Action listener in Delegate.EnumerateInvocationList(StateReleased))
+            Task.Run(listener).Detach("release of the state");
+    }
+
+    private void OnSnapshot(long index, long term, long bytes)
     {
         Volatile.Write(ref _lastSnapshotTerm, term);
         Volatile.Write(ref _lastSnapshotIndex, index);
-        _raftLoop.Post(RaftEvent.SnapshotPersisted(_raftLoop.NowMs, index));
+        _raftLoop.Post(RaftEvent.SnapshotPersisted(_raftLoop.NowMs, index, bytes));
         RuntimeLog.SnapshotTaken(_logger, index);
     }
 

@@ -72,10 +72,15 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
             LastTerm = recovered.SnapshotTerm,
             Commits = options.Commits,
             Admission = options.Admission,
+            Restoring = () => _snapshots!.Abandon(),
+            Released = OnReleased,
+            StillRead = () => RuntimeLog.StateStillRead(logger),
+            Restored = (root, bytes) => _snapshots!.OnLoaded(root, bytes),
         };
         _snapshots = new SnapshotTaker(stores.Snapshots, stores.Heap, options.Snapshots, time,
             _apply.Pin, OnSnapshot, OnSnapshotFailed, _stopping.Token)
-        { Damaged = OnSnapshotDamaged };
+        { Damaged = OnSnapshotDamaged, LookAgain = _apply.Report };
+        _snapshots.OnLoaded(Root, recovered.SnapshotBytes);
         _snapshotCheck = time.CreateTimer(_ => CheckSnapshot(), null, s_snapshotCheckPeriod, s_snapshotCheckPeriod);
         RaftLoop? raftLoop = null;
         _logWriter = new LogWriter(stores.Log, options.Syncs, write => raftLoop!.Post(RaftEvent.Persisted(raftLoop.NowMs, write)), Fail) { CompactionFailed = OnCompactionFailed };
@@ -92,6 +97,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
             SteppedDown = reason => RuntimeLog.SteppedDown(_logger, reason),
             Violated = violation => LogThrottled(() => RuntimeLog.Violated(_logger, violation)),
             Lost = loss => RuntimeLog.FollowerLostEntries(_logger, loss.ServerId, _consensus.AddressOf(loss.ServerId), loss.Acknowledged),
+            SentInVain = server => RuntimeLog.SnapshotInVain(_logger, server, _consensus.AddressOf(server)),
             ForeignServer = server => LogThrottled(() => RuntimeLog.ForeignServer(_logger, server)),
         };
         _raftLoop = raftLoop = new RaftLoop(raft, stores.Log, time, sinks, Fail);
@@ -122,9 +128,6 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _raftLoop.Meters = _meters?.Raft;
         _apply.Traces = _logWriter.Traces = options.Tracer is null ? null : new TracedEntries();
     }
-
-    /// <summary>The newest published state.</summary>
-    public StateRoot Root => _apply.Root;
 
     /// <summary>Old versions of keys, as far back as this server keeps them.</summary>
     public KvHistory History => _apply.History;
@@ -168,7 +171,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         get
         {
             ConsensusPosition view = _consensus.Now;
-            long applied = Root.Index;
+            long applied = AppliedIndex;
             string leader = view.LeaderId is null ? "" : _consensus.AddressOf(view.LeaderId);
             return new ConsensusStatus(_options.ServerId, view.Role.ToString(), leader, [.. view.Servers.Servers.Select(server => server with { Address = _consensus.AddressOf(server.Id) })],
                 view.Term, applied, applied, _stores.Log.LastIndex, view.Term, Volatile.Read(ref _lastSnapshotIndex), Volatile.Read(ref _lastSnapshotTerm));
@@ -338,7 +341,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     ValueTask<CommandResult?> ILeadership.TryProposeAsLeaderAsync(CommandBuffer command) => _writes.TryProposeAsLeaderAsync(command);
 
     /// <summary>The timers leave a copy alone, and so begin with their full times at the switch.</summary>
-    long? ILeadership.ReadyTerm => _consensus.IsCopy ? null : ReadyTerm;
+    long? ILeadership.ReadyTerm => ReadyTerm is { } term && !_consensus.IsCopy ? term : null;
 
     /// <inheritdoc cref="ServerWrites.ProposeAsLeaderAsync"/>
     public ValueTask<CommandResult> ProposeAsLeaderAsync(CommandBuffer command) => _writes.ProposeAsLeaderAsync(command);
@@ -381,7 +384,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _raftLoop.Dispose();
         _logWriter.Dispose();
         _apply.Dispose();
-        _snapshots.Finish();
+        _snapshots.Dispose();
     }
 
     private void OnApplied(AppliedBatch applied)
@@ -469,6 +472,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         if (!_stopped.TrySetException(cause))
             return;
         _ = _stopped.Task.Exception;
+        _apply.Published.Fail(cause);
         RuntimeLog.LoopDied(_logger, cause);
         _stopping.Cancel();
         StopLoopsAfterDeath(cause);

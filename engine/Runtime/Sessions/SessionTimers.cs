@@ -68,7 +68,8 @@ internal sealed class SessionTimers : IDisposable
         lock (_gate)
         {
             TimeSpan now = Now;
-            _clock.Lead(_server.ReadyTerm, _server.Root, now);
+            long? term = _server.ReadyTerm;
+            _clock.Lead(term, term is null ? StateRoot.Empty : _server.Root, now);
             _clock.TakeDue(now, ended, over);
         }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
 using Praetor.Core.Ports;
+using Praetor.Core.State;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Publishing;
 using Praetor.Runtime.Server;
@@ -120,10 +121,11 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
         bool needsLoop = true;
         try
         {
-            if (_publisher is not { } publisher || _failure is not null || server.Root.Index - _index > WritesAtOnce)
+            if (_publisher is not { } publisher || _failure is not null || server.LoadedRoot is not { } root
+                || root.Index - _index > WritesAtOnce)
                 return false;
             if (!arrival.IsGrant)
-                Advance(publisher, maxAgents: 0);
+                Advance(publisher, root, maxAgents: 0);
             Take(publisher, arrival);
             needsLoop = publisher.HasBacklog || publisher.Views != _views || publisher.Agents != _agents;
         }
@@ -148,8 +150,8 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
             arrival.Of.TrySetException(new ServerErrorException((byte)ServerError.NotLeader, "the server does not publish"));
     }
 
-    /// <summary>Also without agents: the publisher keeps the state of its last turn in memory, and its snapshots.</summary>
-    private void OnTick()
+    /// <summary>Causes a turn. Also without agents: the publisher keeps the state of its last turn in memory, and its snapshots.</summary>
+    public void OnTick()
     {
         _isTickDue = true;
         _work.Raise();
@@ -165,9 +167,18 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
         {
             _failure?.Throw();
             Publisher publisher = _publisher!;
+            if (server.LoadedRoot is not { } root)
+            {
+                // The feeds keep the released state in memory. The agents resume at another server.
+                publisher.CloseAll();
+                (_publisher, _agents, _views, _feeds) = (create(), 0, 0, 0);
+                RefuseQueued();
+                return false;
+            }
+
             if (server.Stopped.IsCompleted)
                 publisher.CloseAll();
-            Advance(publisher, AgentsInTurn);
+            Advance(publisher, root, AgentsInTurn);
             while (quick-- > 0 && _quick.TryDequeue(out Arrival cheap))
                 Take(publisher, cheap);
             if (hasSnapshots && _snapshots.TryDequeue(out Arrival costly))
@@ -187,10 +198,10 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
         }
     }
 
-    private void Advance(Publisher publisher, int maxAgents)
+    private void Advance(Publisher publisher, StateRoot root, int maxAgents)
     {
         LeaderContact leader = LeaderContact.Of(server.LeaderId, server.SinceLeaderContact);
-        var now = new ServerNow(server.Root, server.ClusterId, leader, ViewMeters.NowMs(time), time.GetUtcNow());
+        var now = new ServerNow(root, server.ClusterId, leader, ViewMeters.NowMs(time), time.GetUtcNow());
         _index = now.Root.Index;
         publisher.Advance(now, maxAgents);
     }

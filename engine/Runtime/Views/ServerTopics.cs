@@ -108,6 +108,9 @@ public sealed class ServerTopics(ServerRuntime server, ICallerResolver? callers,
             {
                 // Nothing wakes it for a leader that is back, or a token that expires or changes in another datacenter.
                 WakeReason reason = await _first.WaitAsync(TimeSpan.FromSeconds(IsCurrent ? 60 : 1), cancellation).ConfigureAwait(false);
+                // The end of the load releases all waits.
+                if (server.IsLoading && reason != WakeReason.Released)
+                    continue;
                 if (reason == WakeReason.Released || await owner.CallerOfAsync(token, cancellation).ConfigureAwait(false) is not { } now
                     || !RemoteCallers.AreSame(now, caller))
                     return false;

@@ -25,7 +25,11 @@ public sealed class ViewPublisher
         // Each shard finds and encodes all changes by itself, so one for each core would waste more than it gains.
         _shards = new PublisherShard[Math.Clamp((cores ?? Environment.ProcessorCount) / 2, 1, 8)];
         for (int i = 0; i < _shards.Length; i++)
+        {
             _shards[i] = new PublisherShard(server, time, Create);
+            server.StateReleased += _shards[i].OnTick;
+        }
+
         meter.CreateObservableGauge("views.server.agents", () => _shards.Sum(static shard => (long)shard.Agents));
         meter.CreateObservableGauge("views.server.views", () => _shards.Sum(static shard => (long)shard.Views));
         meter.CreateObservableGauge("views.server.feeds", () => _shards.Max(static shard => (long)shard.Feeds));

@@ -3,8 +3,8 @@ using Praetor.Core.Ports;
 namespace Praetor.Storage.Log;
 
 /// <summary>Settings of the write-ahead log.</summary>
-/// <param name="SegmentBytes">Pre-allocated size of a segment file.</param>
-public sealed record WriteAheadLogOptions(long SegmentBytes = 64L * 1024 * 1024)
+/// <param name="SegmentBytes">Pre-allocated size of a segment file. The log may take two of them beyond its entries.</param>
+public sealed record WriteAheadLogOptions(long SegmentBytes = 16L * 1024 * 1024)
 {
     /// <summary>Makes the deletion of a segment durable. Tests watch it, to know what a power loss would undo.</summary>
     internal Action<string> SyncDeletions { get; init; } = DurableFile.SyncDirectory;

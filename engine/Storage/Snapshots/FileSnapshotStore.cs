@@ -5,12 +5,14 @@ using Praetor.Core.Ports;
 namespace Praetor.Storage.Snapshots;
 
 /// <summary>
-/// Snapshots as files <c>&lt;term&gt;-&lt;index&gt;.snapshot</c>; keeps the two newest. Each is written under a temporary name and renamed
-/// when it is durable, so that an incomplete one is never used.
+/// Snapshots as files <c>&lt;term&gt;-&lt;index&gt;.snapshot</c>; keeps the newest, and the one before if it is small. Each is written
+/// under a temporary name and renamed when it is durable, so that an incomplete one is never used.
 /// </summary>
 public sealed class FileSnapshotStore : ISnapshotStore
 {
-    private const int Kept = 2;
+    /// <summary>The older snapshot helps only if the log reaches back to it, and between large ones it does not.</summary>
+    private const long MaxOlderBytes = 4 << 20;
+
     private const string Extension = ".snapshot";
 
     private readonly string _directory;
@@ -46,7 +48,9 @@ public sealed class FileSnapshotStore : ISnapshotStore
     internal void Adopt(string temporary, string path)
     {
         DurableFile.Rename(temporary, path);
-        foreach (string old in Paths().Skip(Kept))
+        string[] paths = [.. Paths()];
+        bool keepsOlder = paths.Length > 1 && new FileInfo(paths[1]) is { Exists: true, Length: <= MaxOlderBytes };
+        foreach (string old in paths.Skip(keepsOlder ? 2 : 1))
             Remove(old);
     }
 

@@ -31,6 +31,8 @@ public sealed class MemorySnapshotStore : ISnapshotStore
 
     private sealed record Source(SnapshotMeta Meta, Stream Body) : ISnapshotSource
     {
+        public long Bytes => Body.Length;
+
         public void Dispose() => Body.Dispose();
     }
 }

@@ -22,6 +22,8 @@ internal sealed class SnapshotFileReader : ISnapshotSource
 
     public Stream Body { get; }
 
+    public long Bytes { get; private init; }
+
     public static SnapshotFileReader Open(string path, IStreamCompression compression)
     {
         var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 128 * 1024);
@@ -29,9 +31,9 @@ internal sealed class SnapshotFileReader : ISnapshotSource
         {
             SnapshotMeta meta = ReadHeader(file);
             long bodyStart = file.Position;
-            Check(compression, file);
+            long bytes = Check(compression, file);
             file.Position = bodyStart;
-            return new SnapshotFileReader(file, meta, new BufferedStream(compression.Decompress(file), 64 * 1024));
+            return new SnapshotFileReader(file, meta, new BufferedStream(compression.Decompress(file), 64 * 1024)) { Bytes = bytes };
         }
         catch (Exception cause) when (cause is InvalidDataException or EndOfStreamException)
         {
@@ -68,12 +70,13 @@ internal sealed class SnapshotFileReader : ISnapshotSource
             BinaryPrimitives.ReadInt64LittleEndian(header.AsSpan(24)), configuration);
     }
 
-    private static void Check(IStreamCompression compression, FileStream file)
+    private static long Check(IStreamCompression compression, FileStream file)
     {
         using Stream body = compression.Decompress(file);
         byte[] buffer = new byte[64 * 1024];
-        while (body.Read(buffer) > 0)
-        {
-        }
+        long bytes = 0;
+        for (int read; (read = body.Read(buffer)) > 0;)
+            bytes += read;
+        return bytes;
     }
 }

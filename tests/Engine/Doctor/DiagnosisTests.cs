@@ -47,6 +47,10 @@ public sealed class DiagnosisTests
             "warning quorum s5: cut off from the leader"),
         ["a server has lost data"] = (Faulty("s5", "s5", ServerFaults.Recovering), "warning quorum s5: not yet caught up"),
         ["the leader sees no progress"] = (Faulty("s1", "s4", ServerFaults.NotAdvancing), "warning quorum s4: not storing or applying"),
+        ["a server is far behind"] = (Faulty("s1", "s4", ServerFaults.FarBehind), "warning quorum s4: Far behind the leader"),
+        ["a new server does not catch up"] = (agent => Faulty("s1", "s5", ServerFaults.FarBehind | ServerFaults.Recovering)(Reporting(
+            report => report with { Peers = [.. report.Peers.Select(peer => peer with { IsVoter = peer.Id != "s5" })] })(agent)!),
+            "warning quorum s5: Far behind the leader"),
         ["snapshots fail"] = (Faulty("s1", "s1", ServerFaults.SnapshotsFail), "warning quorum s1: (s1:8300). 1 more may fail"),
         ["the majority needs a server that has lost data"] = (agent => Faulty("s3", "s3", ServerFaults.Recovering)(
             Reporting(report => report with { LeaderId = "" })(Gone("s4 s5")(agent)!)!), "critical quorum s4 s5 s3: cannot vote until"),

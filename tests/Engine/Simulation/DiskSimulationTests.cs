@@ -22,7 +22,7 @@ public sealed class DiskSimulationTests
     [InlineData(Sabotage.LostEntriesIgnored, 9)]
     [InlineData(Sabotage.RecoveringServerVotes, 11)]
     [InlineData(Sabotage.CaughtUpTooEarly, 48)]
-    [InlineData(Sabotage.DamageTakenForCrash, 3)]
+    [InlineData(Sabotage.DamageTakenForCrash, 10)]
     [InlineData(Sabotage.DamagedSnapshotKept, 119)]
     public void Every_missing_repair_is_found(Sabotage sabotage, int knownSeed)
     {

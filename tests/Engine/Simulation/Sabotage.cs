@@ -100,4 +100,16 @@ public enum Sabotage
 
     /// <summary>A leader does not replace its damaged snapshot.</summary>
     DamagedSnapshotKept,
+
+    /// <summary>A leader cuts its log without a look at the followers that catch up.</summary>
+    CompactedBehindSnapshot,
+
+    /// <summary>A follower keeps its state while it loads a snapshot, whatever their sizes.</summary>
+    OldStateKept,
+
+    /// <summary>A follower keeps in memory all entries that arrive while it loads a snapshot.</summary>
+    BacklogKept,
+
+    /// <summary>Only the number of entries makes a snapshot due.</summary>
+    SnapshotsByCount,
 }

@@ -40,7 +40,7 @@ internal sealed partial class SimulatedCluster
         for (int copy = 0; copy < copies; copy++)
         {
             if (DrawDelay(message.From, message.To) is { } delayMs)
-                ClusterOf(message.To)._messages.Add((_nowMs + delayMs, message, entries));
+                ClusterOf(message.To)._messages.Add((ArrivalOf(message, entries, delayMs), message, entries));
         }
 
         Misdirect(message, entries);
@@ -63,7 +63,7 @@ internal sealed partial class SimulatedCluster
             _messages.RemoveAt(i);
             if (!to.IsUp || IsEmptyAndForeign(to, message.From))
                 continue;
-            RaftMessage delivered = entries is null ? message : message with { Entries = entries.Select(static entry => new EntryShape(entry.Term, entry.Kind, EntryBytes, entry.Servers)).ToArray() };
+            RaftMessage delivered = entries is null ? message : message with { Entries = entries.Select(static entry => new EntryShape(entry.Term, entry.Kind, entry.Bytes, entry.Servers)).ToArray() };
             Step(to, RaftEvent.Received(to.ClockOf(_nowMs), delivered), entries, message.Index + 1);
         }
 
@@ -86,7 +86,7 @@ internal sealed partial class SimulatedCluster
         Raft sender = from.Core;
         if (disk.IsSnapshotDamaged)
             (index, from.MustReplaceSnapshot) = (0, _sabotage != Sabotage.DamagedSnapshotKept);
-        Later(_random.Next(5, HasFaults ? 200 : 20), () =>
+        Later(_random.Next(5, HasFaults ? 200 : 20) + TransferMsTo(to), () =>
         {
             bool arrives = to.IsUp && !to.Core.Servers.IsForeign(from.Id, from.Core.Servers.ClusterId) && !IsEmptyAndForeign(to, from.Id) && !_cut.Contains((from.Id, to.Id)) && index > 0 && (!HasFaults || _random.Next(5) > 0);
             Trace($"snapshot {index} {from.Id} -> {to.Id}: {(arrives ? "arrives" : "breaks off")}");

@@ -174,7 +174,7 @@ internal sealed partial class SimulatedCluster
         CarryOut(server);
     }
 
-    private RaftOptions DrawOptions() => _plan.MixedOptions && _random.Next(2) == 0 ? s_hastyOptions : s_options;
+    private RaftOptions DrawOptions() => Sized(_plan.MixedOptions && _random.Next(2) == 0 ? s_hastyOptions : s_options);
 
     private void Tick(SimulatedServer server)
     {
@@ -373,7 +373,7 @@ internal sealed partial class SimulatedCluster
             _clients.Covered(server, command);
         switch (step)
         {
-            case ApplyStep.Restore:
+            case ApplyStep.Restore when !IsLoading(server):
                 (server.State, server.Applied) = (server.Disk.SnapshotState.Copy(), server.Disk.SnapshotIndex);
                 break;
             case ApplyStep.Apply:
@@ -392,6 +392,7 @@ internal sealed partial class SimulatedCluster
         Assert.Equal(server.Applied + 1, index);
         _invariants.Commits(server, index, entry, server.Core.Term);
         server.Applied = index;
+        server.Schedule.Add(1, entry.Bytes);
         if (entry.Command is not { } command)
             return;
         _locks.Applying(server, command, _nowMs);
@@ -407,7 +408,9 @@ internal sealed partial class SimulatedCluster
     private LogEntry LogEntryOf(long index, SimulatedEntry entry)
     {
         _entries.Add(entry);
-        return new LogEntry(index, entry.Term, entry.Kind, BitConverter.GetBytes(_entries.Count - 1L));
+        byte[] payload = new byte[entry.Bytes];
+        BitConverter.TryWriteBytes(payload, _entries.Count - 1L);
+        return new LogEntry(index, entry.Term, entry.Kind, payload);
     }
 
     private void Lead(SimulatedServer server)
@@ -422,7 +425,7 @@ internal sealed partial class SimulatedCluster
     }
 
     public void Propose(SimulatedServer server, SimulatedCommand command) =>
-        Step(server, RaftEvent.Propose(server.ClockOf(_nowMs), new[] { EntryBytes }), proposed: [command]);
+        Step(server, RaftEvent.Propose(server.ClockOf(_nowMs), new[] { command.Bytes }), proposed: [command]);
 
     /// <summary>
     /// Takes a snapshot slowly. In the meantime the server may receive a newer one from its leader, which stays the newest.
@@ -431,10 +434,11 @@ internal sealed partial class SimulatedCluster
     {
         // After the faults, a cluster with a damaged snapshot writes too little for a regular one.
         bool isQuiet = server.Disk.IsSnapshotDamaged && !HasFaults;
-        bool isDue = !server.IsTakingSnapshot && server.Applied - server.Disk.SnapshotIndex > 15 && !isQuiet && _random.Next(20) == 0;
+        bool isDue = !server.IsTakingSnapshot && !isQuiet && IsSnapshotDue(server);
         if (!isDue && (server.IsTakingSnapshot || !server.MustReplaceSnapshot))
             return;
         (server.IsTakingSnapshot, server.MustReplaceSnapshot) = (true, false);
+        server.Schedule.Restart(_nowMs);
         Raft taker = server.Core;
         long index = server.Applied;
         SimulatedState state = _sabotage == Sabotage.SnapshotTooOld ? _invariants.StateBefore(index) : server.State.Copy();
@@ -444,7 +448,7 @@ internal sealed partial class SimulatedCluster
                 return;
             server.IsTakingSnapshot = false;
             server.Disk.Store(index, _invariants.TermOf(index), _invariants.ServersAt(index) ?? _first, state);
-            Step(server, RaftEvent.SnapshotPersisted(server.ClockOf(_nowMs), index));
+            Step(server, RaftEvent.SnapshotPersisted(server.ClockOf(_nowMs), index, _sizes?.StateBytes ?? 0));
         });
     }
 

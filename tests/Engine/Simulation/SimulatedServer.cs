@@ -14,11 +14,18 @@ namespace Praetor.Tests.Simulation;
 /// <param name="Number">What recognises it when it comes again, from the product's <see cref="RequestIds"/>; 0 for one that is sent only once.</param>
 /// <param name="Settled">Below this number the client has all answers.</param>
 /// <param name="Product">For the real state machine instead; null for the keys.</param>
-internal sealed record SimulatedCommand(long Id, int Key, long Value, long? Expected, byte[]? Product = null, long Number = 0, long Settled = 0);
+internal sealed record SimulatedCommand(long Id, int Key, long Value, long? Expected, byte[]? Product = null, long Number = 0, long Settled = 0)
+{
+    /// <summary>Its size in the log and on the network.</summary>
+    public int Bytes { get; init; } = SimulatedCluster.EntryBytes;
+}
 
 /// <summary>A log entry with what the core does not look at.</summary>
 /// <param name="IsProposed">A client of this server waits for its result.</param>
-internal sealed record SimulatedEntry(long Term, LogEntryKind Kind, SimulatedCommand? Command, ClusterConfiguration? Servers, bool IsProposed = false);
+internal sealed record SimulatedEntry(long Term, LogEntryKind Kind, SimulatedCommand? Command, ClusterConfiguration? Servers, bool IsProposed = false)
+{
+    public int Bytes => Command?.Bytes ?? SimulatedCluster.EntryBytes;
+}
 
 /// <summary>The state machine: keys, with the product's memory of commands that may come again; and the real one, for sessions, locks and access control.</summary>
 internal sealed class SimulatedState
@@ -202,6 +209,15 @@ internal sealed class SimulatedServer(string id, double drift, Sabotage sabotage
 
     public bool IsTakingSnapshot { get; set; }
 
+    /// <summary>What the product decides with when a snapshot is due.</summary>
+    public SnapshotSchedule Schedule { get; private set; } = new();
+
+    /// <summary>A leader's snapshot is being loaded until then; null if none is.</summary>
+    public long? LoadsUntilMs { get; set; }
+
+    /// <summary>True while it has two states in memory.</summary>
+    public bool KeepsOldState { get; set; }
+
     public bool MustReplaceSnapshot { get; set; }
 
     /// <summary>What the log may forget since the last snapshot.</summary>
@@ -254,6 +270,7 @@ internal sealed class SimulatedServer(string id, double drift, Sabotage sabotage
         Applied = disk.SnapshotIndex;
         Seen = Applied;
         IsTakingSnapshot = MustReplaceSnapshot = false;
+        (Schedule, LoadsUntilMs, KeepsOldState) = (new(), null, false);
         CompactThrough = 0;
         New.Clear();
         TurnLeft.Clear();
@@ -269,7 +286,7 @@ internal sealed class SimulatedServer(string id, double drift, Sabotage sabotage
         foreach (SimulatedEntry entry in disk.Log)
         {
             index++;
-            shape.Append(entry.Term, SimulatedCluster.EntryBytes);
+            shape.Append(entry.Term, entry.Bytes);
             if (entry.Servers is { } servers && index > disk.SnapshotIndex)
                 configurations.Add((index, servers));
         }

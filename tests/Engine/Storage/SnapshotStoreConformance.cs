@@ -89,6 +89,17 @@ public sealed class FileSnapshotStoreTests : SnapshotStoreConformance, IDisposab
     }
 
     [Fact]
+    public void A_large_snapshot_is_not_kept_beside_a_newer_one()
+    {
+        byte[] body = new byte[5 << 20];
+        new Random(1).NextBytes(body);
+        Save(Store, 10, body);
+        Save(Store, 20, [1, 2, 3]);
+        using ISnapshotSource source = Store.OpenLatest()!;
+        Assert.Equal((1, 20, 3), (Files().Length, source.Meta.Index, source.Bytes));
+    }
+
+    [Fact]
     public void Incomplete_snapshots_from_a_crash_are_removed()
     {
         File.WriteAllText(Path.Combine(_directory.Path, "x.snapshot.new"), "half");

@@ -38,6 +38,8 @@ public sealed class GatewayReports(ServerRuntime server, Federation federation, 
     /// <summary>Runs until cancelled. A primary does nothing until a secondary has reported.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
+        server.StateReleased -= ForgetState;
+        server.StateReleased += ForgetState;
         // A lone datacenter sleeps. Its log or a restored archive may still hold reports, which must be pruned.
         for (Task restart = rounds.NextRestart; !federation.FirstOther.IsCompleted && server.Root.FederationStates.Index == 0; restart = rounds.NextRestart)
             await Task.WhenAny(restart, federation.FirstOther).WaitAsync(cancellation).ConfigureAwait(false);
@@ -84,6 +86,8 @@ public sealed class GatewayReports(ServerRuntime server, Federation federation, 
             (_reported, _reportedAt) = (gateways, time.GetTimestamp());
         }
     }
+
+    private void ForgetState() => _seen = CatalogTables.Empty;
 
     /// <summary>Only services that have changed are searched, so the size of the catalog does not matter.</summary>
     private byte[] LocalGateways()

@@ -1,7 +1,12 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Ports;
 using Praetor.Runtime;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Server;
+using Praetor.Storage.Heap;
+using Praetor.Storage.Log;
+using Praetor.Storage.Snapshots;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Runtime.Cluster;
 
@@ -22,7 +27,10 @@ public class ServerRpcHandlerTests
 
     private static async Task<ServerError> ErrorAsync(ServerMethod method, Exception failure)
     {
-        var handler = new ServerRpcHandler(server: null!);
+        var options = new ServerOptions { ServerId = "s1", RpcAddress = "a:1" };
+        var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore());
+        await using var server = ServerRuntime.Start(options, stores, new ManualTime(), NullLogger.Instance);
+        var handler = new ServerRpcHandler(server);
         handler.Serve(method, (_, _) => throw failure);
         return (ServerError)(await Assert.ThrowsAsync<ServerErrorException>(() => handler.AnswerAsync(default, method, default, CancellationToken.None).AsTask())).Code;
     }
