@@ -23,6 +23,9 @@ public sealed record AgentSetup(AgentConfig Config, ILoggerFactory Loggers, Time
     /// <summary>Called when the agent has joined the LAN pool or has tried for 45 s, and at once if there is no agent to join.</summary>
     public Action Joined { get; init; } = static () => { };
 
+    /// <summary>Called every few seconds while a long start of a server advances.</summary>
+    public Action StartAdvanced { get; init; } = static () => { };
+
     /// <summary>Files and directories that <see cref="Load"/> reads.</summary>
     public IReadOnlyList<string> ConfigPaths { get; init; } = [];
 

@@ -122,6 +122,7 @@ internal sealed class AgentProcess
         {
             ConfigPaths = _start.ConfigPaths,
             Joined = _systemd.Ready,
+            StartAdvanced = _systemd.ExtendStart,
             Systemd = _ownsProcess ? _systemd : null,
             Move = new MoveFiles(_start.Config.Keys.Text("data_dir")) is { IsUnfinished: true } files
                 ? new MovingHost(files, front: null, TimeProvider.System, _log)

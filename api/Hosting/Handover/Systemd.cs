@@ -11,8 +11,22 @@ internal sealed class Systemd(Func<string, string?> environment)
 {
     private const int FirstDescriptor = 3;
 
+    private volatile bool _isReady;
+
     /// <summary>Sends READY=1. Does nothing outside systemd.</summary>
-    public void Ready() => _ = TryNotify("READY=1"u8, null);
+    public void Ready()
+    {
+        _isReady = true;
+        _ = TryNotify("READY=1"u8, null);
+    }
+
+    /// <summary>Gives the start at least 90 s from now, which is systemd's default. They cover the 45 s that a join may take.</summary>
+    public void ExtendStart()
+    {
+        // Later, the message would extend other time-outs.
+        if (!_isReady)
+            _ = TryNotify("EXTEND_TIMEOUT_USEC=90000000"u8, null);
+    }
 
     /// <summary>False unless the unit has a store. Without one, systemd would close the parcel and report nothing.</summary>
     public bool TryStore(SafeHandle parcel) => Number("FDSTORE") > 0 && TryNotify("FDSTORE=1\nFDNAME=proxies\nFDPOLL=0"u8, parcel);

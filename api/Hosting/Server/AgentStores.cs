@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Telemetry;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;
 using Praetor.Storage.Snapshots;
@@ -19,13 +20,13 @@ internal sealed class AgentStores : IAsyncDisposable
 
     /// <summary>Opens the configured stores. If a broken disk blocks the state, <paramref name="onStuck"/> receives the cause.</summary>
     /// <exception cref="AgentStartException">The directory is unusable or its content is damaged. The message names the file.</exception>
-    public static AgentStores Open(AgentConfig config, ILoggerFactory loggers, Action<IOException> onStuck)
+    public static AgentStores Open(AgentConfig config, ILoggerFactory loggers, Action<IOException> onStuck, StartProgress progress)
     {
         if (DirectoryOf(config) is not { } directory)
             return new AgentStores(new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore()));
         try
         {
-            return OpenFiles(directory, loggers.CreateLogger("agent.server.storage"), onStuck);
+            return OpenFiles(directory, loggers.CreateLogger("agent.server.storage"), onStuck, progress);
         }
         catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
         {
@@ -46,10 +47,10 @@ internal sealed class AgentStores : IAsyncDisposable
         : OwnDirectory.IsOfMove(config) ? Path.Join(config.DataDirectory, "raft")
         : OwnDirectory.OfRaft(config.Keys.Text("data_dir"));
 
-    private static AgentStores OpenFiles(string directory, ILogger logger, Action<IOException> onStuck)
+    private static AgentStores OpenFiles(string directory, ILogger logger, Action<IOException> onStuck, StartProgress progress)
     {
         var snapshots = new FileSnapshotStore(Path.Combine(directory, "snapshots"), new Lz4StreamCompression(), logger);
-        WriteAheadLog log = WriteAheadLog.Open(Path.Combine(directory, "wal"), new WriteAheadLogOptions(), logger);
+        WriteAheadLog log = WriteAheadLog.Open(Path.Combine(directory, "wal"), new WriteAheadLogOptions(), logger, progress.VerifiedLog);
         try
         {
             // The log is locked, so no other process uses the directory, and the scratch file may be replaced.

@@ -24,13 +24,15 @@ internal static class ServerStart
         ServerAgeFile? age = AgentStores.DirectoryOf(config) is null
             ? null
             : new ServerAgeFile(config.DataDirectory, context.Time, context.LogOf("agent.server"));
-        AgentStores stores = context.Keep(AgentStores.Open(context.Config, context.Loggers, context.Fail));
+        var progress = new StartProgress(context.Time, context.LogOf("agent.server"), context.Setup.StartAdvanced);
+        AgentStores stores = context.Keep(AgentStores.Open(context.Config, context.Loggers, context.Fail, progress));
         string? raft = AgentStores.DirectoryOf(context.Config);
         ClusterConfiguration? survivors = ReadPeersFile(raft);
         ServerRuntime server = context.Keep(Start(context, stores.Stores, calls, OptionsOf(context, directory, survivors) with
         {
             Syncs = syncs,
             Commits = commits,
+            Progress = progress,
             BeforeRejoin = () => RefuseIfOutdated(age, config),
         }));
         if (age is not null)

@@ -22,7 +22,7 @@ public sealed class DelayImport
         var newest = new PriorityQueue<ReadOnlyMemory<byte>, long>();
         foreach ((ReadOnlyMemory<byte> key, KvEntry entry) in copy.Kv.Scan([]))
         {
-            if (entry.LockIndex > 0 || copy.Kv.Tombstones.TryGet(key.Span, out _))
+            if (MayHaveDelay(copy.Kv, key.Span, entry))
                 Offer(key, entry.ModifyIndex);
         }
 
@@ -49,6 +49,20 @@ public sealed class DelayImport
         }
     }
 
+    /// <summary>Returns a copy with only the keys that tell of lock-delays, and those that its sessions and leases refer to.</summary>
+    public static StateRoot WithoutOtherKeys(StateRoot copy)
+    {
+        KvTable all = copy.Kv;
+        OrderedIndexBatch<KvEntry> kept = OrderedIndex<KvEntry>.Empty.Begin();
+        foreach ((ReadOnlyMemory<byte> key, KvEntry entry) in all.Scan([]))
+        {
+            if (entry.Session is not null || entry.Lease.TtlMs > 0 || MayHaveDelay(all, key.Span, entry))
+                kept.Set(key.Span, entry);
+        }
+
+        return copy with { Kv = new KvTable(kept.Commit(), all.Tombstones, all.TreeTombstones, all.Held, all.Indexes) };
+    }
+
     /// <summary>Notes a key in the first pass.</summary>
     internal void See(ReadOnlySpan<byte> key, KvEntry entry)
     {
@@ -72,6 +86,9 @@ public sealed class DelayImport
             }
         }
     }
+
+    private static bool MayHaveDelay(KvTable keys, ReadOnlySpan<byte> key, KvEntry entry) =>
+        entry.LockIndex > 0 || keys.Tombstones.TryGet(key, out _);
 
     /// <summary>A release just before the end of a session leaves the same entry as that end, so it counts, too.</summary>
     private bool MayHaveEndedWith(SessionRecord session, byte[] key)

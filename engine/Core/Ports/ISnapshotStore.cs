@@ -42,6 +42,13 @@ public interface ISnapshotStore
     ISnapshotSource? OpenLatest();
 
     /// <summary>
+    /// The same for a start, which reads the snapshot only once: it is verified while its body is read. Damage then makes a read throw
+    /// before the last byte, and each later read. <see cref="ISnapshotSource.Bytes"/> is valid once all is read.
+    /// </summary>
+    /// <param name="progress">Learns on the reader's thread how many of all stored bytes are read.</param>
+    ISnapshotSource? OpenForLoading(Action<long, long> progress) => OpenLatest();
+
+    /// <summary>
     /// Stops using the newest snapshot, which is damaged. False, and nothing changes, if the older one and a log that begins at this index
     /// cannot replace it.
     /// </summary>

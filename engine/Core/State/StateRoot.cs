@@ -158,6 +158,9 @@ public sealed record StateRoot
     /// <summary>The state for an archive, without data that belongs to the servers and waiting clients of this cluster.</summary>
     public StateRoot ForArchive() =>
         this with { FeatureLevel = 0, Move = null, Staged = null, Uploads = [], LastRestore = "", Forwarded = DeduplicationTable.Empty };
+
+    /// <summary>The state without the records of a running restore, which a waiting query would keep in memory after its end.</summary>
+    public StateRoot ForReaders() => Staged is null ? this : this with { Staged = Staged with { Root = Empty } };
 }
 
 /// <summary>

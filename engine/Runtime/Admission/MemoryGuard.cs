@@ -32,6 +32,11 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     private long _liveBytes;
     private long _validUntil;
 
+    // The restores of the state that was last asked about. When one ends, a whole state becomes garbage.
+    private string? _staged;
+    private string _restored = "";
+    private bool _isOutdated;
+
     // The number of keys that is left when all announced deletes are applied, and until when that is believed.
     private long _keysLeft;
     private long _keysLeftUntil;
@@ -55,19 +60,32 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
         return isHigh;
     }
 
-    /// <summary>Returns why a write is refused, or null.</summary>
-    public async ValueTask<string?> RefusalAsync(MemoryNeed need, int percent)
+    /// <summary>Forgets what the last collection has found, if a restore has begun or ended since.</summary>
+    public void Notice(StateRoot root)
+    {
+        lock (_gate)
+        {
+            if (_staged != root.Staged?.Id || _restored != root.LastRestore)
+                (_staged, _restored, _isOutdated, _validUntil) = (root.Staged?.Id, root.LastRestore, true, 0);
+        }
+    }
+
+    /// <summary>Returns why a write is refused, or null. Unless <paramref name="waits"/>, a heap with room left gets the doubt.</summary>
+    public async ValueTask<string?> RefusalAsync(MemoryNeed need, int percent, bool waits = false)
     {
         long mark = MarkOf(need, percent), used = heap.UsedBytes;
         if (need == MemoryNeed.None || used < mark)
             return null;
-        long live = await LiveBytesAsync(mark, isUrgent: used >= mark + ((heap.LimitBytes - mark) / 4)).ConfigureAwait(false);
+        long live = await LiveBytesAsync(mark, isUrgent: waits || used >= mark + ((heap.LimitBytes - mark) / 4)).ConfigureAwait(false);
         return live < mark ? null : $"the server is low on memory ({live >> 20} of {heap.LimitBytes >> 20} MiB in use); "
             + "delete data or give the servers more memory (limits.state.memory_percent)";
     }
 
     /// <summary>True if the heap, with its garbage, is above the setting.</summary>
     public bool IsHigh(int percent) => percent > 0 && heap.UsedBytes >= MarkOf(MemoryNeed.Ordinary, percent);
+
+    /// <summary>True if twice the heap, with its garbage, stays below the setting.</summary>
+    public bool FitsTwice(int percent) => 2 * heap.UsedBytes < MarkOf(MemoryNeed.Ordinary, percent > 0 ? percent : 100);
 
     /// <summary>False if the deletes in a transaction certainly fit. Judges by the last look at the heap.</summary>
     public bool MayHoldLargeDelete(CommandKind kind, StateRoot root) =>
@@ -137,11 +155,20 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
 
     private async Task<long> CollectAsync()
     {
-        long begun = time.GetTimestamp();
-        long live = await heap.CollectAsync().ConfigureAwait(false);
-        long now = time.GetTimestamp();
-        lock (_gate)
-            (_liveBytes, _validUntil) = (live, now + Math.Max(time.TimestampFrequency, PauseFactor * (now - begun)));
-        return live;
+        while (true)
+        {
+            lock (_gate)
+                _isOutdated = false;
+            long begun = time.GetTimestamp();
+            long live = await heap.CollectAsync().ConfigureAwait(false);
+            long now = time.GetTimestamp();
+            lock (_gate)
+            {
+                if (_isOutdated)
+                    continue;
+                (_liveBytes, _validUntil) = (live, now + Math.Max(time.TimestampFrequency, PauseFactor * (now - begun)));
+                return live;
+            }
+        }
     }
 }

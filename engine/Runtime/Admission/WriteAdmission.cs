@@ -23,6 +23,16 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
     /// <summary>True if the server should let go of what it keeps only for convenience.</summary>
     internal bool IsMemoryHigh => _memory.IsHigh(limits().MemoryPercent);
 
+    /// <summary>True if a second state of this size certainly fits. Cheap.</summary>
+    public bool FitsTwice => _memory.FitsTwice(limits().MemoryPercent);
+
+    /// <summary>Returns why this state could take no new key, or null. It may wait for a collection.</summary>
+    public ValueTask<string?> ShortageAsync(StateRoot root)
+    {
+        _memory.Notice(root);
+        return limits().MemoryPercent is > 0 and int percent ? _memory.RefusalAsync(MemoryNeed.Ordinary, percent, waits: true) : default;
+    }
+
     /// <summary>False if deletes that were admitted one by one may exhaust the heap when they are applied together.</summary>
     internal bool FitsAnyBatch(StateRoot root) => limits().MemoryPercent == 0 || _memory.FitsAnyDelete(root);
 
@@ -43,6 +53,7 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
         CommandKind kind = CommandTable.KindOf(command);
         if (!mayBeShort && !Growth.MayExceed(kind, command.Length, root, current) && !_memory.MayHoldLargeDelete(kind, root))
             return default;
+        _memory.Notice(root);
         var growth = new Growth(command, root, current, uploadBytes);
         if (growth.Exceeded is { } limit)
             return new(Refuse(limit.Name, $"there may be at most {current[limit]} {limit.Counted} (limits.state.{limit.Name})"));

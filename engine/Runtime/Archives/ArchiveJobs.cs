@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Consensus;
 using Praetor.Core.Import;
 using Praetor.Core.State;
@@ -7,11 +8,25 @@ using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Archives;
 
-/// <summary>An archive whose state waits beside the current one.</summary>
-/// <param name="Commit">Makes it the current one.</param>
-/// <param name="Index">The archive's index.</param>
-/// <param name="Import">What is taken from an archive of Consul's; null for one of this program.</param>
-public sealed record StagedArchive(CommitRestore Commit, long Index, ImportReport? Import);
+/// <summary>An archive whose state waits beside the current one. Disposing it frees that state, unless it is committed.</summary>
+/// <param name="server">The leader that has staged it.</param>
+/// <param name="commit">Makes it the current one.</param>
+/// <param name="index">The archive's index.</param>
+/// <param name="import">What is taken from an archive of Consul's; null for one of this program.</param>
+public sealed class StagedArchive(ServerRuntime server, CommitRestore commit, long index, ImportReport? import) : IAsyncDisposable
+{
+    /// <summary>Makes it the current one.</summary>
+    public CommitRestore Commit => commit;
+
+    /// <summary>The archive's index.</summary>
+    public long Index => index;
+
+    /// <summary>What is taken from an archive of Consul's; null for one of this program.</summary>
+    public ImportReport? Import => import;
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => new(server.Restores.EndAsync(commit.Id, isCommitted: server.Root.LastRestore == commit.Id));
+}
 
 /// <summary>
 /// Writes archives of the state from a pinned root while the server continues, and restores them through the log (http-core 8.4).
@@ -88,9 +103,28 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         await OnArchiveThreadAsync(server.Consensus, ended =>
         {
             ArchiveState state = Read(server, archive, chosen, ended);
-            staged = new StagedArchive(Stage(server, state, IndexMargin, ended), state.Summary.Index, state.Import);
+            staged = new StagedArchive(server, Stage(server, state, IndexMargin, ended), state.Summary.Index, state.Import);
         }, cancellation).ConfigureAwait(false);
         return staged!;
+    }
+
+    /// <summary>Stages a move's copy once more, with only the keys that lock-delays need. Null if it has no others.</summary>
+    /// <param name="server">The leader. Its state takes no writes.</param>
+    /// <param name="spool">An empty file.</param>
+    /// <param name="cancellation">Cancels it.</param>
+    public async Task<StagedArchive?> StageWithoutKeysAsync(ServerRuntime server, Stream spool, CancellationToken cancellation)
+    {
+        StagedArchive? staged = null;
+        await OnArchiveThreadAsync(server.Consensus, ended =>
+        {
+            StateRoot whole = server.Root, rest = DelayImport.WithoutOtherKeys(whole);
+            if (rest.Kv.Count == whole.Kv.Count)
+                return;
+            Write(server, rest, spool, pace: null, ended);
+            ArchiveState state = Read(server, spool, new ImportOptions(), ended);
+            staged = new StagedArchive(server, Stage(server, state, margin: 0, ended), state.Summary.Index, import: null);
+        }, cancellation).ConfigureAwait(false);
+        return staged;
     }
 
     private ArchiveState Read(ServerRuntime server, Stream archive, ImportOptions chosen, CancellationToken ended)
@@ -106,22 +140,31 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         return ArchiveState.Read(archive, options, now, checksRecords: true, ended);
     }
 
+    /// <summary>The caller must end the restore at <see cref="ServerRuntime.Restores"/>, unless this fails.</summary>
     private CommitRestore Stage(ServerRuntime server, ArchiveState archive, long margin, CancellationToken ended)
     {
         ServerWrites writes = server.Writes;
         using var state = new SnapshotPieces(archive.Open(), RestorePieceBytes);
         bool isEmpty = archive.Summary.IsUnused && archive.Summary.ClusterId == server.ClusterId;
-        string id = Guid.NewGuid() + (isEmpty ? UnusedState.EmptyRestoreSuffix : "");
-        Insist(writes, () => new BeginRestore(id, state.HighestIndex + margin).Encode(), ended);
-        long pieces = 0;
-        for (ReadOnlyMemory<byte> piece; !(piece = state.Next()).IsEmpty; pieces++)
+        string id = server.Restores.Begin(isEmpty ? UnusedState.EmptyRestoreSuffix : "");
+        try
         {
-            long number = pieces;
-            ReadOnlyMemory<byte> records = piece;
-            Insist(writes, () => new RestorePiece(id, number, records.Span).Encode(records.Length), ended);
-        }
+            Insist(writes, () => new BeginRestore(id, state.HighestIndex + margin).Encode(), ended);
+            long pieces = 0;
+            for (ReadOnlyMemory<byte> piece; !(piece = state.Next()).IsEmpty; pieces++)
+            {
+                long number = pieces;
+                ReadOnlyMemory<byte> records = piece;
+                Insist(writes, () => new RestorePiece(id, number, records.Span).Encode(records.Length), ended);
+            }
 
-        return new CommitRestore(id, pieces);
+            return new CommitRestore(id, pieces);
+        }
+        catch
+        {
+            server.Restores.EndAsync(id, isCommitted: false).GetAwaiter().GetResult();
+            throw;
+        }
     }
 
     private void Restore(ServerRuntime server, ArchiveState archive, RestoreCondition? condition, CancellationToken ended)
@@ -134,7 +177,17 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         bool hasAccessControl = consensus.Root.Acl.IsSetUp;
         CommitRestore commit = Stage(server, archive, margin: 0, ended);
         string id = commit.Id;
-        Insist(writes, () => condition is null ? commit.Encode() : new CommitRestoreIf(commit, condition).Encode(), ended);
+        bool isCommitted = false;
+        try
+        {
+            Insist(writes, () => condition is null ? commit.Encode() : new CommitRestoreIf(commit, condition).Encode(), ended);
+            isCommitted = true;
+        }
+        finally
+        {
+            server.Restores.EndAsync(id, isCommitted).GetAwaiter().GetResult();
+        }
+
         if (archive.Import is { } report)
             ImportLog.Write(log, report);
         // An archive may have no access control. The next request needs what the leader then creates.
@@ -157,7 +210,7 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
                 // This thread may block.
                 CommandResult result = writes.ProposeAsync(command(), ended).AsTask().GetAwaiter().GetResult();
                 if (result.Outcome == CommandOutcome.Refused)
-                    throw new ArchiveException($"the restore was ended: {result.Refusal}");
+                    throw Ended(result, wasLate: time.GetElapsedTime(start) >= AbandonedRestores.Silence);
                 if (result.Outcome == CommandOutcome.NotApplied)
                     throw new ArchiveException("the state has changed since it was read; nothing is restored") { IsConflict = true };
                 return;
@@ -167,6 +220,14 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
                 ended.WaitHandle.WaitOne(LeaderClient.RetryPause);
             }
         }
+    }
+
+    /// <summary>The only limit that refuses a part is that of memory.</summary>
+    private static ArchiveException Ended(CommandResult refused, bool wasLate)
+    {
+        bool isForMemory = refused.Kind == FailureKind.Limit;
+        string doubt = wasLate && !isForMemory ? ", or the leader has not heard from this server for too long" : "";
+        return new ArchiveException($"the restore was ended: {refused.Refusal}{doubt}") { IsForMemory = isForMemory };
     }
 
     /// <summary>Runs long disk reads and encoding on a thread outside the pool.</summary>

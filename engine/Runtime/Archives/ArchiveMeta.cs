@@ -129,6 +129,9 @@ public sealed class ArchiveException(string message) : IOException(message)
     /// <summary>True if the archive is valid, but the condition of its restore does not hold.</summary>
     public bool IsConflict { get; init; }
 
+    /// <summary>True if its state does not fit into the leader's memory beside the current one.</summary>
+    public bool IsForMemory { get; init; }
+
     internal static ArchiveException NotGzip(string cause) => new($"failed to decompress snapshot: {cause}");
 
     internal static ArchiveException NotImported(string cause) => new($"failed to import snapshot of Consul: {cause}");

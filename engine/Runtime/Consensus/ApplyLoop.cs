@@ -67,7 +67,7 @@ internal sealed class ApplyLoop : LoopThread
         _onApplied = onApplied;
         _onChanged = onChanged;
         _onCommand = OnCommand;
-        Published = new PublishedState(state.Root);
+        Published = new PublishedState(state.Root.ForReaders());
         _queue = new ApplyQueue<Proposal>(AppliedIndex);
         _history.Add(new KvEpoch(state.Root, null), AppliedIndex, [], NowMs);
     }
@@ -318,10 +318,13 @@ internal sealed class ApplyLoop : LoopThread
 
     private void Publish(long logBytes)
     {
-        StateRoot root = _state.Root;
+        StateRoot root = _state.Root.ForReaders();
         KvChange[]? writes = !_changes.Everything && _changes.KvChanges is { } known ? [.. known] : null;
         var epoch = new KvEpoch(root, writes) { Purges = _changes.KvPurges.Count == 0 ? [] : [.. _changes.KvPurges] };
         _history.Add(epoch, root.Index, _changes.Superseded, NowMs, logBytes);
+        // The history ends at a restore, and older roots would keep a whole state in memory.
+        if (_changes.Everything)
+            _history.ForgetOldRoots();
         if ((_deletedKeys += Math.Max(0, (Published.Loaded ?? root).Kv.Count - root.Kv.Count)) >= DeletesPerLook)
             ForgetOldRootsIfShort();
         Published.Publish(root);

@@ -28,6 +28,11 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     private long _nextCheckMs;
     private Thread? _thread;
     private CancellationTokenSource? _abandoned;
+
+    // The restores in the root that is being written; no last one while nothing is.
+    private string? _lastRestore;
+    private string? _stagedRestore;
+    private bool _isDueAgain;
     private volatile SnapshotSize _last = new(0, 0);
     private volatile bool _isNextWaiting;
     private volatile bool _running;
@@ -61,19 +66,36 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     public void OnApplied(in AppliedBatch applied, ClusterConfiguration servers)
     {
         _schedule.Add(applied.Entries, applied.Bytes);
-        _isNextWaiting = _schedule.LogBytes >= _options.MinLogBytes;
+        _isNextWaiting = _isDueAgain || _schedule.LogBytes >= _options.MinLogBytes;
         if (_running)
             return;
-        if (_hasFailed ? NowMs - _schedule.BegunMs >= RetryMs : _schedule.IsDue(_options, _last, WeightOf(applied.Root), NowMs))
+        if (_isDueAgain
+            || (_hasFailed ? NowMs - _schedule.BegunMs >= RetryMs : _schedule.IsDue(_options, _last, WeightOf(applied.Root), NowMs)))
         {
             _schedule.Restart(NowMs);
-            _isNextWaiting = false;
+            _isNextWaiting = _isDueAgain = false;
             Begin(applied.Root, applied.LastTerm, servers, checkThrough: 0);
         }
         else if (Volatile.Read(ref _checkThrough) > 0 && !_hasFailed && NowMs >= _nextCheckMs)
         {
             Begin(applied.Root, applied.LastTerm, servers, Interlocked.Exchange(ref _checkThrough, 0));
         }
+    }
+
+    /// <summary>
+    /// Begins a running snapshot anew if a restore has ended, because it would keep the dropped state in memory, and writes would be
+    /// refused for that. Called by the apply loop.
+    /// </summary>
+    public void OnPublished(StateRoot root)
+    {
+        if (!_running || _lastRestore is null)
+            return;
+        if (_lastRestore == root.LastRestore && (_stagedRestore is null || _stagedRestore == root.Staged?.Id))
+            return;
+        (_lastRestore, _isDueAgain) = (null, true);
+        _abandoned!.Cancel();
+        // It ends with its next write, unless it waits for the disk.
+        _thread!.Join(TimeSpan.FromMilliseconds(100));
     }
 
     /// <summary>Waits for a running snapshot.</summary>
@@ -128,6 +150,7 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     private void Begin(StateRoot root, long term, ClusterConfiguration servers, long checkThrough)
     {
         _running = true;
+        (_lastRestore, _stagedRestore) = (checkThrough == 0 ? root.LastRestore : null, root.Staged?.Id);
         long begun = Stopwatch.GetTimestamp();
         IDisposable pinned = pin(root);
         Meters?.PinTime.Record(ServerMeters.Since(begun));

@@ -1,4 +1,7 @@
 using Praetor.Core;
+using Praetor.Core.Consensus;
+using Praetor.Core.Doctor;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Restore;
 using Praetor.Runtime.Uploads;
@@ -6,28 +9,79 @@ using Praetor.Runtime.Uploads;
 namespace Praetor.Runtime.Server;
 
 /// <summary>
-/// Duty of the leader: aborts a restore that has received no part for ten minutes. Its records would otherwise stay in memory and snapshots
-/// forever. It also runs <see cref="IdleUploads"/>, which does the same for writes in pieces.
+/// Aborts a restore that will get no commit, because its records would stay in the memory and the snapshots of all servers. The id of a
+/// restore names the server that sends it. That server aborts it when its job has ended, also by a restart, and the leader does so for a
+/// server that is gone. It also runs <see cref="IdleUploads"/>, for writes in pieces. Thread-safe.
 /// </summary>
 internal sealed class AbandonedRestores : IDisposable
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(30);
+    /// <summary>Follows the sender in an id. The ids of older releases have none.</summary>
+    private const char SenderEnd = '_';
 
+    /// <summary>A restore without a new part ends after this time if its sender is silent, too.</summary>
+    public static readonly TimeSpan Silence = TimeSpan.FromSeconds(Thresholds.UnheardSeconds);
+
+    /// <summary>Otherwise after this one. A server of an older release does not abort its restores.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private readonly HashSet<string> _running = [];
     private readonly ServerRuntime _server;
+    private readonly string _ownId;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private readonly ITimer _uploadTimer;
+    private Task _abort = Task.CompletedTask;
+    private string? _watched;
+
+    /// <summary>The last restore of this server that the leader has ended. A follower's state shows it a moment longer.</summary>
+    private volatile string? _ended;
+
     private (string Id, long Next) _seen;
     private long _since;
 
     public AbandonedRestores(ServerRuntime server, TimeProvider time)
     {
-        _server = server;
-        _time = time;
-        _timer = time.CreateTimer(static duty => ((AbandonedRestores)duty!).Look(), this, s_interval, s_interval);
+        (_server, _ownId, _time) = (server, server.Status.ServerId, time);
+        _timer = time.CreateTimer(_ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         var uploads = new IdleUploads((command, _) => server.Writes.ProposeHere(command));
         _uploadTimer = time.CreateTimer(_ => uploads.Sweep(server.IsReadyLeader ? server.Root : null), null, IdleUploads.Interval, IdleUploads.Interval);
+        OnApplied(server.Root);
+    }
+
+    /// <summary>Returns the id of a new restore, which is kept until <see cref="EndAsync"/>.</summary>
+    public string Begin(string suffix)
+    {
+        string id = $"{_ownId}{SenderEnd}{Guid.NewGuid()}{suffix}";
+        lock (_gate)
+            _running.Add(id);
+        return id;
+    }
+
+    /// <summary>Ends the job of a restore, and aborts it unless it is committed. Without a leader, that is repeated later.</summary>
+    public async Task EndAsync(string id, bool isCommitted)
+    {
+        if (isCommitted)
+            _ended = id;
+        else
+            await AbortOwnAsync(id).ConfigureAwait(false);
+        lock (_gate)
+            _running.Remove(id);
+    }
+
+    /// <summary>Starts to watch a restore that is new in the state. Called by the apply loop.</summary>
+    public void OnApplied(StateRoot root)
+    {
+        if (root.Staged is not { } staged)
+            return;
+        lock (_gate)
+        {
+            if (_watched != staged.Id)
+                _timer.Change(TimeSpan.Zero, s_interval);
+            _watched = staged.Id;
+        }
     }
 
     public void Dispose()
@@ -38,21 +92,66 @@ internal sealed class AbandonedRestores : IDisposable
 
     private void Look()
     {
-        if (!_server.IsReadyLeader || _server.Root.Staged is not { } staged)
+        lock (_gate)
         {
+            if (_server.LoadedRoot?.Staged is not { } staged)
+            {
+                (_watched, _seen) = (null, default);
+                _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+                return;
+            }
+
+            string? sender = staged.Id.LastIndexOf(SenderEnd) is > 0 and int end ? staged.Id[..end] : null;
+            TimeSpan still = StillTimeOf(staged);
+            if (!_abort.IsCompleted || _running.Contains(staged.Id))
+                return;
+            if (sender == _ownId && staged.Id != _ended)
+                _abort = AbortOwnAsync(staged.Id);
+            else if (still >= s_patience || (still >= Silence && !IsHeard(sender)))
+                _abort = _server.Writes.TryProposeAsLeaderAsync(new AbandonRestore(staged.Id).Encode()).AsTask();
+            else
+                return;
+            _abort.Detach("abandoned restore");
+        }
+    }
+
+    /// <summary>For how long this server has led without a new part.</summary>
+    private TimeSpan StillTimeOf(StagedRestore staged)
+    {
+        if (!_server.IsReadyLeader)
             _seen = default;
-            return;
+        else if (_seen == (staged.Id, staged.Next))
+            return _time.GetElapsedTime(_since);
+        else
+            (_seen, _since) = ((staged.Id, staged.Next), _time.GetTimestamp());
+        return TimeSpan.Zero;
+    }
+
+    /// <summary>An unknown sender may be any other server.</summary>
+    private bool IsHeard(string? sender)
+    {
+        foreach (ServerMember other in _server.Status.Servers)
+        {
+            if ((sender is null || other.Id == sender) && _server.HasHeardFrom(other.Id, Silence))
+                return true;
         }
 
-        if (_seen != (staged.Id, staged.Next))
+        return false;
+    }
+
+    /// <summary>Any leader may take this, because nobody else can continue the restore. A commit that is under way wins or fails.</summary>
+    private async Task AbortOwnAsync(string id)
+    {
+        try
         {
-            _seen = (staged.Id, staged.Next);
-            _since = _time.GetTimestamp();
+            CancellationToken stopping = _server.Consensus.Stopping;
+            if ((await _server.ProposeAsync(new AbandonRestore(id).Encode(), stopping).ConfigureAwait(false)).IsApplied)
+                _ended = id;
         }
-        else if (_time.GetElapsedTime(_since) >= s_patience)
+        catch (Exception failure) when (FailedWrite.CanRetry(failure)
+            || failure is ServerStoppedException or OperationCanceledException or ServerCallException or ServerErrorException)
         {
-            // After a failure the next check, or the next leader, will retry.
-            _server.Writes.TryProposeAsLeaderAsync(new AbandonRestore(staged.Id).Encode()).AsTask().Detach("abandoned restore");
+            // The next look tries again, or the next start.
         }
     }
 }

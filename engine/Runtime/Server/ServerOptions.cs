@@ -39,6 +39,9 @@ public sealed record ServerOptions
     /// <summary>Called before the start if the stored configuration has other voters. It prevents the start by throwing.</summary>
     public Action? BeforeRejoin { get; init; }
 
+    /// <summary>Learns how far the start has come. Optional.</summary>
+    public StartProgress? Progress { get; init; }
+
     /// <summary>Returns the feature level that a command needs.</summary>
     public Func<CommandKind, int> LevelOf { get; init; } = CommandTable.LevelOf;
 

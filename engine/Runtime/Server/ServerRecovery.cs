@@ -3,6 +3,7 @@ using Praetor.Core.Consensus;
 using Praetor.Core.Doctor;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
+using Praetor.Runtime.Telemetry;
 
 namespace Praetor.Runtime.Server;
 
@@ -22,18 +23,9 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
     public static ServerRecovery Run(ServerOptions options, ServerStores stores, RecentDamage found, ILogger logger)
     {
         var state = new StateMachine(stores.Heap);
-        SnapshotMeta? snapshot = null;
-        long snapshotBytes = 0;
-        using (ISnapshotSource? source = OpenSnapshot(stores, found, logger))
-        {
-            if (source is not null)
-            {
-                (snapshot, snapshotBytes) = (source.Meta, source.Bytes);
-                state.Restore(source.Body, new ChangeSet());
-                if (state.Root.Index != snapshot.Index)
-                    throw new InvalidDataException($"snapshot {snapshot.Index} holds the state of index {state.Root.Index}");
-            }
-        }
+        SnapshotMeta? snapshot = LoadSnapshot(stores, state, options.Progress, found, logger, out long snapshotBytes);
+        if (snapshot is not null && state.Root.Index != snapshot.Index)
+            throw new InvalidDataException($"snapshot {snapshot.Index} holds the state of index {state.Root.Index}");
 
         IRaftLog log = stores.Log;
         long snapshotIndex = snapshot?.Index ?? 0;
@@ -48,7 +40,7 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
             Bootstrap(options, log);
 
         var configurations = new List<(long Index, ClusterConfiguration Servers)>();
-        LogMetadata shape = Scan(log, snapshotIndex, snapshot?.Term ?? 0, configurations);
+        LogMetadata shape = Scan(log, snapshotIndex, snapshot?.Term ?? 0, configurations, options.Progress);
         if (snapshot is not null && shape.TermAt(snapshotIndex) != snapshot.Term)
         {
             // The server stopped after it had stored a leader's snapshot, but before it dropped the replaced log.
@@ -62,20 +54,37 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
         ClusterConfiguration newest = configurations.Count > 0 ? configurations[^1].Servers : servers;
         if (newest.Servers.Count > 0 && !newest.IsOnlyVoter(options.ServerId))
             options.BeforeRejoin?.Invoke();
+        options.Progress?.ExpectReplay(snapshotIndex, log.LastIndex);
         var start = new RaftStart(options.ServerId, servers, configurations, log.HardState, shape, snapshotIndex) { NewClusterId = options.NewClusterId };
         return new ServerRecovery(RecordLoss(start, log, found, logger), state, snapshot?.Term ?? 0) { SnapshotBytes = snapshotBytes };
     }
 
-    /// <summary>Opens the newest snapshot that is not damaged, as far as the log reaches back.</summary>
-    private static ISnapshotSource? OpenSnapshot(ServerStores stores, RecentDamage found, ILogger logger)
+    /// <summary>Loads the newest snapshot that is not damaged, as far as the log reaches back.</summary>
+    private static SnapshotMeta? LoadSnapshot(
+        ServerStores stores, StateMachine state, StartProgress? progress, RecentDamage found, ILogger logger, out long bytes)
     {
-        while (true)
+        for (bool isIntact = false; ;)
         {
             try
             {
-                return stores.Snapshots.OpenLatest();
+                using ISnapshotSource? source = stores.Snapshots.OpenForLoading((done, total) => progress?.LoadedSnapshot(done, total));
+                try
+                {
+                    if (source is not null)
+                        state.Restore(source.Body, new ChangeSet());
+                }
+                catch (InvalidDataException)
+                {
+                    // Only the rest of the file tells damage from records that this release does not know.
+                    source!.Body.CopyTo(Stream.Null);
+                    isIntact = true;
+                    throw;
+                }
+
+                bytes = source?.Bytes ?? 0;
+                return source?.Meta;
             }
-            catch (InvalidDataException damage)
+            catch (InvalidDataException damage) when (!isIntact)
             {
                 // A log without a vote is a new one, which begins at 1 but replaces nothing.
                 if (stores.Log.HardState.Term == 0 || !stores.Snapshots.TrySetAsideLatest(stores.Log.FirstIndex))
@@ -122,6 +131,7 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
     {
         IRaftLog log = stores.Log;
         var changes = new ChangeSet();
+        long first = state.Root.Index;
         while (state.Root.Index < log.LastIndex)
         {
             IReadOnlyList<LogEntry> entries = log.Read(state.Root.Index + 1, ReadBytes);
@@ -130,18 +140,21 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
             state.Apply([.. entries], new CommandResult[entries.Count], changes);
             foreach (long version in changes.Superseded)
                 stores.Heap.Free(version);
+            options.Progress?.Replayed(state.Root.Index - first, log.LastIndex - first);
         }
 
         (long last, long term) = (log.LastIndex, shape.LastTerm);
         using (ISnapshotSink sink = stores.Snapshots.Create(new SnapshotMeta(last, term, survivors.Encode())))
         {
-            var gathered = new BufferedStream(sink.Body, 64 * 1024);
+            Stream body = options.Progress?.WatchSnapshot(sink.Body, StateMachine.MeasureSnapshot(state.Root)) ?? sink.Body;
+            var gathered = new BufferedStream(body, 64 * 1024);
             StateMachine.WriteSnapshot(state.Root, stores.Heap, gathered);
             gathered.Flush();
             sink.Commit();
         }
 
         log.Reset(last);
+        options.Progress?.ExpectReplay(last, last);
         // All survivors start a new log, so a lost vote is harmless. Those that lack entries must still not outvote one that has them.
         bool isRecovering = (log.HardState.IsRecovering || log.HasLostWrites || last == 0) && !survivors.IsOnlyVoter(options.ServerId);
         log.SaveHardState((log.HardState.Term < term ? new HardState(term, null) : log.HardState) with { IsRecovering = isRecovering });
@@ -150,14 +163,16 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
     }
 
     /// <summary>Reads terms, sizes and configurations from the log.</summary>
-    private static LogMetadata Scan(IRaftLog log, long snapshotIndex, long snapshotTerm, List<(long Index, ClusterConfiguration Servers)> configurations)
+    private static LogMetadata Scan(IRaftLog log, long snapshotIndex, long snapshotTerm,
+        List<(long Index, ClusterConfiguration Servers)> configurations, StartProgress? progress)
     {
         LogMetadata? shape = log.FirstIndex == snapshotIndex + 1 ? new LogMetadata(snapshotIndex, snapshotTerm) : null;
-        long next = log.FirstIndex;
+        long first = log.FirstIndex, next = first, count = log.LastIndex + 1 - first;
         log.Walk(entry =>
         {
             if (entry.Index != next++)
                 throw new InvalidDataException($"log entry {next - 1} is missing");
+            progress?.ReadLog(next - first, count);
             // If the log begins before the snapshot, only the term of the first entry is needed.
             if (shape is null)
                 shape = new LogMetadata(entry.Index, entry.Term);

@@ -70,6 +70,14 @@ public sealed partial class ServerRuntime
         return faults;
     });
 
+    /// <summary>Called by the apply loop before the writers of a batch get their results.</summary>
+    private void OnPublished(StateRoot root)
+    {
+        _snapshots.OnPublished(root);
+        _abandonedRestores.OnApplied(root);
+        _options.Progress?.OnApplied(root.Index);
+    }
+
     /// <summary>Called by the Raft loop after each turn.</summary>
     private ServerFaults ShellFaultsAt(long commitIndex)
     {

@@ -1,10 +1,17 @@
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
+using Praetor.Runtime.Admission;
 
 namespace Praetor.Runtime.Server;
 
 public sealed partial class ServerRuntime
 {
+    /// <inheritdoc cref="ServerOptions.Admission"/>
+    public WriteAdmission? Admission => _options.Admission;
+
+    /// <summary>The restores that this server sends.</summary>
+    internal AbandonedRestores Restores => _abandonedRestores;
+
     /// <summary>
     /// As <see cref="ProposeAsync"/>, for a write of one key that was encoded with an empty value. The value goes to the log in pieces while it is
     /// read. Nothing is written if reading fails.

@@ -403,6 +403,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
 
     private void OnChanged(ChangeSet changes)
     {
+        OnPublished(Root);
         _sessionTimers.OnApplied(changes);
         if (changes.Everything)
             StateReplaced?.Invoke();

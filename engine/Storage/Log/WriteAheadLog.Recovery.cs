@@ -6,9 +6,9 @@ namespace Praetor.Storage.Log;
 /// <summary>Opening the log, and removing entries at either end.</summary>
 public sealed partial class WriteAheadLog
 {
-    /// <summary>Opens or creates the log in a directory.</summary>
+    /// <summary>Opens or creates the log in a directory. After each segment, <paramref name="verified"/> learns how many of all.</summary>
     /// <exception cref="InvalidDataException">A file has damage that no crash explains; the message names it.</exception>
-    public static WriteAheadLog Open(string directory, WriteAheadLogOptions options, ILogger logger)
+    public static WriteAheadLog Open(string directory, WriteAheadLogOptions options, ILogger logger, Action<long, long>? verified = null)
     {
         DurableFile.RecoverDirectory(directory);
         VoteFile vote = VoteFile.Open(Path.Combine(directory, VoteFile.Name));
@@ -18,7 +18,7 @@ public sealed partial class WriteAheadLog
             foreach (string path in Directory.EnumerateFiles(directory, "*.log").Order(StringComparer.Ordinal))
                 segments.Add(Segment.Open(path));
             CheckNewest(directory, segments, vote);
-            Recover(segments, vote, logger);
+            Recover(segments, vote, logger, verified);
             if (segments.Count == 0)
                 segments.Add(Segment.Create(directory, 1, options.SegmentBytes, [], 0));
             segments[^1].RewriteLastBatch();
@@ -164,7 +164,7 @@ public sealed partial class WriteAheadLog
             throw new InvalidDataException($"log segment {last.Path} is damaged: it has {last.SizeBytes} of {expected.SizeBytes} bytes");
     }
 
-    private static void Recover(List<Segment> segments, VoteFile vote, ILogger logger)
+    private static void Recover(List<Segment> segments, VoteFile vote, ILogger logger, Action<long, long>? verified)
     {
         for (int i = 0; i < segments.Count; i++)
         {
@@ -183,6 +183,7 @@ public sealed partial class WriteAheadLog
             if (!isLast && segment.LastIndex + 1 != nextFirst)
                 throw new InvalidDataException(
                     $"log segment {segments[i + 1].Path} begins at {nextFirst}, but {segment.Path} ends at {segment.LastIndex}: entries between them are missing");
+            verified?.Invoke(i + 1, segments.Count);
         }
     }
 }

@@ -35,6 +35,10 @@ public sealed class FileSnapshotStore : ISnapshotStore
     public ISnapshotSource? OpenLatest() => Newest() is { } path ? SnapshotFileReader.Open(path, _compression) : null;
 
     /// <inheritdoc/>
+    public ISnapshotSource? OpenForLoading(Action<long, long> progress) =>
+        Newest() is { } path ? SnapshotFileReader.Open(path, _compression, progress) : null;
+
+    /// <inheritdoc/>
     public bool TrySetAsideLatest(long firstLogIndex)
     {
         string[] paths = [.. Paths()];

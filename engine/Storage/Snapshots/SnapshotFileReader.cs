@@ -3,7 +3,7 @@ using Praetor.Core.Ports;
 
 namespace Praetor.Storage.Snapshots;
 
-/// <summary>Opens a snapshot file and verifies all of it before any part is used.</summary>
+/// <summary>Opens a snapshot file and verifies all of it: before any part is used, or for a start while it is read.</summary>
 internal sealed class SnapshotFileReader : ISnapshotSource
 {
     /// <summary>Far above any real configuration. A larger length means damage.</summary>
@@ -22,15 +22,17 @@ internal sealed class SnapshotFileReader : ISnapshotSource
 
     public Stream Body { get; }
 
-    public long Bytes { get; private init; }
+    public long Bytes { get => Body is ReadAheadBody ? Body.Position : field; private init; }
 
-    public static SnapshotFileReader Open(string path, IStreamCompression compression)
+    public static SnapshotFileReader Open(string path, IStreamCompression compression, Action<long, long>? loading = null)
     {
         var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 128 * 1024);
         try
         {
             SnapshotMeta meta = ReadHeader(file);
-            long bodyStart = file.Position;
+            (long bodyStart, long length) = (file.Position, file.Length);
+            if (loading is not null)
+                return new SnapshotFileReader(file, meta, new ReadAheadBody(file, compression.Decompress(file), at => loading(at, length)));
             long bytes = Check(compression, file);
             file.Position = bodyStart;
             return new SnapshotFileReader(file, meta, new BufferedStream(compression.Decompress(file), 64 * 1024)) { Bytes = bytes };
@@ -38,7 +40,7 @@ internal sealed class SnapshotFileReader : ISnapshotSource
         catch (Exception cause) when (cause is InvalidDataException or EndOfStreamException)
         {
             file.Dispose();
-            throw new InvalidDataException($"snapshot {path} is damaged: {cause.Message}", cause);
+            throw ReadAheadBody.Damage(path, cause);
         }
         catch
         {

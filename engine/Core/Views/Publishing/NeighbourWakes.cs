@@ -27,10 +27,13 @@ internal sealed class NeighbourWakes
     /// <param name="subscriptions">Their views.</param>
     public void Tick(KvTable now, long nowMs, KindFeeds? prefixes, Subscriptions subscriptions)
     {
-        if (nowMs < _nextMs || now.TableIndex == _seen.TableIndex)
+        if (nowMs < _nextMs)
             return;
+        // Also without a change: a restore may have replaced the table, which must not stay in memory.
         KvTable before = _seen;
         _seen = now;
+        if (now.TableIndex == before.TableIndex)
+            return;
         string[]? changed = null;
         foreach (StateFeed feed in prefixes?.All ?? [])
         {
