@@ -14,11 +14,22 @@ namespace Praetor.Api.Move.Servers;
 /// <summary>The leader's imports of Consul's state, and its writes of the move. Call one method at a time.</summary>
 internal sealed class Copies(ServerRuntime server, ConsulApi consul, ArchiveJobs archives, AgentConfig config, TimeProvider time)
 {
+    private volatile Obstacle? _shortage;
+    private bool _hasReplaced;
+
+    /// <summary>Set if the last import found too little memory for a switch.</summary>
+    public Obstacle? Shortage => _shortage;
+
+    /// <summary>True if memory is scarce, and no import of this server has shown yet whether one fits beside the copy.</summary>
+    public bool IsUntried => !_hasReplaced && IsScarce;
+
     /// <summary>What the last import of this server has changed; null if it was no snapshot of Consul's.</summary>
     public ImportReport? Report { get; private set; }
 
     /// <summary>How long it took, with Consul's snapshot.</summary>
     public TimeSpan Time { get; private set; }
+
+    private bool IsScarce => _shortage is not null || server.Admission is { FitsTwice: false };
 
     /// <summary>Replaces the copy, and follows Consul's set of servers.</summary>
     /// <param name="token">The token for Consul, from now on.</param>
@@ -33,9 +44,44 @@ internal sealed class Copies(ServerRuntime server, ConsulApi consul, ArchiveJobs
             await server.ProposeAsLeaderAsync(new SetFeatureLevel(FeatureLevel.Move).Encode()).ConfigureAwait(false);
         MoveServer[] servers = await ServersAsync(token, cancellation).ConfigureAwait(false);
         Task SaveAsync(Stream archive) => consul.SaveAsync(token, isStale: false, archive, cancellation);
-        StagedArchive staged = await StageAsync(SaveAsync, new ImportOptions(), cancellation).ConfigureAwait(false);
-        return await WriteAsync(move.Next(MovePhase.Copying) with { Token = token, Servers = servers, Rehearsal = rehearsal }, staged)
+        return await ReplaceAsync(SaveAsync, next => next with { Token = token, Servers = servers, Rehearsal = rehearsal }, cancellation)
             .ConfigureAwait(false);
+    }
+
+    /// <summary>Lets an archive be written, and makes its state the copy, in a revision that the caller amends.</summary>
+    public async Task<MoveState> ReplaceAsync(Func<Stream, Task> save, Func<MoveState, MoveState> amend, CancellationToken cancellation)
+    {
+        _hasReplaced |= server.Root.Move is not null;
+        MoveState move = await MakeRoomAsync(cancellation).ConfigureAwait(false);
+        await using StagedArchive staged = await StageAsync(save, new ImportOptions(), cancellation).ConfigureAwait(false);
+        move = await WriteAsync(amend(move.Next(MovePhase.Copying)), staged).ConfigureAwait(false);
+        _shortage = server.Admission is { } admission && await admission.ShortageAsync(server.Root).ConfigureAwait(false) is { } full
+            ? ShortageOf($"after the switch, the servers would refuse new data: {full}")
+            : null;
+        return move;
+    }
+
+    /// <summary>
+    /// Takes most keys out of the copy if memory is scarce, and returns the move. The next import brings them back before anything reads
+    /// them. The other tables must stay: they judge tokens, and answer DNS during the hold.
+    /// </summary>
+    public async Task<MoveState> MakeRoomAsync(CancellationToken cancellation)
+    {
+        MoveState? move = server.Root.Move;
+        if (move is null || !IsScarce)
+            return move ?? new MoveState();
+        await using FileStream spool = SpoolFile.Create(config.DataDirectory);
+        try
+        {
+            await using StagedArchive? rest = await archives.StageWithoutKeysAsync(server, spool, cancellation).ConfigureAwait(false);
+            MoveState next = move.Next(MovePhase.Copying) with { Rehearsal = 0 };
+            return rest is null ? move : await ProposeAsync(next, rest).ConfigureAwait(false);
+        }
+        catch (ArchiveException refused) when (refused.IsForMemory)
+        {
+            NoteShortage(refused);
+            throw;
+        }
     }
 
     /// <summary>Lets an archive be written, and puts its state beside the current one.</summary>
@@ -45,20 +91,23 @@ internal sealed class Copies(ServerRuntime server, ConsulApi consul, ArchiveJobs
         await using FileStream archive = SpoolFile.Create(config.DataDirectory);
         await save(archive).ConfigureAwait(false);
         archive.Position = 0;
-        StagedArchive staged = await archives.StageAsync(server, archive, options with { IsMove = true }, cancellation)
-            .ConfigureAwait(false);
-        (Report, Time) = (staged.Import, time.GetElapsedTime(begun));
-        return staged;
+        try
+        {
+            StagedArchive staged = await archives.StageAsync(server, archive, options with { IsMove = true }, cancellation)
+                .ConfigureAwait(false);
+            (Report, Time) = (staged.Import, time.GetElapsedTime(begun));
+            return staged;
+        }
+        catch (ArchiveException refused) when (refused.IsForMemory)
+        {
+            NoteShortage(refused);
+            throw;
+        }
     }
 
     /// <summary>Writes the next revision as the leader, optionally with a staged state, and returns it.</summary>
-    public async Task<MoveState> WriteAsync(MoveState next, StagedArchive? staged = null)
-    {
-        if (staged is not null)
-            next = next with { CopyIndex = staged.Index, CopiedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
-        CommandResult result = await server.ProposeAsLeaderAsync(new SetMove(next, staged?.Commit).Encode()).ConfigureAwait(false);
-        return result.IsApplied ? next : throw new IOException(result.Refusal ?? "another step of the move came first");
-    }
+    public Task<MoveState> WriteAsync(MoveState next, StagedArchive? staged = null) => ProposeAsync(
+        staged is null ? next : next with { CopyIndex = staged.Index, CopiedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds() }, staged);
 
     /// <summary>Takes one step towards Consul's set of servers: a new one is added when it reports, and votes one step later.</summary>
     public Task FollowServersAsync(MoveState move, HostTable hosts)
@@ -72,6 +121,18 @@ internal sealed class Copies(ServerRuntime server, ConsulApi consul, ArchiveJobs
             ? server.ChangeServersAsync(now.With(new ServerMember(added.Id, ExtraPort.Beside(added.Address), now.Contains(added.Id))))
             : gone is not null ? server.ChangeServersAsync(now.Without(gone.Id))
             : Task.CompletedTask;
+    }
+
+    private static Obstacle ShortageOf(string text) =>
+        new("memory", text, "Give the servers more memory, or delete data in Consul. Then run `praetor move start` again");
+
+    private void NoteShortage(ArchiveException refused) =>
+        _shortage = ShortageOf($"the next import does not fit beside the copy: {refused.Message}");
+
+    private async Task<MoveState> ProposeAsync(MoveState next, StagedArchive? staged)
+    {
+        CommandResult result = await server.ProposeAsLeaderAsync(new SetMove(next, staged?.Commit).Encode()).ConfigureAwait(false);
+        return result.IsApplied ? next : throw new IOException(result.Refusal ?? "another step of the move came first");
     }
 
     private async Task<MoveServer[]> ServersAsync(string token, CancellationToken cancellation)

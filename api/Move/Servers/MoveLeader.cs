@@ -8,6 +8,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Gossip;
 using Praetor.Core.Move;
 using Praetor.Core.State.Move;
+using Praetor.Runtime.Archives;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Move.Servers;
@@ -89,7 +90,9 @@ internal sealed class MoveLeader(LeaderParts parts)
             general.Add(new Obstacle("consul", failure.Message, $"Look at the log of {parts.Config.NodeName}"));
         }
 
-        if (_refreshError is { } error)
+        if (parts.Copies.Shortage is { } shortage)
+            general.Add(shortage);
+        else if (_refreshError is { } error)
             general.Add(new Obstacle("copy", $"it cannot be refreshed: {error}", "Mend that, and run `praetor move start` again"));
         if (parts.Config.Cluster.FederatesThroughGateways)
             general.Add(new Obstacle("federation", "it goes through mesh gateways", "Let the servers reach each other directly first"));
@@ -112,6 +115,8 @@ internal sealed class MoveLeader(LeaderParts parts)
         try
         {
             await RefreshAsync(request.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
+            if (parts.Copies.IsUntried)
+                await TryMemoryAsync(request.Token, cancellation).ConfigureAwait(false);
             await SettledStatusAsync(request, cancellation).ConfigureAwait(false);
         }
         finally
@@ -188,12 +193,13 @@ internal sealed class MoveLeader(LeaderParts parts)
             return null;
         request = request with { AreClientsChecked = true };
         // This copy answers DNS during the hold, and shows that the import will work.
-        MoveState move = await RefreshAsync(request.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
+        await RefreshAsync(request.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
         if (!request.AcceptsLosses && parts.Copies.Report?.Refusal() is { } losses)
             throw new MoveRefusedException(losses);
         string? untold = await DelayRefusalAsync(request.Token, cancellation).ConfigureAwait(false);
         if (!request.AcceptsLosses && untold is not null)
             throw new MoveRefusedException(untold);
+        MoveState move = await parts.Copies.MakeRoomAsync(cancellation).ConfigureAwait(false);
         (await SettledStatusAsync(request, cancellation).ConfigureAwait(false)).Refuse(request);
         ConsulRaft consul = await parts.Consul.RaftAsync(request.Token, cancellation).ConfigureAwait(false);
         if (Switcher.Refusal(consul, [.. move.OwnServers.Select(static each => each.Id)]) is { } reason)
@@ -295,8 +301,21 @@ internal sealed class MoveLeader(LeaderParts parts)
         await parts.Copies.FollowServersAsync(move, parts.Hosts).ConfigureAwait(false);
         // The time may be that of another leader. A copy of the future means that a clock was set, and its age is unknown.
         bool isOld = (parts.Time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds(move.CopiedAtMs)).Duration() > s_refreshPeriod;
-        if (isOld && !(_failedAt is { } failed && parts.Time.GetElapsedTime(failed) < s_refreshPeriod / 10))
+        if ((isOld || parts.Copies.IsUntried) && !(_failedAt is { } failed && parts.Time.GetElapsedTime(failed) < s_refreshPeriod / 10))
             await RefreshAsync(move.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>The first import had no copy beside it, as all later ones have. If the second does not fit, the status tells it.</summary>
+    private async Task TryMemoryAsync(string token, CancellationToken cancellation)
+    {
+        try
+        {
+            await RefreshAsync(token, rehearsal: 0, cancellation).ConfigureAwait(false);
+        }
+        catch (ArchiveException refused) when (refused.IsForMemory)
+        {
+            MoveLog.NotRefreshed(parts.Log, refused.Message);
+        }
     }
 
     private async Task<MoveState> RefreshAsync(string token, long rehearsal, CancellationToken cancellation)

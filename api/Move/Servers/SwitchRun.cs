@@ -67,7 +67,14 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt)
         {
             await ended.CancelAsync().ConfigureAwait(false);
             await Task.WhenAll([.. watches, _action ?? Task.CompletedTask]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await DropStagedAsync().ConfigureAwait(false);
         }
+    }
+
+    private async Task DropStagedAsync()
+    {
+        if (Interlocked.Exchange(ref _staged, null) is { } staged)
+            await staged.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Returns false if there is nothing to do now.</summary>
@@ -168,6 +175,7 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt)
             ? SingleServer.SaveAsync(parts.Program, parts.Config, scratch, archive, parts.Time, limit)
             : parts.Consul.SaveAsync(move.Token, isStale: true, archive, limit);
         var options = new ImportOptions { DelayedKeys = _delayed, Earlier = parts.Server.Root };
+        await DropStagedAsync().ConfigureAwait(false);
         _staged = await parts.Copies.StageAsync(SaveAsync, options, limit).ConfigureAwait(false);
         ConsulRaft after = isSingle ? before.Before : await parts.Consul.RaftAsync(move.Token, limit).ConfigureAwait(false);
         return before with { Copied = after, CopyIndex = _staged.Index };
