@@ -12,12 +12,8 @@ namespace Praetor.Api.Dns.Lookups;
 /// </summary>
 public sealed class ReverseLookup(DnsZone zone)
 {
-    private const string DerivedKey = "dns:addresses";
     private const int Ipv4Labels = 4;
     private const int Ipv6Labels = 32;
-
-    /// <summary>Maps each registered service address to the first service with it.</summary>
-    private sealed record AddressIndex(Dictionary<string, string> ServiceByAddress);
 
     /// <summary>Adds the PTR record.</summary>
     public LookupOutcome Answer(LookupScope scope, Question question, RecordList answers)
@@ -38,19 +34,7 @@ public sealed class ReverseLookup(DnsZone zone)
             if (WireName.TryCreate(node.Name, zone.Primary.Nodes) is { } name)
                 return name;
         }
-        AddressIndex index = tables.ServicesDerived.Find<AddressIndex>(DerivedKey) ?? tables.ServicesDerived.Keep(DerivedKey, Build(tables));
-        return index.ServiceByAddress.TryGetValue(address, out string? service) ? WireName.TryCreate(service, zone.Primary.Services) : null;
-    }
-
-    private static AddressIndex Build(CatalogTables tables)
-    {
-        Dictionary<string, string> services = new(StringComparer.Ordinal);
-        foreach (ServiceRecord service in tables.Services())
-        {
-            if (service.Address.Length > 0)
-                services.TryAdd(service.Address, service.Name);
-        }
-        return new AddressIndex(services);
+        return tables.ServicesByAddress(address).FirstOrDefault() is { } first ? WireName.TryCreate(first.Name, zone.Primary.Services) : null;
     }
 
     /// <summary>True for a name above addresses, such as <c>10.in-addr.arpa</c>.</summary>

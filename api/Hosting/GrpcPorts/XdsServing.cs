@@ -7,6 +7,7 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Core.Gossip;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Hosting.GrpcPorts;
@@ -98,7 +99,7 @@ internal sealed class XdsServing : IAsyncDisposable
     {
         CatalogTables catalog = server.Root.Catalog;
         if (_proxies.Index != catalog.ServicesIndex)
-            _proxies = (catalog.ServicesIndex, catalog.Services().Count(static service => service.Kind.Length > 0));
+            _proxies = (catalog.ServicesIndex, catalog.CountInstances(static service => service.Kind.Length > 0));
         return new XdsCapacity(_proxies.Count, _parts.Datacenter.Pools.Servers.All.Count(static each => each.Status == MemberStatus.Alive));
     }
 }

@@ -13,7 +13,8 @@ namespace Praetor.Api.Hosting.Server;
 /// <summary>The stores of a server: files in the data directory, or only memory with -dev.</summary>
 internal sealed class AgentStores : IAsyncDisposable
 {
-    private AgentStores(ServerStores stores) => Stores = stores;
+    private AgentStores(ServerStores stores) =>
+        Stores = stores with { Rows = FasterRowHeap.SettingsFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) };
 
     /// <summary>Log, heap and snapshots.</summary>
     public ServerStores Stores { get; }

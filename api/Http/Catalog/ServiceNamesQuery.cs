@@ -3,15 +3,13 @@ using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Api.Http.Catalog;
 
 /// <summary>catalog/services: every service name with the tags of its instances, in the order in which they are first met.</summary>
 internal sealed class ServiceNamesQuery(QueryParameters parameters, Filter<ServiceNodeRow> filter, string shareKey) : BlockingQuery
 {
-    /// <summary>Below this many tags of a service, searching their list is faster than building a set.</summary>
-    private const int FewTags = 16;
-
     private readonly NodeMetaFilter _nodeMeta = NodeMetaFilter.Read(parameters);
 
     /// <summary>True if node metadata or a filter selects the instances. A change of a node may then change the answer, too.</summary>
@@ -44,30 +42,19 @@ internal sealed class ServiceNamesQuery(QueryParameters parameters, Filter<Servi
         return ReadOutcome.Found;
     }
 
-    private SortedList<string, List<string>> Collect(CatalogTables catalog)
+    private SortedList<string, List<string>> Collect(CatalogTables catalog) =>
+        new(DependsOnNodes ? CatalogSummaries.TagsOf(Selected(catalog)) : catalog.TagsByName(), StringComparer.Ordinal);
+
+    private IEnumerable<ServiceVariant> Selected(CatalogTables catalog)
     {
-        var tagsByName = new Dictionary<string, List<string>>(StringComparer.Ordinal);
-        var seen = new Dictionary<string, HashSet<string>>(StringComparer.Ordinal);
         NodeRecord? node = null;
         foreach (ServiceRecord service in catalog.Services())
         {
             // Services come node by node.
             if (node is null || node.Name != service.Node)
                 node = catalog.FindNode(service.Node);
-            if (node is null || !_nodeMeta.Matches(node) || !filter.Matches(new ServiceNodeRow(node, service)))
-                continue;
-            if (!tagsByName.TryGetValue(service.Name, out List<string>? tags))
-                tagsByName[service.Name] = tags = [];
-            foreach (string tag in service.Tags ?? [])
-            {
-                if (tags.Count < FewTags ? !tags.Contains(tag) : SetOf(service.Name, tags).Add(tag))
-                    tags.Add(tag);
-            }
+            if (node is not null && _nodeMeta.Matches(node) && filter.Matches(new ServiceNodeRow(node, service)))
+                yield return ServiceVariant.Of(service);
         }
-
-        return new SortedList<string, List<string>>(tagsByName, StringComparer.Ordinal);
-
-        HashSet<string> SetOf(string name, List<string> tags) =>
-            seen.TryGetValue(name, out HashSet<string>? set) ? set : seen[name] = new HashSet<string>(tags, StringComparer.Ordinal);
     }
 }

@@ -96,7 +96,7 @@ internal sealed class StateChecksQuery(string state, NodeMetaFilter nodeMeta, Fi
             CatalogJson.HealthCheck);
     }
 
-    private IEnumerable<CheckRecord> InState(StateRoot root) => root.Catalog.Checks().Where(IsInState);
+    private IEnumerable<CheckRecord> InState(StateRoot root) => _isAny ? root.Catalog.Checks() : root.Catalog.ChecksInState(state);
 
     private bool IsInState(CheckRecord check) => _isAny || string.Equals(check.Status, state, StringComparison.OrdinalIgnoreCase);
 }

@@ -4,6 +4,7 @@ using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Operator;
@@ -48,14 +49,14 @@ internal sealed class UsageQuery(string datacenter, ReadConsistency consistency)
         int instances = 0;
         int billable = 0;
         int[] mesh = new int[s_meshKinds.Length];
-        foreach (ServiceRecord service in root.Catalog.Services())
+        foreach (ServiceVariant service in root.Catalog.Variants())
         {
-            instances++;
+            instances += service.Count;
             int kind = Array.IndexOf(s_meshKinds, service.ConnectNative ? "connect-native" : service.Kind);
             if (kind >= 0)
-                mesh[kind]++;
+                mesh[kind] += service.Count;
             if (service.Kind.Length == 0 && !service.Name.Equals(ServiceRecord.OfServers, StringComparison.OrdinalIgnoreCase))
-                billable++;
+                billable += service.Count;
         }
 
         json.BeginObject();
@@ -75,7 +76,7 @@ internal sealed class UsageQuery(string datacenter, ReadConsistency consistency)
 
         json.EndObject();
         json.Member("BillableServiceInstances"u8, billable);
-        json.Member("Nodes"u8, root.Catalog.Nodes().Count());
+        json.Member("Nodes"u8, root.Catalog.CountNodes());
         json.EndObject();
         foreach ((string name, string counts) in Others)
         {

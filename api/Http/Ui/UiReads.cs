@@ -6,6 +6,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Exports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Api.Http.Ui;
 
@@ -85,26 +86,38 @@ internal sealed class UiNodeQuery(string name) : UiRead
 /// <summary>internal/ui/services: a summary of each service, by name.</summary>
 internal sealed class UiServicesQuery(Filter<ServiceInstance> filter) : UiMeshRead
 {
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
+    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
+
+    public override RowList Rows(StateRoot root)
     {
         var gateways = GatewayCounts.Of(root);
-        var summaries = new List<ServiceSummary>();
-        foreach (CatalogTables catalog in Catalogs(root).Select(static each => each.Catalog))
-        {
-            bool isLocal = ReferenceEquals(catalog, root.Catalog);
-            foreach (string name in catalog.ServiceNames())
-            {
-                List<ServiceInstance> instances = [.. catalog.Service(name).Instances.Where(filter.Matches)];
-                if (instances.Count > 0)
-                    summaries.Add(new ServiceSummary(catalog, name, instances) { AssociatedServices = isLocal ? gateways.ServicesOf(name) : 0, HasGateway = isLocal && gateways.LeadTo(name) });
-            }
-        }
+        IEnumerable<Listed> services = Catalogs(root).SelectMany(each => each.Catalog.ServiceNames()
+            .Select(name => new Listed(each.Catalog, name, ReferenceEquals(each.Catalog, root.Catalog) ? gateways : null)));
+        List<ServiceInstance>? selected = null;
+        return RowList.Of(
+            services.OrderBy(static each => each.Name, StringComparer.Ordinal),
+            each => filter.IsEmpty || (selected = [.. each.Catalog.Service(each.Name).Instances.Where(filter.Matches)]).Count > 0,
+            (json, each) => each.Write(json, selected));
+    }
 
-        json.BeginArray();
-        foreach (ServiceSummary summary in summaries.OrderBy(static each => each.Name, StringComparer.Ordinal))
-            summary.Write(json);
-        json.EndArray();
-        return ReadOutcome.Found;
+    private sealed record Listed(CatalogTables Catalog, string Name, GatewayCounts? Gateways)
+    {
+        /// <summary>Without a selection, the text stays with the service until that changes. It is far smaller than the instances.</summary>
+        public void Write(GoJsonWriter json, List<ServiceInstance>? selected)
+        {
+            (int associated, bool hasGateway) = (Gateways?.ServicesOf(Name) ?? 0, Gateways?.LeadTo(Name) == true);
+            string key = $"ui {associated} {hasGateway}";
+            if (selected is null && Catalog.SummariesOf(Name) is { } kept)
+                json.Raw(kept.Find<byte[]>(key) ?? kept.Keep(key, CompactJson.BytesOf(Render)));
+            else
+                Render(json);
+
+            void Render(GoJsonWriter to) => new ServiceSummary(Catalog, Name, selected ?? [.. Catalog.Service(Name).Instances])
+            {
+                AssociatedServices = associated,
+                HasGateway = hasGateway,
+            }.Write(to);
+        }
     }
 }
 
@@ -125,82 +138,5 @@ internal sealed class UiExportedQuery(string datacenter) : UiMeshRead
 
         json.EndArray();
         return ReadOutcome.Found;
-    }
-}
-
-/// <summary>internal/ui/catalog-overview: how many of everything are in which health.</summary>
-internal sealed class UiOverviewQuery : UiRead
-{
-    /// <summary>Operators see the numbers of all there is. The refusal names no accessor, as Consul's.</summary>
-    public override ValueTask<StateRoot> VisibleAsync(StateRoot root, ApiRequest request)
-    {
-        return request.Caller.Authorizer.Allows(new AclRight(AclResource.Operator, AclLevel.Read))
-            ? new ValueTask<StateRoot>(root)
-            : throw new PermissionDeniedException(request.Caller with { AccessorId = "" }, new AclRight(AclResource.Operator, AclLevel.Read));
-    }
-
-    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
-    {
-        var nodes = new HealthCounts("");
-        foreach (NodeRecord node in root.Catalog.Nodes())
-            nodes.Add(root.Catalog.ChecksOfNode(node.Name).Where(static check => check.ServiceId.Length == 0));
-        json.BeginObject();
-        json.Name("Nodes"u8);
-        Write(json, [nodes]);
-        json.Name("Services"u8);
-        Write(json, root.Catalog.ServiceNames().Order(StringComparer.Ordinal).Select(name =>
-        {
-            var counts = new HealthCounts(name);
-            foreach (ServiceInstance instance in root.Catalog.Service(name).Instances)
-                counts.Add(instance.Checks);
-            return counts;
-        }));
-        json.Name("Checks"u8);
-        Write(json, root.Catalog.Checks().GroupBy(static check => check.Name, StringComparer.Ordinal).OrderBy(static group => group.Key, StringComparer.Ordinal).Select(static group =>
-        {
-            var counts = new HealthCounts(group.Key);
-            foreach (CheckRecord check in group)
-                counts.Add([check]);
-            return counts;
-        }));
-        json.EndObject();
-        return ReadOutcome.Found;
-    }
-
-    private static void Write(GoJsonWriter json, IEnumerable<HealthCounts> all)
-    {
-        json.BeginArray();
-        foreach (HealthCounts counts in all)
-            counts.Write(json);
-        json.EndArray();
-    }
-
-    /// <summary>Things by the worst of their checks.</summary>
-    private sealed class HealthCounts(string name)
-    {
-        private int _total;
-        private int _passing;
-        private int _warning;
-        private int _critical;
-
-        public void Add(IEnumerable<CheckRecord> checks)
-        {
-            string worst = ServiceSummary.Worst(checks);
-            _total++;
-            _passing += worst == CheckStatus.Passing ? 1 : 0;
-            _warning += worst == CheckStatus.Warning ? 1 : 0;
-            _critical += worst == CheckStatus.Critical ? 1 : 0;
-        }
-
-        public void Write(GoJsonWriter json)
-        {
-            json.BeginObject();
-            json.MemberIfNotEmpty("Name"u8, name);
-            json.Member("Total"u8, _total);
-            json.Member("Passing"u8, _passing);
-            json.Member("Warning"u8, _warning);
-            json.Member("Critical"u8, _critical);
-            json.EndObject();
-        }
     }
 }

@@ -5,6 +5,7 @@ using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.State.Gateways;
 
@@ -60,9 +61,9 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
         var found = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (string gateway in GatewayServices.EntrancesTo(root, service))
             found.TryAdd(gateway, SourceOf(entries, gateway));
-        foreach (ServiceRecord proxy in catalog.Services())
+        foreach (ServiceRecord proxy in catalog.InstancesWhere(static each => each.Kind == ServiceKinds.ConnectProxy))
         {
-            if (proxy.Kind == ServiceKinds.ConnectProxy && proxy.Proxy is { } settings && UpstreamsOf(proxy).Contains(service, StringComparer.OrdinalIgnoreCase))
+            if (proxy.Proxy is { } settings && UpstreamsOf(proxy).Contains(service, StringComparer.OrdinalIgnoreCase))
                 found.TryAdd(settings.DestinationServiceName, Registered);
         }
 
@@ -82,7 +83,8 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
         foreach (string name in catalog.ServiceNames())
         {
             bool isOther = name != ServiceRecord.OfServers && !string.Equals(name, service, StringComparison.OrdinalIgnoreCase);
-            if (isOther && catalog.Service(name).Instances.Any(static instance => instance.Service.Kind == ServiceKinds.Typical) && decide(name) is { } decision && MayTalk(decision))
+            if (isOther && catalog.Variants(name).Any(static variant => variant.Kind == ServiceKinds.Typical)
+                && decide(name) is { } decision && MayTalk(decision))
                 found.TryAdd(name, SourceOf(decision));
         }
     }

@@ -63,6 +63,15 @@ public readonly ref struct FieldWriter(IBufferWriter<byte> output)
     /// <summary>Writes UTF-8 text with its length in bytes.</summary>
     public void Text(string value)
     {
+        // Most texts are short and ASCII, and need one pass.
+        if (value.Length < 0x80 && _output.GetSpan(value.Length + 1) is var room
+            && Ascii.FromUtf16(value, room[1..], out _) == OperationStatus.Done)
+        {
+            room[0] = (byte)value.Length;
+            _output.Advance(value.Length + 1);
+            return;
+        }
+
         int size = Encoding.UTF8.GetByteCount(value);
         UInt((ulong)size);
         if (size == 0)

@@ -270,8 +270,8 @@ public sealed class ConsulImport
     {
         void Count(string what, int count) => Report.Imported.Add(what, count: count);
         Count("nodes", root.Catalog.NodeCount);
-        Count("service instances", root.Catalog.ServicesByNode.Count);
-        Count("checks", root.Catalog.ChecksByNode.Count);
+        Count("service instances", root.Catalog.ServiceCount);
+        Count("checks", root.Catalog.CheckCount);
         Count("coordinates", root.Coordinates.ByNode.Count);
         Count("sessions", root.Sessions.Count);
         Count("prepared queries", root.Queries.ById.Count);

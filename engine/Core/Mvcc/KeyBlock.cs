@@ -48,6 +48,16 @@ internal readonly struct KeyBlock
         return at < Count && this[at].SequenceEqual(key) ? at + 1 : at;
     }
 
+    /// <summary>Returns a block of keys that follow one another in a buffer, and end at these offsets.</summary>
+    public static KeyBlock Of(ReadOnlySpan<byte> keys, ReadOnlySpan<int> ends)
+    {
+        KeyBlock block = Build(ends.Length, keys.Length, out Span<int> offsets);
+        keys.CopyTo(block._data.AsSpan(offsets[0]));
+        for (int i = 0; i < ends.Length; i++)
+            offsets[i + 1] = offsets[0] + ends[i];
+        return block;
+    }
+
     public KeyBlock Insert(int at, ReadOnlySpan<byte> key)
     {
         int count = Count;

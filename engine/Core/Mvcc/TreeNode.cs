@@ -32,7 +32,11 @@ internal abstract class TreeNode(object? owner, KeyBlock keys)
     public int Count => Keys.Count;
 
     /// <summary>True if this many keys with this total size must not be added.</summary>
-    public bool IsFullFor(int keys, int bytes) => Count + keys > Capacity || (Count >= FewKeys && Keys.KeyBytes + bytes > MaxKeyBytes);
+    public bool IsFullFor(int keys, int bytes) => IsFull(Count, Keys.KeyBytes, keys, bytes);
+
+    /// <summary>The same for a node that is not made yet.</summary>
+    public static bool IsFull(int count, int keyBytes, int keys, int bytes) =>
+        count + keys > Capacity || (count >= FewKeys && keyBytes + bytes > MaxKeyBytes);
 
     /// <summary>In a branch: position of the child that may contain <paramref name="key"/>.</summary>
     public int ChildFor(ReadOnlySpan<byte> key) => Keys.UpperBound(key, 1) - 1;
@@ -41,21 +45,24 @@ internal abstract class TreeNode(object? owner, KeyBlock keys)
 /// <summary>A node with its items: values in a leaf, children in a branch.</summary>
 internal sealed class TreeNode<TItem>(object? owner, KeyBlock keys, TItem[] items) : TreeNode(owner, keys)
 {
-    public readonly TItem[] Items = items;
+    /// <summary>Hardly longer than the keys, because a client agent has thousands of tiny trees.</summary>
+    public TItem[] Items = items;
 
-    public static TreeNode<TItem> Empty(object? owner) => new(owner, KeyBlock.Empty, new TItem[Capacity]);
+    public static TreeNode<TItem> Empty(object? owner) => new(owner, KeyBlock.Empty, []);
 
     public TreeNode<TItem> OwnedBy(object owner)
     {
         if (ReferenceEquals(Owner, owner))
             return this;
-        var copy = new TreeNode<TItem>(owner, Keys, new TItem[Capacity]);
+        var copy = new TreeNode<TItem>(owner, Keys, new TItem[Math.Min(Count + 1, Capacity)]);
         Items.AsSpan(0, Count).CopyTo(copy.Items);
         return copy;
     }
 
     public void Insert(int at, ReadOnlySpan<byte> key, TItem item)
     {
+        if (Count == Items.Length)
+            Array.Resize(ref Items, Math.Min((2 * Count) + 1, Capacity));
         Array.Copy(Items, at, Items, at + 1, Count - at);
         Items[at] = item;
         Keys = Keys.Insert(at, key);
@@ -74,8 +81,7 @@ internal sealed class TreeNode<TItem>(object? owner, KeyBlock keys, TItem[] item
     public TreeNode<TItem> SplitOff(int from)
     {
         int count = Count;
-        var right = new TreeNode<TItem>(Owner, Keys.Slice(from, count), new TItem[Capacity]);
-        Array.Copy(Items, from, right.Items, 0, count - from);
+        var right = new TreeNode<TItem>(Owner, Keys.Slice(from, count), Items[from..count]);
         Array.Clear(Items, from, count - from);
         Keys = Keys.Slice(0, from);
         return right;
@@ -87,7 +93,7 @@ internal sealed class TreeNode<TItem>(object? owner, KeyBlock keys, TItem[] item
     /// </summary>
     public void AppendAll(TreeNode<TItem> right, KeyBlock rightKeys)
     {
-        Array.Copy(right.Items, 0, Items, Count, right.Count);
+        Items = [.. Items.AsSpan(0, Count), .. right.Items.AsSpan(0, right.Count)];
         Keys = Keys.Append(rightKeys);
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.Restore;
 
 namespace Praetor.Core.State;
@@ -30,7 +31,7 @@ internal static class SnapshotReader
             SnapshotHeader header = ReadHeader(ReadRecord(input, ref buffer));
             state.Root = state.Root with { Index = header.Index, IndexOffset = header.IndexOffset, LastRestore = header.LastRestore };
             ReadOnlySpan<byte> record;
-            while (!IsEnd(record = ReadRecord(input, ref buffer)))
+            while (!IsEnd(record = LoadRows(input, state, ref buffer)))
             {
                 if ((SnapshotTag)record[0] == SnapshotTag.StagedBegin)
                     state.Root = state.Root with { Staged = ReadStaged(input, record, state.BeginStaged(), ref buffer) };
@@ -95,6 +96,18 @@ internal static class SnapshotReader
         return new SnapshotHeader(reader.Int(), reader.AtEnd ? 0 : reader.Int(), reader.AtEnd ? "" : reader.Text());
     }
 
+    /// <summary>Reads the next record that is not one of the services and checks that a server copies without decoding them.</summary>
+    private static ReadOnlySpan<byte> LoadRows(Stream input, StateBatch state, scoped ref byte[] buffer)
+    {
+        ReadOnlySpan<byte> record = ReadRecord(input, ref buffer);
+        if ((SnapshotTag)record[0] is not (SnapshotTag.Service or SnapshotTag.Check) || state.Catalog.BeginLoad() is not CatalogLoader loader)
+            return record;
+        while (loader.TryAdd(record))
+            record = ReadRecord(input, ref buffer);
+        state.Catalog.EndLoad(loader);
+        return record;
+    }
+
     private static StagedRestore ReadStaged(Stream input, ReadOnlySpan<byte> begin, StateBatch staged, ref byte[] buffer)
     {
         var reader = new FieldReader(begin[1..]);
@@ -102,7 +115,7 @@ internal static class SnapshotReader
         long next = reader.Int();
         long highest = reader.Int();
         ReadOnlySpan<byte> record;
-        while ((SnapshotTag)(record = ReadRecord(input, ref buffer))[0] != SnapshotTag.StagedEnd)
+        while ((SnapshotTag)(record = LoadRows(input, staged, ref buffer))[0] != SnapshotTag.StagedEnd)
             ReadOne(record, staged);
         return new StagedRestore(id, next, highest, staged.Commit(0));
     }

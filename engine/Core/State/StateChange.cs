@@ -4,6 +4,7 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
@@ -58,7 +59,7 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
 
     /// <summary>Returns the checks that differ. One without a new record was removed.</summary>
     public static IEnumerable<(CheckRecord? Before, CheckRecord? After)> ChecksBetween(StateRoot before, StateRoot after) =>
-        OrderedIndexDifference.Between(before.Catalog.ChecksByNode, after.Catalog.ChecksByNode).Select(static check => (check.Before, check.After));
+        CatalogDifference.Checks(before.Catalog, after.Catalog, keep: false);
 
     /// <summary>Returns the sessions that began or ended.</summary>
     public static IEnumerable<SessionRecord> SessionsBetween(StateRoot before, StateRoot after)
@@ -90,18 +91,18 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
 
     private static IEnumerable<StateChange> Nodes(CatalogTables before, CatalogTables after)
     {
-        foreach (IndexDifference<NodeEntry> node in OrderedIndexDifference.Between(before.NodesByName, after.NodesByName))
+        foreach ((NodeRecord? Before, NodeRecord? After) node in CatalogDifference.Nodes(before, after))
         {
             if (node.Before is null)
-                yield return new StateChange(ChangedThing.Node, node.After!.Node.Name, "", "", "registered", node.After.Node.ModifyIndex);
+                yield return new StateChange(ChangedThing.Node, node.After!.Name, "", "", "registered", node.After.ModifyIndex);
             else if (node.After is null)
-                yield return new StateChange(ChangedThing.Node, node.Before.Node.Name, "", "", "removed", after.NodesIndex);
+                yield return new StateChange(ChangedThing.Node, node.Before.Name, "", "", "removed", after.NodesIndex);
         }
     }
 
     private static IEnumerable<StateChange> Instances(CatalogTables before, CatalogTables after)
     {
-        foreach (IndexDifference<ServiceRecord> service in OrderedIndexDifference.Between(before.ServicesByNode, after.ServicesByNode))
+        foreach ((ServiceRecord? Before, ServiceRecord? After) service in CatalogDifference.Services(before, after, keep: false))
         {
             if (service.Before is null)
                 yield return new StateChange(ChangedThing.Service, service.After!.Name, service.After.Node, "", "registered", service.After.ModifyIndex) { Node = service.After.Node };
@@ -113,7 +114,7 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
     /// <summary>A new check counts from passing, so that a service that begins with a failure is reported.</summary>
     private static IEnumerable<StateChange> Statuses(CatalogTables before, StateRoot after)
     {
-        foreach (IndexDifference<CheckRecord> check in OrderedIndexDifference.Between(before.ChecksByNode, after.Catalog.ChecksByNode))
+        foreach ((CheckRecord? Before, CheckRecord? After) check in CatalogDifference.Checks(before, after.Catalog, keep: false))
         {
             string from = check.Before?.Status ?? CheckStatus.Passing;
             if (check.After is not { } now || now.Status == from)

@@ -1,4 +1,5 @@
 using Praetor.Core.Ports;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Txn;
 
@@ -9,12 +10,17 @@ namespace Praetor.Core.State;
 /// the same roots on every server; only the ids in the record heap differ, and these are never replicated. One thread applies; any thread
 /// may read roots.
 /// </summary>
-public sealed class StateMachine(IRecordHeap heap)
+/// <param name="heap">Stores the values of keys.</param>
+/// <param name="rows">How a server stores its catalog. Tools keep the rows as objects, and so decode and verify each.</param>
+public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
 {
     private readonly VersionIds _versions = new();
 
     /// <summary>The state after the last batch.</summary>
     public StateRoot Root { get; private set; } = StateRoot.Empty;
+
+    /// <summary>Frees the rows of the catalog that no root has; null while it has no rows as bytes. For the thread that applies.</summary>
+    public IRowGarbage? RowGarbage => (Root.Catalog.Rows as HeapRows)?.Store;
 
     /// <summary>Applies a batch of committed entries, which must directly follow <see cref="Root"/>.</summary>
     /// <param name="entries">The entries. Their payloads are only used during the call.</param>
@@ -25,7 +31,7 @@ public sealed class StateMachine(IRecordHeap heap)
     public void Apply(ReadOnlySpan<LogEntry> entries, Span<CommandResult> results, ChangeSet changes, Action<CommandKind>? applied = null)
     {
         changes.Clear();
-        var state = new StateBatch(Root, heap, _versions, changes);
+        var state = new StateBatch(Root, heap, _versions, changes) { Rows = rows };
         long index = Root.Index;
         for (int i = 0; i < entries.Length; i++)
         {
@@ -83,7 +89,7 @@ public sealed class StateMachine(IRecordHeap heap)
     public void Restore(Stream input, ChangeSet changes)
     {
         StateRoot before = Root;
-        var restored = new StateBatch(StateRoot.Empty, heap, _versions, new ChangeSet(onTrial: true));
+        var restored = new StateBatch(StateRoot.Empty, heap, _versions, new ChangeSet(onTrial: true)) { Rows = rows };
         try
         {
             Root = restored.Commit(SnapshotReader.Read(input, restored));

@@ -199,6 +199,9 @@ public sealed class StateBatch
 
     internal ChangeSet Changes { get; }
 
+    /// <summary>How the rows of the catalog are stored; null to keep them as objects.</summary>
+    internal RowSettings? Rows { get; init; }
+
     internal KvBatch Kv => _tables.Kv ??= new KvBatch(this);
 
     internal CatalogBatch Catalog => _tables.Catalog ??= new CatalogBatch(Root.Catalog, Changes, this);
@@ -248,7 +251,8 @@ public sealed class StateBatch
     }
 
     /// <summary>Creates a batch on another root, whose changes are recorded separately and can be undone.</summary>
-    internal StateBatch Try(StateRoot root) => new(root, Heap, _versions, new ChangeSet(onTrial: true)) { Writer = Writer, IsFenced = IsFenced };
+    internal StateBatch Try(StateRoot root) =>
+        new(root, Heap, _versions, new ChangeSet(onTrial: true)) { Writer = Writer, IsFenced = IsFenced, Rows = Rows };
 
     /// <summary>Returns the id for a new record in the heap.</summary>
     internal long NewVersion()
@@ -258,15 +262,16 @@ public sealed class StateBatch
         return version;
     }
 
-    /// <summary>Frees the values that a batch of <see cref="Try"/> has written to the heap.</summary>
+    /// <summary>Frees the values and rows that a batch of <see cref="Try"/> has written.</summary>
     internal void Undo()
     {
+        _tables.Catalog?.Undo();
         foreach (long version in Changes.HeapVersions)
             Heap.Free(version);
     }
 
     /// <summary>Creates a batch on an empty state, for the restore inside a snapshot.</summary>
-    internal StateBatch BeginStaged() => new(StateRoot.Empty, Heap, _versions, Changes);
+    internal StateBatch BeginStaged() => new(StateRoot.Empty, Heap, _versions, Changes) { Rows = Rows };
 
     /// <summary>Removes coordinates and sessions whose nodes or checks were removed by the same entry.</summary>
     internal void FollowLosses(long index)

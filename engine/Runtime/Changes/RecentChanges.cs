@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.History;
@@ -54,7 +56,8 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     private readonly Lock _gate = new();
     private readonly LinkedList<RecentChange> _changes = new();
     private readonly Dictionary<(ChangedThing, string, string), LinkedListNode<RecentChange>> _last = [];
-    private readonly Dictionary<(string Node, string CheckId), DateTimeOffset> _since = [];
+    // Milliseconds by a hash of node and check id: the names of a million checks would take more memory than their rows.
+    private readonly Dictionary<long, long> _since = [];
     private readonly Dictionary<string, long> _sessions = [];
     private long _startedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
     private StateRoot? _seen;
@@ -88,8 +91,8 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     {
         lock (_gate)
         {
-            if (_since.TryGetValue((check.Node, check.CheckId), out DateTimeOffset since))
-                return since.ToUnixTimeMilliseconds();
+            if (_since.TryGetValue(KeyOf(check), out long since))
+                return since;
         }
 
         // The replicated history goes back further than this server.
@@ -250,6 +253,8 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         return [.. past.After(0).Take(MaxPast).Select(static (change, i) => change with { Id = -1 - i })];
     });
 
+    private static long KeyOf(CheckRecord check) => (long)Fnv64.Of(MemoryMarshal.AsBytes($"{check.Node}\0{check.CheckId}".AsSpan()));
+
     private void Take(IEnumerable<SessionRecord> changed, SessionTable sessions)
     {
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -267,15 +272,15 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
 
     private void Take(IEnumerable<(CheckRecord? Before, CheckRecord? After)> checks)
     {
-        DateTimeOffset now = time.GetUtcNow();
+        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
         lock (_gate)
         {
             foreach ((CheckRecord? before, CheckRecord? after) in checks)
             {
                 if (after is null)
-                    _since.Remove((before!.Node, before.CheckId));
+                    _since.Remove(KeyOf(before!));
                 else if (before?.Status != after.Status)
-                    _since[(after.Node, after.CheckId)] = now;
+                    _since[KeyOf(after)] = now;
             }
         }
     }

@@ -111,7 +111,8 @@ public static class MemberReconciliation
 
     /// <summary>Returns the nodes that are deregistered if they have no member. Imported nodes are among them once their agents are overdue.</summary>
     public static IEnumerable<string> NeedingMembers(CatalogTables catalog, DateTimeOffset now) =>
-        catalog.Checks().Where(check => check.CheckId == SerfCheckId && !(AwaitedAgents.DueBy(check) > now)).Select(static check => check.Node);
+        catalog.Nodes().Select(node => catalog.FindCheck(node.Name, SerfCheckId))
+            .Where(check => check is { CheckId: SerfCheckId } && !(AwaitedAgents.DueBy(check) > now)).Select(static check => check!.Node);
 
     /// <summary>Tags with the old address move with the node. This write may follow the agent's own, and must not bring that address back.</summary>
     private static SortedList<string, string>? MovedTags(NodeRecord? held, string address)

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Runtime.Consensus;
 
 namespace Praetor.Runtime.Server;
@@ -44,7 +45,7 @@ internal sealed class ServerGauges : IDisposable
         Counted(meter, "state.kv_entries", static root => root.Kv.Count);
         Counted(meter, "state.leases", static root => root.Leases.Count);
         Counted(meter, "state.peerings", static root => root.Peerings.Count);
-        Counted(meter, "state.billable_service_instances", static root => root.Catalog.Services().Count(IsBillable));
+        Counted(meter, "state.billable_service_instances", static root => root.Catalog.CountInstances(IsBillable));
         meter.CreateObservableGauge("state.connect_instances", ConnectInstances);
     }
 
@@ -56,7 +57,7 @@ internal sealed class ServerGauges : IDisposable
     }
 
     /// <summary>Plain and native instances, without the servers' own (http-core 10).</summary>
-    private static bool IsBillable(ServiceRecord service) => service.Kind.Length == 0 && service.Name != ServiceRecord.OfServers;
+    private static bool IsBillable(ServiceVariant service) => service.Kind.Length == 0 && service.Name != ServiceRecord.OfServers;
 
     private IEnumerable<Measurement<long>> ConnectInstances()
     {
@@ -71,12 +72,12 @@ internal sealed class ServerGauges : IDisposable
             [ServiceKinds.IngressGateway] = 0,
             [ServiceKinds.ApiGateway] = 0,
         };
-        foreach (ServiceRecord service in root.Catalog.Services())
+        foreach (ServiceVariant service in root.Catalog.Variants())
         {
             if (service.ConnectNative)
-                counts["connect-native"]++;
+                counts["connect-native"] += service.Count;
             if (counts.TryGetValue(service.Kind, out long known))
-                counts[service.Kind] = known + 1;
+                counts[service.Kind] = known + service.Count;
         }
 
         foreach ((string kind, long count) in counts)

@@ -88,7 +88,11 @@ public sealed record ServerOptions
 /// <param name="Log">Write-ahead log and vote.</param>
 /// <param name="Heap">Record heap.</param>
 /// <param name="Snapshots">Snapshot store.</param>
-public sealed record ServerStores(IRaftLog Log, IRecordHeap Heap, ISnapshotStore Snapshots);
+public sealed record ServerStores(IRaftLog Log, IRecordHeap Heap, ISnapshotStore Snapshots)
+{
+    /// <summary>How the catalog is stored; null keeps its rows as objects.</summary>
+    public RowSettings? Rows { get; init; }
+}
 
 /// <summary>Required freshness of a read (http-core 3).</summary>
 public enum ReadConsistency : byte

@@ -68,7 +68,7 @@ public sealed class FasterRecordHeap : IRecordHeap
             LogDevice = _device,
             PageSizeBits = BitsOf(options.PageBytes),
             MemorySizeBits = BitsOf(options.MostMemoryBytes),
-            SegmentSizeBits = 26,
+            SegmentSizeBits = 25,
             // Records never change in place, so the mutable part of the log can be small.
             MutableFraction = 0.1,
         });

@@ -20,7 +20,7 @@ namespace Praetor.Tests.Dns;
 /// <summary>A catalog that tests fill and a responder that answers from it, without sockets.</summary>
 internal sealed class DnsWorld
 {
-    private readonly StateMachine _machine = new(new MemoryRecordHeap());
+    private readonly StateMachine _machine = new(new MemoryRecordHeap(), FasterRowHeap.SettingsFor(1L << 30));
     private long _index;
 
     public DnsWorld(DnsOptions? options = null, string altDomain = "", string domain = "consul", ulong seed = 1, RuledCallers? callers = null, ILogger? log = null)

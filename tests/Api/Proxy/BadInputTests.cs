@@ -163,7 +163,12 @@ public sealed class BadInputTests : ProxyTest
                 await served.SendAsync(new string('a', 1_000_000));
         });
         await Assert.ThrowsAsync<IOException>(async () => await await AsTimePassesAsync(Task.WhenAny(flood)));
-        await UntilAsync(() => Web.Connections + Db.Connections == 0);
+        // Each proxy has a time-out of its own. The one at the service ends the flood, and the other may have moved bytes later.
+        await UntilAsync(() =>
+        {
+            Time.Advance(TimeSpan.FromMilliseconds(500));
+            return Web.Connections + Db.Connections == 0;
+        });
     }
 
     [Fact]

@@ -87,7 +87,10 @@ public sealed class TestServer : IAsyncDisposable
     public static async Task<TestServer> StartAsync(TestServerOptions? options = null)
     {
         options ??= new TestServerOptions();
-        var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore());
+        var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore())
+        {
+            Rows = FasterRowHeap.SettingsFor(1L << 30),
+        };
         var serverOptions = new ServerOptions
         {
             ServerId = "s1",

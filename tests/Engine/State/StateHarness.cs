@@ -25,10 +25,15 @@ internal sealed class StateHarness
     {
     }
 
-    private StateHarness(MemoryRecordHeap heap)
+    public StateHarness(RowSettings rows)
+        : this(new MemoryRecordHeap(), rows)
+    {
+    }
+
+    private StateHarness(MemoryRecordHeap heap, RowSettings? rows = null)
     {
         Heap = heap;
-        Machine = new StateMachine(heap);
+        Machine = new StateMachine(heap, rows ?? FasterRowHeap.SettingsFor(1L << 30));
     }
 
     /// <summary>Goes on from a snapshot.</summary>

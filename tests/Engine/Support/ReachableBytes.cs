@@ -25,9 +25,9 @@ internal static class ReachableBytes
         return bytes;
     }
 
-    /// <summary>The runtime tells the size of an object only as the cost of a copy.</summary>
-    private static long SizeOf(object value) =>
-        AllocatedBytes.InSteadyState(() => GC.KeepAlive(value is string text ? new string(text.AsSpan()) : s_clone(value)));
+    /// <summary>The runtime tells the size of an object only as the cost of a copy. That of a weak reference would free its handle.</summary>
+    private static long SizeOf(object value) => value.GetType().Name.StartsWith(nameof(WeakReference), StringComparison.Ordinal) ? 24
+        : AllocatedBytes.InSteadyState(() => GC.KeepAlive(value is string text ? new string(text.AsSpan()) : s_clone(value)));
 
     /// <summary>The objects that a value refers to directly, or through structs in it.</summary>
     private static IEnumerable<object> TargetsOf(object value) => SlotsOf(value).SelectMany(static slot => slot switch

@@ -133,7 +133,7 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         ServiceRecord[] ProxiesOf(string name) => [.. catalog.EndpointsOf(name).Instances.Select(static each => each.Service)
             .Concat(catalog.Service(name).Instances.Select(static each => each.Service).Where(static each => each.MeshDestination is null))
             .Where(IsShown)];
-        return catalog.Checks().Where(static check => check.Status != CheckStatus.Passing).Select(static check => check.Node).Distinct()
+        return catalog.FailingChecks().Select(static check => check.Node).Distinct()
             .SelectMany(catalog.ServicesOfNode).Where(IsShown).Select(ProxyRights.ServiceOf).Distinct(StringComparer.OrdinalIgnoreCase)
             .Select(name => reports.Stopped(ProxiesOf(name))).OfType<Trouble>();
     }

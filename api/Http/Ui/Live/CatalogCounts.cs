@@ -1,6 +1,7 @@
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Api.Http.Ui.Live;
 
@@ -12,7 +13,7 @@ namespace Praetor.Api.Http.Ui.Live;
 /// <param name="Nodes">Nodes.</param>
 internal sealed record CatalogCounts(long Index, Authorizer? Rights, int Services, int Instances, int Nodes)
 {
-    /// <summary>Counting visits every instance, so older counts are kept while only checks and keys change.</summary>
+    /// <summary>Counting visits every service, so older counts are kept while only checks and keys change.</summary>
     public static CatalogCounts Of(StateRoot root, CatalogCounts? before)
     {
         long index = root.Peerings.Index;
@@ -25,16 +26,16 @@ internal sealed record CatalogCounts(long Index, Authorizer? Rights, int Service
         {
             CatalogTables catalog = root.OfPeer(peer).Catalog;
             var sidecars = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
-            foreach (ServiceRecord service in catalog.Services())
+            foreach (ServiceVariant service in catalog.Variants())
             {
                 if (service.Kind == ServiceKinds.ConnectProxy)
                     sidecars.Add(service.Name);
                 else
-                    instances++;
+                    instances += service.Count;
             }
 
             services += catalog.ServiceNames().Count() - sidecars.Count;
-            nodes += catalog.Nodes().Count();
+            nodes += catalog.CountNodes();
         }
 
         return new CatalogCounts(index, root.Viewer?.Rights, services, instances, nodes);

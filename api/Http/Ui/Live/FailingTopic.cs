@@ -20,7 +20,10 @@ internal sealed class FailingTopic : LiveTopic
     public override OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes)
     {
         OrderedIndexBatch<LiveRow> rows = (before?.Rows ?? OrderedIndex<LiveRow>.Empty).Begin();
-        foreach (string node in before is null ? root.Catalog.Nodes().Select(static node => node.Name) : root.Catalog.NodesChangedSince(before.Root.Catalog))
+        IEnumerable<string> nodes = before is null
+            ? root.Catalog.FailingChecks().Select(check => root.Catalog.FindNode(check.Node)?.Name).OfType<string>().Distinct()
+            : root.Catalog.NodesChangedSince(before.Root.Catalog);
+        foreach (string node in nodes)
             Replace(rows, Encoding.UTF8.GetBytes($"{node}\n"), root.Catalog.ChecksOfNode(node).Where(static check => check.Status != CheckStatus.Passing).Select(check => RowOf(check, root, changes)));
         return rows.Commit();
     }

@@ -89,6 +89,16 @@ internal sealed class LiveCache
             return _entries.GetValueOrDefault((topic.Name, rights))?.Find(index);
     }
 
+    /// <summary>Drops all rows, and with them their states.</summary>
+    public void Clear()
+    {
+        lock (_gate)
+        {
+            _entries.Clear();
+            _bytes = 0;
+        }
+    }
+
     private static long BytesOf(LiveRow? row) => row is null ? 0 : RowBytes + row.Key.Length + row.Json.Length;
 
     private void Remove(KeyValuePair<(string Topic, Authorizer Rights), Entry> entry)

@@ -26,6 +26,7 @@ internal sealed class LiveEndpoint
     private static readonly TimeSpan s_leaderCheck = TimeSpan.FromSeconds(1);
 
     private readonly LiveCache _cache = new();
+    private bool _followsServer;
 
     /// <summary>Adds the route.</summary>
     public void Map(RouteTable routes) => routes.Map("GET", "/v1/internal/ui/live", AnswerAsync, RouteRules.State, isStream: true);
@@ -33,6 +34,8 @@ internal sealed class LiveEndpoint
     private async ValueTask AnswerAsync(ApiRequest request)
     {
         ServerRuntime server = request.Services.Runtime;
+        if (!Interlocked.Exchange(ref _followsServer, true))
+            server.StateReleased += _cache.Clear;
         var topics = new List<Reader>();
         foreach (string wanted in request.Query.All("topic"))
         {
@@ -77,7 +80,13 @@ internal sealed class LiveEndpoint
                     request.Caller = await callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
                 string leader = server.Status.LeaderAddress;
                 foreach (Reader reader in readers)
+                {
+                    // The readers hold a state that must go before the next one is loaded. The page connects again.
+                    if (server.IsLoading)
+                        return;
                     await SendAsync(reader, server.Root, request, events).ConfigureAwait(false);
+                }
+
                 if (request.Query.Has("once"))
                     return;
                 await Task.Delay(s_pause, request.Services.Time, request.Aborted).ConfigureAwait(false);
@@ -101,7 +110,8 @@ internal sealed class LiveEndpoint
     {
         for (TimeSpan waited = TimeSpan.Zero; waited < s_heartbeat; waited += s_leaderCheck)
         {
-            if (await ticket.WaitAsync(s_leaderCheck, request.Aborted).ConfigureAwait(false) == WakeReason.Changed || server.Status.LeaderAddress != leader)
+            if (await ticket.WaitAsync(s_leaderCheck, request.Aborted).ConfigureAwait(false) == WakeReason.Changed
+                || server.Status.LeaderAddress != leader || server.IsLoading)
                 return true;
         }
 

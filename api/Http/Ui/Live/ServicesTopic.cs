@@ -1,6 +1,7 @@
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Runtime.Changes;
 
 namespace Praetor.Api.Http.Ui.Live;
@@ -18,10 +19,19 @@ internal sealed class ServicesTopic : CatalogTopic
     /// <summary>The checks of a sidecar count for its service.</summary>
     protected override IEnumerable<string> Changed(CatalogTables before, CatalogTables now)
     {
+        if (IsOnlyTroubled && before.ServiceCount == 0)
+        {
+            ServiceRecord[] failing = [.. now.FailingChecksByNode().SelectMany(now.InstancesWith)];
+            return failing.Select(static each => each.Name).Concat(failing.Select(static each => each.Proxy?.DestinationServiceName ?? ""))
+                .Select(now.NameOfService).OfType<string>().Distinct(StringComparer.Ordinal);
+        }
+
         var names = new HashSet<string>(StringComparer.Ordinal);
         foreach (string name in now.ServicesChangedSince(before))
         {
             names.Add(name);
+            if (!before.Variants(name).Concat(now.Variants(name)).Any(static variant => variant.Kind.Length > 0))
+                continue;
             foreach (ServiceInstance instance in before.Service(name).Instances.Concat(now.Service(name).Instances))
             {
                 if (instance.Service.Proxy?.DestinationServiceName is { } destination && now.Service(destination).Instances is [var first, ..] && first.Service.Name == destination)

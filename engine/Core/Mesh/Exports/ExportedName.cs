@@ -1,6 +1,7 @@
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.Mesh.Exports;
 
@@ -30,5 +31,5 @@ public sealed record ExportedName(string Service, IReadOnlyList<string> Peers)
     }
 
     private static IEnumerable<string> TypicalServices(StateRoot root) =>
-        root.Catalog.ServiceNames().Where(name => Array.Exists(root.Catalog.Service(name).Instances, static instance => instance.Service.Kind.Length == 0));
+        root.Catalog.ServiceNames().Where(name => root.Catalog.Variants(name).Any(static variant => variant.Kind.Length == 0));
 }

@@ -1,6 +1,7 @@
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.Peering;
 
 namespace Praetor.Core.Mesh.Exports;
@@ -32,7 +33,8 @@ public static class PeerAddresses
     internal static ServiceAddress LanOf(ServiceInstance instance) => new(Texts.FirstOf(instance.Service.Address, instance.Node.Address), instance.Service.Port);
 
     internal static IEnumerable<string> GatewayNames(StateRoot root) =>
-        root.Catalog.Services().Where(static service => service.Kind == ServiceKinds.MeshGateway).Select(static service => CatalogKey.Lower(service.Name)).Distinct();
+        root.Catalog.Variants().Where(static each => each.Kind == ServiceKinds.MeshGateway)
+            .Select(static each => CatalogKey.Lower(each.Name)).Distinct();
 
     internal static ServiceInstance[] Gateways(StateRoot root, IEnumerable<string> names) =>
         [.. names.SelectMany(name => root.Catalog.Service(name).Instances).Where(static instance => instance.Service.Kind == ServiceKinds.MeshGateway)];

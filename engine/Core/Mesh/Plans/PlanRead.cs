@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.State.Gateways;
 
@@ -101,6 +102,8 @@ internal sealed class RegistrationRead(string node, string id, Authorizer rights
     public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(WatchTopic.Proxy(node, id));
 
     public override object? Ask(StateRoot root) => Find(root);
+
+    public override bool Holds(object? answer, StateRoot root) => CatalogDifference.IsSameRow(Find(root), answer);
 
     public override long IndexOf(StateRoot root) => Find(root)?.ModifyIndex ?? root.Catalog.NodeIndexWithoutChecks(node);
 
@@ -322,7 +325,7 @@ internal sealed class ImportedAddressesRead : PlanRead
 }
 
 /// <summary>The names of all services with some kind of instance. They are collected once for each change of the catalog.</summary>
-internal sealed class ServiceNamesRead(string key, WatchTopic topic, Func<ServiceRecord, bool> isWanted) : PlanRead
+internal sealed class ServiceNamesRead(string key, WatchTopic topic, Func<ServiceVariant, bool> isWanted) : PlanRead
 {
     public static readonly ServiceNamesRead OutsideMesh =
         new("names outside the mesh", WatchTopic.Table(WatchTable.Services), GatewayServices.IsOutsideMesh);
@@ -335,7 +338,7 @@ internal sealed class ServiceNamesRead(string key, WatchTopic topic, Func<Servic
     public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(topic);
 
     public override object Ask(StateRoot root) => root.Catalog.ServicesDerived.Find<Sequence<string>>(key)
-        ?? root.Catalog.ServicesDerived.Keep(key, new Sequence<string>([.. root.Catalog.Services().Where(isWanted)
+        ?? root.Catalog.ServicesDerived.Keep(key, new Sequence<string>([.. root.Catalog.Variants().Where(isWanted)
             .Select(static service => service.Name).Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal)]));
 
     public override long IndexOf(StateRoot root) => root.Catalog.ServicesIndex;

@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.Mesh.Plans;
 
@@ -36,7 +37,7 @@ public static class UnsupportedExtensions
             Add($"{entry.Kind.Name}/{entry.Name}", CentralConfig.ExtensionsOf(entry.EnvoyExtensions));
         foreach (ServiceDefaults entry in root.ConfigEntries.All(ServiceDefaults.Description))
             Add($"{entry.Kind.Name}/{entry.Name}", CentralConfig.ExtensionsOf(entry.EnvoyExtensions));
-        foreach (ServiceRecord proxy in root.Catalog.Services().Where(CentralConfig.Concerns))
+        foreach (ServiceRecord proxy in root.Catalog.InstancesWhere(static each => each.Kind.Length > 0).Where(CentralConfig.Concerns))
             Add($"service {proxy.Node}/{proxy.Id}", proxy.Proxy?.EnvoyExtensions);
         return [.. found.Where(static use => use.IsRequired), .. found.Where(static use => !use.IsRequired)];
     }

@@ -1,4 +1,5 @@
 using Praetor.Core.Mvcc;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.Leases;
 
 namespace Praetor.Core.State.Catalog;
@@ -13,37 +14,43 @@ internal sealed partial class CatalogBatch
     public bool HasNode(string name) => _nodes.TryGet(CatalogKey.Of(name), out _);
 
     /// <summary>Finds a node by name, including writes of this batch.</summary>
-    public NodeRecord? FindNode(string name) => _nodes.TryGet(CatalogKey.Of(name), out NodeEntry? entry) ? entry.Node : null;
+    public NodeRecord? FindNode(string name) => FindNode(CatalogKey.Of(name));
 
     /// <summary>Finds a node by id, including writes of this batch.</summary>
     public NodeRecord? FindNodeById(string id) => _nodesById.TryGet(CatalogKey.Of(id), out string? name) ? FindNode(name) : null;
 
     /// <summary>Finds a service instance, including writes of this batch.</summary>
-    public ServiceRecord? FindService(string node, string serviceId) => _services.TryGet(CatalogKey.Of(node, serviceId), out ServiceRecord? service) ? service : null;
+    public ServiceRecord? FindService(string node, string serviceId) => _services.Find(CatalogKey.Of(node, serviceId));
 
     /// <summary>True if there is any service instance.</summary>
-    public bool HasServices => _services.Count > 0;
+    public bool HasServices => _services.ByNode.Count > 0;
 
     /// <summary>True if a node has any service instance.</summary>
     public bool HasServicesOn(string node)
     {
-        using OrderedIndexScan<ServiceRecord>.Enumerator services = _services.Scan(CatalogKey.Below(node)).GetEnumerator();
+        using OrderedIndexScan<long>.Enumerator services = _services.ByNode.Scan(CatalogKey.Below(node)).GetEnumerator();
         return services.MoveNext();
     }
 
     /// <summary>Returns the number of service instances on a node.</summary>
-    public int CountServicesOn(string node) => Collect(_services.Scan(CatalogKey.Below(node))).Count;
+    public int CountServicesOn(string node) => ServicesOn(node).Count;
 
     /// <summary>Returns the instances of a service, including writes of this batch.</summary>
     public List<ServiceRecord> InstancesOf(string service) => _groups.MembersOf(service);
 
     /// <summary>Returns all nodes, including writes of this batch.</summary>
-    public List<NodeEntry> AllNodes() => Collect(_nodes.Scan([]));
+    public List<NodeRecord> AllNodes()
+    {
+        var nodes = new List<NodeRecord>();
+        foreach ((_, NodeEntry entry) in _nodes.Scan([]))
+            nodes.Add((NodeRecord)_rows.Read(entry.Version));
+        return nodes;
+    }
 
     /// <summary>Writes each instance that shows a virtual address again, as a function changes it.</summary>
     public void RewriteVirtual(long index, Func<ServiceRecord, ServiceRecord> change)
     {
-        foreach (ServiceRecord service in Collect(_services.Scan([])).FindAll(VirtualIpBatch.HasAny))
+        foreach (ServiceRecord service in Collect<ServiceRecord>(_services.ByNode, [], VirtualIpBatch.HasAny))
             WriteService(index, FindNode(service.Node)!, change(service), leaseMs: null);
     }
 
@@ -51,26 +58,26 @@ internal sealed partial class CatalogBatch
     /// <param name="Existing">The current record with this name, if any.</param>
     /// <param name="RenamedFrom">The record with the same id and another name. It is removed with its services and checks.</param>
     /// <param name="Keep">True to leave the existing record unchanged.</param>
-    private readonly record struct NodePlan(NodeEntry? Existing, NodeRecord? RenamedFrom, bool Keep);
+    private readonly record struct NodePlan(NodeRecord? Existing, NodeRecord? RenamedFrom, bool Keep);
+
+    private NodeRecord? FindNode(ReadOnlySpan<byte> key) => _nodes.TryGet(key, out NodeEntry entry) ? (NodeRecord)_rows.Read(entry.Version) : null;
 
     private string? PlanNode(RegisterRequest request, out NodePlan plan)
     {
         NodeRecord node = request.Node;
-        _nodes.TryGet(CatalogKey.Of(node.Name), out NodeEntry? existing);
+        NodeRecord? existing = FindNode(node.Name);
         plan = new NodePlan(existing, null, Keep: request.SkipNodeUpdate && existing is not null);
         if (plan.Keep || node.Id.Length == 0)
             return null;
 
-        NodeRecord? sameId = null;
-        if (_nodesById.TryGet(CatalogKey.Of(node.Id), out string? nameOfId) && _nodes.TryGet(CatalogKey.Of(nameOfId), out NodeEntry? byId))
-            sameId = byId.Node;
+        NodeRecord? sameId = FindNodeById(node.Id);
         bool renamed = sameId is not null && CatalogKey.Lower(sameId.Name) != CatalogKey.Lower(node.Name);
-        if (existing is not null && existing.Node.Id.Length > 0
-            && !string.Equals(existing.Node.Id, node.Id, StringComparison.OrdinalIgnoreCase) && IsAlive(existing.Node))
+        if (existing is not null && existing.Id.Length > 0
+            && !string.Equals(existing.Id, node.Id, StringComparison.OrdinalIgnoreCase) && IsAlive(existing))
         {
             string renaming = renamed ? $"\"{node.Id}\" ({node.Address})" : $"\"{node.Id}\"";
             return $"failed inserting node: Error while renaming Node ID: {renaming}: Node name {node.Name} is reserved by node "
-                + $"{existing.Node.Id} with name {existing.Node.Name} ({existing.Node.Address})";
+                + $"{existing.Id} with name {existing.Name} ({existing.Address})";
         }
 
         if (renamed)
@@ -79,8 +86,7 @@ internal sealed partial class CatalogBatch
     }
 
     /// <summary>A node owns its name only while its serfHealth check exists and is not critical.</summary>
-    private bool IsAlive(NodeRecord node) =>
-        _checks.TryGet(CatalogKey.Of(node.Name, AgentCheck), out CheckRecord? health) && health.Status != CheckStatus.Critical;
+    private bool IsAlive(NodeRecord node) => FindCheck(node.Name, AgentCheck) is { Status: not CheckStatus.Critical };
 
     /// <summary>Sets, renews, ends or keeps the lease of a registration's node (leases 1.2). Returns its <see cref="NodeRecord.LeaseMs"/>.</summary>
     private int LeaseNode(long index, RegisterRequest request, NodeRecord? existing, int leaseMs)
@@ -96,9 +102,9 @@ internal sealed partial class CatalogBatch
 
     private NodeRecord WriteNode(long index, NodeRecord given, NodePlan plan, int leaseMs)
     {
-        if (plan.Keep && plan.Existing!.Node.LeaseMs == leaseMs)
-            return plan.Existing.Node;
-        NodeRecord node = (plan.Keep ? plan.Existing!.Node : given) with { LeaseMs = leaseMs, CreateIndex = index, ModifyIndex = index };
+        if (plan.Keep && plan.Existing!.LeaseMs == leaseMs)
+            return plan.Existing;
+        NodeRecord node = (plan.Keep ? plan.Existing! : given) with { LeaseMs = leaseMs, CreateIndex = index, ModifyIndex = index };
         if (plan.RenamedFrom is { } old)
         {
             RemoveNode(index, old);
@@ -107,15 +113,12 @@ internal sealed partial class CatalogBatch
 
         if (plan.Existing is { } existing)
         {
-            if (existing.Node.LeaseMs == leaseMs && CatalogCodec.SameContent(existing.Node, node))
-                return existing.Node;
-            node = node with { CreateIndex = existing.Node.CreateIndex };
-            _nodesByAddress.Remove(CatalogKey.Of(existing.Node.Address, existing.Node.Name));
-            if (existing.Node.Id.Length > 0)
-                _nodesById.Remove(CatalogKey.Of(existing.Node.Id));
+            if (existing.LeaseMs == leaseMs && CatalogCodec.SameContent(existing, node))
+                return existing;
+            node = node with { CreateIndex = existing.CreateIndex };
             // Proxies listen on the family of their node.
-            if (Hosts.IsIPv6(existing.Node.Address) != Hosts.IsIPv6(node.Address))
-                Collect(_services.Scan(CatalogKey.Below(node.Name))).ForEach(WakePlans);
+            if (Hosts.IsIPv6(existing.Address) != Hosts.IsIPv6(node.Address))
+                ServicesOn(node.Name).ForEach(WakePlans);
         }
 
         PutNode(node, index);
@@ -123,7 +126,7 @@ internal sealed partial class CatalogBatch
         NodeChanged(node.Name);
         TouchServicesOn(index, node.Name, checksOnly: false);
         // Checks are selected by the metadata of their node, also under a name that their instance no longer has.
-        foreach ((_, CheckRecord check) in _checks.Scan(CatalogKey.Below(node.Name)))
+        foreach (CheckRecord check in ChecksOn(node.Name))
         {
             if (check.ServiceId.Length > 0 && FindService(check.Node, check.ServiceId)?.Name != check.ServiceName)
                 TouchNameOf(index, check);
@@ -132,10 +135,27 @@ internal sealed partial class CatalogBatch
         return node;
     }
 
+    /// <summary>Drops the row of a node, if there is one. What is on the node stays.</summary>
+    private void DropNode(string name, bool isReplaced)
+    {
+        byte[] key = CatalogKey.Of(name);
+        if (!_nodes.TryGet(key, out NodeEntry entry))
+            return;
+        var node = (NodeRecord)_rows.Read(entry.Version);
+        _rows.Drop(entry.Version);
+        _nodesByAddress.Remove(CatalogKey.Of(node.Address, node.Name));
+        if (node.Id.Length > 0)
+            _nodesById.Remove(CatalogKey.Of(node.Id));
+        if (!isReplaced)
+            _nodes.Remove(key);
+    }
+
     private void PutNode(NodeRecord node, long lastChange)
     {
-        _nodes.Set(CatalogKey.Of(node.Name), new NodeEntry(node, lastChange, lastChange));
-        _nodesByAddress.Set(CatalogKey.Of(node.Address, node.Name), node);
+        DropNode(node.Name, isReplaced: true);
+        long version = _rows.Add(node);
+        _nodes.Set(CatalogKey.Of(node.Name), new NodeEntry(version, lastChange, lastChange));
+        _nodesByAddress.Set(CatalogKey.Of(node.Address, node.Name), version);
         // A peer's nodes are never renamed by id: the peer removes the instances of the old name itself.
         if (node.Id.Length > 0 && node.PeerName.Length == 0)
             _nodesById.Set(CatalogKey.Of(node.Id), node.Name);
@@ -151,22 +171,47 @@ internal sealed partial class CatalogBatch
     /// <summary>Restores a service from a snapshot.</summary>
     public void RestoreService(ServiceRecord service)
     {
-        _services.Set(CatalogKey.Of(service.Node, service.Id), service);
-        _groups.RestoreMember(service.Name, service);
+        byte[] key = CatalogKey.Of(service.Node, service.Id);
+        // An archive may have an instance twice, and no group may keep the row that is replaced.
+        if (_services.Find(key) is { } old)
+        {
+            if (old.Name != service.Name || old.Id != service.Id)
+                _checks.Abandon(old);
+            _groups.ForgetMember(old.Name, old);
+            if (old.MeshDestination is { } before)
+                _endpoints.ForgetMember(before, old);
+        }
+
+        long version = _services.Put(key, service);
+        _groups.RestoreMember(service.Name, service, version);
         if (service.MeshDestination is { } destination)
-            _endpoints.RestoreMember(destination, service);
+            _endpoints.RestoreMember(destination, service, version);
         _servicesChanged = true;
+    }
+
+    /// <summary>Returns what copies the services and checks of a server's snapshot; null if rows are objects here, or there are some.</summary>
+    public CatalogLoader? BeginLoad() =>
+        _rows is HeapRowBatch stored && _services.ByNode.Count + _checks.ByNode.Count == 0 ? new(stored.Store, _state!.Rows!) : null;
+
+    /// <summary>Restores what a loader has copied.</summary>
+    public void EndLoad(CatalogLoader loaded)
+    {
+        loaded.Finish();
+        (_services, _checks) = (new(loaded.Services, _rows), new(loaded.Checks, _rows));
+        _groups.RestoreMembers(loaded.ByName);
+        _endpoints.RestoreMembers(loaded.Endpoints);
+        _servicesChanged = _checksChanged = true;
     }
 
     /// <summary>Restores the lease of a node or service from a snapshot, if that exists.</summary>
     public void RestoreLease(LeaseKind kind, ReadOnlySpan<byte> key, Lease lease)
     {
-        if (kind == LeaseKind.Node && _nodes.TryGet(key, out NodeEntry? entry))
+        if (kind == LeaseKind.Node && _nodes.TryGet(key, out NodeEntry entry) && FindNode(key) is { } node)
         {
-            ReplaceLease(kind, key, entry.Node.LeaseMs, lease);
-            RestoreNode(entry.Node with { LeaseMs = lease.TtlMs }, entry.Index);
+            ReplaceLease(kind, key, node.LeaseMs, lease);
+            RestoreNode(node with { LeaseMs = lease.TtlMs }, entry.Index);
         }
-        else if (kind == LeaseKind.Service && _services.TryGet(key, out ServiceRecord? service))
+        else if (kind == LeaseKind.Service && _services.Find(key) is { } service)
         {
             ReplaceLease(kind, key, service.LeaseMs, lease);
             RestoreService(service with { LeaseMs = lease.TtlMs });
@@ -183,9 +228,7 @@ internal sealed partial class CatalogBatch
     /// <summary>Restores a check from a snapshot.</summary>
     public void RestoreCheck(CheckRecord check)
     {
-        byte[] key = CatalogKey.Of(check.Node, check.CheckId);
-        _checks.TryGet(key, out CheckRecord? old);
-        PutCheck(key, check, old);
+        _checks.Put(CatalogKey.Of(check.Node, check.CheckId), check, OwnerOf(check));
         _checksChanged = true;
     }
 
@@ -195,9 +238,7 @@ internal sealed partial class CatalogBatch
         switch (record)
         {
             case NodeRecord node:
-                _nodes.Remove(CatalogKey.Of(node.Name));
-                _nodesByAddress.Remove(CatalogKey.Of(node.Address, node.Name));
-                _nodesById.Remove(CatalogKey.Of(node.Id));
+                DropNode(node.Name, isReplaced: false);
                 _nodesChanged = true;
                 break;
             case ServiceRecord service:
@@ -205,8 +246,8 @@ internal sealed partial class CatalogBatch
                 LeaveGroups(index: 0, service, replacement: null);
                 _servicesChanged = true;
                 break;
-            default:
-                DropCheck((CheckRecord)record);
+            case CheckRecord check:
+                _checks.Remove(CatalogKey.Of(check.Node, check.CheckId));
                 _checksChanged = true;
                 break;
         }
@@ -224,10 +265,7 @@ internal sealed partial class CatalogBatch
     /// <summary>Runs once per batch, because an archive may contain any number of table indexes.</summary>
     private void RestoreEndpoints(long lastChange)
     {
-        foreach (ServiceRecord service in Collect(_services.Scan([])))
-        {
-            if (service.MeshDestination is { } destination)
-                _endpoints.RestoreGroup(destination, lastChange);
-        }
+        foreach (ServiceRecord service in _endpoints.LastMembers())
+            _endpoints.RestoreGroup(service.MeshDestination!, lastChange);
     }
 }

@@ -1,3 +1,5 @@
+using Praetor.Core.State.Catalog.Rows;
+
 namespace Praetor.Core.State.Catalog;
 
 /// <summary>A node or check that was removed, and that sessions may depend on.</summary>
@@ -23,19 +25,17 @@ internal sealed partial class CatalogBatch
     public void ForgetLosses() => _losses.Clear();
 
     /// <summary>Finds a check, including writes of this batch.</summary>
-    public CheckRecord? FindCheck(string node, string checkId) => _checks.TryGet(CatalogKey.Of(node, checkId), out CheckRecord? check) ? check : null;
+    public CheckRecord? FindCheck(string node, string checkId) => _checks.Find(CatalogKey.Of(node, checkId));
 
     /// <summary>Updates the checks of a node that show whether a session with this name exists.</summary>
     public void TellSessionChecks(long index, string node, string sessionName, string status, string output)
     {
-        if (sessionName.Length == 0 || !_nodes.TryGet(CatalogKey.Of(node), out NodeEntry? entry))
+        if (sessionName.Length == 0)
             return;
-        foreach (CheckRecord check in Collect(_checksBySession.Scan(CatalogKey.Below(node, sessionName))))
+        foreach (CheckRecord check in Collect<CheckRecord>(_checks.BySession, CatalogKey.Below(node, sessionName)))
         {
-            if (SessionNameOf(check) == sessionName)
-                WriteCheck(index, entry.Node, check with { Status = status, Output = output });
+            if (CheckTable.SessionNameOf(check) == sessionName && FindNode(node) is { } owner)
+                WriteCheck(index, owner, check with { Status = status, Output = output });
         }
     }
-
-    private static string? SessionNameOf(CheckRecord check) => check.Type == CheckTypes.Session ? check.Definition?.SessionName : null;
 }

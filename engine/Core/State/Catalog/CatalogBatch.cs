@@ -1,4 +1,5 @@
 using Praetor.Core.Mvcc;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Leases;
 
@@ -15,15 +16,13 @@ internal sealed partial class CatalogBatch
     private readonly ChangeSet _changes;
     private readonly OrderedIndexBatch<NodeEntry> _nodes;
     private readonly OrderedIndexBatch<string> _nodesById;
-    private readonly OrderedIndexBatch<NodeRecord> _nodesByAddress;
-    private readonly OrderedIndexBatch<ServiceRecord> _services;
-    private readonly OrderedIndexBatch<CheckRecord> _checks;
-    private readonly OrderedIndexBatch<CheckRecord> _checksByService;
-    private readonly OrderedIndexBatch<CheckRecord> _checksByInstance;
-    private readonly OrderedIndexBatch<CheckRecord> _checksBySession;
+    private readonly OrderedIndexBatch<long> _nodesByAddress;
+    private readonly RowBatch _rows;
     private readonly InstanceGroupsBatch _groups;
     private readonly InstanceGroupsBatch _endpoints;
     private readonly VirtualIpBatch _virtualIps;
+    private ServiceTableBatch _services;
+    private CheckTableBatch _checks;
     private CatalogIndexes _indexes;
     private (long Index, string Node, bool ChecksOnly) _lastTouched;
     private long? _restoredIndex;
@@ -34,7 +33,7 @@ internal sealed partial class CatalogBatch
     /// <summary>Begins a batch.</summary>
     /// <param name="tables">The current catalog.</param>
     /// <param name="changes">Receives what has changed.</param>
-    /// <param name="state">Keeps leases and the history of checks; null for a trial whose result is thrown away.</param>
+    /// <param name="state">Keeps leases, the history of checks and the rows; null for a trial whose result is thrown away.</param>
     public CatalogBatch(CatalogTables tables, ChangeSet changes, StateBatch? state = null)
     {
         _state = state;
@@ -43,13 +42,11 @@ internal sealed partial class CatalogBatch
         _nodes = tables.NodesByName.Begin();
         _nodesById = tables.NodesById.Begin();
         _nodesByAddress = tables.NodesByAddressIndex.Begin();
-        _services = tables.ServicesByNode.Begin();
-        _checks = tables.ChecksByNode.Begin();
-        _checksByService = tables.ChecksByService.Begin();
-        _checksByInstance = tables.ChecksByInstance.Begin();
-        _checksBySession = tables.ChecksBySession.Begin();
-        _groups = new InstanceGroupsBatch(tables.ByName, changes, WatchKind.Service, WatchKind.ServiceWithoutChecks);
-        _endpoints = new InstanceGroupsBatch(tables.Endpoints, changes, WatchKind.Endpoints, WatchKind.EndpointsWithoutChecks);
+        _rows = tables.Rows.Begin(state?.Rows);
+        _services = new ServiceTableBatch(tables.ServiceTable, _rows);
+        _checks = new CheckTableBatch(tables.CheckTable, _rows);
+        _groups = new InstanceGroupsBatch(tables.ByName, _rows, changes, WatchKind.Service, WatchKind.ServiceWithoutChecks);
+        _endpoints = new InstanceGroupsBatch(tables.Endpoints, _rows, changes, WatchKind.Endpoints, WatchKind.EndpointsWithoutChecks);
         _virtualIps = new VirtualIpBatch(tables.VirtualIps, changes);
         _indexes = tables.Indexes;
     }
@@ -68,11 +65,9 @@ internal sealed partial class CatalogBatch
             NodesByName = _nodes.Commit(),
             NodesById = _nodesById.Commit(),
             NodesByAddressIndex = _nodesByAddress.Commit(),
-            ServicesByNode = _services.Commit(),
-            ChecksByNode = _checks.Commit(),
-            ChecksByService = _checksByService.Commit(),
-            ChecksByInstance = _checksByInstance.Commit(),
-            ChecksBySession = _checksBySession.Commit(),
+            ServiceTable = _servicesChanged ? _services.Commit() : _base.ServiceTable,
+            CheckTable = _checksChanged || _servicesChanged ? _checks.Commit() : _base.CheckTable,
+            Rows = _rows.Commit(),
             ByName = _groups.Commit(),
             Endpoints = _endpoints.Commit(),
             VirtualIps = _virtualIps.Commit(),
@@ -82,6 +77,9 @@ internal sealed partial class CatalogBatch
             ChecksDerived = _checksChanged || _nodesChanged ? new() : _base.ChecksDerived,
         };
     }
+
+    /// <summary>Frees the rows of a batch that will not be committed.</summary>
+    public void Undo() => _rows.Undo();
 
     /// <summary>Executes catalog/register. A lease is for the service, or without one for the node.</summary>
     public CommandResult Register(long index, RegisterRequest request, int leaseMs = 0)
@@ -93,7 +91,7 @@ internal sealed partial class CatalogBatch
         if (leaseMs > 0 && (request.IsOfAgent || FindCheck(request.Node.Name, AgentCheck) is { ServiceId: "" }))
             return new CommandResult(index, CommandOutcome.Refused, $"Node '{request.Node.Name}' belongs to an agent, and cannot have leases");
 
-        NodeRecord node = WriteNode(index, request.Node, plan, LeaseNode(index, request, plan.Existing?.Node, leaseMs));
+        NodeRecord node = WriteNode(index, request.Node, plan, LeaseNode(index, request, plan.Existing, leaseMs));
         if (request.Service is { } service)
             WriteService(index, node, service, leaseMs);
         foreach (CheckRecord check in request.Checks)
@@ -109,19 +107,19 @@ internal sealed partial class CatalogBatch
     {
         if (request.ServiceId.Length > 0)
         {
-            if (_services.TryGet(CatalogKey.Of(request.Node, request.ServiceId), out ServiceRecord? service))
+            if (FindService(request.Node, request.ServiceId) is { } service)
                 RemoveService(index, service);
             if (FindNode(request.Node) is { LeaseMs: Lease.WithServices } node && !HasServicesOn(node.Name))
                 RemoveNode(index, node);
         }
         else if (request.CheckId.Length > 0)
         {
-            if (_checks.TryGet(CatalogKey.Of(request.Node, request.CheckId), out CheckRecord? check))
+            if (FindCheck(request.Node, request.CheckId) is { } check)
                 RemoveCheck(index, check);
         }
-        else if (_nodes.TryGet(CatalogKey.Of(request.Node), out NodeEntry? entry))
+        else if (FindNode(request.Node) is { } whole)
         {
-            RemoveNode(index, entry.Node);
+            RemoveNode(index, whole);
         }
 
         return new CommandResult(index, CommandOutcome.Applied);
@@ -144,7 +142,7 @@ internal sealed partial class CatalogBatch
         {
             if (check.ServiceId.Length == 0
                 || (request.Service is { } given && string.Equals(given.Id, check.ServiceId, StringComparison.OrdinalIgnoreCase))
-                || _services.TryGet(CatalogKey.Of(request.Node.Name, check.ServiceId), out _))
+                || _services.ByNode.TryGet(CatalogKey.Of(request.Node.Name, check.ServiceId), out _))
                 continue;
             return $"Unknown service ID '{check.ServiceId}' for check ID '{check.CheckId}'";
         }
@@ -154,8 +152,8 @@ internal sealed partial class CatalogBatch
 
     /// <summary>Returns the request that removes the node or service with a catalog key; null if it is missing.</summary>
     public DeregisterRequest? RemovalOf(LeaseKind kind, ReadOnlySpan<byte> key) => kind == LeaseKind.Node
-        ? _nodes.TryGet(key, out NodeEntry? entry) ? new(entry.Node.Name, "", "") : null
-        : _services.TryGet(key, out ServiceRecord? service) ? new(service.Node, service.Id, "") : null;
+        ? FindNode(key) is { } node ? new(node.Name, "", "") : null
+        : _services.Find(key) is { } service ? new(service.Node, service.Id, "") : null;
 
     private void ReplaceLease(LeaseKind kind, ReadOnlySpan<byte> key, int beforeMs, Lease after)
     {
@@ -167,7 +165,7 @@ internal sealed partial class CatalogBatch
     private void WriteService(long index, NodeRecord node, ServiceRecord given, int? leaseMs)
     {
         byte[] key = CatalogKey.Of(node.Name, given.Id);
-        _services.TryGet(key, out ServiceRecord? old);
+        ServiceRecord? old = _services.Find(key);
         int beforeMs = old?.LeaseMs ?? 0;
         if (leaseMs is { } ttlMs)
             ReplaceLease(LeaseKind.Service, key, beforeMs, new Lease(ttlMs, index));
@@ -180,22 +178,24 @@ internal sealed partial class CatalogBatch
             LeaveGroups(index, old, replacement: service);
         }
 
-        _services.Set(key, service);
+        long version = _services.Put(key, service);
         WakePlans(old);
         WakePlans(service);
-        _groups.Put(index, service.Name, service);
+        _groups.Put(index, service.Name, service, version);
         if (service.MeshDestination is { } destination)
-            _endpoints.Put(index, destination, service);
+            _endpoints.Put(index, destination, service, version);
         ServicesWritten(index, node.Name);
     }
 
     private void WriteCheck(long index, NodeRecord node, CheckRecord given)
     {
         CheckRecord check = given with { Node = node.Name, CreateIndex = index, ModifyIndex = index };
-        if (check.ServiceId.Length > 0 && _services.TryGet(CatalogKey.Of(node.Name, check.ServiceId), out ServiceRecord? service))
+        ServiceRecord? service = OwnerOf(check);
+        if (service is not null)
             check = check with { ServiceName = service.Name, ServiceTags = service.Tags };
         byte[] key = CatalogKey.Of(node.Name, check.CheckId);
-        if (_checks.TryGet(key, out CheckRecord? old))
+        CheckRecord? old = _checks.Find(key);
+        if (old is not null)
         {
             if (CatalogCodec.SameContent(old, check))
                 return;
@@ -207,49 +207,23 @@ internal sealed partial class CatalogBatch
         // A new check that passes is no news.
         if (check.Status != (old?.Status ?? CheckStatus.Passing) && _state?.History.IsOn == true)
             _state.History.Add(HistoryKey.OfCheck(node.Name, check.CheckId), PastStatus.Of(check, index, _state.Writer ?? default));
-        PutCheck(key, check, old);
+        _checks.Put(key, check, service);
         if (check.Status == CheckStatus.Critical)
             _losses.Enqueue(new CatalogLoss(check.Node, check.CheckId));
         ChecksWritten(index, check);
     }
 
-    /// <summary>Writes a check to all indexes of checks, in place of <paramref name="old"/>.</summary>
-    private void PutCheck(byte[] key, CheckRecord check, CheckRecord? old)
-    {
-        string? session = SessionNameOf(check);
-        if (old is not null && (old.ServiceId != check.ServiceId || old.ServiceName != check.ServiceName || SessionNameOf(old) != session))
-            DropCheck(old);
-        _checks.Set(key, check);
-        _checksByInstance.Set(CatalogKey.InInstance(check), check);
-        if (check.ServiceName.Length > 0)
-            _checksByService.Set(CatalogKey.Of(check.ServiceName, check.Node, check.CheckId), check);
-        if (session is not null)
-            _checksBySession.Set(CatalogKey.Of(check.Node, session, check.CheckId), check);
-    }
-
-    /// <summary>Removes a check from all indexes of checks.</summary>
-    private void DropCheck(CheckRecord check)
-    {
-        _checks.Remove(CatalogKey.Of(check.Node, check.CheckId));
-        _checksByInstance.Remove(CatalogKey.InInstance(check));
-        if (check.ServiceName.Length > 0)
-            _checksByService.Remove(CatalogKey.Of(check.ServiceName, check.Node, check.CheckId));
-        if (SessionNameOf(check) is { } session)
-            _checksBySession.Remove(CatalogKey.Of(check.Node, session, check.CheckId));
-    }
+    private ServiceRecord? OwnerOf(CheckRecord check) => check.ServiceId.Length > 0 ? FindService(check.Node, check.ServiceId) : null;
 
     private void RemoveNode(long index, NodeRecord node)
     {
-        foreach (CheckRecord check in Collect(_checks.Scan(CatalogKey.Below(node.Name))))
+        foreach (CheckRecord check in ChecksOn(node.Name))
             RemoveCheck(index, check);
-        foreach (ServiceRecord service in Collect(_services.Scan(CatalogKey.Below(node.Name))))
+        foreach (ServiceRecord service in ServicesOn(node.Name))
             RemoveService(index, service);
         _losses.Enqueue(new CatalogLoss(node.Name, null));
-        _nodes.Remove(CatalogKey.Of(node.Name));
+        DropNode(node.Name, isReplaced: false);
         ReplaceLease(LeaseKind.Node, CatalogKey.Of(node.Name), node.LeaseMs, default);
-        _nodesByAddress.Remove(CatalogKey.Of(node.Address, node.Name));
-        if (node.Id.Length > 0)
-            _nodesById.Remove(CatalogKey.Of(node.Id));
         _indexes = _indexes with { NodeRemoved = index };
         NodesWritten(index);
         NodeChanged(node.Name);
@@ -257,10 +231,12 @@ internal sealed partial class CatalogBatch
 
     private void RemoveService(long index, ServiceRecord service)
     {
-        var checks = new List<CheckRecord>();
-        CatalogTables.AddChecksOfInstance(_checksByInstance.Scan(CatalogKey.BelowInstance(service.Node, service.Id)), service.Id, checks);
-        foreach (CheckRecord check in checks)
-            RemoveCheck(index, check);
+        foreach (CheckRecord check in Collect<CheckRecord>(_checks.ByInstance, CatalogKey.BelowInstance(service.Node, service.Id)))
+        {
+            if (CheckTable.IsOfInstance(check, service.Id))
+                RemoveCheck(index, check);
+        }
+
         RemoveUnchecked(index, service);
     }
 
@@ -279,7 +255,7 @@ internal sealed partial class CatalogBatch
     private void RemoveCheck(long index, CheckRecord check)
     {
         _losses.Enqueue(new CatalogLoss(check.Node, check.CheckId));
-        DropCheck(check);
+        _checks.Remove(CatalogKey.Of(check.Node, check.CheckId));
         if (_state?.History.IsOn == true)
             _state.History.Forget(HistoryKey.OfCheck(check.Node, check.CheckId), isPrefix: false);
         ChecksWritten(index, check);
@@ -332,7 +308,7 @@ internal sealed partial class CatalogBatch
         if (_lastTouched == (index, node, checksOnly))
             return;
         _lastTouched = (index, node, checksOnly);
-        foreach (ServiceRecord service in Collect(_services.Scan(CatalogKey.Below(node))))
+        foreach (ServiceRecord service in ServicesOn(node))
         {
             _groups.Touch(index, service.Name, checksOnly);
             if (service.MeshDestination is { } destination)
@@ -343,6 +319,8 @@ internal sealed partial class CatalogBatch
     /// <summary>Removes an instance from its groups, unless the replacement belongs to the same ones.</summary>
     private void LeaveGroups(long index, ServiceRecord service, ServiceRecord? replacement)
     {
+        if (service.Name != replacement?.Name || service.Id != replacement.Id)
+            _checks.Abandon(service);
         if (!IsSameName(service.Name, replacement?.Name) && !_groups.Remove(index, service.Name, service))
             _indexes = _indexes with { ServiceVanished = index };
         if (service.MeshDestination is { } destination && !IsSameName(destination, replacement?.MeshDestination) && !_endpoints.Remove(index, destination, service))
@@ -371,8 +349,8 @@ internal sealed partial class CatalogBatch
     private void TouchNode(long index, string node, bool checksOnly)
     {
         byte[] key = CatalogKey.Of(node);
-        if (_nodes.TryGet(key, out NodeEntry? entry))
-            _nodes.Set(key, new NodeEntry(entry.Node, index, checksOnly ? entry.IndexWithoutChecks : index));
+        if (_nodes.TryGet(key, out NodeEntry entry))
+            _nodes.Set(key, new NodeEntry(entry.Version, index, checksOnly ? entry.IndexWithoutChecks : index));
         NodeChanged(node, checksOnly);
     }
 
@@ -391,12 +369,20 @@ internal sealed partial class CatalogBatch
         _changes.TableChanged(WatchTable.Nodes);
     }
 
+    private List<ServiceRecord> ServicesOn(string node) => Collect<ServiceRecord>(_services.ByNode, CatalogKey.Below(node));
+
+    private List<CheckRecord> ChecksOn(string node) => Collect<CheckRecord>(_checks.ByNode, CatalogKey.Below(node));
+
     // A write invalidates a scan, so collect the records first.
-    private static List<T> Collect<T>(OrderedIndexScan<T> scan)
+    private List<T> Collect<T>(OrderedIndexBatch<long> index, byte[] prefix, Predicate<T>? isWanted = null) where T : class
     {
-        var values = new List<T>();
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, T> pair in scan)
-            values.Add(pair.Value);
-        return values;
+        var records = new List<T>();
+        foreach ((_, long version) in index.Scan(prefix))
+        {
+            if ((T)_rows.Read(version) is var record && isWanted?.Invoke(record) != false)
+                records.Add(record);
+        }
+
+        return records;
     }
 }

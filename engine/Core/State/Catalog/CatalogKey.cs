@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 
 namespace Praetor.Core.State.Catalog;
@@ -8,6 +9,8 @@ namespace Praetor.Core.State.Catalog;
 /// </summary>
 internal static class CatalogKey
 {
+    private static ReadOnlySpan<byte> Separator => [0, 1];
+
     /// <summary>Converts a name to lower case for comparison.</summary>
     public static string Lower(string name) => name.ToLowerInvariant();
 
@@ -31,6 +34,24 @@ internal static class CatalogKey
 
     /// <summary>Common prefix of the keys of an instance's checks. Outside ASCII, it may also cover those of a similar id.</summary>
     public static byte[] BelowInstance(string node, string serviceId) => Below(node, Folded(serviceId));
+
+    /// <summary>Appends a stored name to a key.</summary>
+    public static void Write(ArrayBufferWriter<byte> key, ReadOnlySpan<byte> name, bool isLast)
+    {
+        if (name.Contains((byte)0) || Ascii.ToLower(name, key.GetSpan(name.Length + 1), out int written) != OperationStatus.Done)
+            key.Write(JoinUnusual([Encoding.UTF8.GetString(name)], separatorAtEnd: false));
+        else
+            key.Advance(written);
+        if (!isLast)
+            key.Write(Separator);
+    }
+
+    /// <summary>Returns the part of a key that <see cref="Below(string)"/> gives for its first name.</summary>
+    public static ReadOnlySpan<byte> FirstOf(ReadOnlySpan<byte> key) => key[..(key.IndexOf(Separator) + Separator.Length)];
+
+    /// <summary>Returns a stored service id as <see cref="InInstance"/> uses it.</summary>
+    public static ReadOnlySpan<byte> Folded(ReadOnlySpan<byte> serviceId) =>
+        Ascii.IsValid(serviceId) ? serviceId : Encoding.UTF8.GetBytes(Folded(Encoding.UTF8.GetString(serviceId)));
 
     // A check belongs to an instance if their ids are equal in upper case. Some letters have two lower-case forms, such as sigma.
     private static string Folded(string serviceId) => Ascii.IsValid(serviceId) ? serviceId : serviceId.ToUpperInvariant();

@@ -21,24 +21,30 @@ internal sealed class CatalogSnapshot : ISnapshotTable
 
     public void Write(StateRoot root, SnapshotWriter to)
     {
-        Write(root.Catalog, CatalogCodec.Write, to.Begin);
+        Write(root.Catalog, writeService: null, to.Begin);
         WriteVirtualIps(root.Catalog.VirtualIps, to);
     }
 
-    /// <summary>Writes the records of the local catalog or of a peer's.</summary>
-    public static void Write(CatalogTables catalog, Action<FieldWriter, ServiceRecord, bool> writeService, Func<SnapshotTag, FieldWriter> begin)
+    /// <summary>Writes the records of the local catalog or of a peer's, whose services have a form of their own.</summary>
+    public static void Write(CatalogTables catalog, Action<FieldWriter, ServiceRecord, bool>? writeService, Func<SnapshotTag, FieldWriter> begin)
     {
         foreach ((_, NodeEntry entry) in catalog.NodesByName.Scan([]))
         {
             FieldWriter node = begin(SnapshotTag.Node);
-            CatalogCodec.Write(node, entry.Node, withIndexes: true);
+            catalog.Rows.Write(entry.Version, node);
             node.Int(entry.Index);
         }
 
-        foreach ((_, ServiceRecord service) in catalog.ServicesByNode.Scan([]))
-            writeService(begin(SnapshotTag.Service), service, true);
-        foreach ((_, CheckRecord check) in catalog.ChecksByNode.Scan([]))
-            CatalogCodec.Write(begin(SnapshotTag.Check), check, withIndexes: true);
+        foreach ((_, long version) in catalog.ServiceTable.ByNode.Scan([]))
+        {
+            if (writeService is null)
+                catalog.Rows.Write(version, begin(SnapshotTag.Service));
+            else
+                writeService(begin(SnapshotTag.Service), (ServiceRecord)catalog.Rows.Read(version, keep: false), true);
+        }
+
+        foreach ((_, long version) in catalog.CheckTable.ByNode.Scan([]))
+            catalog.Rows.Write(version, begin(SnapshotTag.Check));
         foreach ((_, ServiceGroup group) in catalog.ByName.Groups.Scan([]))
         {
             FieldWriter record = begin(SnapshotTag.ServiceGroup);

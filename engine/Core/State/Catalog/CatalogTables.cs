@@ -1,9 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using Praetor.Core.Mvcc;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.State.Catalog;
 
-/// <summary>Nodes, service instances and checks of one root. Names ignore case. Immutable.</summary>
+/// <summary>
+/// Nodes, service instances and checks of one root. Names ignore case. Immutable. The indexes hold the version ids of rows, so two
+/// reads of one row may give two objects.
+/// </summary>
 public sealed class CatalogTables
 {
     /// <summary>An empty catalog.</summary>
@@ -19,22 +23,17 @@ public sealed class CatalogTables
     internal OrderedIndex<string> NodesById { get; init; } = OrderedIndex<string>.Empty;
 
     /// <summary>Key: (address, node).</summary>
-    internal OrderedIndex<NodeRecord> NodesByAddressIndex { get; init; } = OrderedIndex<NodeRecord>.Empty;
+    internal OrderedIndex<long> NodesByAddressIndex { get; init; } = OrderedIndex<long>.Empty;
 
-    /// <summary>Key: (node, service id).</summary>
-    internal OrderedIndex<ServiceRecord> ServicesByNode { get; init; } = OrderedIndex<ServiceRecord>.Empty;
+    internal ServiceTable ServiceTable { get; init; } = ServiceTable.Empty;
 
-    /// <summary>Key: (node, check id).</summary>
-    internal OrderedIndex<CheckRecord> ChecksByNode { get; init; } = OrderedIndex<CheckRecord>.Empty;
+    internal CheckTable CheckTable { get; init; } = CheckTable.Empty;
 
-    /// <summary>Key: (service name, node, check id).</summary>
-    internal OrderedIndex<CheckRecord> ChecksByService { get; init; } = OrderedIndex<CheckRecord>.Empty;
+    /// <summary>The rows of all indexes.</summary>
+    internal CatalogRows Rows { get; init; } = ObjectRows.Empty;
 
-    /// <summary>Key: (node, service id, check id). The service id of a node's own checks is empty.</summary>
-    internal OrderedIndex<CheckRecord> ChecksByInstance { get; init; } = OrderedIndex<CheckRecord>.Empty;
-
-    /// <summary>Only the checks that show whether a session exists. Key: (node, session name, check id).</summary>
-    internal OrderedIndex<CheckRecord> ChecksBySession { get; init; } = OrderedIndex<CheckRecord>.Empty;
+    /// <summary>The limits of a caller; null without any.</summary>
+    internal Visibility? Viewer => _viewer;
 
     /// <summary>Instances by service name.</summary>
     internal InstanceGroups ByName { get; init; } = InstanceGroups.Empty;
@@ -91,7 +90,8 @@ public sealed class CatalogTables
     }
 
     /// <summary>Finds a node by name, or returns null.</summary>
-    public NodeRecord? FindNode(string name) => NodesByName.TryGet(CatalogKey.Of(name), out NodeEntry? entry) && _viewer?.Sees(entry.Node) != false ? entry.Node : null;
+    public NodeRecord? FindNode(string name) => NodesByName.TryGet(CatalogKey.Of(name), out NodeEntry entry)
+        && (NodeRecord)Rows.Read(entry.Version, keep: true) is var node && _viewer?.Sees(node) != false ? node : null;
 
     /// <summary>Finds a node by its whole id, or returns null.</summary>
     public NodeRecord? FindNodeById(string id) => id.Length > 0 && NodesById.TryGet(CatalogKey.Of(id), out string? name) ? FindNode(name) : null;
@@ -122,13 +122,14 @@ public sealed class CatalogTables
     }
 
     /// <summary>All nodes by lower-case name.</summary>
-    public IEnumerable<NodeRecord> Nodes() => Visible(Values(NodesByName.Scan([]), static entry => entry.Node));
+    public IEnumerable<NodeRecord> Nodes() =>
+        Visible(Values(NodesByName.Scan([]), entry => (NodeRecord)Rows.Read(entry.Version, keep: false)));
 
     /// <summary>Services of a node, sorted by lower-case id.</summary>
-    public IEnumerable<ServiceRecord> ServicesOfNode(string node) => Visible(Values(ServicesByNode.Scan(CatalogKey.Below(node))));
+    public IEnumerable<ServiceRecord> ServicesOfNode(string node) => Visible(Read<ServiceRecord>(ServiceTable.ByNode, CatalogKey.Below(node)));
 
     /// <summary>Checks of a node and of its services, sorted by lower-case check id.</summary>
-    public IEnumerable<CheckRecord> ChecksOfNode(string node) => Visible(Values(ChecksByNode.Scan(CatalogKey.Below(node))));
+    public IEnumerable<CheckRecord> ChecksOfNode(string node) => Visible(Read<CheckRecord>(CheckTable.ByNode, CatalogKey.Below(node)));
 
     /// <summary>
     /// Checks of one instance, or for an empty id the node's own checks, sorted by lower-case check id. Costs only its result.
@@ -136,36 +137,74 @@ public sealed class CatalogTables
     public IEnumerable<CheckRecord> ChecksOfInstance(string node, string serviceId)
     {
         var checks = new List<CheckRecord>();
-        AddChecksOfInstance(ChecksByInstance.Scan(CatalogKey.BelowInstance(node, serviceId)), serviceId, checks);
+        AddChecksOfInstance(node, serviceId, checks);
         return Visible(checks);
     }
 
-    /// <summary>Adds the checks of an instance to a list, from a scan of <see cref="CatalogKey.BelowInstance"/>.</summary>
-    internal static void AddChecksOfInstance(OrderedIndexScan<CheckRecord> scan, string serviceId, List<CheckRecord> checks)
+    /// <summary>Adds the checks of an instance to a list, and returns their decoded size.</summary>
+    internal long AddChecksOfInstance(string node, string serviceId, List<CheckRecord> checks)
     {
-        foreach ((_, CheckRecord check) in scan)
+        long bytes = 0;
+        foreach ((_, long version) in CheckTable.ByInstance.Scan(CatalogKey.BelowInstance(node, serviceId)))
         {
-            if (string.Equals(check.ServiceId, serviceId, StringComparison.OrdinalIgnoreCase))
-                checks.Add(check);
+            if ((CheckRecord)Rows.Read(version, keep: true) is var check && !CheckTable.IsOfInstance(check, serviceId))
+                continue;
+            checks.Add(check);
+            bytes += Rows.DecodedBytesOf(version);
         }
+
+        return bytes;
     }
 
     /// <summary>Finds a service instance, or returns null.</summary>
     public ServiceRecord? FindService(string node, string serviceId) =>
-        ServicesByNode.TryGet(CatalogKey.Of(node, serviceId), out ServiceRecord? service) && _viewer?.Sees(service) != false ? service : null;
+        Find<ServiceRecord>(ServiceTable.ByNode, CatalogKey.Of(node, serviceId)) is { } found && _viewer?.Sees(found) != false ? found : null;
 
     /// <summary>Finds a check, or returns null.</summary>
     public CheckRecord? FindCheck(string node, string checkId) =>
-        ChecksByNode.TryGet(CatalogKey.Of(node, checkId), out CheckRecord? check) && _viewer?.Sees(check) != false ? check : null;
+        Find<CheckRecord>(CheckTable.ByNode, CatalogKey.Of(node, checkId)) is { } found && _viewer?.Sees(found) != false ? found : null;
 
-    /// <summary>All service instances by (lower-case node, lower-case id).</summary>
-    public IEnumerable<ServiceRecord> Services() => Visible(Values(ServicesByNode.Scan([])));
+    /// <summary>All service instances by (lower-case node, lower-case id). It decodes the table: <see cref="CatalogSummaries"/> may do.</summary>
+    public IEnumerable<ServiceRecord> Services() => Visible(Read<ServiceRecord>(ServiceTable.ByNode, [], keep: false));
 
-    /// <summary>All checks by (lower-case node, lower-case check id).</summary>
-    public IEnumerable<CheckRecord> Checks() => Visible(Values(ChecksByNode.Scan([])));
+    /// <summary>All checks by (lower-case node, lower-case check id). It decodes the table.</summary>
+    public IEnumerable<CheckRecord> Checks() => Visible(Read<CheckRecord>(CheckTable.ByNode, [], keep: false));
+
+    /// <summary>The checks whose status is not <c>passing</c>, in the same order. Costs only its result.</summary>
+    public IEnumerable<CheckRecord> FailingChecks() => Visible(Read<CheckRecord>(CheckTable.Failing, []));
+
+    /// <summary>The checks with a status, whose case does not count, in the same order.</summary>
+    public IEnumerable<CheckRecord> ChecksInState(string status)
+    {
+        bool IsWanted(string other) => string.Equals(status, other, StringComparison.OrdinalIgnoreCase);
+        return Visible((IsWanted(CheckStatus.Passing) ? Complete.Checks() : Complete.FailingChecks()).Where(check => IsWanted(check.Status)));
+    }
 
     /// <summary>Checks of one service name by (lower-case node, lower-case check id).</summary>
-    public IEnumerable<CheckRecord> ChecksOfService(string service) => Visible(Values(ChecksByService.Scan(CatalogKey.Below(service))));
+    public IEnumerable<CheckRecord> ChecksOfService(string service) => Visible(ChecksNamed(service, node: null));
+
+    /// <summary>The same on one node or on all, without regard to the caller's rights.</summary>
+    internal IEnumerable<CheckRecord> ChecksNamed(string service, string? node)
+    {
+        (byte[] below, string name) = (node is null ? CatalogKey.Below(service) : CatalogKey.Below(service, node), CatalogKey.Lower(service));
+        OrderedIndexBatch<long> found = OrderedIndex<long>.Empty.Begin();
+        foreach ((ReadOnlyMemory<byte> key, long version) in CheckTable.Strays.Scan(below))
+            found.Set(key.Span[CatalogKey.FirstOf(key.Span).Length..], version);
+        foreach (ServiceRecord instance in Read<ServiceRecord>(ByName.Members, below))
+        {
+            foreach ((_, long version) in CheckTable.ByInstance.Scan(CatalogKey.BelowInstance(instance.Node, instance.Id)))
+            {
+                if ((CheckRecord)Rows.Read(version, keep: true) is { ServiceName.Length: > 0 } check && CatalogKey.Lower(check.ServiceName) == name)
+                    found.Set(CatalogKey.Of(check.Node, check.CheckId), version);
+            }
+        }
+
+        return Read<CheckRecord>(found.Commit(), []);
+    }
+
+    /// <summary>The instances whose own Address equals the text, by (lower-case node, lower-case id) (reverse DNS).</summary>
+    public IEnumerable<ServiceRecord> ServicesByAddress(string address) =>
+        Visible(Read<ServiceRecord>(ServiceTable.ByAddress, CatalogKey.Below(address)).Where(service => service.Address == address));
 
     /// <summary>
     /// True if each check of this service belongs to one of its instances, and has the same service name and node name. Only then may a
@@ -185,7 +224,10 @@ public sealed class CatalogTables
     public int NodeCount => NodesByName.Count;
 
     /// <summary>Number of service instances.</summary>
-    public int ServiceCount => ServicesByNode.Count;
+    public int ServiceCount => ServiceTable.ByNode.Count;
+
+    /// <summary>Number of checks.</summary>
+    public int CheckCount => CheckTable.ByNode.Count;
 
     /// <summary>Number of service names that have, or once had, an instance.</summary>
     public int ServiceNameCount => ByName.Groups.Count;
@@ -194,7 +236,7 @@ public sealed class CatalogTables
     public IEnumerable<string> ServiceNames()
     {
         IEnumerable<string> names = Values(ByName.Groups.Scan([]), static group => group.Name);
-        return _viewer is null ? names : names.Where(name => Service(name).Instances.Length > 0);
+        return _viewer is null ? names : names.Where(this.HasVisibleInstance);
     }
 
     /// <summary>Returns the name of a service as it was first registered, or null if there is no instance.</summary>
@@ -240,14 +282,15 @@ public sealed class CatalogTables
 
     /// <summary>Index of a node with its services and checks. For an unknown node: index of the last node removal, or 0.</summary>
     public long NodeIndex(string node) =>
-        NodesByName.TryGet(CatalogKey.Of(node), out NodeEntry? entry) ? entry.Index : Indexes.NodeRemoved;
+        NodesByName.TryGet(CatalogKey.Of(node), out NodeEntry entry) ? entry.Index : Indexes.NodeRemoved;
 
     /// <summary>As above, but ignores changes of checks.</summary>
     public long NodeIndexWithoutChecks(string node) =>
-        NodesByName.TryGet(CatalogKey.Of(node), out NodeEntry? entry) ? entry.IndexWithoutChecks : Indexes.NodeRemoved;
+        NodesByName.TryGet(CatalogKey.Of(node), out NodeEntry entry) ? entry.IndexWithoutChecks : Indexes.NodeRemoved;
 
     /// <summary>Nodes whose Address equals the text, sorted by name (reverse DNS).</summary>
-    public IEnumerable<NodeRecord> NodesByAddress(string address) => Visible(Values(NodesByAddressIndex.Scan(CatalogKey.Below(address))));
+    public IEnumerable<NodeRecord> NodesByAddress(string address) =>
+        Visible(Read<NodeRecord>(NodesByAddressIndex, CatalogKey.Below(address)));
 
     /// <summary>Names of all services of which an instance, its node or a check differs from older tables.</summary>
     public IEnumerable<string> ServicesChangedSince(CatalogTables before) =>
@@ -255,7 +298,7 @@ public sealed class CatalogTables
 
     /// <summary>Names of all nodes that differ from older tables, or on which a service or check does.</summary>
     public IEnumerable<string> NodesChangedSince(CatalogTables before) =>
-        OrderedIndexDifference.Between(before.NodesByName, NodesByName).Select(static node => (node.After ?? node.Before)!.Node.Name);
+        CatalogDifference.TouchedNodes(before, this);
 
     /// <summary>True if the request would change nothing. The caller then answers without a log entry.</summary>
     public bool IsUnchangedBy(RegisterRequest request)
@@ -270,17 +313,22 @@ public sealed class CatalogTables
         : request.CheckId.Length > 0 ? FindCheck(request.Node, request.CheckId) is null
         : FindNode(request.Node) is null;
 
+    /// <summary>Returns the row with a key, without regard to the caller's rights; null if there is none.</summary>
+    internal T? Find<T>(OrderedIndex<long> index, ReadOnlySpan<byte> key) where T : class =>
+        index.TryGet(key, out long version) ? (T)Rows.Read(version, keep: true) : null;
+
+    /// <summary>Returns the rows with a prefix in one of this catalog's indexes, without regard to the caller's rights.</summary>
+    internal IEnumerable<T> Read<T>(OrderedIndex<long> index, byte[] prefix, bool keep = true) where T : class
+    {
+        foreach ((_, long version) in index.Scan(prefix))
+            yield return (T)Rows.Read(version, keep);
+    }
+
     private IEnumerable<NodeRecord> Visible(IEnumerable<NodeRecord> nodes) => _viewer is null ? nodes : nodes.Where(_viewer.Sees);
 
     private IEnumerable<ServiceRecord> Visible(IEnumerable<ServiceRecord> services) => _viewer is null ? services : services.Where(_viewer.Sees);
 
     private IEnumerable<CheckRecord> Visible(IEnumerable<CheckRecord> checks) => _viewer is null ? checks : checks.Where(_viewer.Sees);
-
-    private static IEnumerable<T> Values<T>(OrderedIndexScan<T> scan)
-    {
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, T> pair in scan)
-            yield return pair.Value;
-    }
 
     private static IEnumerable<TResult> Values<T, TResult>(OrderedIndexScan<T> scan, Func<T, TResult> select)
     {
@@ -290,10 +338,10 @@ public sealed class CatalogTables
 }
 
 /// <summary>A node with the indexes of its last changes.</summary>
-/// <param name="Node">The node.</param>
+/// <param name="Version">Version id of the node's row; 0 for no node.</param>
 /// <param name="Index">Index of the last change to the node, its services or its checks.</param>
 /// <param name="IndexWithoutChecks">As above, but ignores changes of checks.</param>
-internal sealed record NodeEntry(NodeRecord Node, long Index, long IndexWithoutChecks);
+internal readonly record struct NodeEntry(long Version, long Index, long IndexWithoutChecks);
 
 /// <summary>Table indexes of the catalog.</summary>
 /// <param name="Nodes">Nodes table.</param>

@@ -1,14 +1,15 @@
 using System.Diagnostics.CodeAnalysis;
 using Praetor.Core.Mvcc;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.State.Catalog;
 
 /// <summary>Service instances grouped by a name: that of their service, or of the service they are mesh endpoints of. Immutable.</summary>
-/// <param name="Members">Key: (name, node, service id).</param>
+/// <param name="Members">Version ids by (name, node, service id).</param>
 /// <param name="Groups">Maps a name to the data about its instances.</param>
-internal sealed record InstanceGroups(OrderedIndex<ServiceRecord> Members, OrderedIndex<ServiceGroup> Groups)
+internal sealed record InstanceGroups(OrderedIndex<long> Members, OrderedIndex<ServiceGroup> Groups)
 {
-    public static readonly InstanceGroups Empty = new(OrderedIndex<ServiceRecord>.Empty, OrderedIndex<ServiceGroup>.Empty);
+    public static readonly InstanceGroups Empty = new(OrderedIndex<long>.Empty, OrderedIndex<ServiceGroup>.Empty);
 
     /// <summary>Returns the instances of a lower-case UTF-8 name. Allocates only when the view is first built.</summary>
     public bool TryGetView(ReadOnlySpan<byte> lowerName, CatalogTables tables, [MaybeNullWhen(false)] out ServiceView view)
@@ -20,17 +21,18 @@ internal sealed record InstanceGroups(OrderedIndex<ServiceRecord> Members, Order
 
 /// <summary>The changes of one apply batch to the groups.</summary>
 /// <param name="table">The groups before the batch.</param>
+/// <param name="rows">The rows of the batch.</param>
 /// <param name="changes">Receives the changes.</param>
 /// <param name="kind">Kind of the watches on such a name.</param>
 /// <param name="kindWithoutChecks">As above, for watches that ignore checks.</param>
-internal sealed class InstanceGroupsBatch(InstanceGroups table, ChangeSet changes, WatchKind kind, WatchKind kindWithoutChecks)
+internal sealed class InstanceGroupsBatch(InstanceGroups table, RowBatch rows, ChangeSet changes, WatchKind kind, WatchKind kindWithoutChecks)
 {
-    private readonly OrderedIndexBatch<ServiceRecord> _members = table.Members.Begin();
     private readonly OrderedIndexBatch<ServiceGroup> _groups = table.Groups.Begin();
+    private OrderedIndexBatch<long> _members = table.Members.Begin();
 
     public InstanceGroups Commit()
     {
-        OrderedIndex<ServiceRecord> members = _members.Commit();
+        OrderedIndex<long> members = _members.Commit();
         OrderedIndex<ServiceGroup> groups = _groups.Commit();
         return ReferenceEquals(groups, table.Groups) && ReferenceEquals(members, table.Members) ? table : new InstanceGroups(members, groups);
     }
@@ -39,31 +41,32 @@ internal sealed class InstanceGroupsBatch(InstanceGroups table, ChangeSet change
     public List<ServiceRecord> MembersOf(string name)
     {
         var found = new List<ServiceRecord>();
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, ServiceRecord> pair in _members.Scan(CatalogKey.Below(name)))
-            found.Add(pair.Value);
+        foreach ((_, long version) in _members.Scan(CatalogKey.Below(name)))
+            found.Add((ServiceRecord)rows.Read(version));
         return found;
     }
 
     /// <summary>Adds or replaces an instance.</summary>
-    public void Put(long index, string name, ServiceRecord member)
+    public void Put(long index, string name, ServiceRecord member, long version)
     {
-        _members.Set(CatalogKey.Of(name, member.Node, member.Id), member);
+        RestoreMember(name, member, version);
         byte[] key = CatalogKey.Of(name);
-        _groups.Set(key, new ServiceGroup(_groups.TryGet(key, out ServiceGroup? group) ? group.Name : name, index, index));
+        _groups.Set(key, new ServiceGroup(Take(key)?.Name ?? name, index, index));
         Changed(name, checksOnly: false);
     }
 
     /// <summary>Removes an instance; false if it was the last one of this name.</summary>
     public bool Remove(long index, string name, ServiceRecord member)
     {
-        _members.Remove(CatalogKey.Of(name, member.Node, member.Id));
-        using OrderedIndexScan<ServiceRecord>.Enumerator rest = _members.Scan(CatalogKey.Below(name)).GetEnumerator();
+        ForgetMember(name, member);
+        using OrderedIndexScan<long>.Enumerator rest = _members.Scan(CatalogKey.Below(name)).GetEnumerator();
         if (rest.MoveNext())
         {
             Touch(index, name);
             return true;
         }
 
+        Take(CatalogKey.Of(name));
         _groups.Remove(CatalogKey.Of(name));
         Changed(name, checksOnly: false);
         return false;
@@ -73,15 +76,40 @@ internal sealed class InstanceGroupsBatch(InstanceGroups table, ChangeSet change
     public bool Touch(long index, string name, bool checksOnly = false)
     {
         byte[] key = CatalogKey.Of(name);
-        if (!_groups.TryGet(key, out ServiceGroup? group))
+        if (Take(key) is not { } group)
             return false;
-        _groups.Set(key, new ServiceGroup(group.Name, index, checksOnly ? group.IndexWithoutChecks : index));
+        _groups.Set(key, checksOnly
+            ? new ServiceGroup(group.Name, index, group.IndexWithoutChecks) { VariantsInOrder = group.VariantsInOrder }
+            : new ServiceGroup(group.Name, index, index));
         Changed(name, checksOnly);
         return true;
     }
 
     /// <summary>Restores an instance from a snapshot.</summary>
-    public void RestoreMember(string name, ServiceRecord member) => _members.Set(CatalogKey.Of(name, member.Node, member.Id), member);
+    public void RestoreMember(string name, ServiceRecord member, long version) =>
+        _members.Set(CatalogKey.Of(name, member.Node, member.Id), version);
+
+    /// <summary>Undoes that.</summary>
+    public void ForgetMember(string name, ServiceRecord member) => _members.Remove(CatalogKey.Of(name, member.Node, member.Id));
+
+    /// <summary>Restores all instances at once.</summary>
+    public void RestoreMembers(OrderedIndex<long> members) => _members = members.Begin();
+
+    /// <summary>Returns the last instance of each name.</summary>
+    public List<ServiceRecord> LastMembers()
+    {
+        var last = new List<long>();
+        ReadOnlySpan<byte> name = [];
+        foreach ((ReadOnlyMemory<byte> key, long version) in _members.Scan([]))
+        {
+            if (name.IsEmpty || !key.Span.StartsWith(name))
+                last.Add(0);
+            name = CatalogKey.FirstOf(key.Span);
+            last[^1] = version;
+        }
+
+        return last.ConvertAll(version => (ServiceRecord)rows.Read(version));
+    }
 
     /// <summary>
     /// Restores a name from a snapshot. Snapshots do not distinguish changes of checks. The index without checks may therefore be too high,
@@ -89,6 +117,14 @@ internal sealed class InstanceGroupsBatch(InstanceGroups table, ChangeSet change
     /// </summary>
     public void RestoreGroup(string name, long lastChange, long? withoutChecks = null) =>
         _groups.Set(CatalogKey.Of(name), new ServiceGroup(name, lastChange, withoutChecks ?? lastChange));
+
+    /// <summary>Returns a group that is about to be replaced or removed; null if there is none.</summary>
+    private ServiceGroup? Take(byte[] key)
+    {
+        if (_groups.TryGet(key, out ServiceGroup? group))
+            rows.Drop(group);
+        return group;
+    }
 
     private void Changed(string name, bool checksOnly)
     {

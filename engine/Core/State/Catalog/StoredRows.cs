@@ -18,3 +18,7 @@ public readonly ref partial struct ServiceRow;
 /// <summary>The same as <see cref="NodeRow"/> for a check.</summary>
 [RowOf(typeof(CheckRecord))]
 public readonly ref partial struct CheckRow;
+
+/// <summary>The same for the proxy block of a service, behind the byte that says that it is there.</summary>
+[RowOf(typeof(ServiceProxy))]
+public readonly ref partial struct ProxyRow;

@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.ConfigEntries;
 
 namespace Praetor.Core.State.Gateways;
@@ -83,10 +84,12 @@ public static class GatewayServices
         entries.All(ServiceDefaults.Description).Where(static entry => entry.Destination is not null).Select(static entry => entry.Name);
 
     /// <summary>True if a service has an instance that is not a part of the mesh itself.</summary>
-    internal static bool IsOutsideMesh(ServiceView instances) => Array.Exists(instances.Instances, static instance => IsOutsideMesh(instance.Service));
+    internal static bool IsOutsideMesh(ServiceView instances) =>
+        Array.Exists(instances.Instances, static instance => IsOutsideMesh(ServiceVariant.Of(instance.Service)));
 
     /// <summary>True for an instance that is not a part of the mesh itself.</summary>
-    internal static bool IsOutsideMesh(ServiceRecord instance) => instance is { Kind: ServiceKinds.Typical, ConnectNative: false } && instance.Name != ServiceRecord.OfServers;
+    internal static bool IsOutsideMesh(ServiceVariant instance) =>
+        instance is { Kind: ServiceKinds.Typical, ConnectNative: false } && instance.Name != ServiceRecord.OfServers;
 
     private static IEnumerable<GatewayService> OfListener(StateRoot root, EntryRecord entry, IngressListener listener)
     {
@@ -150,7 +153,8 @@ public static class GatewayServices
         foreach (LinkedService service in gateway.Services ?? [])
         {
             IEnumerable<string> names = service.Name == HostNames.Wildcard
-                ? root.Catalog.ServiceNames().Where(name => IsOutsideMesh(root.Catalog.Service(name))).Union(Destinations(root.ConfigEntries), StringComparer.OrdinalIgnoreCase).Where(name => !named.Contains(name))
+                ? root.Catalog.ServiceNames().Where(name => root.Catalog.Variants(name).Any(IsOutsideMesh))
+                    .Union(Destinations(root.ConfigEntries), StringComparer.OrdinalIgnoreCase).Where(name => !named.Contains(name))
                 : [service.Name];
             foreach (string name in names)
                 yield return new GatewayService(entry.Name, entry.Kind, name, service.Name == HostNames.Wildcard) { Link = service, ServiceKind = KindOf(root, name), Entry = entry };
@@ -158,7 +162,7 @@ public static class GatewayServices
     }
 
     private static string KindOf(StateRoot root, string service) =>
-        root.Catalog.Service(service).Instances.Length > 0 ? "service"
+        root.Catalog.Variants(service).Any() ? "service"
         : root.ConfigEntries.Find(ServiceDefaults.Description, service)?.Destination is not null ? "destination"
         : "";
 }

@@ -17,7 +17,7 @@ public static class PastChanges
             // Only a check that still exists tells its service, and thus who may read about it.
             if (versions.All[0] is PastValue)
                 AddValues(name, versions.All);
-            else if (root.Catalog.ChecksByNode.TryGet(name.Span, out CheckRecord? check))
+            else if (root.Catalog.Find<CheckRecord>(root.Catalog.CheckTable.ByNode, name.Span) is { } check)
                 AddStatuses(check, versions.All);
         }
 

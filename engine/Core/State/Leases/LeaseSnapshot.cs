@@ -14,11 +14,11 @@ internal sealed class LeaseSnapshot : ISnapshotTable
         Lease InCatalog(ReadOnlySpan<byte> name, int ttlMs) => new(ttlMs, ttlMs > 0 && root.Leases.Renewals.TryGet(name, out long renewed) ? renewed : 0);
 
         foreach ((ReadOnlyMemory<byte> name, NodeEntry entry) in root.Catalog.NodesByName.Scan([]))
-            Write(to, LeaseKind.Node, name.Span, InCatalog(name.Span, entry.Node.LeaseMs));
+            Write(to, LeaseKind.Node, name.Span, InCatalog(name.Span, root.Catalog.Rows.LeaseOf(entry.Version)));
         if (root.Leases.Count == 0)
             return;
-        foreach ((ReadOnlyMemory<byte> name, ServiceRecord service) in root.Catalog.ServicesByNode.Scan([]))
-            Write(to, LeaseKind.Service, name.Span, InCatalog(name.Span, service.LeaseMs));
+        foreach ((ReadOnlyMemory<byte> name, long version) in root.Catalog.ServiceTable.ByNode.Scan([]))
+            Write(to, LeaseKind.Service, name.Span, InCatalog(name.Span, root.Catalog.Rows.LeaseOf(version)));
         foreach ((ReadOnlyMemory<byte> key, KvEntry entry) in root.Kv.Scan([]))
             Write(to, LeaseKind.Key, key.Span, entry.Lease);
     }

@@ -88,7 +88,7 @@ public sealed class Growth
 
     private static long RoomInCatalog(CatalogTables catalog, StateLimits limits) => Math.Min(
         Math.Min(limits.Nodes - catalog.NodeCount, limits.Instances - catalog.ServiceCount),
-        Math.Min(limits.Checks - catalog.ChecksByNode.Count, limits.LeastOfInstance));
+        Math.Min(limits.Checks - catalog.CheckCount, limits.LeastOfInstance));
 
     private static int SizeOf(NodeRecord node) => FieldWriter.ToBytes(to => CatalogCodec.Write(to, node, withIndexes: false)).Length;
 
@@ -304,7 +304,7 @@ public sealed class Growth
     private void Check(string node, CheckRecord check)
     {
         if (_root.Catalog.FindCheck(node, check.CheckId) is null)
-            Add(StateLimit.Checks, _root.Catalog.ChecksByNode.Count, check.IsMaintenance ? MemoryNeed.Reserve : MemoryNeed.Ordinary);
+            Add(StateLimit.Checks, _root.Catalog.CheckCount, check.IsMaintenance ? MemoryNeed.Reserve : MemoryNeed.Ordinary);
     }
 
     private void Query(PreparedQuery query)

@@ -29,8 +29,8 @@ internal sealed class PeerBatch
         Record = record;
         if (!hasOtherContact)
             return;
-        foreach (NodeEntry entry in Catalog.AllNodes())
-            MarkContact(index, entry.Node);
+        foreach (NodeRecord node in Catalog.AllNodes())
+            MarkContact(index, node);
         WakeWatches();
     }
 

@@ -1,5 +1,5 @@
-using Praetor.Core.Mvcc;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.Views.Topics;
 
@@ -14,17 +14,17 @@ internal static class CatalogChanges
     {
         if (was.NodesIndex == now.NodesIndex)
             yield break;
-        foreach ((_, NodeEntry? old, NodeEntry? entry) in OrderedIndexDifference.Between(was.NodesByName, now.NodesByName))
+        foreach ((NodeRecord? old, NodeRecord? node) in CatalogDifference.Nodes(was, now))
         {
-            if (onlyNames ? old?.Node.Name != entry?.Node.Name : !ReferenceEquals(old?.Node, entry?.Node))
-                yield return (entry ?? old)!.Node.Name;
+            if (!onlyNames || old?.Name != node?.Name)
+                yield return (node ?? old)!.Name;
         }
     }
 
     /// <summary>Returns old and new records of the instances that have come or gone, or whose names or tags differ.</summary>
     public static IEnumerable<ServiceRecord> ListedInstances(CatalogTables was, CatalogTables now, bool withTags)
     {
-        foreach ((_, ServiceRecord? old, ServiceRecord? service) in OrderedIndexDifference.Between(was.ServicesByNode, now.ServicesByNode))
+        foreach ((ServiceRecord? old, ServiceRecord? service) in CatalogDifference.Services(was, now))
         {
             if ((old?.Name, old?.Node) == (service?.Name, service?.Node)
                 && (!withTags || (old?.Tags ?? []).SequenceEqual(service?.Tags ?? [])))
@@ -43,14 +43,14 @@ internal static class CatalogChanges
     /// <param name="onCheck">Receives the checks that differ, or whose nodes do. Optional.</param>
     public static void FindInstances(CatalogTables was, CatalogTables now, Action<ServiceRecord> onInstance, Action<CheckRecord>? onCheck)
     {
-        foreach ((_, ServiceRecord? old, ServiceRecord? service) in OrderedIndexDifference.Between(was.ServicesByNode, now.ServicesByNode))
+        foreach ((ServiceRecord? old, ServiceRecord? service) in CatalogDifference.Services(was, now))
         {
             AddInstance(old);
             AddInstance(service);
         }
 
         var nodes = new HashSet<string>(Nodes(was, now), StringComparer.Ordinal);
-        foreach ((_, CheckRecord? old, CheckRecord? check) in OrderedIndexDifference.Between(was.ChecksByNode, now.ChecksByNode))
+        foreach ((CheckRecord? old, CheckRecord? check) in CatalogDifference.Checks(was, now))
         {
             AddCheck(old);
             AddCheck(check);

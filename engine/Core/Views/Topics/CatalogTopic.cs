@@ -4,6 +4,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.Views.Topics;
 
@@ -12,6 +13,8 @@ internal abstract class CatalogTopic : TableTopic
 {
     public override Authorizer? RightsFor(string name, ViewRights rights) =>
         rights.Caller.Authorizer.CatalogReadAll ? Authorizer.Everything : rights.Caller.Authorizer;
+
+    public override bool IsSame(object before, object after) => CatalogDifference.IsSameRow(before, after);
 
     public override ViewEnd Write(FieldWriter writer, object row, IRecordHeap values)
     {

@@ -2,6 +2,7 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.State.Peering;
 
@@ -52,7 +53,7 @@ internal static class MeshChanges
                 topics.Add(WatchTopic.Named(WatchKind.Upstream, PeeringTable.IsQualified(service) ? VirtualIps.ImportsTopic : service));
         }
 
-        foreach ((_, ServiceRecord? old, ServiceRecord? service) in OrderedIndexDifference.Between(was.ServicesByNode, now.ServicesByNode))
+        foreach ((ServiceRecord? old, ServiceRecord? service) in CatalogDifference.Services(was, now))
         {
             AddProxy(old);
             AddProxy(service);

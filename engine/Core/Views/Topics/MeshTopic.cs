@@ -8,6 +8,7 @@ using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.State.Gateways;
 
@@ -90,10 +91,9 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
         rows.Shows(visible.Viewer?.HasHidden != true);
     }
 
-    /// <summary>A gateway's record with the virtual address of the service is a new object each time.</summary>
     public override bool IsSame(object before, object after) => (before, after) is (ServiceInstance one, ServiceInstance other)
-        ? one.Node == other.Node && one.Checks.SequenceEqual(other.Checks) && (one.Service == other.Service
-            || (one.Service.ModifyIndex == other.Service.ModifyIndex && CatalogCodec.SameContent(one.Service, other.Service)))
+        ? CatalogDifference.IsSameRow(one.Node, other.Node) && CatalogDifference.IsSameRow(one.Service, other.Service)
+            && one.Checks.Length == other.Checks.Length && one.Checks.Zip(other.Checks, CatalogDifference.IsSameRow).All(static same => same)
         : before.Equals(after);
 
     public override ViewEnd Write(FieldWriter writer, object row, IRecordHeap values)
@@ -167,7 +167,7 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
 
     private static void AddEndpoints(CatalogTables catalog, byte[] below, RowList rows)
     {
-        foreach ((_, ServiceRecord service) in catalog.Endpoints.Members.Scan(below))
+        foreach (ServiceRecord service in catalog.Read<ServiceRecord>(catalog.Endpoints.Members, below))
         {
             if (rows.Shows(rows.Viewer.Sees(service)) && catalog.FindNode(service.Node) is { } node)
                 rows.Add(KeyOf("e", service), new ServiceInstance(node, service, [.. ChecksOf(catalog, service)]));

@@ -4,6 +4,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.Views.Topics;
 
@@ -66,17 +67,9 @@ internal sealed class ServiceNamesTopic : NamesTopic
         return rights.NodeRead(node) && rights.ServiceRead(service) ? [service] : [];
     }
 
-    private static bool HasVisibleInstance(CatalogTables catalog, string name, Visibility viewer)
-    {
-        foreach ((_, ServiceRecord service) in catalog.ByName.Members.Scan(CatalogKey.Below(name)))
-        {
-            // The decision about a name is kept, so a hidden service costs none about nodes.
-            if (viewer.SeesName(service.Name) && viewer.Sees(service))
-                return true;
-        }
-
-        return false;
-    }
+    private static bool HasVisibleInstance(CatalogTables catalog, string name, Visibility viewer) =>
+        catalog.Variants(name).Any(variant => viewer.SeesName(variant.Name))
+        && (viewer.Rights.NodeReadAll || catalog.Read<ServiceRecord>(catalog.ByName.Members, CatalogKey.Below(name)).Any(viewer.Sees));
 }
 
 /// <summary>The names of the visible nodes. A part is a name in lower case.</summary>

@@ -1,6 +1,6 @@
-using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.Views.Topics;
 
@@ -26,7 +26,7 @@ internal abstract class NodeContentTopic : CatalogTopic
     }
 
     public override ViewHead HeadOf(StateRoot root, string name) =>
-        new(root.Catalog.NodesByName.TryGet(CatalogKey.Of(name), out NodeEntry? entry) ? IndexOf(entry) : 0);
+        new(root.Catalog.NodesByName.TryGet(CatalogKey.Of(name), out NodeEntry entry) ? IndexOf(entry) : 0);
 
     public override StateRoot Build(string name, ViewHead head, IEnumerable<KeyValuePair<string, object>> rows)
     {
@@ -58,7 +58,7 @@ internal sealed class NodeServicesTopic : NodeContentTopic
 
     protected override void FindChangedContent(CatalogTables was, CatalogTables now, IChangedTopics changed)
     {
-        foreach ((_, ServiceRecord? old, ServiceRecord? service) in OrderedIndexDifference.Between(was.ServicesByNode, now.ServicesByNode))
+        foreach ((ServiceRecord? old, ServiceRecord? service) in CatalogDifference.Services(was, now))
             AddPart(changed, (service ?? old)!.Node, (service ?? old)!.Id);
     }
 
@@ -85,7 +85,7 @@ internal sealed class NodeChecksTopic : NodeContentTopic
 
     protected override void FindChangedContent(CatalogTables was, CatalogTables now, IChangedTopics changed)
     {
-        foreach ((_, CheckRecord? old, CheckRecord? check) in OrderedIndexDifference.Between(was.ChecksByNode, now.ChecksByNode))
+        foreach ((CheckRecord? old, CheckRecord? check) in CatalogDifference.Checks(was, now))
             AddPart(changed, (check ?? old)!.Node, (check ?? old)!.CheckId);
     }
 

@@ -3,6 +3,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.Views.Topics;
 
@@ -59,26 +60,9 @@ internal sealed class ServiceTagsTopic : CatalogTopic
     /// <summary>Adds a row for each spelling of a name. Tags are in the order in which the instances have them first.</summary>
     private static void AddRowsOf(CatalogTables catalog, string name, RowList rows)
     {
-        var seen = new HashSet<(string Name, string Tag)>();
-        Visibility viewer = rows.Viewer;
-        bool seesAll = true;
-        foreach ((_, ServiceRecord service) in catalog.ByName.Members.Scan(CatalogKey.Below(name)))
-        {
-            if (!viewer.SeesCatalog && !(viewer.Sees(service) && catalog.FindNode(service.Node) is { } node && viewer.Sees(node)))
-            {
-                seesAll = false;
-                continue;
-            }
-
-            if (!rows.Rows.TryGetValue(service.Name, out object? tags))
-                rows.Add(service.Name, tags = new List<string>());
-            foreach (string tag in service.Tags ?? [])
-            {
-                if (seen.Add((service.Name, tag)))
-                    ((List<string>)tags).Add(tag);
-            }
-        }
-
-        rows.Shows(seesAll);
+        var viewer = new Visibility(rows.Viewer.Rights);
+        foreach ((string spelled, List<string> tags) in catalog.VisibleTo(viewer).TagsByName(name))
+            rows.Add(spelled, tags);
+        rows.Shows(!viewer.HasHidden);
     }
 }

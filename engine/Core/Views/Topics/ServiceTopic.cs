@@ -30,7 +30,7 @@ internal sealed class ServiceTopic : CatalogTopic
     {
         CatalogTables catalog = root.Catalog;
         byte[] below = part is null ? CatalogKey.Below(name) : CatalogKey.Below(name, part);
-        foreach ((_, ServiceRecord service) in catalog.ByName.Members.Scan(below))
+        foreach (ServiceRecord service in catalog.Read<ServiceRecord>(catalog.ByName.Members, below))
         {
             if (!rows.Shows(rows.Viewer.Sees(service)) || catalog.FindNode(service.Node) is not { } node)
                 continue;
@@ -41,12 +41,12 @@ internal sealed class ServiceTopic : CatalogTopic
         }
 
         // After an instance has got another name, its checks still carry the old one.
-        foreach ((_, CheckRecord check) in catalog.ChecksByService.Scan(below))
+        foreach (CheckRecord check in catalog.ChecksNamed(name, part))
         {
             if (!rows.Viewer.Sees(check))
             {
                 // Without a hidden instance, only answers about checks would say that rows are hidden. A view has one flag for all.
-                if (!catalog.ByName.Members.TryGet(CatalogKey.Of(name, check.Node, check.ServiceId), out ServiceRecord? owner)
+                if (catalog.Find<ServiceRecord>(catalog.ByName.Members, CatalogKey.Of(name, check.Node, check.ServiceId)) is not { } owner
                     || rows.Viewer.Sees(owner))
                     rows.Refusal = ViewEnd.Unsupported;
             }

@@ -35,6 +35,8 @@ public sealed class LeaseMemoryTests
                 state.Apply(ofServices ? isLeased ? new RegisterLeased(30_000, service).Encode() : service.Encode() : isLeased ? new SetLeasedKey(30_000, set).Encode() : set.Encode());
             }
 
+            if (ofServices)
+                Rows.WatchedRowHeap.Collect(state.Machine);
             return ReachableBytes.Of(state.Machine);
         }
 

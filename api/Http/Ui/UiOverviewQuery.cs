@@ -1,0 +1,88 @@
+using Praetor.Core.Acl;
+using Praetor.Core.Json;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
+
+namespace Praetor.Api.Http.Ui;
+
+/// <summary>internal/ui/catalog-overview: how many of everything are in which health. It reads only the checks that do not pass.</summary>
+internal sealed class UiOverviewQuery : UiRead
+{
+    /// <summary>Operators see the numbers of all there is. The refusal names no accessor, as Consul's.</summary>
+    public override ValueTask<StateRoot> VisibleAsync(StateRoot root, ApiRequest request)
+    {
+        return request.Caller.Authorizer.Allows(new AclRight(AclResource.Operator, AclLevel.Read))
+            ? new ValueTask<StateRoot>(root)
+            : throw new PermissionDeniedException(request.Caller with { AccessorId = "" }, new AclRight(AclResource.Operator, AclLevel.Read));
+    }
+
+    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
+    {
+        CatalogTables catalog = root.Catalog;
+        var nodes = new HealthCounts("", catalog.NodeCount);
+        Dictionary<string, HealthCounts> checks = catalog.CountChecksByName().ToDictionary(
+            static pair => pair.Key, static pair => new HealthCounts(pair.Key, pair.Value), StringComparer.Ordinal);
+        Dictionary<string, HealthCounts> services = catalog.ServiceNames().ToDictionary(
+            static name => name.ToLowerInvariant(), static name => new HealthCounts(name, 0), StringComparer.Ordinal);
+        foreach (ServiceVariant variant in catalog.Variants())
+            services.GetValueOrDefault(variant.Name.ToLowerInvariant())?.Total += variant.Count;
+        foreach (List<CheckRecord> failing in catalog.FailingChecksByNode())
+        {
+            failing.ForEach(check => checks[check.Name].Count([check]));
+            nodes.Count(failing.Where(static check => check.ServiceId.Length == 0));
+            foreach (ServiceRecord instance in catalog.InstancesWith(failing))
+            {
+                services.GetValueOrDefault(instance.Name.ToLowerInvariant())?.Count(
+                    catalog.ChecksOfInstance(instance.Node, "").Concat(catalog.ChecksOfInstance(instance.Node, instance.Id)));
+            }
+        }
+
+        json.BeginObject();
+        json.Name("Nodes"u8);
+        Write(json, [nodes]);
+        json.Name("Services"u8);
+        Write(json, services.Values);
+        json.Name("Checks"u8);
+        Write(json, checks.Values);
+        json.EndObject();
+        return ReadOutcome.Found;
+    }
+
+    private static void Write(GoJsonWriter json, IEnumerable<HealthCounts> all)
+    {
+        json.BeginArray();
+        foreach (HealthCounts counts in all.OrderBy(static each => each.Name, StringComparer.Ordinal))
+            counts.Write(json);
+        json.EndArray();
+    }
+
+    /// <summary>Things by the worst of their checks. What is not counted passes.</summary>
+    private sealed class HealthCounts(string name, int total)
+    {
+        private int _warning;
+        private int _critical;
+
+        public string Name => name;
+
+        public int Total { get; set; } = total;
+
+        public void Count(IEnumerable<CheckRecord> checks)
+        {
+            string worst = ServiceSummary.Worst(checks);
+            _warning += worst == CheckStatus.Warning ? 1 : 0;
+            _critical += worst == CheckStatus.Critical ? 1 : 0;
+        }
+
+        public void Write(GoJsonWriter json)
+        {
+            json.BeginObject();
+            json.MemberIfNotEmpty("Name"u8, name);
+            json.Member("Total"u8, Total);
+            json.Member("Passing"u8, Total - _warning - _critical);
+            json.Member("Warning"u8, _warning);
+            json.Member("Critical"u8, _critical);
+            json.EndObject();
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using System.Buffers;
+
+namespace Praetor.Core.Mvcc;
+
+/// <summary>Builds an <see cref="OrderedIndex{T}"/> from keys in ascending order. Each node is written once, and is full.</summary>
+public sealed class OrderedIndexLoader<T>
+{
+    private readonly Level<T> _leaves = new();
+    private int _count;
+
+    /// <summary>Adds an entry; false, without adding it, if its key does not follow the last one.</summary>
+    public bool TryAdd(ReadOnlySpan<byte> key, T value)
+    {
+        if (_count > 0 && key.SequenceCompareTo(_leaves.LastKey) <= 0)
+            return false;
+        _leaves.Add(key, value);
+        _count++;
+        return true;
+    }
+
+    /// <summary>Returns the index. The loader must not be used afterwards.</summary>
+    public OrderedIndex<T> Finish()
+    {
+        if (_count == 0)
+            return OrderedIndex<T>.Empty;
+        List<TreeNode> nodes = _leaves.Finish();
+        while (nodes.Count > 1)
+        {
+            var parents = new Level<TreeNode>();
+            foreach (TreeNode node in nodes)
+                parents.Add(node.Keys[0], node);
+            nodes = parents.Finish();
+        }
+
+        return new OrderedIndex<T>(nodes[0], _count);
+    }
+
+    /// <summary>The nodes of one height, from left to right.</summary>
+    private sealed class Level<TItem>
+    {
+        private readonly List<TreeNode> _nodes = [];
+        private readonly ArrayBufferWriter<byte> _keys = new();
+        private readonly int[] _ends = new int[TreeNode.Capacity];
+        private readonly TItem[] _items = new TItem[TreeNode.Capacity];
+        private int _count;
+
+        public ReadOnlySpan<byte> LastKey => _keys.WrittenSpan[(_count > 1 ? _ends[_count - 2] : 0)..];
+
+        public void Add(ReadOnlySpan<byte> key, TItem item)
+        {
+            if (TreeNode.IsFull(_count, _keys.WrittenCount, 1, key.Length))
+                EndNode();
+            _keys.Write(key);
+            _ends[_count] = _keys.WrittenCount;
+            _items[_count++] = item;
+        }
+
+        public List<TreeNode> Finish()
+        {
+            EndNode();
+            return _nodes;
+        }
+
+        private void EndNode()
+        {
+            _nodes.Add(new TreeNode<TItem>(null, KeyBlock.Of(_keys.WrittenSpan, _ends.AsSpan(0, _count)), _items[.._count]));
+            _keys.ResetWrittenCount();
+            _count = 0;
+        }
+    }
+}

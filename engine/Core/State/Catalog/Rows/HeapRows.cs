@@ -1,0 +1,92 @@
+using Praetor.Core.Codec;
+using Praetor.Core.Mvcc;
+using Praetor.Core.Ports;
+
+namespace Praetor.Core.State.Catalog.Rows;
+
+/// <summary>Rows as bytes. The catalogs of one epoch share this object, and <see cref="RowStore"/> watches whether it is still held.</summary>
+internal sealed class HeapRows(RowStore store) : CatalogRows
+{
+    public RowStore Store => store;
+
+    public override ViewBudget Views => store.Views;
+
+    public override object Read(long version, bool keep) => Held(store.Read(version, keep));
+
+    public override void Write(long version, FieldWriter to)
+    {
+        to.Raw(store.RecordOf(version));
+        GC.KeepAlive(this);
+    }
+
+    public override int LeaseOf(long version)
+    {
+        RowCodec.RecordOf(store.BytesOf(version), out int leaseMs);
+        return Held(leaseMs);
+    }
+
+    public override int DecodedBytesOf(long version) => Held(store.DecodedBytesOf(version));
+
+    public override RowBatch Begin(RowSettings? settings) =>
+        settings is null ? new ObjectRows(OrderedIndex<object>.Empty, this).Begin(null) : new HeapRowBatch(this);
+
+    /// <summary>Without this, the collector could take the last reference to the epoch while its row is being read.</summary>
+    private T Held<T>(T result)
+    {
+        GC.KeepAlive(this);
+        return result;
+    }
+}
+
+/// <summary>Writes rows to the heap at once. Dropped ones count only from the commit on, because a transaction may fail.</summary>
+internal sealed class HeapRowBatch(HeapRows rows) : RowBatch
+{
+    private readonly List<long> _added = [];
+    private readonly List<long> _dropped = [];
+    private readonly List<ServiceGroup> _groups = [];
+
+    // A command asks for its node, service and check several times.
+    private (long Version, object? Record) _node, _service, _check;
+
+    public RowStore Store => rows.Store;
+
+    public override object Read(long version) =>
+        version == _node.Version ? _node.Record!
+        : version == _service.Version ? _service.Record!
+        : version == _check.Version ? _check.Record!
+        : Remember(version, rows.Read(version, keep: false));
+
+    public override long Add(object record)
+    {
+        long version = Store.Add(record);
+        _added.Add(version);
+        Remember(version, record);
+        return version;
+    }
+
+    public override void Drop(long version)
+    {
+        if (version != 0)
+            _dropped.Add(version);
+    }
+
+    public override void Drop(ServiceGroup group) => _groups.Add(group);
+
+    public override CatalogRows Commit()
+    {
+        _groups.ForEach(Store.Views.Remove);
+        rows = Store.Commit(rows, _dropped);
+        _groups.Clear();
+        _dropped.Clear();
+        _added.Clear();
+        return rows;
+    }
+
+    public override void Undo() => _added.ForEach(Store.Free);
+
+    private object Remember(long version, object record)
+    {
+        (record is NodeRecord ? ref _node : ref record is ServiceRecord ? ref _service : ref _check) = (version, record);
+        return record;
+    }
+}

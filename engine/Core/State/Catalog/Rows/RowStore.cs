@@ -1,0 +1,205 @@
+using System.Buffers;
+using Praetor.Core.Codec;
+using Praetor.Core.Ports;
+
+namespace Praetor.Core.State.Catalog.Rows;
+
+/// <summary>What the apply loop does for the rows of a catalog between writes. Writes themselves free rows, too.</summary>
+public interface IRowGarbage
+{
+    /// <summary>True while so many rows wait for their readers that <see cref="Reclaim"/> should be called now and then.</summary>
+    bool IsMuch { get; }
+
+    /// <summary>Frees the rows that the collector has found unreachable, and compacts the heap a little. True if there is more to do.</summary>
+    bool Reclaim();
+
+    /// <summary>True once for each large amount that only a full collection frees: rows of old roots, or pages that the heap has released.</summary>
+    bool TakeNeedOfCollection();
+}
+
+/// <summary>
+/// Owns the heap of a server's catalog, and frees the rows that no root reaches. Consecutive catalogs form an epoch, and the collector
+/// tells when none of them is held any more. A row lives while an epoch between its birth and its death does, so a root that is kept for
+/// long keeps its own rows, and not those that came and went after it. One thread writes; any thread reads.
+/// </summary>
+internal sealed class RowStore : IRowGarbage
+{
+    /// <summary>A version id is [epoch of birth | slot in the heap].</summary>
+    private const int SlotBits = 28;
+
+    /// <summary>Less garbage than this is left to the collector's own pace.</summary>
+    private const int LeastGarbageBytes = 4 << 20;
+
+    private readonly RowSettings _settings;
+    private readonly IRowHeap _heap;
+    private readonly DecodedRows _decoded;
+    private readonly Stack<int> _freeSlots = new();
+    private readonly List<Epoch> _epochs = [];
+    private ArrayBufferWriter<byte> _row = new();
+    private int _slots;
+    private long _waitingBytes;
+    private long _waitingAtCollection;
+    private long _mostMemoryBytes;
+
+    private RowStore(RowSettings settings)
+    {
+        (_settings, _heap) = (settings, settings.OpenHeap());
+        (_decoded, Views) = (new DecodedRows(settings.CacheBytes), new ViewBudget(settings.CacheBytes));
+    }
+
+    public ViewBudget Views { get; }
+
+    /// <summary>Number of rows in the heap, with the dropped ones that wait for their readers.</summary>
+    public int Count => _slots - _freeSlots.Count;
+
+    /// <summary>Memory of the decoded rows and views that are kept.</summary>
+    public long CachedBytes => _decoded.Bytes + Views.Bytes;
+
+    public bool IsMuch => _waitingBytes >= GarbageBytes;
+
+    private long GarbageBytes => Math.Max(LeastGarbageBytes, _heap.LiveBytes / 8);
+
+    /// <summary>Returns the first rows of an empty store.</summary>
+    public static HeapRows Open(RowSettings settings) => new RowStore(settings).BeginEpoch();
+
+    public ReadOnlySpan<byte> BytesOf(long version) => _heap.Read(SlotOf(version));
+
+    /// <summary>Returns the record of a row, as snapshots have it. It is valid until this thread reads another.</summary>
+    public ReadOnlySpan<byte> RecordOf(long version) => RowCodec.RecordOf(BytesOf(version), out _);
+
+    public int DecodedBytesOf(long version) => DecodedRows.BytesFor(_heap.LengthOf(SlotOf(version)));
+
+    public object Read(long version, bool keep)
+    {
+        if (_decoded.Find(SlotOf(version)) is { } known)
+            return known;
+        object record = RowCodec.Read(BytesOf(version));
+        return keep ? _decoded.Keep(SlotOf(version), record, DecodedBytesOf(version)) : record;
+    }
+
+    public long Add(object record)
+    {
+        RowCodec.Write(new FieldWriter(_row), record);
+        return Put();
+    }
+
+    /// <summary>Adds a record as a snapshot has it.</summary>
+    public long Add(SnapshotTag tag, ReadOnlySpan<byte> record)
+    {
+        RowCodec.WriteHead(new FieldWriter(_row), tag, leaseMs: 0);
+        _row.Write(record);
+        return Put();
+    }
+
+    /// <summary>Frees a row that no root has.</summary>
+    public void Free(long version)
+    {
+        _decoded.Remove(SlotOf(version), DecodedBytesOf(version));
+        _heap.Free(SlotOf(version));
+        _freeSlots.Push(SlotOf(version));
+    }
+
+    /// <summary>Returns the rows for the catalog that follows one of the newest epoch, and lacks some of its rows.</summary>
+    public HeapRows Commit(HeapRows newest, List<long> dropped)
+    {
+        Epoch epoch = _epochs[^1];
+        if (!epoch.Rows.TryGetTarget(out HeapRows? rows) || rows != newest)
+            throw new InvalidOperationException("only the newest catalog can be changed");
+        foreach (long version in dropped)
+        {
+            int length = _heap.LengthOf(SlotOf(version));
+            epoch.Dropped.Add(version);
+            epoch.DroppedBytes += length;
+            _waitingBytes += length;
+        }
+
+        if (epoch.DroppedBytes < _settings.EpochBytes)
+            return newest;
+        HeapRows next = BeginEpoch();
+        Sweep();
+        return next;
+    }
+
+    public bool Reclaim()
+    {
+        Sweep();
+        return _heap.Compact();
+    }
+
+    public bool TakeNeedOfCollection()
+    {
+        _waitingAtCollection = Math.Min(_waitingAtCollection, _waitingBytes);
+        _mostMemoryBytes = Math.Max(_mostMemoryBytes, _heap.MemoryBytes);
+        if (_waitingBytes - _waitingAtCollection < GarbageBytes && _mostMemoryBytes - _heap.MemoryBytes < 4 * GarbageBytes)
+            return false;
+        (_waitingAtCollection, _mostMemoryBytes) = (_waitingBytes, _heap.MemoryBytes);
+        return true;
+    }
+
+    private static int SlotOf(long version) => (int)(version & ((1 << SlotBits) - 1));
+
+    private long Put()
+    {
+        int slot = _freeSlots.TryPop(out int free) ? free : _slots++;
+        if (slot >> SlotBits != 0)
+            throw new InsufficientMemoryException("the catalog has too many rows");
+        _heap.Put(slot, _row.WrittenSpan);
+        _row.ResetWrittenCount();
+        if (_row.Capacity > 64 * 1024)
+            _row = new();
+        return (_epochs[^1].Number << SlotBits) | (uint)slot;
+    }
+
+    private HeapRows BeginEpoch()
+    {
+        var rows = new HeapRows(this);
+        _epochs.Add(new Epoch(Epoch.NextNumber(), new WeakReference<HeapRows>(rows)));
+        return rows;
+    }
+
+    /// <summary>Forgets the epochs that are not held. Their dropped rows are freed, unless they were born in an older one that is.</summary>
+    private void Sweep()
+    {
+        int held = 0;
+        for (int i = 0; i < _epochs.Count; i++)
+        {
+            Epoch epoch = _epochs[i];
+            if (i == _epochs.Count - 1 || epoch.Rows.TryGetTarget(out _))
+            {
+                _epochs[held++] = epoch;
+                continue;
+            }
+
+            foreach (long version in epoch.Dropped)
+            {
+                if (held > 0 && version >> SlotBits <= _epochs[held - 1].Number)
+                {
+                    _epochs[held - 1].Dropped.Add(version);
+                    continue;
+                }
+
+                _waitingBytes -= _heap.LengthOf(SlotOf(version));
+                Free(version);
+            }
+        }
+
+        _epochs.RemoveRange(held, _epochs.Count - held);
+    }
+
+    private sealed class Epoch(long number, WeakReference<HeapRows> rows)
+    {
+        private static long s_lastNumber;
+
+        public long Number => number;
+
+        public WeakReference<HeapRows> Rows => rows;
+
+        /// <summary>The rows that no later epoch has.</summary>
+        public List<long> Dropped { get; } = [];
+
+        public long DroppedBytes { get; set; }
+
+        /// <summary>All stores of a process count together, so that a restored catalog has no version id of the old one.</summary>
+        public static long NextNumber() => Interlocked.Increment(ref s_lastNumber);
+    }
+}

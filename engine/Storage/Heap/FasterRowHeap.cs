@@ -1,0 +1,211 @@
+using System.Collections.Concurrent;
+using System.Numerics;
+using FASTER.core;
+using Praetor.Core.Ports;
+using Session = FASTER.core.ClientSession<long, FASTER.core.SpanByte, int, Praetor.Storage.Heap.HeapOutput, FASTER.core.Empty,
+    Praetor.Storage.Heap.HeapFunctions>;
+
+namespace Praetor.Storage.Heap;
+
+/// <summary>
+/// Rows in a FASTER log without a disk. Its pages are arrays of the managed heap, so admission counts them, and the collector frees a whole
+/// catalog. An empty log takes 10 MB of that heap, so the first rows are plain arrays, as are those that would waste much of a page.
+/// </summary>
+/// <param name="availableBytes">The memory of the process.</param>
+/// <param name="plainBytes">The log is opened when the rows exceed this size.</param>
+public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 10) : IRowHeap
+{
+    private const int MaxLoggedBytes = 8 * 1024;
+
+    /// <summary>FASTER's header, the slot, the length and our header, with the mean padding.</summary>
+    private const int OverheadBytes = 8 + 8 + 4 + HeapValue.HeaderBytes + 4;
+
+    /// <summary>Compaction takes a step after so many written bytes.</summary>
+    private const int StepBytes = 32 * 1024;
+
+    /// <summary>The log may exceed its rows by this share. A step scans enough to keep that if all old rows live.</summary>
+    private const int SlackShare = 4;
+
+    private const int LeastSlackBytes = 1 << 20;
+
+    [ThreadStatic]
+    private static byte[]? t_row;
+
+    private readonly ConcurrentDictionary<long, byte[]> _plain = new();
+    // By slot: 0 if it is empty, and negative for a plain array.
+    private volatile int[] _lengths = [];
+    private volatile RowLog? _log;
+    private long _plainBytes;
+    private long _loggedBytes;
+    private int _sinceStep;
+
+    /// <inheritdoc/>
+    public long LiveBytes { get; private set; }
+
+    /// <inheritdoc/>
+    public long MemoryBytes => _plainBytes + (_log?.Store.Log.MemorySizeBytes ?? 0);
+
+    /// <summary>Settings for a process with this much memory. Each of the two caches may take a 32nd, at most 128 MiB.</summary>
+    public static RowSettings SettingsFor(long availableBytes) =>
+        new(() => new FasterRowHeap(availableBytes), Math.Min(availableBytes / 32, 128 << 20), RunOnThreads);
+
+    /// <inheritdoc/>
+    public void Put(int slot, ReadOnlySpan<byte> row)
+    {
+        if (slot >= _lengths.Length)
+        {
+            int[] longer = _lengths;
+            Array.Resize(ref longer, Math.Max(16, slot + (slot / 2)));
+            _lengths = longer;
+        }
+
+        LiveBytes += row.Length;
+        if (row.Length > MaxLoggedBytes || (_log is null && LiveBytes <= plainBytes))
+        {
+            (_plain[slot], _lengths[slot]) = (row.ToArray(), -row.Length);
+            _plainBytes += row.Length;
+            return;
+        }
+
+        (_log ??= new RowLog(availableBytes)).Append(slot, row);
+        _lengths[slot] = row.Length;
+        _loggedBytes += row.Length + OverheadBytes;
+        if ((_sinceStep += row.Length + OverheadBytes) >= StepBytes)
+            Compact((SlackShare + 2) * Interlocked.Exchange(ref _sinceStep, 0));
+    }
+
+    /// <inheritdoc/>
+    public void Free(int slot)
+    {
+        int length = LengthOf(slot);
+        LiveBytes -= length;
+        if (_lengths[slot] < 0 && _plain.TryRemove(slot, out _))
+            _plainBytes -= length;
+        else
+            _loggedBytes -= length + OverheadBytes;
+        _lengths[slot] = 0;
+    }
+
+    /// <inheritdoc/>
+    public ReadOnlySpan<byte> Read(int slot) => _lengths[slot] < 0 ? _plain[slot] : _log!.Read(slot, t_row ??= new byte[MaxLoggedBytes]);
+
+    /// <inheritdoc/>
+    public int LengthOf(int slot) => Math.Abs(_lengths[slot]);
+
+    /// <inheritdoc/>
+    public bool Compact() => Compact(2 << 20);
+
+    // Not on the thread pool, which a running follower needs for its requests.
+    private static void RunOnThreads(Action[] jobs) => Task.WhenAll(Array.ConvertAll(jobs, static job =>
+        Task.Factory.StartNew(job, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))).GetAwaiter().GetResult();
+
+    private bool Compact(int bytes)
+    {
+        if (_log is not { Store.Log: var log } rows
+            || log.TailAddress - log.BeginAddress <= _loggedBytes + (_loggedBytes / SlackShare) + LeastSlackBytes)
+            return false;
+        // The newest page is still being written.
+        long until = Math.Min(log.BeginAddress + bytes, log.SafeReadOnlyAddress);
+        return until > log.BeginAddress && rows.Writer.Compact(until, CompactionType.Lookup, new Freed(this)) > 0;
+    }
+
+    /// <summary>A freed row needs no tombstone: nothing reads it, and compaction asks here.</summary>
+    private readonly struct Freed(FasterRowHeap heap) : ICompactionFunctions<long, SpanByte>
+    {
+        public bool IsDeleted(ref long key, ref SpanByte value) => heap._lengths[key] <= 0;
+    }
+
+    /// <summary>Neighbouring slots share a bucket of the index, so scans miss the cache seldom, and a small catalog touches little of it.</summary>
+    private sealed class SlotHash(long buckets) : IFasterEqualityComparer<long>
+    {
+        private const int EntriesOfBucket = 7;
+        private const int TagShift = 50;
+
+        private readonly int _bucketBits = BitOperations.Log2((ulong)buckets);
+
+        public long GetHashCode64(ref long k)
+        {
+            (long bucket, long entry) = Math.DivRem(k, EntriesOfBucket);
+            return bucket | ((((bucket >> _bucketBits) * EntriesOfBucket) + entry) << TagShift);
+        }
+
+        public bool Equals(ref long k1, ref long k2) => k1 == k2;
+    }
+
+    private struct CopyTo(byte[] target) : IRecordReader
+    {
+        public int Length { get; private set; }
+
+        public void OnRecord(ReadOnlySpan<byte> record)
+        {
+            record.CopyTo(target);
+            Length = record.Length;
+        }
+    }
+
+    /// <summary>It has no file, thread or native memory, and so nothing to dispose.</summary>
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "Readers of old roots use it until it is collected")]
+    private sealed class RowLog
+    {
+        private readonly SessionPool<Session> _readers;
+        private readonly byte[] _value = GC.AllocateArray<byte>(HeapValue.HeaderBytes + MaxLoggedBytes, pinned: true);
+        private readonly long _maxBytes;
+
+        public RowLog(long availableBytes)
+        {
+            // FASTER drops the oldest page when its ring is full, so the ring is larger than the memory. Unused pages cost 40 bytes.
+            int memoryBits = BitOperations.Log2((ulong)Math.Max(availableBytes, 64 << 20));
+            long buckets = 1L << Math.Min(memoryBits - 14, 18);
+            _maxBytes = 1L << (memoryBits + 1);
+            Store = new FasterKV<long, SpanByte>(
+                buckets,
+                new LogSettings
+                {
+                    LogDevice = new NullDevice(),
+                    PageSizeBits = Math.Max(17, memoryBits - 15),
+                    MemorySizeBits = memoryBits + 2,
+                    MutableFraction = 0,
+                },
+                comparer: new SlotHash(buckets),
+                concurrencyControlMode: ConcurrencyControlMode.None);
+            // Only with a count above 0 does it release the pages that compaction has emptied.
+            Store.Log.EmptyPageCount = 1;
+            _readers = new SessionPool<Session>(NewSession);
+            Writer = NewSession();
+        }
+
+        public FasterKV<long, SpanByte> Store { get; }
+
+        public Session Writer { get; }
+
+        public void Append(long slot, ReadOnlySpan<byte> row)
+        {
+            if (Store.Log.TailAddress - Store.Log.BeginAddress > _maxBytes)
+                throw new InsufficientMemoryException("the catalog is larger than the memory");
+            HeapValue.Write(_value, HeapValue.Inline, row, crc: 0);
+            SpanByte value = SpanByte.FromFixedSpan(_value.AsSpan(0, HeapValue.HeaderBytes + row.Length));
+            Writer.Upsert(ref slot, ref value);
+        }
+
+        public ReadOnlySpan<byte> Read(long slot, byte[] buffer)
+        {
+            Session session = _readers.Rent();
+            var copy = new CopyTo(buffer);
+            HeapOutput output = default;
+            Status status;
+            long begin;
+            // FASTER does not find a row that compaction moves during the read.
+            do
+            {
+                begin = Store.Log.BeginAddress;
+                status = HeapDelivery.Run(session, slot, ref copy, ref output);
+            }
+            while (status.NotFound && Store.Log.BeginAddress != begin);
+
+            _readers.Return(session);
+            return status.Found ? buffer.AsSpan(0, copy.Length) : throw new InvalidOperationException($"row {slot} of the catalog is missing");
+        }
+
+        private Session NewSession() => Store.For(default(HeapFunctions)).NewSession<HeapFunctions>();
+    }
+}

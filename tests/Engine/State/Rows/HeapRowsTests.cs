@@ -1,0 +1,176 @@
+using System.Runtime.CompilerServices;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
+using Praetor.Core.State.Leases;
+using Praetor.Storage.Heap;
+using static Praetor.Tests.State.StateHarness;
+
+namespace Praetor.Tests.State.Rows;
+
+public class HeapRowsTests
+{
+    private WatchedRowHeap _heap = null!;
+
+    [Fact]
+    public void A_root_that_is_kept_holds_its_own_rows_and_none_of_the_later_ones()
+    {
+        StateHarness state = Filled(instances: 20);
+        Register(state, 0, port: 1);
+        CatalogTables old = state.Catalog;
+        int rows = WatchedRowHeap.Collect(state.Machine).Count;
+        for (int port = 2; port < 100; port++)
+            Register(state, 0, port);
+        // Its own old row, and the one that replaced it in the same epoch.
+        Assert.Equal(rows + 2, WatchedRowHeap.Collect(state.Machine).Count);
+        Assert.Equal(1, old.FindService("n0", "i0")!.Port);
+    }
+
+    [Fact]
+    public void Deleting_the_catalog_gives_its_pages_back()
+    {
+        StateHarness state = Filled(instances: 3000, output: 4000);
+        long full = _heap.MemoryBytes;
+        for (int node = 0; node < 300; node++)
+            state.Deregister($"n{node}");
+        WatchedRowHeap.Collect(state.Machine);
+        Assert.InRange(_heap.MemoryBytes, 0, full / 6);
+    }
+
+    [Fact]
+    public void Rows_that_wait_for_the_collector_ask_for_one_collection()
+    {
+        StateHarness state = Filled(instances: 1500, output: 4000);
+        CatalogTables old = state.Catalog;
+        for (int node = 0; node < 150; node++)
+            state.Deregister($"n{node}");
+        IRowGarbage garbage = state.Machine.RowGarbage!;
+        Assert.Equal((true, true, false), (garbage.IsMuch, garbage.TakeNeedOfCollection(), garbage.TakeNeedOfCollection()));
+        GC.KeepAlive(old);
+    }
+
+    [Fact]
+    public void A_replaced_catalog_goes_whole_with_its_last_root()
+    {
+        StateHarness state = Filled(instances: 20);
+        WeakReference heap = Replace(state);
+        GC.Collect();
+        Assert.False(heap.IsAlive);
+    }
+
+    [Fact]
+    public void Decoded_rows_and_views_stay_within_their_limit()
+    {
+        StateHarness state = Filled(instances: 1000, cacheBytes: 100_000);
+        foreach (string name in state.Catalog.ServiceNames())
+            Assert.Equal(20, state.Catalog.Service(name).Instances.Length);
+        Assert.InRange(((RowStore)state.Machine.RowGarbage!).CachedBytes, 100_000, 200_000);
+    }
+
+    [Fact]
+    public void A_busy_service_is_not_decoded_again_while_others_pass_through_the_cache()
+    {
+        StateHarness state = Filled(instances: 1000, cacheBytes: 200_000);
+        state.Catalog.Service("s0");
+        for (int other = 1; other < 50; other++)
+        {
+            int before = _heap.Reads;
+            state.Catalog.Service("s0");
+            Assert.Equal(before, _heap.Reads);
+            state.Catalog.Service($"s{other}");
+        }
+    }
+
+    [Fact]
+    public void A_view_stays_the_same_object_while_a_reader_holds_it()
+    {
+        StateHarness state = Filled(instances: 200, cacheBytes: 1);
+        ServiceView view = state.Catalog.Service("s0");
+        state.Catalog.Service("s1");
+        Assert.Same(view, state.Catalog.Service("s0"));
+    }
+
+    [Fact]
+    public void After_a_change_a_service_decodes_only_the_changed_row()
+    {
+        StateHarness state = Filled(instances: 1000);
+        state.Catalog.Service("s0");
+        Register(state, 0, port: 1);
+        Assert.Equal(1, ReadsOf(() => state.Catalog.Service("s0")));
+    }
+
+    [Fact]
+    public void The_list_of_services_and_the_counts_read_no_row()
+    {
+        CatalogTables catalog = Filled(instances: 1000, cacheBytes: 0).Catalog;
+        Assert.Equal(0, ReadsOf(() => Assert.Equal(50, catalog.TagsByName().Count)));
+        Assert.Equal(0, ReadsOf(() => Assert.Equal(1000, catalog.CountInstances(_ => true))));
+        Assert.Equal(0, ReadsOf(() => Assert.Equal(1000, catalog.CountChecksByName()["check"])));
+    }
+
+    [Fact]
+    public void Checks_in_a_failing_state_read_only_the_failing_ones()
+    {
+        StateHarness state = Filled(instances: 1000, cacheBytes: 0);
+        state.Register(Node("n3") with { Checks = [Check("bad", "critical"), Check("odd", "warning")] });
+        Assert.Equal(2, ReadsOf(() => Assert.Single(state.Catalog.ChecksInState("critical"))));
+    }
+
+    [Fact]
+    public void A_large_snapshot_loads_as_the_catalog_that_decoding_gives()
+    {
+        StateHarness state = Filled(instances: 3000);
+        state.Apply(new RegisterLeased(5000, Node("leased") with { Service = Service("s1") }).Encode());
+        CheckRecord session = Check("lock", "critical") with { Type = CheckTypes.Session, Definition = new() { SessionName = "Leader" } };
+        state.Register(Node("n1") with { Checks = [session, Check("a", "passing", "i19"), Check("z", "passing", "i10")] });
+        state.Register(Node("n2") with { Service = Service("renamed", "i20") });
+        byte[] snapshot = state.Snapshot();
+        var decoded = new StateMachine(new MemoryRecordHeap());
+        decoded.Restore(new MemoryStream(snapshot), new ChangeSet());
+        state.Machine.Restore(new MemoryStream(snapshot), new ChangeSet());
+        Assert.Equal(IndexesOf(decoded.Root.Catalog), IndexesOf(state.Catalog));
+        Assert.Equal(snapshot, state.Snapshot());
+    }
+
+    private static IEnumerable<string> IndexesOf(CatalogTables catalog)
+    {
+        (ServiceTable services, CheckTable checks) = (catalog.ServiceTable, catalog.CheckTable);
+        var ofRows = new[]
+        {
+            services.ByNode, services.ByAddress, catalog.ByName.Members, catalog.Endpoints.Members,
+            checks.ByNode, checks.ByInstance, checks.Strays, checks.BySession, checks.Failing,
+        };
+        return ofRows.SelectMany(index => index.Scan([]).Select(pair => Convert.ToHexString(pair.Key.Span) + Convert.ToHexString(
+                Core.Codec.FieldWriter.ToBytes(to => RowCodec.Write(to, catalog.Rows.Read(pair.Value, keep: false))))).Append("end"))
+            .Concat(services.Variants.Scan([]).Concat(checks.Names.Scan([])).Select(pair => Convert.ToHexString(pair.Key.Span) + pair.Value));
+    }
+
+    private static void Register(StateHarness state, int number, int port = 80, int output = 0) => state.Register(Node($"n{number / 10}") with
+    {
+        Service = Service($"s{number % 50}", $"i{number}", port) with { Tags = ["prod"], Address = number % 3 == 0 ? $"10.1.0.{number % 7}" : "" },
+        Checks = [Check($"c{number}", "passing", $"i{number}") with { Name = "check", Output = new string('o', output) }],
+    });
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private WeakReference Replace(StateHarness state)
+    {
+        var heap = new WeakReference(_heap);
+        state.Machine.Restore(new MemoryStream(state.Snapshot()), new ChangeSet());
+        return heap;
+    }
+
+    private StateHarness Filled(int instances, int output = 0, long cacheBytes = 8 << 20)
+    {
+        var state = new StateHarness(WatchedRowHeap.Settings(cacheBytes, heap => _heap = heap));
+        for (int number = 0; number < instances; number++)
+            Register(state, number, output: output);
+        return state;
+    }
+
+    private int ReadsOf(Action question)
+    {
+        int before = _heap.Reads;
+        question();
+        return _heap.Reads - before;
+    }
+}
