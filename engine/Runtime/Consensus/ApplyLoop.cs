@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Praetor.Core;
 using Praetor.Core.Consensus;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
@@ -43,6 +44,7 @@ internal sealed class ApplyLoop : LoopThread
     private readonly List<Proposal> _passed = [];
     private readonly List<Proposal> _lost = [];
     private readonly ISnapshotStore _snapshots;
+    private readonly RowUpkeep _rows;
     private readonly ChangeSet _changes = new();
     private readonly LogEntry[] _batch = new LogEntry[MaxBatch];
     private readonly Proposal?[] _owners = new Proposal?[MaxBatch];
@@ -67,6 +69,7 @@ internal sealed class ApplyLoop : LoopThread
         _onApplied = onApplied;
         _onChanged = onChanged;
         _onCommand = OnCommand;
+        _rows = new RowUpkeep(state, time, () => Admission?.CollectAsync().Detach("collection of rows"));
         Published = new PublishedState(state.Root.ForReaders());
         _queue = new ApplyQueue<Proposal>(AppliedIndex);
         _history.Add(new KvEpoch(state.Root, null), AppliedIndex, [], NowMs);
@@ -220,12 +223,13 @@ internal sealed class ApplyLoop : LoopThread
             Meters?.Raft.ApplyThread.Waits();
             while (!_queue.IsAheadOf(AppliedIndex) && !Stopping && !_isReportDue)
             {
-                if (_history.Count <= 1)
+                if (_history.Count <= 1 && !_rows.IsDue)
                 {
                     Sleep();
                 }
-                else if (!Sleep(1000))
+                else if (!Sleep(_rows.IsCompacting ? 20 : 1000))
                 {
+                    _rows.Step();
                     TrimHistory();
                     ForgetOldRootsIfShort();
                     // Deleted values may have made a snapshot due.
@@ -397,6 +401,7 @@ internal sealed class ApplyLoop : LoopThread
         Array.Clear(_batch, 0, count);
         Array.Clear(_owners, 0, count);
         TrimHistory();
+        _rows.AfterBatch();
         ReportBatch(count, bytes);
     }
 

@@ -1,0 +1,34 @@
+using System.Runtime.CompilerServices;
+using Praetor.Runtime.Consensus;
+using Praetor.Tests.Support;
+using static Praetor.Tests.State.StateHarness;
+
+namespace Praetor.Tests.State.Rows;
+
+public class RowUpkeepTests
+{
+    [Fact]
+    public void The_pages_of_deleted_rows_go_without_a_further_write()
+    {
+        WatchedRowHeap heap = null!;
+        var state = new StateHarness(WatchedRowHeap.Settings(cacheBytes: 0, opened => heap = opened));
+        FillAndDelete(state);
+        long before = heap.MemoryBytes;
+        var upkeep = new RowUpkeep(state.Machine, new ManualTime(), GC.Collect);
+        for (int steps = 0; upkeep.IsDue; steps++)
+        {
+            Assert.InRange(steps, 0, 20);
+            upkeep.Step();
+        }
+
+        Assert.InRange(heap.MemoryBytes, 0, before / 4);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void FillAndDelete(StateHarness state)
+    {
+        for (int i = 0; i < 2000; i++)
+            state.Register(Node("n") with { Checks = [Check($"c{i}", "passing") with { Output = new string('o', 4000) }] });
+        state.Deregister("n");
+    }
+}
