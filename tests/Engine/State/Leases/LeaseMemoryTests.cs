@@ -2,6 +2,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Leases;
+using Praetor.Storage.Heap;
 using Praetor.Tests.Simulation;
 using Praetor.Tests.Support;
 
@@ -25,7 +26,8 @@ public sealed class LeaseMemoryTests
 
     private long Measure(bool ofServices)
     {
-        var state = new StateHarness();
+        // Rows as plain arrays: FASTER takes its memory in large steps.
+        var state = new StateHarness(Rows.WatchedRowHeap.Settings(cacheBytes: 0) with { OpenHeap = () => new FasterRowHeap(0, long.MaxValue) });
         long Fill(bool isLeased)
         {
             for (int i = 0; i < _count; i++)
