@@ -30,7 +30,7 @@ internal sealed partial class KubernetesMethod : ILoginMethod
         settings.ThrowIfWrong();
         if (!isInCluster)
             _configured = new KubernetesApi(host, authorities, token);
-        // Whoever writes a method must not choose where the pod's token goes.
+        // The author of a method must not choose where the pod's token goes.
         else if (host.Length + authorities.Length + token.Length > 0)
             throw new AuthRefusedException("Config.InCluster cannot be set with Host, CACert or ServiceAccountJWT");
     }

@@ -34,7 +34,8 @@ public sealed class ReverseLookup(DnsZone zone)
             if (WireName.TryCreate(node.Name, zone.Primary.Nodes) is { } name)
                 return name;
         }
-        return tables.ServicesByAddress(address).FirstOrDefault() is { } first ? WireName.TryCreate(first.Name, zone.Primary.Services) : null;
+        ServiceRecord? service = tables.ServicesByAddress(address).FirstOrDefault();
+        return service is null ? null : WireName.TryCreate(service.Name, zone.Primary.Services);
     }
 
     /// <summary>True for a name above addresses, such as <c>10.in-addr.arpa</c>.</summary>

@@ -10,7 +10,7 @@ using Praetor.Runtime.Agent;
 namespace Praetor.Api.Hosting.Doctor;
 
 /// <summary>
-/// Brings each <see cref="LocalTrouble"/> to the doctor. Nobody calls client agents, so they list the worst in a gossip tag. Every reader
+/// Brings each <see cref="LocalTrouble"/> to the doctor. Client agents take no calls, so they list the worst in a gossip tag. Every reader
 /// of the node sees that tag, so it has hashes of the ids, which the leader looks up in the catalog.
 /// </summary>
 internal static class RegistrationTroubles

@@ -12,9 +12,10 @@ internal sealed class UiOverviewQuery : UiRead
     /// <summary>Operators see the numbers of all there is. The refusal names no accessor, as Consul's.</summary>
     public override ValueTask<StateRoot> VisibleAsync(StateRoot root, ApiRequest request)
     {
-        return request.Caller.Authorizer.Allows(new AclRight(AclResource.Operator, AclLevel.Read))
+        var right = new AclRight(AclResource.Operator, AclLevel.Read);
+        return request.Caller.Authorizer.Allows(right)
             ? new ValueTask<StateRoot>(root)
-            : throw new PermissionDeniedException(request.Caller with { AccessorId = "" }, new AclRight(AclResource.Operator, AclLevel.Read));
+            : throw new PermissionDeniedException(request.Caller with { AccessorId = "" }, right);
     }
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)

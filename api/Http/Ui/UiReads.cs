@@ -102,7 +102,9 @@ internal sealed class UiServicesQuery(Filter<ServiceInstance> filter) : UiMeshRe
 
     private sealed record Listed(CatalogTables Catalog, string Name, GatewayCounts? Gateways)
     {
-        /// <summary>Without a selection, the text stays with the service until that changes. It is far smaller than the instances.</summary>
+        /// <summary>
+        /// Without a selection, the text stays with the service until that changes. It is far smaller than the instances.
+        /// </summary>
         public void Write(GoJsonWriter json, List<ServiceInstance>? selected)
         {
             (int associated, bool hasGateway) = (Gateways?.ServicesOf(Name) ?? 0, Gateways?.LeadTo(Name) == true);

@@ -16,7 +16,7 @@ public sealed partial class Raft
 
     /// <summary>
     /// Set by the shell when this server is about to stop. It tells its leader so. As leader it hands over to a voter that stays, and
-    /// removes nobody: the last of several servers that stop together would otherwise be the only one that can start the cluster.
+    /// removes no server: the last of several servers that stop together would otherwise be the only one that can start the cluster.
     /// </summary>
     public bool IsLeaving { get; set; }
 

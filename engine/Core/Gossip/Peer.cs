@@ -78,7 +78,7 @@ internal sealed class Peer(string name, PeerFacts facts)
     /// <summary>True if it must be removed as soon as it has failed or left.</summary>
     public bool Prune { get; set; }
 
-    /// <summary>Address of the last node that was refused this name. It is told when the name becomes free.</summary>
+    /// <summary>Address of the last node that was refused this name. It gets a notice when the name becomes free.</summary>
     public IPEndPoint? Heir { get; set; }
 
     public FormerOwner? Former { get; set; }

@@ -100,7 +100,8 @@ internal static class SnapshotReader
     private static ReadOnlySpan<byte> LoadRows(Stream input, StateBatch state, scoped ref byte[] buffer)
     {
         ReadOnlySpan<byte> record = ReadRecord(input, ref buffer);
-        if ((SnapshotTag)record[0] is not (SnapshotTag.Service or SnapshotTag.Check) || state.Catalog.BeginLoad() is not CatalogLoader loader)
+        if ((SnapshotTag)record[0] is not (SnapshotTag.Service or SnapshotTag.Check)
+            || state.Catalog.BeginLoad() is not CatalogLoader loader)
             return record;
         while (loader.TryAdd(record))
             record = ReadRecord(input, ref buffer);

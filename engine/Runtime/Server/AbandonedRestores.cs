@@ -139,7 +139,9 @@ internal sealed class AbandonedRestores : IDisposable
         return false;
     }
 
-    /// <summary>Any leader may take this, because nobody else can continue the restore. A commit that is under way wins or fails.</summary>
+    /// <summary>
+    /// Any leader may take this, because no other server can continue the restore. A commit that is under way wins or fails.
+    /// </summary>
     private async Task AbortOwnAsync(string id)
     {
         try

@@ -22,7 +22,7 @@ public sealed partial class ServerRuntime
     private long _behindAtIndex = -1;
     private long _behindSinceMs;
 
-    /// <summary>Raised on the thread pool when <see cref="IsLoading"/> begins. Whoever keeps a root or a table must let go of it.</summary>
+    /// <summary>Raised on the thread pool when <see cref="IsLoading"/> begins. Listeners let go of their roots and tables.</summary>
     public event Action? StateReleased;
 
     /// <summary>The newest published state. Blocks while <see cref="IsLoading"/>.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using FASTER.core;
 using Praetor.Core.Ports;
@@ -96,8 +97,12 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     public bool Compact() => Compact(2 << 20);
 
     // Not on the thread pool, which a running follower needs for its requests.
-    private static void RunOnThreads(Action[] jobs) => Task.WhenAll(Array.ConvertAll(jobs, static job =>
-        Task.Factory.StartNew(job, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))).GetAwaiter().GetResult();
+    private static void RunOnThreads(Action[] jobs)
+    {
+        Task[] running = Array.ConvertAll(jobs, static job =>
+            Task.Factory.StartNew(job, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        Task.WhenAll(running).GetAwaiter().GetResult();
+    }
 
     private bool Compact(int bytes)
     {
@@ -115,7 +120,9 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
         public bool IsDeleted(ref long key, ref SpanByte value) => heap._lengths[key] <= 0;
     }
 
-    /// <summary>Neighbouring slots share a bucket of the index, so scans miss the cache seldom, and a small catalog touches little of it.</summary>
+    /// <summary>
+    /// Neighbouring slots share a bucket of the index, so scans miss the cache seldom, and a small catalog touches little of it.
+    /// </summary>
     private sealed class SlotHash(long buckets) : IFasterEqualityComparer<long>
     {
         private const int EntriesOfBucket = 7;
@@ -144,7 +151,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     }
 
     /// <summary>It has no file, thread or native memory, and so nothing to dispose.</summary>
-    [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "Readers of old roots use it until it is collected")]
+    [SuppressMessage("Design", "CA1001", Justification = "Readers of old roots use it until it is collected")]
     private sealed class RowLog
     {
         private readonly SessionPool<Session> _readers;
@@ -203,7 +210,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
             while (status.NotFound && Store.Log.BeginAddress != begin);
 
             _readers.Return(session);
-            return status.Found ? buffer.AsSpan(0, copy.Length) : throw new InvalidOperationException($"row {slot} of the catalog is missing");
+            return status.Found ? buffer.AsSpan(0, copy.Length) : throw new InvalidOperationException($"catalog row {slot} is missing");
         }
 
         private Session NewSession() => Store.For(default(HeapFunctions)).NewSession<HeapFunctions>();

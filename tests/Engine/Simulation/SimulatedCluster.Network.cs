@@ -63,7 +63,10 @@ internal sealed partial class SimulatedCluster
             _messages.RemoveAt(i);
             if (!to.IsUp || IsEmptyAndForeign(to, message.From))
                 continue;
-            RaftMessage delivered = entries is null ? message : message with { Entries = entries.Select(static entry => new EntryShape(entry.Term, entry.Kind, entry.Bytes, entry.Servers)).ToArray() };
+            RaftMessage delivered = entries is null ? message : message with
+            {
+                Entries = entries.Select(static entry => new EntryShape(entry.Term, entry.Kind, entry.Bytes, entry.Servers)).ToArray(),
+            };
             Step(to, RaftEvent.Received(to.ClockOf(_nowMs), delivered), entries, message.Index + 1);
         }
 

@@ -14,7 +14,8 @@ namespace Praetor.Tests.Simulation;
 /// <param name="Number">What recognises it when it comes again, from the product's <see cref="RequestIds"/>; 0 for one that is sent only once.</param>
 /// <param name="Settled">Below this number the client has all answers.</param>
 /// <param name="Product">For the real state machine instead; null for the keys.</param>
-internal sealed record SimulatedCommand(long Id, int Key, long Value, long? Expected, byte[]? Product = null, long Number = 0, long Settled = 0)
+internal sealed record SimulatedCommand(
+    long Id, int Key, long Value, long? Expected, byte[]? Product = null, long Number = 0, long Settled = 0)
 {
     /// <summary>Its size in the log and on the network.</summary>
     public int Bytes { get; init; } = SimulatedCluster.EntryBytes;
@@ -22,7 +23,8 @@ internal sealed record SimulatedCommand(long Id, int Key, long Value, long? Expe
 
 /// <summary>A log entry with what the core does not look at.</summary>
 /// <param name="IsProposed">A client of this server waits for its result.</param>
-internal sealed record SimulatedEntry(long Term, LogEntryKind Kind, SimulatedCommand? Command, ClusterConfiguration? Servers, bool IsProposed = false)
+internal sealed record SimulatedEntry(long Term, LogEntryKind Kind, SimulatedCommand? Command, ClusterConfiguration? Servers,
+    bool IsProposed = false)
 {
     public int Bytes => Command?.Bytes ?? SimulatedCluster.EntryBytes;
 }

@@ -24,7 +24,8 @@ public class RowHeapTests
                 heap.Free(slot);
             }
 
-            if ((rows[slot] = random.Next(5) == 0 ? null : new byte[random.Next(100) == 0 ? random.Next(8190, 8196) : random.Next(1, 300)]) is { } next)
+            int length = random.Next(100) == 0 ? random.Next(8190, 8196) : random.Next(1, 300);
+            if ((rows[slot] = random.Next(5) == 0 ? null : new byte[length]) is { } next)
             {
                 random.NextBytes(next);
                 heap.Put(slot, next);

@@ -25,7 +25,9 @@ internal static class ReachableBytes
         return bytes;
     }
 
-    /// <summary>The runtime tells the size of an object only as the cost of a copy. That of a weak reference would free its handle.</summary>
+    /// <summary>
+    /// The runtime tells the size of an object only as the cost of a copy. That of a weak reference would free its handle.
+    /// </summary>
     private static long SizeOf(object value) => value.GetType().Name.StartsWith(nameof(WeakReference), StringComparison.Ordinal) ? 24
         : AllocatedBytes.InSteadyState(() => GC.KeepAlive(value is string text ? new string(text.AsSpan()) : s_clone(value)));
 

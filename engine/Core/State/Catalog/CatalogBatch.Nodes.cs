@@ -60,7 +60,8 @@ internal sealed partial class CatalogBatch
     /// <param name="Keep">True to leave the existing record unchanged.</param>
     private readonly record struct NodePlan(NodeRecord? Existing, NodeRecord? RenamedFrom, bool Keep);
 
-    private NodeRecord? FindNode(ReadOnlySpan<byte> key) => _nodes.TryGet(key, out NodeEntry entry) ? (NodeRecord)_rows.Read(entry.Version) : null;
+    private NodeRecord? FindNode(ReadOnlySpan<byte> key) =>
+        _nodes.TryGet(key, out NodeEntry entry) ? (NodeRecord)_rows.Read(entry.Version) : null;
 
     private string? PlanNode(RegisterRequest request, out NodePlan plan)
     {
@@ -189,7 +190,9 @@ internal sealed partial class CatalogBatch
         _servicesChanged = true;
     }
 
-    /// <summary>Returns what copies the services and checks of a server's snapshot; null if rows are objects here, or there are some.</summary>
+    /// <summary>
+    /// Returns what copies the services and checks of a server's snapshot; null if rows are objects here, or there are some.
+    /// </summary>
     public CatalogLoader? BeginLoad() =>
         _rows is HeapRowBatch stored && _services.ByNode.Count + _checks.ByNode.Count == 0 ? new(stored.Store, _state!.Rows!) : null;
 

@@ -26,7 +26,8 @@ internal sealed class CatalogSnapshot : ISnapshotTable
     }
 
     /// <summary>Writes the records of the local catalog or of a peer's, whose services have a form of their own.</summary>
-    public static void Write(CatalogTables catalog, Action<FieldWriter, ServiceRecord, bool>? writeService, Func<SnapshotTag, FieldWriter> begin)
+    public static void Write(
+        CatalogTables catalog, Action<FieldWriter, ServiceRecord, bool>? writeService, Func<SnapshotTag, FieldWriter> begin)
     {
         foreach ((_, NodeEntry entry) in catalog.NodesByName.Scan([]))
         {

@@ -126,7 +126,8 @@ public sealed class CatalogTables
         Visible(Values(NodesByName.Scan([]), entry => (NodeRecord)Rows.Read(entry.Version, keep: false)));
 
     /// <summary>Services of a node, sorted by lower-case id.</summary>
-    public IEnumerable<ServiceRecord> ServicesOfNode(string node) => Visible(Read<ServiceRecord>(ServiceTable.ByNode, CatalogKey.Below(node)));
+    public IEnumerable<ServiceRecord> ServicesOfNode(string node) =>
+        Visible(Read<ServiceRecord>(ServiceTable.ByNode, CatalogKey.Below(node)));
 
     /// <summary>Checks of a node and of its services, sorted by lower-case check id.</summary>
     public IEnumerable<CheckRecord> ChecksOfNode(string node) => Visible(Read<CheckRecord>(CheckTable.ByNode, CatalogKey.Below(node)));
@@ -158,13 +159,15 @@ public sealed class CatalogTables
 
     /// <summary>Finds a service instance, or returns null.</summary>
     public ServiceRecord? FindService(string node, string serviceId) =>
-        Find<ServiceRecord>(ServiceTable.ByNode, CatalogKey.Of(node, serviceId)) is { } found && _viewer?.Sees(found) != false ? found : null;
+        Find<ServiceRecord>(ServiceTable.ByNode, CatalogKey.Of(node, serviceId)) is { } row && _viewer?.Sees(row) != false ? row : null;
 
     /// <summary>Finds a check, or returns null.</summary>
     public CheckRecord? FindCheck(string node, string checkId) =>
         Find<CheckRecord>(CheckTable.ByNode, CatalogKey.Of(node, checkId)) is { } found && _viewer?.Sees(found) != false ? found : null;
 
-    /// <summary>All service instances by (lower-case node, lower-case id). It decodes the table: <see cref="CatalogSummaries"/> may do.</summary>
+    /// <summary>
+    /// All service instances by (lower-case node, lower-case id). It decodes the table: <see cref="CatalogSummaries"/> may do.
+    /// </summary>
     public IEnumerable<ServiceRecord> Services() => Visible(Read<ServiceRecord>(ServiceTable.ByNode, [], keep: false));
 
     /// <summary>All checks by (lower-case node, lower-case check id). It decodes the table.</summary>
@@ -177,7 +180,8 @@ public sealed class CatalogTables
     public IEnumerable<CheckRecord> ChecksInState(string status)
     {
         bool IsWanted(string other) => string.Equals(status, other, StringComparison.OrdinalIgnoreCase);
-        return Visible((IsWanted(CheckStatus.Passing) ? Complete.Checks() : Complete.FailingChecks()).Where(check => IsWanted(check.Status)));
+        return Visible((IsWanted(CheckStatus.Passing) ? Complete.Checks() : Complete.FailingChecks())
+            .Where(check => IsWanted(check.Status)));
     }
 
     /// <summary>Checks of one service name by (lower-case node, lower-case check id).</summary>
@@ -186,7 +190,8 @@ public sealed class CatalogTables
     /// <summary>The same on one node or on all, without regard to the caller's rights.</summary>
     internal IEnumerable<CheckRecord> ChecksNamed(string service, string? node)
     {
-        (byte[] below, string name) = (node is null ? CatalogKey.Below(service) : CatalogKey.Below(service, node), CatalogKey.Lower(service));
+        byte[] below = node is null ? CatalogKey.Below(service) : CatalogKey.Below(service, node);
+        string name = CatalogKey.Lower(service);
         OrderedIndexBatch<long> found = OrderedIndex<long>.Empty.Begin();
         foreach ((ReadOnlyMemory<byte> key, long version) in CheckTable.Strays.Scan(below))
             found.Set(key.Span[CatalogKey.FirstOf(key.Span).Length..], version);
@@ -194,7 +199,8 @@ public sealed class CatalogTables
         {
             foreach ((_, long version) in CheckTable.ByInstance.Scan(CatalogKey.BelowInstance(instance.Node, instance.Id)))
             {
-                if ((CheckRecord)Rows.Read(version, keep: true) is { ServiceName.Length: > 0 } check && CatalogKey.Lower(check.ServiceName) == name)
+                if ((CheckRecord)Rows.Read(version, keep: true) is { ServiceName.Length: > 0 } check
+                    && CatalogKey.Lower(check.ServiceName) == name)
                     found.Set(CatalogKey.Of(check.Node, check.CheckId), version);
             }
         }

@@ -25,7 +25,8 @@ internal sealed record InstanceGroups(OrderedIndex<long> Members, OrderedIndex<S
 /// <param name="changes">Receives the changes.</param>
 /// <param name="kind">Kind of the watches on such a name.</param>
 /// <param name="kindWithoutChecks">As above, for watches that ignore checks.</param>
-internal sealed class InstanceGroupsBatch(InstanceGroups table, RowBatch rows, ChangeSet changes, WatchKind kind, WatchKind kindWithoutChecks)
+internal sealed class InstanceGroupsBatch(
+    InstanceGroups table, RowBatch rows, ChangeSet changes, WatchKind kind, WatchKind kindWithoutChecks)
 {
     private readonly OrderedIndexBatch<ServiceGroup> _groups = table.Groups.Begin();
     private OrderedIndexBatch<long> _members = table.Members.Begin();

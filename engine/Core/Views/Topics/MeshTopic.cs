@@ -93,7 +93,8 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
 
     public override bool IsSame(object before, object after) => (before, after) is (ServiceInstance one, ServiceInstance other)
         ? CatalogDifference.IsSameRow(one.Node, other.Node) && CatalogDifference.IsSameRow(one.Service, other.Service)
-            && one.Checks.Length == other.Checks.Length && one.Checks.Zip(other.Checks, CatalogDifference.IsSameRow).All(static same => same)
+            && one.Checks.Length == other.Checks.Length
+            && one.Checks.Zip(other.Checks, CatalogDifference.IsSameRow).All(static same => same)
         : before.Equals(after);
 
     public override ViewEnd Write(FieldWriter writer, object row, IRecordHeap values)

@@ -73,7 +73,7 @@ internal sealed class SyncRefusals(ILogger logger, Meter? meter, ChangeSignal? n
     public bool Handle(SyncSubject subject, string action, RequestFailure refusal)
     {
         (string kind, string id) = subject;
-        // The leader registers the node as well, so its refusal changes nobody's health.
+        // The leader registers the node as well, so its refusal changes no status.
         if (kind != SyncSubject.Node)
             Keep(new(subject, action, refusal.Text) { IsLeftHealthy = _kept.GetValueOrDefault(subject) is { IsLeftHealthy: true } });
         if (!refusal.IsOfToken)

@@ -2,7 +2,7 @@ using Praetor.Tests.Host.Acl;
 
 namespace Praetor.Tests.Host.Mesh;
 
-/// <summary>Who sees the secrets in the settings of the certificate authority (mesh 1.3).</summary>
+/// <summary>The visibility of secrets in the settings of the certificate authority (mesh 1.3).</summary>
 public sealed class AuthoritySecretTests
 {
     private const string Configuration = "/v1/connect/ca/configuration";

@@ -117,7 +117,8 @@ public sealed class SnapshotFailureTests
         var state = new StateHarness();
         int failures = 0;
         long taken = 0;
-        using var taker = new SnapshotTaker(_store, state.Heap, new SnapshotOptions(MinEntries: 10, IntervalMs: 0), time, static _ => new MemoryStream(), (index, _, _) => taken = index, _ => failures++, CancellationToken.None);
+        using var taker = new SnapshotTaker(_store, state.Heap, new SnapshotOptions(MinEntries: 10, IntervalMs: 0), time,
+            static _ => new MemoryStream(), (index, _, _) => taken = index, _ => failures++, CancellationToken.None);
         void Apply(int entries)
         {
             state.Put("a", "1");

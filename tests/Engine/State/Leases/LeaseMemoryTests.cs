@@ -27,7 +27,8 @@ public sealed class LeaseMemoryTests
     private long Measure(bool ofServices)
     {
         // Rows as plain arrays: FASTER takes its memory in large steps.
-        var state = new StateHarness(Rows.WatchedRowHeap.Settings(cacheBytes: 0) with { OpenHeap = () => new FasterRowHeap(0, long.MaxValue) });
+        var state = new StateHarness(
+            Rows.WatchedRowHeap.Settings(cacheBytes: 0) with { OpenHeap = () => new FasterRowHeap(0, long.MaxValue) });
         long Fill(bool isLeased)
         {
             for (int i = 0; i < _count; i++)

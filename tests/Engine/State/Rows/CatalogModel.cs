@@ -56,9 +56,11 @@ internal sealed record CatalogModel
             lines.Add(Text(Instances(each => Same(each.MeshDestination, name))));
         }
 
-        lines.AddRange(Addresses.Select(at => Text(Nodes.Where(each => each.Address == at)) + Text(Services.Where(each => each.Address == at))));
+        lines.AddRange(Addresses.Select(at =>
+            Text(Nodes.Where(each => each.Address == at)) + Text(Services.Where(each => each.Address == at))));
         lines.Add(Text(Checks.Where(check => check.Status != "passing")));
-        lines.AddRange([Text(Checks.Where(check => Same(check.Status, "critical"))), Text(Checks.Where(check => Same(check.Status, "passing")))]);
+        lines.AddRange([Text(Checks.Where(check => Same(check.Status, "critical"))),
+            Text(Checks.Where(check => Same(check.Status, "passing")))]);
         lines.Add(Text(Services.GroupBy(each => each.Name)
             .Select(group => $"{group.Key}:{Text(group.SelectMany(each => each.Tags ?? []).Distinct())}").Order(StringComparer.Ordinal)));
         lines.Add(Text(Checks.CountBy(check => check.Name).Select(pair => $"{pair.Key}:{pair.Value}").Order(StringComparer.Ordinal)));
@@ -69,7 +71,8 @@ internal sealed record CatalogModel
     public CatalogModel Register(long index, RegisterRequest request)
     {
         string node = request.Node.Name;
-        if (request.Checks.Any(check => check.ServiceId.Length > 0 && !Same(check.ServiceId, request.Service?.Id) && Find(node, check.ServiceId) is null))
+        if (request.Checks.Any(check => check.ServiceId.Length > 0 && !Same(check.ServiceId, request.Service?.Id)
+            && Find(node, check.ServiceId) is null))
             return this;
         CatalogModel next = this with
         {
@@ -119,8 +122,8 @@ internal sealed record CatalogModel
         ImmutableList<T> rows, T row, Func<T, (string, string)> keyOf, Func<T, long> createdAt, Func<T, long, long, T> indexed, long index)
         where T : class
     {
-        int Compare(T one, T other) => string.CompareOrdinal(keyOf(one).Item1.ToLowerInvariant(), keyOf(other).Item1.ToLowerInvariant())
-            is not 0 and var order ? order : string.CompareOrdinal(keyOf(one).Item2.ToLowerInvariant(), keyOf(other).Item2.ToLowerInvariant());
+        string Key(T each) => $"{keyOf(each).Item1.Replace("\0", "\0z")}\0\0{keyOf(each).Item2}".ToLowerInvariant();
+        int Compare(T one, T other) => string.CompareOrdinal(Key(one), Key(other));
         if (rows.FindIndex(each => Compare(each, row) == 0) is not (>= 0 and var at))
             return rows.Add(indexed(row, index, index)).Sort(Compare);
         return Text(indexed(rows[at], 0, 0)) == Text(row) ? rows : rows.SetItem(at, indexed(row, createdAt(rows[at]), index));
@@ -131,7 +134,8 @@ internal sealed record CatalogModel
         null => "null",
         string text => text,
         NodeRecord n => $"({n.Name} {n.Address} {n.CreateIndex} {n.ModifyIndex})",
-        ServiceRecord s => $"({s.Node} {s.Id} {s.Name} {s.Kind} {s.MeshDestination} {s.Address} {s.Port} {Text(s.Tags)} {s.CreateIndex} {s.ModifyIndex})",
+        ServiceRecord s => $"({s.Node} {s.Id} {s.Name} {s.Kind} {s.MeshDestination} {s.Address} {s.Port} {Text(s.Tags)} "
+            + $"{s.CreateIndex} {s.ModifyIndex})",
         CheckRecord c => $"({c.Node} {c.CheckId} {c.Name} {c.Status} {c.ServiceId} {c.ServiceName} {Text(c.ServiceTags)} {c.Output.Length} "
             + $"{c.CreateIndex} {c.ModifyIndex})",
         ServiceInstance instance => Text(instance.Node) + Text(instance.Service) + Text(instance.Checks),
@@ -146,10 +150,13 @@ internal sealed record CatalogModel
 
     private IEnumerable<CheckRecord> ChecksOf(string service) => Checks.Where(check => Same(check.ServiceName, service));
 
-    private ServiceInstance[] Instances(Func<ServiceRecord, bool> isWanted) => [.. Services.Where(isWanted).Select(service => new ServiceInstance(
-        Nodes.Find(node => node.Name == service.Node)!,
-        service,
-        [.. new[] { "", service.Id }.SelectMany(id => Checks.Where(check => check.Node == service.Node && Same(check.ServiceId, id)))]))];
+    private ServiceInstance[] Instances(Func<ServiceRecord, bool> isWanted) =>
+    [
+        .. Services.Where(isWanted).Select(service => new ServiceInstance(
+            Nodes.Find(node => node.Name == service.Node)!,
+            service,
+            [.. new[] { "", service.Id }.SelectMany(id => Checks.Where(each => each.Node == service.Node && Same(each.ServiceId, id)))])),
+    ];
 
     private IEnumerable<(string Question, string Answer)> Watched() =>
     [

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Txn;
+using Praetor.Tests.Simulation;
 
 namespace Praetor.Tests.State.Rows;
 
@@ -10,7 +11,7 @@ public class CatalogModelTests
 {
     private const int Steps = 500;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, int.TryParse(Environment.GetEnvironmentVariable("PRAETOR_SIM_SEEDS"), out int n) ? n : 6)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", 6))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -48,10 +49,14 @@ public class CatalogModelTests
     private static CatalogModel Step(StateHarness state, CatalogModel model, Random random)
     {
         T Any<T>(params T[] values) => values[random.Next(values.Length)];
-        string node = Any(CatalogModel.NodeNames), serviceId = Any("s1", "S1", "s2", "s3", "ßü"), checkId = Any("c1", "C1", "c2", "c3", "é");
+        string node = Any(CatalogModel.NodeNames);
+        string serviceId = Any("s1", "S1", "s2", "s3", "ßü"), checkId = Any("c1", "C1", "c2", "c3", "é");
         var service = new ServiceRecord
         {
-            Id = serviceId, Name = Any(CatalogModel.ServiceNames), Port = Any(80, 81), Address = Any(["", "", .. CatalogModel.Addresses]),
+            Id = serviceId,
+            Name = Any(CatalogModel.ServiceNames),
+            Port = Any(80, 81),
+            Address = Any(["", "", .. CatalogModel.Addresses]),
             Tags = Any<string[]?>(null, [], ["x"], ["y", "x"], ["z", "z"]),
         };
         service = Any(
@@ -59,8 +64,11 @@ public class CatalogModelTests
             service with { Kind = ServiceKinds.ConnectProxy, Proxy = new() { DestinationServiceName = Any(CatalogModel.ServiceNames) } });
         var check = new CheckRecord
         {
-            CheckId = checkId, Name = Any("http", "HTTP", ""), Status = Any("passing", "passing", "Passing", "warning", "critical", ""),
-            ServiceId = Any("", serviceId, serviceId), Output = new string('o', Any(0, 10, 3000, 9000)),
+            CheckId = checkId,
+            Name = Any("http", "HTTP", ""),
+            Status = Any("passing", "passing", "Passing", "warning", "critical", ""),
+            ServiceId = Any("", serviceId, serviceId),
+            Output = new string('o', Any(0, 10, 3000, 9000)),
         };
         var request = new RegisterRequest
         {

@@ -142,14 +142,19 @@ public class HeapRowsTests
         };
         return ofRows.SelectMany(index => index.Scan([]).Select(pair => Convert.ToHexString(pair.Key.Span) + Convert.ToHexString(
                 Core.Codec.FieldWriter.ToBytes(to => RowCodec.Write(to, catalog.Rows.Read(pair.Value, keep: false))))).Append("end"))
-            .Concat(services.Variants.Scan([]).Concat(checks.Names.Scan([])).Select(pair => Convert.ToHexString(pair.Key.Span) + pair.Value));
+            .Concat(services.Variants.Scan([]).Concat(checks.Names.Scan([]))
+            .Select(pair => Convert.ToHexString(pair.Key.Span) + pair.Value));
     }
 
-    private static void Register(StateHarness state, int number, int port = 80, int output = 0) => state.Register(Node($"n{number / 10}") with
+    private static void Register(StateHarness state, int number, int port = 80, int output = 0)
     {
-        Service = Service($"s{number % 50}", $"i{number}", port) with { Tags = ["prod"], Address = number % 3 == 0 ? $"10.1.0.{number % 7}" : "" },
-        Checks = [Check($"c{number}", "passing", $"i{number}") with { Name = "check", Output = new string('o', output) }],
-    });
+        string address = number % 3 == 0 ? $"10.1.0.{number % 7}" : "";
+        state.Register(Node($"n{number / 10}") with
+        {
+            Service = Service($"s{number % 50}", $"i{number}", port) with { Tags = ["prod"], Address = address },
+            Checks = [Check($"c{number}", "passing", $"i{number}") with { Name = "check", Output = new string('o', output) }],
+        });
+    }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private WeakReference Replace(StateHarness state)

@@ -2,7 +2,9 @@ using Praetor.Core.Mvcc;
 
 namespace Praetor.Core.State.Catalog.Rows;
 
-/// <summary>The rows that differ between two catalogs, at the cost of the writes between them. One of a pair is null if it came or went.</summary>
+/// <summary>
+/// The rows that differ between two catalogs, at the cost of the writes between them. One of a pair is null if it came or went.
+/// </summary>
 internal static class CatalogDifference
 {
     public static IEnumerable<(NodeRecord? Before, NodeRecord? After)> Nodes(CatalogTables was, CatalogTables now)
@@ -21,7 +23,8 @@ internal static class CatalogDifference
             yield return (Read<NodeRecord>(now, entry.Version, keep: false) ?? Read<NodeRecord>(was, old.Version, keep: false))!.Name;
     }
 
-    public static IEnumerable<(ServiceRecord? Before, ServiceRecord? After)> Services(CatalogTables was, CatalogTables now, bool keep = true)
+    public static IEnumerable<(ServiceRecord? Before, ServiceRecord? After)> Services(
+        CatalogTables was, CatalogTables now, bool keep = true)
     {
         foreach ((_, long old, long version) in OrderedIndexDifference.Between(was.ServiceTable.ByNode, now.ServiceTable.ByNode))
             yield return (Read<ServiceRecord>(was, old, keep), Read<ServiceRecord>(now, version, keep));
@@ -33,14 +36,17 @@ internal static class CatalogDifference
             yield return (Read<CheckRecord>(was, old, keep), Read<CheckRecord>(now, version, keep));
     }
 
-    /// <summary>True if two records of one key are the same row. They may be two objects, whose lists record equality would tell apart.</summary>
+    /// <summary>
+    /// True if two records of one key are the same row. They may be two objects, whose lists record equality would tell apart.
+    /// </summary>
     public static bool IsSameRow(object? one, object? other) => ReferenceEquals(one, other) || (one, other) switch
     {
         (NodeRecord a, NodeRecord b) => (a.ModifyIndex, a.CreateIndex, a.LeaseMs) == (b.ModifyIndex, b.CreateIndex, b.LeaseMs)
             && CatalogCodec.SameContent(a, b),
         (ServiceRecord a, ServiceRecord b) => (a.ModifyIndex, a.CreateIndex, a.LeaseMs) == (b.ModifyIndex, b.CreateIndex, b.LeaseMs)
             && CatalogCodec.SameContent(a, b),
-        (CheckRecord a, CheckRecord b) => (a.ModifyIndex, a.CreateIndex) == (b.ModifyIndex, b.CreateIndex) && CatalogCodec.SameContent(a, b),
+        (CheckRecord a, CheckRecord b) => (a.ModifyIndex, a.CreateIndex) == (b.ModifyIndex, b.CreateIndex)
+            && CatalogCodec.SameContent(a, b),
         _ => Equals(one, other),
     };
 

@@ -95,7 +95,8 @@ internal sealed class CatalogLoader(RowStore store, RowSettings settings)
             // The next read ends the validity of this one.
             name.ResetWrittenCount();
             name.Write(new CheckRow(record).ServiceName);
-            if (!services.TryGet(owner.WrittenSpan, out long service) || !new ServiceRow(store.RecordOf(service)).Name.SequenceEqual(name.WrittenSpan))
+            if (!services.TryGet(owner.WrittenSpan, out long service)
+                || !new ServiceRow(store.RecordOf(service)).Name.SequenceEqual(name.WrittenSpan))
                 strays.Add(version, store.RecordOf(version));
         }
 

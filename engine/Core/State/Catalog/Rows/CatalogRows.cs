@@ -12,7 +12,9 @@ internal abstract class CatalogRows
     /// <summary>Limits the views of services; null if they cost little beside their records.</summary>
     public virtual ViewBudget? Views => null;
 
-    /// <summary>Returns a record. A reader that will not ask again, such as a scan of a table, does not <paramref name="keep"/> it.</summary>
+    /// <summary>
+    /// Returns a record. A reader that will not ask again, such as a scan of a table, does not <paramref name="keep"/> it.
+    /// </summary>
     public abstract object Read(long version, bool keep);
 
     /// <summary>Writes a record as snapshots have it.</summary>

@@ -32,9 +32,12 @@ public static class CatalogSummaries
     /// <summary>Returns the instances whose variant is wanted, service by service. It reads no row of other services.</summary>
     public static IEnumerable<ServiceRecord> InstancesWhere(this CatalogTables catalog, Func<ServiceVariant, bool> isWanted) =>
         Counted(catalog, service: null).Where(isWanted).Select(static variant => CatalogKey.Lower(variant.Name)).Distinct()
-            .SelectMany(name => Members(catalog, name)).Where(each => isWanted(ServiceVariant.Of(each)) && catalog.Viewer?.Sees(each) != false);
+            .SelectMany(name => Members(catalog, name))
+            .Where(each => isWanted(ServiceVariant.Of(each)) && catalog.Viewer?.Sees(each) != false);
 
-    /// <summary>Returns each spelling of one service or of all, with the tags of its instances in the order in which these have them first.</summary>
+    /// <summary>
+    /// Returns each spelling of one service or of all, with the tags of its instances in the order in which these have them first.
+    /// </summary>
     public static Dictionary<string, List<string>> TagsByName(this CatalogTables catalog, string? service = null)
     {
         if (catalog.Viewer is { Rights.NodeReadAll: false })
@@ -101,7 +104,8 @@ public static class CatalogSummaries
                 .Select(id => catalog.FindService(checks[0].Node, id)).OfType<ServiceRecord>();
 
     /// <summary>
-    /// Returns a place for short answers about a service that outlive its view. It is replaced when an instance, its node or a check changes,
+    /// Returns a place for short answers about a service that outlive its view. It is replaced when an instance, its node or a check
+    /// changes,
     /// also of its mesh endpoints. Null without instances, and for a caller with limited rights.
     /// </summary>
     public static DerivedAnswers? SummariesOf(this CatalogTables catalog, string service)
@@ -128,7 +132,9 @@ public static class CatalogSummaries
         return isFound;
     }
 
-    /// <summary>The node's name may have changed its case since the instance was written, and the caller may read only the old one.</summary>
+    /// <summary>
+    /// The node's name may have changed its case since the instance was written, and the caller may read only the old one.
+    /// </summary>
     private static bool IsVisibleWithNode(CatalogTables catalog, ServiceRecord service) =>
         catalog.Viewer!.Sees(service) && catalog.FindNode(service.Node) is not null;
 

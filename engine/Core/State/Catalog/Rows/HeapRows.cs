@@ -4,7 +4,9 @@ using Praetor.Core.Ports;
 
 namespace Praetor.Core.State.Catalog.Rows;
 
-/// <summary>Rows as bytes. The catalogs of one epoch share this object, and <see cref="RowStore"/> watches whether it is still held.</summary>
+/// <summary>
+/// Rows as bytes. The catalogs of one epoch share this object, and <see cref="RowStore"/> watches whether it is still held.
+/// </summary>
 internal sealed class HeapRows(RowStore store) : CatalogRows
 {
     public RowStore Store => store;

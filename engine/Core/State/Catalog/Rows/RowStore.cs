@@ -10,10 +10,14 @@ public interface IRowGarbage
     /// <summary>True while so many rows wait for their readers that <see cref="Reclaim"/> should be called now and then.</summary>
     bool IsMuch { get; }
 
-    /// <summary>Frees the rows that the collector has found unreachable, and compacts the heap a little. True if there is more to do.</summary>
+    /// <summary>
+    /// Frees the rows that the collector has found unreachable, and compacts the heap a little. True if there is more to do.
+    /// </summary>
     bool Reclaim();
 
-    /// <summary>True once for each large amount that only a full collection frees: rows of old roots, or pages that the heap has released.</summary>
+    /// <summary>
+    /// True once for each large amount that only a full collection frees: rows of old roots, or pages that the heap has released.
+    /// </summary>
     bool TakeNeedOfCollection();
 }
 
@@ -157,7 +161,9 @@ internal sealed class RowStore : IRowGarbage
         return rows;
     }
 
-    /// <summary>Forgets the epochs that are not held. Their dropped rows are freed, unless they were born in an older one that is.</summary>
+    /// <summary>
+    /// Forgets the epochs that are not held. Their dropped rows are freed, unless they were born in an older one that is.
+    /// </summary>
     private void Sweep()
     {
         int held = 0;

@@ -23,7 +23,8 @@ internal static class StoredKeys
         ServiceByNode(record, key);
     }
 
-    public static void Member(ReadOnlySpan<byte> record, ArrayBufferWriter<byte> key) => ServiceBelow(new ServiceRow(record).Name, record, key);
+    public static void Member(ReadOnlySpan<byte> record, ArrayBufferWriter<byte> key) =>
+        ServiceBelow(new ServiceRow(record).Name, record, key);
 
     public static void ServiceByAddress(ReadOnlySpan<byte> record, ArrayBufferWriter<byte> key)
     {

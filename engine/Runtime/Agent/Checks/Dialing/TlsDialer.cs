@@ -69,7 +69,7 @@ internal sealed class TlsDialer(CheckSpec spec, CheckRunnerOptions options, Time
             }
             catch (DialException error) when (!deadline.IsCancellationRequested && error.Kind != DialFailure.NotTls)
             {
-                // The first failure is told, unless a later handshake has come further.
+                // The first failure is reported, unless a later handshake has come further.
                 if (failure is null || error.Kind == DialFailure.Protocol || (offer == Offer.Wide && HasAgreedOnSuite(error)))
                     failure = error;
             }
