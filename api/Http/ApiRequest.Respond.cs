@@ -135,11 +135,11 @@ public sealed partial class ApiRequest
         }
     }
 
-    /// <summary>True if more has been written since <see cref="BeginJson"/>.</summary>
-    internal bool IsJsonLongerThan(long bytes)
+    /// <summary>Returns how much has been written since <see cref="BeginJson"/>.</summary>
+    internal int JsonBytes()
     {
         _json!.Flush();
-        return Rendering.Length > bytes;
+        return Rendering.Length;
     }
 
     /// <summary>Gives a sender within this process the result or the exception itself, so that it need not read the answer.</summary>

@@ -259,7 +259,9 @@ public sealed partial class ApiRequest
     }
 
     /// <summary>Ends the request's connection in five minutes, unless the result is disposed. A large transfer holds a place that others need (http-core 5.4).</summary>
-    internal ITimer LimitTransfer() => _exchange.AbortAfter(s_transferLimit, Services.Time);
+    /// <param name="used">The part of that time which is gone already.</param>
+    internal ITimer LimitTransfer(TimeSpan used = default) =>
+        _exchange.AbortAfter(used < s_transferLimit ? s_transferLimit - used : TimeSpan.Zero, Services.Time);
 
     /// <summary>Call it before a large value is added to the answer.</summary>
     /// <exception cref="StreamNeededException">The agent that forwarded this read will repeat it as a stream.</exception>

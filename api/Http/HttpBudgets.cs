@@ -31,6 +31,9 @@ internal sealed class HttpBudgets(HttpOptions options)
     /// <summary>Limits a server's shared answers beyond the usual forms of each service, such as those with filters.</summary>
     public RenderedBudget FurtherForms { get; } = new(64 * 1024 * 1024);
 
+    /// <summary>Limits the shared answers above <see cref="HttpOptions.WholeListBytes"/>.</summary>
+    public SharedLists SharedLists { get; } = new(options.SharedListBytes);
+
     /// <summary>Limits the time of slow filters.</summary>
     public FilterTime Filters { get; } = new(options.FilterTime);
 

@@ -10,12 +10,13 @@ namespace Praetor.Api.Http;
 /// </summary>
 public sealed class StreamedJson : IDisposable
 {
-    private const int PieceBytes = 64 * 1024;
+    internal const int PieceBytes = 64 * 1024;
 
     private readonly ApiRequest _request;
     private readonly PooledBuffer _piece = new();
     private readonly PooledBuffer _compressed = new();
     private GZipStream? _gzip;
+    private ReaderPace? _pace;
     private long _sentBytes;
 
     internal StreamedJson(ApiRequest request)
@@ -31,6 +32,9 @@ public sealed class StreamedJson : IDisposable
     /// <summary>True after the first piece was sent. The status can no longer change.</summary>
     public bool HasStarted { get; private set; }
 
+    /// <summary>The JSON that has not left yet.</summary>
+    internal PooledBuffer Piece => _piece;
+
     /// <summary>Discards the written JSON. Only before the first piece was sent.</summary>
     public void Restart()
     {
@@ -40,15 +44,12 @@ public sealed class StreamedJson : IDisposable
         Json.Reset(_piece, _request.IsPretty);
     }
 
-    /// <summary>True if a piece is due.</summary>
-    public bool IsFull()
+    /// <summary>Sends a piece if it is long enough. Call it between items.</summary>
+    public ValueTask FlushIfFullAsync()
     {
         Json.Flush();
-        return _piece.Length >= PieceBytes;
+        return _piece.Length >= PieceBytes ? SendPieceAsync(ended: false) : ValueTask.CompletedTask;
     }
-
-    /// <summary>Sends a piece if it is long enough. Call it between items.</summary>
-    public ValueTask FlushIfFullAsync() => IsFull() ? SendPieceAsync(ended: false) : ValueTask.CompletedTask;
 
     /// <summary>Ends the answer.</summary>
     public ValueTask EndAsync()
@@ -87,11 +88,9 @@ public sealed class StreamedJson : IDisposable
                 await _gzip.DisposeAsync().ConfigureAwait(false);
             bytes = _compressed.Memory;
         }
-        ValueTask<FlushResult> writing = _request.BodyWriter.WriteAsync(bytes, _request.Aborted);
         FlushResult flushed;
-        // A client that reads nothing keeps an old state in memory.
-        using (writing.IsCompleted ? null : _request.LimitTransfer())
-            flushed = await writing.ConfigureAwait(false);
+        using ((_pace ??= new ReaderPace(_request)).Limit(_piece.Length))
+            flushed = await _request.BodyWriter.WriteAsync(bytes, _request.Aborted).ConfigureAwait(false);
         _piece.Clear();
         _compressed.Clear();
         if (flushed.IsCompleted && !ended)

@@ -1,6 +1,5 @@
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Reads;
-using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -28,11 +27,8 @@ internal delegate void InstanceForm(GoJsonWriter json, ServiceInstance instance)
 /// The instances of one service name, its endpoints in the mesh, or ingress gateways that lead to it. Index and waiters are those of
 /// the service alone, and what is rendered is kept with the service's view until anything of it changes.
 /// </summary>
-internal sealed class InstancesQuery(string service, InstanceForm form, InstanceSelection selection, string shareKey) : BlockingQuery
+internal sealed class InstancesQuery(string service, InstanceForm form, InstanceSelection selection, string shareKey) : CatalogList
 {
-    /// <summary>A service has many more watchers than a whole table, so its answer is shared up to so many times the length.</summary>
-    private const int SharedLengths = 4;
-
     private static readonly ServiceView s_none = new(0, 0, []);
 
     /// <summary>The query of an endpoint, with the order, addresses and settings that the request asks for.</summary>
@@ -97,8 +93,6 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
         return view.Instances.Length == 0 || Near is not null || IsMerged || IsForWan ? null : view.Derived;
     }
 
-    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
-
     public override RowList Rows(StateRoot root)
     {
         ServiceInstance[] instances = ViewOf(root).Instances;
@@ -110,14 +104,13 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
         });
     }
 
-    public override ReadOutcome RenderShared(long maxBytes, StateRoot root, ApiRequest request)
+    public override ReadOutcome RenderShared(Func<int, bool> isTooLong, StateRoot root, ApiRequest request)
     {
-        maxBytes *= SharedLengths;
         if (request.State is not { Carried: { } carried, Rendered: { } budget } || request.IsPretty
             || ViewOf(root).Instances is not { Length: >= RenderedInstances.MinCount } instances)
-            return RenderUpTo(maxBytes, root, request);
+            return RenderUpTo(isTooLong, root, request);
         return carried.Keep(WithChecks ? "health" : "catalog", new RenderedInstances(form))
-            .Write(request.BeginJson(), instances, selection.Keeps, budget, maxBytes);
+            .Write(request.BeginJson(), instances, selection.Keeps, budget, isTooLong);
     }
 
     private long IndexOf(ServiceView view) => WithChecks ? view.Index : view.IndexWithoutChecks;

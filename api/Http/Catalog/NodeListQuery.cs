@@ -1,7 +1,6 @@
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
-using Praetor.Core.Acl;
 using Praetor.Core.Filtering;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -9,7 +8,7 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Api.Http.Catalog;
 
 /// <summary>catalog/nodes: every node, by lower-case name, at the index of the nodes table.</summary>
-internal sealed class NodeListQuery(NodeMetaFilter nodeMeta, Filter<NodeRecord> filter, string shareKey) : BlockingQuery
+internal sealed class NodeListQuery(NodeMetaFilter nodeMeta, Filter<NodeRecord> filter, string shareKey) : CatalogList
 {
     /// <summary>The order of the rows; null for that of the catalog. An order depends on coordinates, so such an answer is never shared.</summary>
     public NearOrder? Near { get; init; }
@@ -24,8 +23,6 @@ internal sealed class NodeListQuery(NodeMetaFilter nodeMeta, Filter<NodeRecord> 
     public override long IndexOf(StateRoot root) => root.Catalog.NodesIndex;
 
     public override DerivedAnswers? Shared(StateRoot root) => Near is null && !IsForWan ? root.Catalog.NodesDerived : null;
-
-    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
 
     public override RowList Rows(StateRoot root)
     {

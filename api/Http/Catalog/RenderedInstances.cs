@@ -15,22 +15,24 @@ internal sealed class RenderedInstances(InstanceForm form)
     /// <summary>Each version has an owner of its own, so that the budget drops only what it has counted.</summary>
     private volatile DerivedAnswers _last = new();
 
-    /// <summary>Writes the array of the selected instances, unless they have more than so many bytes.</summary>
+    /// <summary>Writes the array of the selected instances, unless their bytes become too many.</summary>
     public ReadOutcome Write(
-        GoJsonWriter json, ServiceInstance[] instances, Predicate<ServiceInstance> isSelected, RenderedBudget budget, long maxBytes)
+        GoJsonWriter json, ServiceInstance[] instances, Predicate<ServiceInstance> isSelected, RenderedBudget budget,
+        Func<int, bool> isTooLong)
     {
         Dictionary<ServiceRecord, Row>? before = _last.Find<Dictionary<ServiceRecord, Row>>("");
         var rows = new Dictionary<ServiceRecord, Row>(instances.Length, ReferenceEqualityComparer.Instance);
         using var buffer = new PooledBuffer();
         (var writer, int bytes) = (new GoJsonWriter(), 0);
         json.BeginArray();
+        int written = 0;
         foreach (ServiceInstance instance in instances)
         {
             Row? row = before?.GetValueOrDefault(instance.Service) is { } known && known.Shows(instance) ? known : null;
             if (isSelected(instance))
             {
                 json.Raw((row ??= Render(instance, writer, buffer)).Json);
-                if ((maxBytes -= row.Json.Length) < 0)
+                if (isTooLong(written += row.Json.Length))
                     return ReadOutcome.TooLong;
             }
 

@@ -1,7 +1,6 @@
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
-using Praetor.Core.Acl;
 using Praetor.Core.Filtering;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -19,7 +18,7 @@ internal sealed class NodeChecksQuery(string node, Filter<CheckRecord> filter) :
 }
 
 /// <summary>health/checks: the service-level checks of one service name, at the index of the service.</summary>
-internal sealed class ServiceChecksQuery(string service, NodeMetaFilter nodeMeta, Filter<CheckRecord> filter, string shareKey) : BlockingQuery
+internal sealed class ServiceChecksQuery(string service, NodeMetaFilter nodeMeta, Filter<CheckRecord> filter, string shareKey) : CatalogList
 {
     /// <summary>The order of the rows; null for that of the catalog. An order depends on coordinates, so such an answer is never shared.</summary>
     public NearOrder? Near { get; init; }
@@ -35,8 +34,6 @@ internal sealed class ServiceChecksQuery(string service, NodeMetaFilter nodeMeta
         ServiceView view = root.Catalog.Service(service);
         return view.Instances.Length == 0 || Near is not null || !root.Catalog.InstancesOwnAllChecks(service) ? null : view.Derived;
     }
-
-    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
 
     public override RowList Rows(StateRoot root) => RowList.Of(InOrder(root), check => IsWanted(root, check), CatalogJson.HealthCheck);
 
@@ -55,7 +52,7 @@ internal sealed class ServiceChecksQuery(string service, NodeMetaFilter nodeMeta
 }
 
 /// <summary>health/state: the checks in one state, or in any, at the index of the checks table.</summary>
-internal sealed class StateChecksQuery(string state, NodeMetaFilter nodeMeta, Filter<CheckRecord> filter, string shareKey) : BlockingQuery
+internal sealed class StateChecksQuery(string state, NodeMetaFilter nodeMeta, Filter<CheckRecord> filter, string shareKey) : CatalogList
 {
     private readonly bool _isAny = string.Equals(state, "any", StringComparison.OrdinalIgnoreCase);
 
@@ -85,13 +82,13 @@ internal sealed class StateChecksQuery(string state, NodeMetaFilter nodeMeta, Fi
         return shared.Find<object>(key) ?? shared.Keep<object>(key, RowList.Of(InState(root), CatalogJson.HealthCheck).Hash());
     }
 
-    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
-
     public override RowList Rows(StateRoot root)
     {
         IEnumerable<CheckRecord> checks = InState(root);
+        // A node's checks are read with a viewer of their own, because a hidden one in another state is not reported.
+        CatalogTables again = Near is not null && root.Viewer is { } viewer ? root.VisibleTo(viewer.Rights).Catalog : root.Catalog;
         return RowList.Of(
-            Near?.ByNode(root, checks, static check => check.Node, node => root.Catalog.ChecksOfNode(node).Where(IsInState)) ?? checks,
+            Near?.ByNode(root, checks, static check => check.Node, node => again.ChecksOfNode(node).Where(IsInState)) ?? checks,
             check => (nodeMeta.IsEmpty || nodeMeta.Matches(root.Catalog.FindNode(check.Node))) && filter.Matches(check),
             CatalogJson.HealthCheck);
     }

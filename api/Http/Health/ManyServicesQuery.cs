@@ -1,7 +1,6 @@
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Reads;
-using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 
@@ -11,7 +10,7 @@ namespace Praetor.Api.Http.Health;
 /// health/services: the instances of the named services, or of all, in one list (http-agent 6.1). With names, only a change of these services
 /// wakes a waiting request.
 /// </summary>
-internal sealed class ManyServicesQuery(IReadOnlyList<string> names, InstanceForm form, InstanceSelection selection, string shareKey) : BlockingQuery
+internal sealed class ManyServicesQuery(IReadOnlyList<string> names, InstanceForm form, InstanceSelection selection, string shareKey) : CatalogList
 {
     /// <summary>A waiting request watches one topic for each name.</summary>
     public const int MaxNames = 256;
@@ -37,8 +36,6 @@ internal sealed class ManyServicesQuery(IReadOnlyList<string> names, InstanceFor
     }
 
     public override DerivedAnswers? Shared(StateRoot root) => IsForWan ? null : root.Catalog.Derived;
-
-    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
 
     public override RowList Rows(StateRoot root) => RowList.Of(
         (_names.Length == 0 ? root.Catalog.ServiceNames() : _names).SelectMany(name => root.Catalog.Service(name).Instances),

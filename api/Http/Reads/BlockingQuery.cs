@@ -59,12 +59,13 @@ public abstract class BlockingQuery : WatchableQuery
     /// <summary>False if no row can be hidden from a caller. A long answer then needs no search for one.</summary>
     public virtual bool MayHide(Authorizer rights) => true;
 
-    /// <summary>Writes the body into the buffer of a request. The result is <see cref="ReadOutcome.TooLong"/> for a longer list.</summary>
-    public ReadOutcome RenderUpTo(long maxBytes, StateRoot root, ApiRequest request) =>
-        Rows(root)?.Render(request.BeginJson(), () => request.IsJsonLongerThan(maxBytes)) ?? Render(root, request.BeginJson());
+    /// <summary>Writes the body into the buffer of a request. A list may end as <see cref="ReadOutcome.TooLong"/>.</summary>
+    public ReadOutcome RenderUpTo(Func<int, bool> isTooLong, StateRoot root, ApiRequest request) =>
+        Rows(root)?.Render(request.BeginJson(), () => isTooLong(request.JsonBytes())) ?? Render(root, request.BeginJson());
 
-    /// <summary>The same for an answer that is <see cref="Shared"/>. It may be longer, and reuse parts of an earlier one.</summary>
-    public virtual ReadOutcome RenderShared(long maxBytes, StateRoot root, ApiRequest request) => RenderUpTo(maxBytes, root, request);
+    /// <summary>The same for an answer that is <see cref="Shared"/>. It may reuse parts of an earlier one.</summary>
+    public virtual ReadOutcome RenderShared(Func<int, bool> isTooLong, StateRoot root, ApiRequest request) =>
+        RenderUpTo(isTooLong, root, request);
 
     /// <summary>Refuses callers who may not make this read at all, whatever its rows are. Optional.</summary>
     public Action<ApiRequest>? Guard { get; init; }

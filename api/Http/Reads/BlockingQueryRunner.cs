@@ -183,7 +183,7 @@ internal static class BlockingQueryRunner
         await list.PrepareAsync().ConfigureAwait(false);
         SetHeaders(request, query, options, root, index, isReused: false);
         using StreamedJson body = request.StreamJson();
-        while (list.WritePiece(body.Json, body.IsFull))
+        while (list.WritePiece(body.Json, body.Piece, StreamedJson.PieceBytes))
             await body.FlushIfFullAsync().ConfigureAwait(false);
         await body.EndAsync().ConfigureAwait(false);
     }

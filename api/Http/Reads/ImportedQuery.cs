@@ -49,6 +49,6 @@ internal sealed class ImportedQuery(BlockingQuery read, string peer) : BlockingQ
 
     public override bool MayHide(Authorizer rights) => read.MayHide(rights);
 
-    public override ReadOutcome RenderShared(long maxBytes, StateRoot root, ApiRequest request) =>
-        read.RenderShared(maxBytes, root, request);
+    public override ReadOutcome RenderShared(Func<int, bool> isTooLong, StateRoot root, ApiRequest request) =>
+        read.RenderShared(isTooLong, root, request);
 }

@@ -11,6 +11,7 @@ internal sealed class LongList(ApiRequest request, BlockingQuery query, StateRoo
     private BitArray? _wanted;
     private RowList? _rows;
     private int _next;
+    private long _bytes;
 
     /// <summary>
     /// Finds out what status and headers depend on, because they go first: whether a row is hidden, and whether a regular expression ends
@@ -25,8 +26,8 @@ internal sealed class LongList(ApiRequest request, BlockingQuery query, StateRoo
             SearchHidden(viewer);
     }
 
-    /// <summary>Goes on with the list until <paramref name="isFull"/> says so after a row. False if the list is complete.</summary>
-    public bool WritePiece(GoJsonWriter json, Func<bool> isFull)
+    /// <summary>Goes on with the list until a new piece has so many bytes. False if the list is complete.</summary>
+    public bool WritePiece(GoJsonWriter json, PooledBuffer piece, int pieceBytes)
     {
         using (request.Bill.Measure())
         {
@@ -37,10 +38,14 @@ internal sealed class LongList(ApiRequest request, BlockingQuery query, StateRoo
                 if (!(_wanted?[_next++] ?? _rows.IsWanted()))
                     continue;
                 _rows.Write(json);
-                if (isFull())
-                    return true;
+                json.Flush();
+                if (piece.Length < pieceBytes)
+                    continue;
+                _bytes += piece.Length;
+                return true;
             }
 
+            RenderedAnswer.NoteLength(query, root, request, _bytes + piece.Length);
             _rows.Close(json);
             return false;
         }
@@ -62,8 +67,11 @@ internal sealed class LongList(ApiRequest request, BlockingQuery query, StateRoo
     {
         using (request.Bill.Measure())
         {
-            for (RowList rows = query.Rows(root)!; !viewer.HasHidden && rows.MoveNext();)
-                rows.IsWanted();
+            RowList rows = query.Rows(root)!;
+            while (!viewer.HasHidden && rows.MoveNext())
+            {
+                // The viewer notes each row that the scan leaves out.
+            }
         }
     }
 }

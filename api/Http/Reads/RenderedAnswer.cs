@@ -46,9 +46,9 @@ internal sealed class RenderedAnswer
             return OwnOf(query, root, request);
         }
 
-        isReused = shared._isRendered || !shared.TryRender(query, root, request);
+        isReused = shared._isRendered || !shared.TryRender(query, root, request, key);
         if (!isReused)
-            BudgetOf(owner!, request)?.Add(owner!, key, shared.Body.Length);
+            BudgetOf(owner!, request, shared.Body.Length)?.Add(owner!, key, shared.Body.Length);
         return shared;
     }
 
@@ -66,7 +66,7 @@ internal sealed class RenderedAnswer
     public static RenderedAnswer OwnOf(BlockingQuery query, StateRoot root, ApiRequest request)
     {
         using FilterPace.Work paced = request.Services.Budgets.FilterPace.Measure(request);
-        var own = new RenderedAnswer { Outcome = query.RenderUpTo(request.Options.WholeListBytes, root, request) };
+        var own = new RenderedAnswer { Outcome = query.RenderUpTo(bytes => bytes > request.Options.WholeListBytes, root, request) };
         own.Body = request.TakeJson(own.Outcome);
         return own;
     }
@@ -79,6 +79,15 @@ internal sealed class RenderedAnswer
             using WorkTimer work = request.Bill.Measure();
             return OwnOf(query, root, request);
         }, request.Aborted);
+
+    /// <summary>Takes the length of a list that was sent in pieces. If it has become short enough, it is shared again.</summary>
+    public static void NoteLength(BlockingQuery query, StateRoot root, ApiRequest request, long bytes)
+    {
+        string key = FormKey(query.ShareKey, request);
+        if (query.Shared(root) is { } owner && owner.Find<RenderedAnswer>(key) is { _isRendered: true } kept
+            && kept.Outcome == ReadOutcome.TooLong && !request.Services.Budgets.SharedLists.NoteLength(FormOf(query, key), bytes))
+            owner.Remove(key);
+    }
 
     /// <summary>Returns the compressed body. For shared answers only.</summary>
     public ReadOnlyMemory<byte> Compressed()
@@ -98,9 +107,10 @@ internal sealed class RenderedAnswer
         }
     }
 
-    /// <summary>On a server the first forms are not counted: their memory is in proportion to the state.</summary>
-    private static RenderedBudget? BudgetOf(DerivedAnswers owner, ApiRequest request) =>
-        request.State.Rendered ?? (owner.Count > UsualForms ? request.Services.Budgets.FurtherForms : null);
+    /// <summary>On a server the first forms are not counted if they are short: their memory is in proportion to the state.</summary>
+    private static RenderedBudget? BudgetOf(DerivedAnswers owner, ApiRequest request, int bytes) =>
+        request.State.Rendered ?? (bytes > request.Options.WholeListBytes ? request.Services.Budgets.SharedLists.Kept
+            : owner.Count > UsualForms ? request.Services.Budgets.FurtherForms : null);
 
     /// <summary>Null if the owner is full. A copy that it does not keep would only be garbage.</summary>
     private static RenderedAnswer? KeptBy(DerivedAnswers owner, string key)
@@ -112,7 +122,7 @@ internal sealed class RenderedAnswer
     }
 
     /// <summary>Renders the answer. Returns false if another request has done it.</summary>
-    private bool TryRender(BlockingQuery query, StateRoot root, ApiRequest request)
+    private bool TryRender(BlockingQuery query, StateRoot root, ApiRequest request, string key)
     {
         lock (_gate)
         {
@@ -124,14 +134,47 @@ internal sealed class RenderedAnswer
             _isCostly = true;
             using FilterPace.Work paced = request.Services.Budgets.FilterPace.Measure(request);
             FilterTime.Begin();
-            Outcome = query.RenderShared(request.Options.WholeListBytes, root, request);
+            Render(query, root, request, key);
             _isCostly = false;
-            Body = SharedBytes.Of(request.TakeJson(Outcome).ToArray());
-            request.ReleaseBuffers();
             _isRendered = true;
             return true;
         }
     }
+
+    private void Render(BlockingQuery query, StateRoot root, ApiRequest request, string key)
+    {
+        SharedLists lists = request.Services.Budgets.SharedLists;
+        int? form = null;
+        try
+        {
+            Outcome = query.RenderShared(IsTooLong, root, request);
+            Body = SharedBytes.Of(request.TakeJson(Outcome).ToArray());
+        }
+        finally
+        {
+            request.ReleaseBuffers();
+            if (form is not null)
+                lists.Turn.Exit();
+        }
+
+        bool IsTooLong(int bytes)
+        {
+            if (bytes <= request.Options.WholeListBytes)
+                return false;
+            if (form is null)
+            {
+                // A caller from whom rows are hidden gets a new owner each time, so nobody would share the answer.
+                if (query.Shared(root)?.Find<RenderedAnswer>(key) != this || lists.WasTooLong(FormOf(query, key)))
+                    return true;
+                lists.Turn.Enter();
+                form = FormOf(query, key);
+            }
+
+            return lists.NoteLength(form.Value, bytes);
+        }
+    }
+
+    private static int FormOf(BlockingQuery query, string key) => query.Topic.GetHashCode() ^ key.GetHashCode(StringComparison.Ordinal);
 
     private static string FormKey(string key, ApiRequest request) =>
         request.Query.Has("pretty") ? key + "\npretty" : request.IsPretty ? key + "\nindent" : key;

@@ -11,7 +11,7 @@ using Praetor.Core.State.Catalog.Rows;
 namespace Praetor.Api.Http.Ui;
 
 /// <summary>What the reads for the web UI have in common: they look at the whole catalog.</summary>
-internal abstract class UiRead : BlockingQuery
+internal abstract class UiRead : CatalogList
 {
     public override WatchTopic Topic => WatchTopic.Table(WatchTable.Services);
 
@@ -64,8 +64,6 @@ internal abstract class UiMeshRead : UiRead
 /// <summary>internal/ui/nodes: all nodes with everything on them.</summary>
 internal sealed class UiNodesQuery(Filter<NodeView> filter) : UiRead
 {
-    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
-
     public override RowList Rows(StateRoot root) => RowList.Of(
         Catalogs(root).SelectMany(static each => each.Catalog.Nodes().Select(node => ViewOf(each, node))), filter.Matches, WriteNode);
 }
@@ -86,9 +84,12 @@ internal sealed class UiNodeQuery(string name) : UiRead
 /// <summary>internal/ui/services: a summary of each service, by name.</summary>
 internal sealed class UiServicesQuery(Filter<ServiceInstance> filter) : UiMeshRead
 {
-    public override bool MayHide(Authorizer rights) => !rights.CatalogReadAll;
+    /// <summary>A filter decides what a summary counts, so it runs while rows are written. A list in pieces cannot do that.</summary>
+    public override RowList? Rows(StateRoot root) => filter.IsEmpty ? Summaries(root) : null;
 
-    public override RowList Rows(StateRoot root)
+    public override ReadOutcome Render(StateRoot root, GoJsonWriter json) => Summaries(root).Render(json);
+
+    private RowList Summaries(StateRoot root)
     {
         var gateways = GatewayCounts.Of(root);
         IEnumerable<Listed> services = Catalogs(root).SelectMany(each => each.Catalog.ServiceNames()

@@ -143,11 +143,11 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     private async ValueTask SendAsync(long index, string kind, UnreadAnswers.Hold? hold)
     {
         Encoding.UTF8.GetBytes($"id: {index.ToString(CultureInfo.InvariantCulture)}\nevent: {kind}\ndata: ", _piece);
+        ReaderPace? pace = _list is null ? null : new ReaderPace(request);
         for (bool hasMore = true; hasMore && !HasEnded;)
         {
             hasMore = _list is not null && WritePiece(_list);
-            // A client that reads nothing keeps an old state in memory.
-            using (_list is null ? null : request.LimitTransfer())
+            using (pace?.Limit(_written.Length))
                 await SendDataAsync(isLast: !hasMore, hold).ConfigureAwait(false);
             if (hasMore)
                 await Task.Yield();
@@ -163,7 +163,7 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     private bool WritePiece(LongList list)
     {
         _written.Clear();
-        if (list.WritePiece(_json, () => Data().Length >= PieceBytes))
+        if (list.WritePiece(_json, _written, PieceBytes))
             return true;
         _json.Flush();
         if (request.Query.Has("pretty"))

@@ -18,6 +18,8 @@ using Praetor.Tests.Host;
 using Praetor.Tests.Http.Catalog;
 using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
+using Praetor.Transport.Http1;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Tests.Http.Conventions;
 
@@ -28,6 +30,7 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
     private const string Filtered = "X-Consul-Results-Filtered-By-ACLs";
 
     private static readonly string s_text = new('x', 4000);
+    private static readonly HttpOptions s_inPieces = new() { WholeListBytes = 1, SharedListBytes = 1 };
 
     [Theory]
     [InlineData("health/state/any?")]
@@ -43,6 +46,7 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
     [InlineData("catalog/node/n0?pretty")]
     [InlineData("catalog/node-services/n0?")]
     [InlineData("internal/ui/nodes?")]
+    [InlineData("internal/ui/services?")]
     [InlineData("session/list?")]
     public async Task A_long_list_arrives_in_pieces_with_the_body_and_headers_of_a_whole_one(string target)
     {
@@ -64,6 +68,26 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
     [InlineData("all-but-none", null)]
     public async Task The_header_tells_of_a_hidden_row_at_the_very_end(string token, string? header) =>
         Assert.Equal(header, (await twins.InPieces.GetAsync($"/v1/health/state/any?token={token}")).Header(Filtered));
+
+    [Theory]
+    [InlineData("warning?near=n20", null)]
+    [InlineData("warning?", null)]
+    [InlineData("passing?near=n20", "true")]
+    public async Task The_header_tells_only_of_hidden_checks_in_the_asked_state(string target, string? header)
+    {
+        foreach (TestServer server in new[] { twins.Whole, twins.InPieces })
+        {
+            Reply reply = await server.GetAsync($"/v1/health/state/{target}&token=no-web");
+            Assert.Equal((200, header), (reply.Status, reply.Header(Filtered)));
+        }
+    }
+
+    [Fact]
+    public async Task Summaries_count_only_the_instances_that_a_regular_expression_selects()
+    {
+        const string Target = "/v1/internal/ui/services?token=root&filter=Node.Node+not+matches+%227%22";
+        Assert.Contains("\"InstanceCount\":36", (await twins.InPieces.GetAsync(Target)).Body, StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("health/state/passing")]
@@ -93,20 +117,57 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
         }
     }
 
+    [Theory]
+    [InlineData(6, true)]
+    [InlineData(60, false)]
+    public async Task A_client_must_keep_a_least_pace(int secondsForEachPiece, bool isComplete)
+    {
+        var time = new ManualTime();
+        await using TestServer server = await StartAsync(time, static _ => true);
+        await using var client = new SlowClient(time, TimeSpan.FromSeconds(secondsForEachPiece));
+
+        Exception? fault = await Record.ExceptionAsync(() => StreamAsync(server, new Numbers(static _ => true), client));
+
+        Assert.True(isComplete ? fault is null : fault is OperationCanceledException, $"{fault}");
+    }
+
+    [Fact]
+    public async Task An_agent_passes_a_list_on_for_five_minutes_in_all()
+    {
+        var time = new ManualTime();
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var forwarder = new RequestForwarder(static (_, _, _, _) =>
+            new(ForwardedCodec.EncodeAnswer(StreamNeededException.Status, new HeaderList(), [])), static _ => { })
+        {
+            Large = (_, _, _, aborted) =>
+            {
+                started.SetResult();
+                return Task.Delay(Timeout.Infinite, aborted);
+            },
+        };
+        await using TestServer server = await TestServer.StartAsync(new TestServerOptions
+        {
+            Time = time,
+            Map = (routes, _) => routes.Map("GET", "/v1/far", forwarder.ForwardAsync, RouteRules.Public),
+        });
+        using RawConnection client = await server.ConnectAsync();
+        await client.SendAsync("GET /v1/far HTTP/1.1\r\nHost: h\r\n\r\n");
+        await started.Task;
+
+        time.Advance(TimeSpan.FromMinutes(5));
+
+        Assert.True(await client.IsClosedAsync());
+    }
+
     [Fact]
     public async Task A_client_that_reads_nothing_stops_the_list_and_is_disconnected_after_five_minutes()
     {
         var time = new ManualTime();
         int rows = 0;
         await using TestServer server = await StartAsync(time, static _ => true);
-        var routes = new RouteTable();
-        routes.Map("GET", "/v1/list", new Numbers(_ => Interlocked.Increment(ref rows) > 0).AnswerAsync, RouteRules.Read);
-        var request = new ArrayBufferWriter<byte>();
-        ForwardedCodec.Write(request, "n2", IPAddress.Loopback, "GET", "/v1/list", null, []);
         var pipe = new Pipe(new PipeOptions(useSynchronizationContext: false));
 
-        Task served = new ForwardedHttp(new ApiApplication(server.Services, routes))
-            .StreamAsync(request.WrittenMemory, Stream.Null, pipe.Writer.AsStream(), CancellationToken.None);
+        Task served = StreamAsync(server, new Numbers(_ => Interlocked.Increment(ref rows) > 0), pipe.Writer.AsStream());
         await pipe.Reader.ReadAsync();
         await Wire.UntilAsync(() =>
         {
@@ -134,7 +195,7 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
     }
 
     [Fact]
-    public async Task A_client_agent_passes_long_lists_on_in_pieces()
+    public async Task A_client_agent_passes_a_shared_list_on_whole_and_long_ones_in_pieces()
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, clients: 1);
         (HostedAgent server, HostedAgent client) = (cluster.Agents[0], cluster.Agents[1]);
@@ -147,11 +208,24 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
             Assert.Equal(200, (await server.SendAsync("PUT", "/v1/txn", $"[{string.Join(',', writes)}]")).Status);
         }
 
-        foreach (string target in new[] { "/v1/health/state/critical", "/v1/health/state/critical?index=1", "/v1/kv/k/?keys" })
+        const string Unshared = "/v1/health/state/critical?near=n";
+        Reply shared = await client.GetAsync("/v1/health/state/critical");
+        Assert.Equal((null, (await server.GetAsync(Unshared)).Body), (shared.Header("Transfer-Encoding"), shared.Body));
+        foreach (string target in new[] { Unshared, $"{Unshared}&index=1", "/v1/kv/k/?keys" })
         {
             Reply passed = await client.GetAsync(target);
             Assert.Equal(("chunked", (await server.GetAsync(target)).Body), (passed.Header("Transfer-Encoding"), passed.Body));
         }
+    }
+
+    private static Task StreamAsync(TestServer server, Numbers list, Stream client)
+    {
+        var routes = new RouteTable();
+        routes.Map("GET", "/v1/list", list.AnswerAsync, RouteRules.Read);
+        var request = new ArrayBufferWriter<byte>();
+        ForwardedCodec.Write(request, "n2", IPAddress.Loopback, "GET", "/v1/list", null, []);
+        return new ForwardedHttp(new ApiApplication(server.Services, routes))
+            .StreamAsync(request.WrittenMemory, Stream.Null, client, CancellationToken.None);
     }
 
     private static Task<TestServer> StartAsync(TimeProvider time, Predicate<string> isWanted) => TestServer.StartAsync(new TestServerOptions
@@ -160,6 +234,19 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
         Http = new HttpOptions { WholeListBytes = 1 },
         Map = (routes, _) => routes.Map("GET", "/v1/list", new Numbers(isWanted).AnswerAsync, RouteRules.Read),
     });
+
+    /// <summary>Takes so long for each 64 KiB.</summary>
+    private sealed class SlowClient(ManualTime time, TimeSpan pause) : AsyncStream
+    {
+        public override bool CanRead => false;
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            time.Advance(pause * buffer.Length / 65536);
+            cancellationToken.ThrowIfCancellationRequested();
+            return ValueTask.CompletedTask;
+        }
+    }
 
     private sealed class Numbers(Predicate<string> isWanted) : BlockingQuery
     {
@@ -181,6 +268,7 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
             ["root"] = Rules("none", "write"),
             ["all-but-last"] = Rules("n9", "deny"),
             ["all-but-none"] = Rules("none", "deny"),
+            ["no-web"] = Rules("none", "deny") + """ service "web" { policy = "deny" }""",
         };
 
         public TestServer Whole { get; private set; } = null!;
@@ -188,7 +276,7 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
         public TestServer InPieces { get; private set; } = null!;
 
         public async ValueTask InitializeAsync() =>
-            (Whole, InPieces) = (await StartAsync(new HttpOptions()), await StartAsync(new HttpOptions { WholeListBytes = 1 }));
+            (Whole, InPieces) = (await StartAsync(new HttpOptions()), await StartAsync(s_inPieces));
 
         public async ValueTask DisposeAsync()
         {
@@ -228,6 +316,7 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
                 await PutAsync("session/create", $$"""{"Node":"n{{n}}","Name":"{{s_text}}","NodeChecks":[]}""");
             }
 
+            await PutAsync("catalog/register", """{"Node":"n1","SkipNodeUpdate":true,"Check":{"CheckID":"w","Status":"warning"}}""");
             NodeCoordinate[] line = [.. Enumerable.Range(18, 6).Select(static n => new NodeCoordinate($"n{n}", CoordinateLine.At(n * n)))];
             await server.Runtime.ProposeAsync(new UpdateCoordinates(line).Encode(), CancellationToken.None);
             return server;
