@@ -67,7 +67,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         if (report.Read() is not { } content)
             return 400;
         report = report with { Node = proxy.Node, Id = proxy.Id, Service = ProxyRights.ServiceOf(proxy), Kind = proxy.Kind };
-        _lives.Note(proxy, content.GetValueOrDefault("InAgent") is true, root.Acl.FindToken(report.Sender)?.AccessorId);
+        _lives.Note(root.Catalog, proxy, content.GetValueOrDefault("InAgent") is true, root.Acl.FindToken(report.Sender)?.AccessorId);
         bool isLate = report.IsOfEnvoy && !EnvoyReportRules.Replaces(report, _envoys.Before(report));
         return isLate || (report.IsOfEnvoy ? _envoys : _reports).TryPut(report) ? 200 : 429;
     }

@@ -10,7 +10,12 @@ internal sealed class RowUpkeep(StateMachine state, TimeProvider time, Action co
 {
     private static readonly TimeSpan s_betweenSteps = TimeSpan.FromMilliseconds(100);
 
+    private static readonly TimeSpan s_firstPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_mostPatience = TimeSpan.FromMinutes(10);
+
     private long _lastStep;
+    private long _lastCollection;
+    private TimeSpan _patience = s_firstPatience;
 
     /// <summary>True while the heap is being compacted. The next step should follow soon.</summary>
     public bool IsCompacting { get; private set; }
@@ -18,13 +23,18 @@ internal sealed class RowUpkeep(StateMachine state, TimeProvider time, Action co
     /// <summary>False if a loop without work need not wake up for <see cref="Step"/>.</summary>
     public bool IsDue => IsCompacting || state.RowGarbage is { IsMuch: true };
 
-    /// <summary>Takes a few milliseconds at most.</summary>
+    /// <summary>Frees what can be freed, and compacts a little.</summary>
     public void Step()
     {
-        _lastStep = time.GetTimestamp();
-        IsCompacting = state.RowGarbage?.Reclaim() == true;
-        if (!IsCompacting && state.RowGarbage?.TakeNeedOfCollection() == true)
-            collect();
+        (_lastStep, IsCompacting) = (time.GetTimestamp(), false);
+        if (state.RowGarbage is not { } garbage || (IsCompacting = garbage.Reclaim()))
+            return;
+        bool isNew = garbage.TakeNeedOfCollection();
+        // A reader may have held an old root during the last collection.
+        if (!isNew && !(garbage.IsMuch && time.GetElapsedTime(_lastCollection) >= _patience))
+            return;
+        (_lastCollection, _patience) = (_lastStep, isNew ? s_firstPatience : _patience < s_mostPatience ? 2 * _patience : _patience);
+        collect();
     }
 
     /// <summary>For a loop that is never idle.</summary>

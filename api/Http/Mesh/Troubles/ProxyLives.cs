@@ -1,4 +1,4 @@
-using System.Runtime.CompilerServices;
+using System.Collections.Concurrent;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
@@ -32,11 +32,28 @@ internal sealed class ProxyLives
     /// <summary>A failed check may be older than the start of a proxy. It counts once the next report is overdue.</summary>
     private static readonly TimeSpan s_overdue = TimeSpan.FromSeconds(15);
 
-    /// <summary>The sender of the last report for each registration. That outlasts the reports, and ends with the record.</summary>
-    private readonly ConditionalWeakTable<ServiceRecord, Sender> _senders = [];
+    /// <summary>
+    /// The sender of the last report for each registration. That outlasts the reports, and ends when the registration changes.
+    /// </summary>
+    private readonly ConcurrentDictionary<string, Sender> _senders = new(StringComparer.Ordinal);
+    private int _notesUntilSweep;
 
     /// <summary>Takes what a report says about the place of a proxy, and its token if this datacenter's state has that.</summary>
-    public void Note(ServiceRecord proxy, bool isInAgent, string? accessorId) => _senders.AddOrUpdate(proxy, new(isInAgent, accessorId));
+    public void Note(CatalogTables catalog, ServiceRecord proxy, bool isInAgent, string? accessorId)
+    {
+        var sender = new Sender(proxy.Node, proxy.Id, proxy.ModifyIndex, isInAgent, accessorId);
+        bool isNew = !_senders.ContainsKey(KeyOf(proxy));
+        _senders[KeyOf(proxy)] = sender;
+        if (!isNew || Interlocked.Decrement(ref _notesUntilSweep) > 0)
+            return;
+        foreach (KeyValuePair<string, Sender> each in _senders)
+        {
+            if (each.Value.Index <= catalog.ServicesIndex && catalog.FindService(each.Value.Node, each.Value.Id) is null)
+                _senders.TryRemove(each);
+        }
+
+        Volatile.Write(ref _notesUntilSweep, _senders.Count);
+    }
 
     /// <param name="root">Has its checks and its token.</param>
     /// <param name="proxy">Its registration there.</param>
@@ -45,8 +62,8 @@ internal sealed class ProxyLives
     public Life Of(StateRoot root, ServiceRecord proxy, ProxyReport? report, Moment now)
     {
         CatalogTables catalog = root.Catalog;
-        bool isRefused = _senders.TryGetValue(proxy, out Sender? sender) && sender.AccessorId is { } token
-            && root.Acl.FindToken(token)?.IsExpired(now.Wall) != false;
+        Sender? sender = _senders.TryGetValue(KeyOf(proxy), out Sender? known) && known.Index == proxy.ModifyIndex ? known : null;
+        bool isRefused = sender?.AccessorId is { } token && root.Acl.FindToken(token)?.IsExpired(now.Wall) != false;
         // A proxy outside the agent goes on without it. Its report and its checks are then out of date.
         if (catalog.FindCheck(proxy.Node, MemberReconciliation.SerfCheckId) is { Status: CheckStatus.Critical })
             return sender is { IsInAgent: true } ? Life.Gone : Life.Unknown;
@@ -59,5 +76,7 @@ internal sealed class ProxyLives
             : isRefused ? Life.Refused : report is not null ? Life.Reports : ports.Count > 0 ? Life.Listens : Life.Unknown;
     }
 
-    private sealed record Sender(bool IsInAgent, string? AccessorId);
+    private static string KeyOf(ServiceRecord proxy) => $"{proxy.Node}\0{proxy.Id}";
+
+    private sealed record Sender(string Node, string Id, long Index, bool IsInAgent, string? AccessorId);
 }

@@ -33,7 +33,7 @@ internal sealed partial class CatalogBatch
     }
 
     /// <summary>Returns the number of service instances on a node.</summary>
-    public int CountServicesOn(string node) => ServicesOn(node).Count;
+    public int CountServicesOn(string node) => _services.ByNode.Scan(CatalogKey.Below(node)).Count();
 
     /// <summary>Returns the instances of a service, including writes of this batch.</summary>
     public List<ServiceRecord> InstancesOf(string service) => _groups.MembersOf(service);

@@ -123,7 +123,7 @@ internal sealed class InstanceGroupsBatch(
     private ServiceGroup? Take(byte[] key)
     {
         if (_groups.TryGet(key, out ServiceGroup? group))
-            rows.Drop(group);
+            rows.Replace(group);
         return group;
     }
 

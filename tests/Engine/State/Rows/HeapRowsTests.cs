@@ -109,6 +109,17 @@ public class HeapRowsTests
     }
 
     [Fact]
+    public void A_service_with_a_tag_for_each_instance_lists_them_in_order_and_reads_them_once()
+    {
+        var state = new StateHarness(WatchedRowHeap.Settings(cacheBytes: 0, heap => _heap = heap));
+        for (int i = 10; i < 50; i++)
+            state.Register(Node($"n{i}") with { Service = Service("web") with { Tags = ["all", $"id-{99 - i}"] } });
+        Assert.Equal(["all", .. Enumerable.Range(10, 40).Select(i => $"id-{99 - i}")], state.Catalog.TagsByName()["web"]);
+        state.Register(Node("n10") with { Service = Service("other") });
+        Assert.Equal(0, ReadsOf(() => state.Catalog.TagsByName()));
+    }
+
+    [Fact]
     public void Checks_in_a_failing_state_read_only_the_failing_ones()
     {
         StateHarness state = Filled(instances: 1000, cacheBytes: 0);

@@ -24,11 +24,30 @@ public class RowUpkeepTests
         Assert.InRange(heap.MemoryBytes, 0, before / 4);
     }
 
+    [Fact]
+    public void While_a_reader_holds_deleted_rows_collections_are_tried_ever_more_seldom()
+    {
+        var state = new StateHarness(WatchedRowHeap.Settings(cacheBytes: 0));
+        object? held = null;
+        FillAndDelete(state, () => held = state.Root);
+        (var time, int collections) = (new ManualTime(), 0);
+        var upkeep = new RowUpkeep(state.Machine, time, () => collections++);
+        for (int second = 0; second < 60; second++)
+        {
+            upkeep.Step();
+            time.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal(5, collections);
+        GC.KeepAlive(held);
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void FillAndDelete(StateHarness state)
+    private static void FillAndDelete(StateHarness state, Action? beforeDelete = null)
     {
         for (int i = 0; i < 2000; i++)
             state.Register(Node("n") with { Checks = [Check($"c{i}", "passing") with { Output = new string('o', 4000) }] });
+        beforeDelete?.Invoke();
         state.Deregister("n");
     }
 }

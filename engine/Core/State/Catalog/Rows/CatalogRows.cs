@@ -44,7 +44,7 @@ internal abstract class RowBatch
     public abstract void Drop(long version);
 
     /// <summary>Notes that the next catalog lacks a group.</summary>
-    public virtual void Drop(ServiceGroup group)
+    public virtual void Replace(ServiceGroup group)
     {
     }
 

@@ -8,7 +8,7 @@ namespace Praetor.Core.State.Catalog.Rows;
 /// </summary>
 public static class CatalogSummaries
 {
-    /// <summary>The order of more variants is neither searched for nor kept.</summary>
+    /// <summary>With more variants, their instances are all read.</summary>
     private const int FewVariants = 16;
 
     /// <summary>Returns the variants of one service, or of all in the order of their lower-case names.</summary>
@@ -120,7 +120,10 @@ public static class CatalogSummaries
     internal static bool HasVisibleInstance(this CatalogTables catalog, string service)
     {
         Visibility viewer = catalog.Viewer!;
-        if (Counted(catalog, service).Count(variant => viewer.SeesName(variant.Name)) == 0)
+        bool seesName = false;
+        foreach (ServiceVariant variant in Counted(catalog, service))
+            seesName |= viewer.SeesName(variant.Name);
+        if (!seesName)
             return false;
         bool isFound = viewer.Rights.NodeReadAll;
         foreach (ServiceRecord instance in isFound ? [] : Members(catalog, service))
@@ -166,10 +169,17 @@ public static class CatalogSummaries
     private static IEnumerable<ServiceVariant> Sorted(CatalogTables catalog, List<ServiceVariant> variants)
     {
         string name = variants[0].Name;
-        if (variants.Count > FewVariants || !catalog.ByName.Groups.TryGet(CatalogKey.Of(name), out ServiceGroup? group))
-            return Members(catalog, name).Select(ServiceVariant.Of);
+        if (!catalog.ByName.Groups.TryGet(CatalogKey.Of(name), out ServiceGroup? group))
+            return variants;
         if (group.VariantsInOrder is { } known)
             return known;
+        if (variants.Count > FewVariants)
+        {
+            // One variant with all tags stands for each spelling.
+            return group.VariantsInOrder = [.. TagsOf(Members(catalog, name).Select(ServiceVariant.Of))
+                .Select(static each => new ServiceVariant(each.Key, "", ConnectNative: false, [.. each.Value], Count: 0))];
+        }
+
         var sorted = new List<ServiceVariant>();
         List<ServiceVariant> rest = [.. variants];
         foreach (ServiceRecord instance in Members(catalog, name).TakeWhile(_ => rest.Count > 1))
@@ -184,8 +194,9 @@ public static class CatalogSummaries
         return group.VariantsInOrder = [.. sorted, .. rest];
     }
 
+    /// <summary>A caller with limited rights reads them at each request.</summary>
     private static IEnumerable<ServiceRecord> Members(CatalogTables catalog, string? service) =>
-        catalog.Read<ServiceRecord>(catalog.ByName.Members, PrefixOf(service), keep: false);
+        catalog.Read<ServiceRecord>(catalog.ByName.Members, PrefixOf(service), keep: catalog.Viewer is not null);
 
     private static byte[] PrefixOf(string? service) => service is null ? [] : CatalogKey.Below(service);
 }

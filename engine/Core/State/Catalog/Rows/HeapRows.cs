@@ -72,7 +72,7 @@ internal sealed class HeapRowBatch(HeapRows rows) : RowBatch
             _dropped.Add(version);
     }
 
-    public override void Drop(ServiceGroup group) => _groups.Add(group);
+    public override void Replace(ServiceGroup group) => _groups.Add(group);
 
     public override CatalogRows Commit()
     {
