@@ -28,7 +28,7 @@ public sealed class DnsState(Func<StateRoot> root, Func<bool> knowsLeader)
     /// <summary>False after the start until a leader is known and the log is applied. The age of the state is unknown until then.</summary>
     public Func<bool> HasHadLeader { get; init; } = static () => true;
 
-    /// <summary>True while the server has released its state to load a snapshot. <see cref="Root"/> would block.</summary>
+    /// <summary>True while the server has released its state to load a snapshot. <see cref="Root"/> would throw.</summary>
     public Func<bool> IsLoading { get; init; } = static () => false;
 
     /// <summary>Returns a task that completes when that next begins. Caches must then let go of the state.</summary>

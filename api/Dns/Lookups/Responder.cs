@@ -9,6 +9,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Core.Views;
+using Praetor.Runtime.Consensus;
 
 namespace Praetor.Api.Dns.Lookups;
 
@@ -130,6 +131,7 @@ public sealed class Responder
         _scope?.WantedToken = null;
         try
         {
+            using NoStateWait noWait = NoStateWait.Begin();
             lock (_gate)
             {
                 if (!_keepsState)
@@ -141,7 +143,8 @@ public sealed class Responder
         catch (Exception fault)
 #pragma warning restore CA1031
         {
-            DnsLog.AnswerFailed(_backend.Logger, fault);
+            if (fault is not Runtime.NoLeaderException)
+                DnsLog.AnswerFailed(_backend.Logger, fault);
             _reply.Fail(ResponseCode.ServerFailure);
         }
         if (WantedToken is not null)

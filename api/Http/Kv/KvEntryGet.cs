@@ -68,7 +68,7 @@ internal static class KvEntryGet
                 case RecordRead.OnDisk:
                     return ReadAndSendAsync(body, root, options);
             }
-            root = request.Services.Runtime.Root;
+            root = request.Services.Runtime.RootAtOnce;
         }
         throw new InvalidDataException("A record that the newest state refers to is missing.");
     }
@@ -83,7 +83,7 @@ internal static class KvEntryGet
             await body.SendAsync(value).ConfigureAwait(false);
             return;
         }
-        StateRoot newer = request.Services.Runtime.Root;
+        StateRoot newer = request.Services.Runtime.RootAtOnce;
         if (ReferenceEquals(newer, root))
             throw new InvalidDataException("A record that the newest state refers to is missing.");
         await AnswerAsync(request, options, newer).ConfigureAwait(false);

@@ -41,7 +41,7 @@ internal static class KvListGet
             if (await TryWriteAsync(request, read, page, visible, root, body, mayRestart).ConfigureAwait(false))
                 return;
             body.Restart();
-            root = request.Services.Runtime.Root;
+            root = request.Services.Runtime.RootAtOnce;
         }
     }
 
@@ -107,7 +107,7 @@ internal static class KvListGet
     /// <summary>The entry as it is now; nothing if it was deleted.</summary>
     private static async ValueTask WriteNewestAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key)
     {
-        while (request.Services.Runtime.Root.Kv.TryGet(key.Span, out KvEntry? entry)
+        while (request.Services.Runtime.RootAtOnce.Kv.TryGet(key.Span, out KvEntry? entry)
             && await WriteAsync(request, body, key, entry).ConfigureAwait(false) == Written.Gone)
         {
             // Replaced again between the look and the read: the next look has a newer root.

@@ -142,6 +142,7 @@ internal static class KvPastGet
 
         if (now is not null)
             await WriteVersionAsync(request, body, key, now, now.Writer).ConfigureAwait(false);
+        request.Services.Runtime.ThrowIfLoading();
         body.Json.EndArray();
         await body.EndAsync().ConfigureAwait(false);
     }

@@ -106,6 +106,11 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
 
     private bool IsMine(byte[] key) => isPrefix ? key.AsSpan().StartsWith(name) : key.AsSpan().SequenceEqual(name);
 
-    private static async ValueTask<byte[]?> ValueOfAsync(ApiRequest request, KvEntry entry) =>
-        entry.HeldValue ?? await request.Services.Runtime.Heap.ReadAsync(entry.Version, default).ConfigureAwait(false);
+    private static async ValueTask<byte[]?> ValueOfAsync(ApiRequest request, KvEntry entry)
+    {
+        byte[]? value = entry.HeldValue ?? await request.Services.Runtime.Heap.ReadAsync(entry.Version, default).ConfigureAwait(false);
+        if (value is null)
+            request.Services.Runtime.ThrowIfLoading();
+        return value;
+    }
 }

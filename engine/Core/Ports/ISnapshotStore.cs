@@ -53,6 +53,11 @@ public interface ISnapshotStore
     /// cannot replace it.
     /// </summary>
     bool TrySetAsideLatest(long firstLogIndex) => false;
+
+    /// <summary>May remove an older snapshot, if a log that begins at this index does not reach back to it. Any thread.</summary>
+    void RemoveUnreached(long firstLogIndex)
+    {
+    }
 }
 
 /// <summary>Compression of a stream, as used in snapshot files. Closing the results does not close the given streams.</summary>

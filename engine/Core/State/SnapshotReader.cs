@@ -69,11 +69,7 @@ internal static class SnapshotReader
     /// <exception cref="EndOfStreamException">The snapshot is truncated.</exception>
     internal static ReadOnlySpan<byte> ReadRecord(Stream input, scoped ref byte[] buffer)
     {
-        Span<byte> prefix = stackalloc byte[4];
-        input.ReadExactly(prefix);
-        int length = BinaryPrimitives.ReadInt32LittleEndian(prefix);
-        if (length is < 1 or > MaxRecordBytes)
-            throw new InvalidDataException($"snapshot record of {length} bytes");
+        int length = ReadLength(input);
         if (length > buffer.Length)
         {
             ArrayPool<byte>.Shared.Return(buffer);
@@ -82,6 +78,25 @@ internal static class SnapshotReader
 
         input.ReadExactly(buffer, 0, length);
         return buffer.AsSpan(0, length);
+    }
+
+    /// <inheritdoc cref="StateMachine.MeasureValues"/>
+    public static long MeasureValues(Stream input, out int longestRecord)
+    {
+        byte[] buffer = new byte[64 * 1024];
+        long values = 0;
+        for (longestRecord = 0; ;)
+        {
+            int length = ReadLength(input);
+            Span<byte> start = buffer.AsSpan(0, Math.Min(length, buffer.Length));
+            input.ReadExactly(start);
+            if (IsEnd(start))
+                return values;
+            values += length - (Kv.KvSnapshot.HeadLengthOf(start) ?? length);
+            longestRecord = Math.Max(longestRecord, length);
+            for (int left = length - start.Length; left > 0; left -= buffer.Length)
+                input.ReadExactly(buffer, 0, Math.Min(left, buffer.Length));
+        }
     }
 
     /// <summary>True for the end marker.</summary>
@@ -94,6 +109,14 @@ internal static class SnapshotReader
         if ((SnapshotTag)reader.Byte() != SnapshotTag.Header || reader.UInt() != SnapshotWriter.FormatVersion)
             throw new InvalidDataException("not a snapshot of a known format");
         return new SnapshotHeader(reader.Int(), reader.AtEnd ? 0 : reader.Int(), reader.AtEnd ? "" : reader.Text());
+    }
+
+    private static int ReadLength(Stream input)
+    {
+        Span<byte> prefix = stackalloc byte[4];
+        input.ReadExactly(prefix);
+        int length = BinaryPrimitives.ReadInt32LittleEndian(prefix);
+        return length is < 1 or > MaxRecordBytes ? throw new InvalidDataException($"snapshot record of {length} bytes") : length;
     }
 
     /// <summary>Reads the next record that is not one of the services and checks that a server copies without decoding them.</summary>

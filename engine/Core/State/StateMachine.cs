@@ -76,6 +76,9 @@ public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
     /// <summary>The same, and writes the records without the values of keys to a stream that may slow the work down.</summary>
     public static long MeasureSnapshot(StateRoot root, Stream records) => SnapshotWriter.Write(root, heap: null, records);
 
+    /// <summary>Returns about how many bytes of a snapshot are values of keys. It needs no memory for long records.</summary>
+    public static long MeasureValues(Stream input, out int longestRecord) => SnapshotReader.MeasureValues(input, out longestRecord);
+
     /// <summary>Returns the state with one more key, to be written as an archive. <see cref="Root"/> stays as it is.</summary>
     public StateRoot WithKey(byte[] key, ReadOnlySpan<byte> value, long index)
     {

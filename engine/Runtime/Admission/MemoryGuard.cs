@@ -47,8 +47,10 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     private long _seenBytes;
 
     /// <summary>True if the state of a snapshot certainly fits beside all that the heap holds. A quarter stays free.</summary>
-    public static bool FitsSecondState(long snapshotBytes, long usedBytes, long limitBytes) =>
-        usedBytes + (snapshotBytes * MostBytesPerStoredByte) < limitBytes / 4 * 3;
+    /// <remarks>The record heap keeps the values of keys in at most a quarter of the memory. The load buffers one record.</remarks>
+    public static bool FitsSecondState(long snapshotBytes, long usedBytes, long limitBytes, long valueBytes = 0, int longestRecord = 0) =>
+        usedBytes + ((snapshotBytes - valueBytes) * MostBytesPerStoredByte) + Math.Min(2 * valueBytes, limitBytes / 4)
+            + (4L * longestRecord) < limitBytes / 4 * 3;
 
     /// <summary>False if no write can lack memory. Called for every write.</summary>
     public bool MayBeShort(int commandBytes, int percent)

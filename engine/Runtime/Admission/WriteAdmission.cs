@@ -37,7 +37,8 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
     internal bool FitsAnyBatch(StateRoot root) => limits().MemoryPercent == 0 || _memory.FitsAnyDelete(root);
 
     /// <inheritdoc cref="MemoryGuard.FitsSecondState"/>
-    internal bool FitsSecondState(long snapshotBytes) => MemoryGuard.FitsSecondState(snapshotBytes, heap.UsedBytes, heap.LimitBytes);
+    internal bool FitsSecondState(long snapshotBytes, long valueBytes = 0, int longestRecord = 0) =>
+        MemoryGuard.FitsSecondState(snapshotBytes, heap.UsedBytes, heap.LimitBytes, valueBytes, longestRecord);
 
     /// <inheritdoc cref="IManagedHeap.CollectAsync"/>
     internal Task CollectAsync() => heap.CollectAsync();

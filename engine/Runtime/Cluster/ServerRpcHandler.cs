@@ -81,6 +81,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
             _errors?.Add(1);
+            if (method is ServerMethod.Http or ServerMethod.Views && failure is NoLeaderException && server.IsLoading)
+                throw Loading();
             // These are answers for another datacenter, and no faults of this server.
             if (method is ServerMethod.Replicate or ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.CopyKeys or ServerMethod.ReportGateways
                 && failure is NoLeaderException or Core.Acl.PermissionDeniedException)

@@ -113,7 +113,7 @@ internal sealed class ApplyLoop : LoopThread
     private long NowMs => (long)_time.GetElapsedTime(0).TotalMilliseconds;
 
     /// <summary>Old versions of keys, as far back as they are kept. Any thread.</summary>
-    public KvHistory History => new(_history.Roots is { Count: > 0 } roots ? roots : [new KvEpoch(Published.Root, null)]);
+    public KvHistory History => new(_history.Roots is { Count: > 0 } roots ? roots : [new KvEpoch(Published.RootAtOnce, null)]);
 
     /// <summary>Receives an entry that was added to the log, with its proposer. Entries arrive in index order.</summary>
     public void Stage(in LogEntry entry, Proposal? owner)
@@ -254,7 +254,7 @@ internal sealed class ApplyLoop : LoopThread
         Restoring();
         using (ISnapshotSource source = _snapshots.OpenLatest() ?? throw new InvalidDataException("the snapshot that was just stored is gone"))
         {
-            if (Admission is { } admission && !admission.FitsSecondState(source.Bytes))
+            if (Admission is { } admission && !FitsBeside(source, admission))
             {
                 List<WeakReference> old = Release(source.Meta.Index);
                 Released(source.Bytes);
@@ -272,6 +272,18 @@ internal sealed class ApplyLoop : LoopThread
         Meters?.Restored(ServerMeters.Since(begun));
         Publish(logBytes: 0);
         ReportBatch(entries: 0, bytes: 0);
+    }
+
+    /// <summary>In doubt it reads the snapshot once more, to count its values. An empty state is not worth that.</summary>
+    private bool FitsBeside(ISnapshotSource source, WriteAdmission admission)
+    {
+        if (admission.FitsSecondState(source.Bytes))
+            return true;
+        if (AppliedIndex == 0 || !admission.FitsSecondState(source.Bytes, valueBytes: source.Bytes))
+            return false;
+        using ISnapshotSource? again = _snapshots.OpenForLoading(static (_, _) => { });
+        return again?.Meta.Index == source.Meta.Index
+            && admission.FitsSecondState(source.Bytes, StateMachine.MeasureValues(again.Body, out int longest), longest);
     }
 
     /// <summary>Lets go of all roots and values, and returns what readers may hold. Not inlined, so that no frame keeps it.</summary>

@@ -45,6 +45,9 @@ internal sealed class LogWriter(IRaftLog log, SyncTimes? syncs, Action<long> onP
     /// <summary>Entries of traced writes. Optional; set before the start.</summary>
     public TracedEntries? Traces { get; set; }
 
+    /// <summary>Called with the first index of the log, after old entries were deleted. Set before the start.</summary>
+    public Action<long>? Compacted { get; set; }
+
     /// <summary>Called when old entries could not be deleted. Set before the start.</summary>
     public Action<IOException>? CompactionFailed { get; set; }
 
@@ -73,6 +76,7 @@ internal sealed class LogWriter(IRaftLog log, SyncTimes? syncs, Action<long> onP
         try
         {
             log.CompactPrefix(throughIndex);
+            Compacted?.Invoke(log.FirstIndex);
         }
         catch (IOException cause)
         {

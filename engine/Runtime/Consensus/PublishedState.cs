@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Mesh;
 
@@ -24,7 +25,12 @@ internal sealed class PublishedState(StateRoot first)
     /// <see cref="Loaded"/> first, so few threads get that far.
     /// </summary>
     /// <exception cref="ServerStoppedException">The snapshot could not be loaded.</exception>
+    /// <exception cref="NoLeaderException">It is released, and this is an event loop or inside <see cref="NoStateWait"/>.</exception>
     public StateRoot Root => Loaded ?? WaitForRoot();
+
+    /// <summary>The newest root, for a reader that holds an older one. It must not wait for the load, which waits for it.</summary>
+    /// <exception cref="NoLeaderException">The root is released.</exception>
+    public StateRoot RootAtOnce => Loaded ?? throw new NoLeaderException();
 
     /// <summary>The last applied index. It never blocks, and never goes back.</summary>
     public long Index => (Loaded ?? _remains).Index;
@@ -38,7 +44,7 @@ internal sealed class PublishedState(StateRoot first)
         bool wasReleased = _root is null;
         Volatile.Write(ref _root, root);
         if (wasReleased)
-            _loaded.SetResult();
+            _loaded.TrySetResult();
     }
 
     /// <summary>Lets go of the root until the next one is published.</summary>
@@ -55,9 +61,32 @@ internal sealed class PublishedState(StateRoot first)
     [MethodImpl(MethodImplOptions.NoInlining)]
     private StateRoot WaitForRoot()
     {
+        if (EventLoop.Current is not null || NoStateWait.IsActive)
+            return RootAtOnce;
         StateRoot? root;
         while ((root = Loaded) is null)
             _loaded.Task.GetAwaiter().GetResult();
         return root;
     }
+}
+
+/// <summary>Until it is disposed, this thread gets a <see cref="NoLeaderException"/> where it would wait for a released state.</summary>
+public readonly ref struct NoStateWait : IDisposable
+{
+    [ThreadStatic]
+    private static bool s_isActive;
+
+    internal static bool IsActive => s_isActive;
+
+    /// <summary>Begins such a section. They do not nest.</summary>
+    public static NoStateWait Begin()
+    {
+        s_isActive = true;
+        return default;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => End();
+
+    private static void End() => s_isActive = false;
 }

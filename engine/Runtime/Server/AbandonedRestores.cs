@@ -1,9 +1,9 @@
 using Praetor.Core;
-using Praetor.Core.Consensus;
 using Praetor.Core.Doctor;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Restore;
+using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Uploads;
 
 namespace Praetor.Runtime.Server;
@@ -107,8 +107,8 @@ internal sealed class AbandonedRestores : IDisposable
                 return;
             if (sender == _ownId && staged.Id != _ended)
                 _abort = AbortOwnAsync(staged.Id);
-            else if (still >= s_patience || (still >= Silence && !IsHeard(sender)))
-                _abort = _server.Writes.TryProposeAsLeaderAsync(new AbandonRestore(staged.Id).Encode()).AsTask();
+            else if (still >= Silence)
+                _abort = AbortStillAsync(staged.Id, sender, isOverdue: still >= s_patience);
             else
                 return;
             _abort.Detach("abandoned restore");
@@ -127,16 +127,26 @@ internal sealed class AbandonedRestores : IDisposable
         return TimeSpan.Zero;
     }
 
-    /// <summary>An unknown sender may be any other server.</summary>
-    private bool IsHeard(string? sender)
+    /// <summary>Aborts a restore without new parts, unless its sender answers this leader's heartbeats.</summary>
+    private async Task AbortStillAsync(string id, string? sender, bool isOverdue)
     {
-        foreach (ServerMember other in _server.Status.Servers)
-        {
-            if ((sender is null || other.Id == sender) && _server.HasHeardFrom(other.Id, Silence))
-                return true;
-        }
+        if (isOverdue || !await IsHeardAsync(sender).ConfigureAwait(false))
+            await _server.Writes.TryProposeAsLeaderAsync(new AbandonRestore(id).Encode()).ConfigureAwait(false);
+    }
 
-        return false;
+    /// <summary>An unknown sender may be any other server.</summary>
+    private async Task<bool> IsHeardAsync(string? sender)
+    {
+        try
+        {
+            RaftConfiguration known = await _server.ConfigurationAsync(isStale: true, default).ConfigureAwait(false);
+            return known.Servers.Any(
+                other => other.Server.Id != _ownId && (sender is null || other.Server.Id == sender) && other.SinceContact < Silence);
+        }
+        catch (ServerStoppedException)
+        {
+            return true;
+        }
     }
 
     /// <summary>

@@ -84,9 +84,8 @@ internal sealed class ServerReads
     {
         _consensus.ThrowIfStopped();
         // Before its first leader, a server's state is empty, or that of an old snapshot. It must not answer (gossip-raft 8).
-        if (consistency == ReadConsistency.Stale && HasState)
-            return ValueTask.FromResult(_consensus.Root);
-        return MayReadAtOnce(consistency) ? ValueTask.FromResult(_consensus.Root) : ReadConfirmedAsync(consistency, cancellation);
+        bool mayRead = (consistency == ReadConsistency.Stale && HasState) || MayReadAtOnce(consistency);
+        return mayRead && _consensus.Published.Loaded is { } root ? new(root) : ReadConfirmedAsync(consistency, cancellation);
     }
 
     private bool MayReadAtOnce(ReadConsistency consistency) =>

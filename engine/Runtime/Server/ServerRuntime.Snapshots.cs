@@ -25,8 +25,11 @@ public sealed partial class ServerRuntime
     /// <summary>Raised on the thread pool when <see cref="IsLoading"/> begins. Listeners let go of their roots and tables.</summary>
     public event Action? StateReleased;
 
-    /// <summary>The newest published state. Blocks while <see cref="IsLoading"/>.</summary>
+    /// <summary>The newest published state. Blocks while <see cref="IsLoading"/>, but throws on an event loop.</summary>
     public StateRoot Root => _apply.Published.Root;
+
+    /// <inheritdoc cref="PublishedState.RootAtOnce"/>
+    public StateRoot RootAtOnce => _apply.Published.RootAtOnce;
 
     /// <summary>The same without blocking; null while <see cref="IsLoading"/>.</summary>
     public StateRoot? LoadedRoot => _apply.Published.Loaded;
@@ -60,6 +63,10 @@ public sealed partial class ServerRuntime
         if (!await _consensus.WaitUntilAppliedAsync(0, _consensus.Hold(), cancellation).ConfigureAwait(false))
             throw new NoLeaderException();
     }
+
+    /// <summary>For a reader that has missed a value: it was not replaced if the whole state is released.</summary>
+    /// <exception cref="NoLeaderException"><see cref="IsLoading"/>.</exception>
+    public void ThrowIfLoading() => _ = RootAtOnce;
 
     /// <summary>The faults of this server, and on a leader those of its followers.</summary>
     public Task<List<FaultReport>> FaultsAsync() => _raftLoop.InspectAsync(static raft =>
@@ -141,6 +148,9 @@ public sealed partial class ServerRuntime
         // A cluster without writes must try again, too.
         _snapshotCheck.Change(TimeSpan.FromMilliseconds(SnapshotTaker.RetryMs), s_snapshotCheckPeriod);
     }
+
+    /// <summary>Not on the thread of the log, because deleting a large file takes long.</summary>
+    private void OnCompacted(long firstIndex) => Task.Run(() => _stores.Snapshots.RemoveUnreached(firstIndex)).Detach("old snapshot");
 
     private void OnCompactionFailed(IOException cause)
     {

@@ -83,7 +83,8 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _snapshots.OnLoaded(Root, recovered.SnapshotBytes);
         _snapshotCheck = time.CreateTimer(_ => CheckSnapshot(), null, s_snapshotCheckPeriod, s_snapshotCheckPeriod);
         RaftLoop? raftLoop = null;
-        _logWriter = new LogWriter(stores.Log, options.Syncs, write => raftLoop!.Post(RaftEvent.Persisted(raftLoop.NowMs, write)), Fail) { CompactionFailed = OnCompactionFailed };
+        _logWriter = new LogWriter(stores.Log, options.Syncs, write => raftLoop!.Post(RaftEvent.Persisted(raftLoop.NowMs, write)), Fail)
+        { Compacted = OnCompacted, CompactionFailed = OnCompactionFailed };
         long nowMs = (long)time.GetElapsedTime(0).TotalMilliseconds;
         var raft = new Raft(recovered.Start, options.Raft, new Random(options.Seed), nowMs);
         _consensus = new ConsensusView(options, time, _apply, ConsensusPosition.Of(raft), () => _stopped.Task.Exception?.InnerException, _stopping.Token);

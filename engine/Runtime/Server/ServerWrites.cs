@@ -28,7 +28,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     private long _results;
 
     /// <summary>Grows with each write of this server that gets a result, here or at the leader.</summary>
-    public long Mark => consensus.Root.Index + Volatile.Read(ref _results);
+    public long Mark => consensus.Published.Index + Volatile.Read(ref _results);
 
     /// <summary>Switches the history on. While it is off, the writes of this leader wait for the returned task. Optional.</summary>
     public Func<Task>? StartHistory { get; set; }

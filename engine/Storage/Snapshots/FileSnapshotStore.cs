@@ -5,12 +5,12 @@ using Praetor.Core.Ports;
 namespace Praetor.Storage.Snapshots;
 
 /// <summary>
-/// Snapshots as files <c>&lt;term&gt;-&lt;index&gt;.snapshot</c>; keeps the newest, and the one before if it is small. Each is written
+/// Snapshots as files <c>&lt;term&gt;-&lt;index&gt;.snapshot</c>; keeps the newest, and the one before while it helps. Each is written
 /// under a temporary name and renamed when it is durable, so that an incomplete one is never used.
 /// </summary>
 public sealed class FileSnapshotStore : ISnapshotStore
 {
-    /// <summary>The older snapshot helps only if the log reaches back to it, and between large ones it does not.</summary>
+    /// <summary>An older snapshot above this size goes when the log no longer reaches it, or when a third one is begun.</summary>
     private const long MaxOlderBytes = 4 << 20;
 
     private const string Extension = ".snapshot";
@@ -29,7 +29,11 @@ public sealed class FileSnapshotStore : ISnapshotStore
     }
 
     /// <inheritdoc/>
-    public ISnapshotSink Create(SnapshotMeta meta) => new SnapshotFileWriter(this, PathOf(meta), meta, _compression);
+    public ISnapshotSink Create(SnapshotMeta meta)
+    {
+        RemoveUnreached(long.MaxValue);
+        return new SnapshotFileWriter(this, PathOf(meta), meta, _compression);
+    }
 
     /// <inheritdoc/>
     public ISnapshotSource? OpenLatest() => Newest() is { } path ? SnapshotFileReader.Open(path, _compression) : null;
@@ -48,13 +52,28 @@ public sealed class FileSnapshotStore : ISnapshotStore
         return true;
     }
 
+    /// <inheritdoc/>
+    public void RemoveUnreached(long firstLogIndex)
+    {
+        try
+        {
+            foreach (string old in Paths().Skip(1))
+            {
+                if (IndexOf(old) + 1 < firstLogIndex && new FileInfo(old) is { Exists: true, Length: > MaxOlderBytes })
+                    Remove(old);
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            StorageLog.SnapshotNotRemoved(_logger, _directory, failure.Message);
+        }
+    }
+
     /// <summary>Renames a finished file and makes it the newest snapshot.</summary>
     internal void Adopt(string temporary, string path)
     {
         DurableFile.Rename(temporary, path);
-        string[] paths = [.. Paths()];
-        bool keepsOlder = paths.Length > 1 && new FileInfo(paths[1]) is { Exists: true, Length: <= MaxOlderBytes };
-        foreach (string old in paths.Skip(keepsOlder ? 2 : 1))
+        foreach (string old in Paths().Skip(2))
             Remove(old);
     }
 

@@ -12,6 +12,7 @@ using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Changes;
 using Praetor.Runtime.Server;
 using Praetor.Storage.Heap;
@@ -43,6 +44,9 @@ public sealed record TestServerOptions
 
     /// <summary>How long old versions stay.</summary>
     public HistoryOptions History { get; init; } = new();
+
+    /// <summary>Watches the memory. Optional.</summary>
+    public WriteAdmission? Admission { get; init; }
 
     /// <summary>Maps the routes of the room under test, beside those of KV and status.</summary>
     public Action<RouteTable, ApiServices> Map { get; init; } = static (_, _) => { };
@@ -98,6 +102,7 @@ public sealed class TestServer : IAsyncDisposable
             Bootstrap = options.HasLeader,
             RpcHoldTime = options.HasLeader ? TimeSpan.FromSeconds(7) : TimeSpan.Zero,
             History = options.History,
+            Admission = options.Admission,
         };
         ServerRuntime runtime = ServerRuntime.Start(serverOptions, stores, options.Time, NullLogger.Instance);
         if (options.HasLeader)

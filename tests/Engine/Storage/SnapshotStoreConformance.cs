@@ -88,15 +88,24 @@ public sealed class FileSnapshotStoreTests : SnapshotStoreConformance, IDisposab
         Assert.Equal(50, source.Meta.Index);
     }
 
-    [Fact]
-    public void A_large_snapshot_is_not_kept_beside_a_newer_one()
+    [Theory]
+    [InlineData(11, 2)]
+    [InlineData(12, 1)]
+    public void A_large_older_snapshot_is_kept_while_the_log_reaches_it(long firstLogIndex, int files)
     {
-        byte[] body = new byte[5 << 20];
-        new Random(1).NextBytes(body);
-        Save(Store, 10, body);
-        Save(Store, 20, [1, 2, 3]);
+        SaveLargeAndSmall();
+        Store.RemoveUnreached(firstLogIndex);
         using ISnapshotSource source = Store.OpenLatest()!;
-        Assert.Equal((1, 20, 3), (Files().Length, source.Meta.Index, source.Bytes));
+        Assert.Equal((files, 20, 3), (Files().Length, source.Meta.Index, source.Bytes));
+    }
+
+    [Fact]
+    public void A_large_older_snapshot_goes_when_a_third_is_begun()
+    {
+        SaveLargeAndSmall();
+        string newest = Files()[1];
+        Store.Create(new SnapshotMeta(30, 1, [])).Dispose();
+        Assert.Equal([newest], Files());
     }
 
     [Fact]
@@ -141,6 +150,14 @@ public sealed class FileSnapshotStoreTests : SnapshotStoreConformance, IDisposab
             File.WriteAllBytes(path, whole[..length]);
             Assert.Contains(path, Assert.Throws<InvalidDataException>(() => Store.OpenLatest()).Message, StringComparison.Ordinal);
         }
+    }
+
+    private void SaveLargeAndSmall()
+    {
+        byte[] body = new byte[5 << 20];
+        new Random(1).NextBytes(body);
+        Save(Store, 10, body);
+        Save(Store, 20, [1, 2, 3]);
     }
 
     private sealed class NoRoom : IStreamCompression

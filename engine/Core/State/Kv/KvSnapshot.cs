@@ -69,6 +69,24 @@ internal sealed class KvSnapshot : ISnapshotTable
         Writer = isSigned ? Writer.Read(ref from, state) : default,
     };
 
+    /// <summary>The length of a key's record up to its writer and value; null if these first bytes of a record do not tell.</summary>
+    internal static int? HeadLengthOf(ReadOnlySpan<byte> start)
+    {
+        var from = new FieldReader(start);
+        if ((SnapshotTag)from.Byte() is not (SnapshotTag.KvEntry or SnapshotTag.KvSignedEntry))
+            return null;
+        try
+        {
+            from.Bytes();
+            ReadFields(ref from, null!, isSigned: false);
+            return start.Length - from.TakeRest().Length;
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }
+
     private static void RestoreEntry(ref FieldReader from, StateBatch state, bool isSigned)
     {
         byte[] key = from.Bytes().ToArray();

@@ -94,12 +94,56 @@ public sealed class EndedRestoreTests : IAsyncLifetime
     {
         await using var cluster = new SteeredCluster();
         await DeposeAsync(cluster, cluster.Old);
+        await cluster.SkipAsync(1, (int)AbandonedRestores.Silence.TotalMilliseconds);
         var time = new ManualTime();
         using var duty = new AbandonedRestores(cluster.Next, time);
 
         time.Advance(AbandonedRestores.Silence);
 
         await AgentHarness.UntilAsync(() => cluster.Next.Root.Staged is null, "the restore stays");
+    }
+
+    [Fact]
+    public async Task The_leader_waits_for_a_slow_follower_that_answers_its_heartbeats()
+    {
+        await using var cluster = new SteeredCluster();
+        await cluster.StartAsync();
+        // What was heard during the election is old now.
+        await cluster.SkipAsync(0, 2 * (int)AbandonedRestores.Silence.TotalMilliseconds);
+        await using StagedArchive staged = await StageAsync(cluster.Next);
+        while ((await cluster.Old.ConfigurationAsync(isStale: true, default)).Servers[1].SinceContact >= AbandonedRestores.Silence)
+            await Task.Yield();
+        var time = new ManualTime();
+        using var duty = new AbandonedRestores(cluster.Old, time);
+
+        for (int look = 0; look < 10; look++)
+        {
+            time.Advance(AbandonedRestores.Silence);
+            await cluster.SkipAsync(0, 0);
+        }
+
+        Assert.True((await cluster.Next.ProposeAsync(staged.Commit.Encode(), default)).IsApplied);
+    }
+
+    [Fact]
+    public async Task The_leader_aborts_the_restore_of_a_follower_that_has_died()
+    {
+        await using var cluster = new SteeredCluster();
+        await cluster.StartAsync();
+        await StageAsync(cluster.Next);
+        await cluster.Next.DisposeAsync();
+        var time = new ManualTime();
+        long begun = time.GetTimestamp();
+        using var duty = new AbandonedRestores(cluster.Old, time);
+
+        // Its last answer may still be under way.
+        await AgentHarness.UntilAsync(() =>
+        {
+            _ = cluster.SkipAsync(0, (int)AbandonedRestores.Silence.TotalMilliseconds);
+            // Short of the ten minutes after which any restore ends.
+            time.Advance(TimeSpan.FromSeconds(time.GetElapsedTime(begun).TotalMinutes < 9 ? 1 : 0));
+            return cluster.Old.Root.Staged is null;
+        }, "the restore stays");
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Praetor.Core.Consensus;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime.Consensus;
@@ -19,6 +20,7 @@ public sealed class DamagedSnapshotTests : IDisposable
     private readonly TemporaryDirectory _snapshots = new();
     private readonly RecordedLog _log = new();
     private MemoryLog _entries = new();
+    private RaftOptions _raft = new() { TrailingBytes = 64 << 20 };
 
     public void Dispose()
     {
@@ -61,22 +63,50 @@ public sealed class DamagedSnapshotTests : IDisposable
         Assert.Contains("are missing, with all writes after", (await Assert.ThrowsAsync<InvalidDataException>(StartAsync)).Message);
     }
 
-    /// <summary>Returns the snapshot files, the newest first.</summary>
-    private async Task<string[]> FillAsync()
+    [Fact]
+    public async Task A_large_damaged_snapshot_is_replaced_by_the_older_one()
     {
+        string newest = (await FillAsync(valueBytes: 700_000))[0];
+        File.WriteAllBytes(newest, File.ReadAllBytes(newest)[..^3]);
+        // Otherwise the log alone would do.
+        _entries.CompactPrefix(2);
+
+        await using ServerRuntime server = await StartAsync();
+
+        Assert.Equal(25, server.Root.Kv.Count);
+    }
+
+    [Fact]
+    public async Task A_large_older_snapshot_is_removed_when_the_log_is_cut_behind_it()
+    {
+        _raft = _raft with { TrailingEntries = 0 };
+
+        await FillAsync(valueBytes: 700_000);
+
+        await Agent.AgentHarness.UntilAsync(() => Directory.GetFiles(_snapshots.Path).Length == 1, "the older snapshot stays");
+    }
+
+    /// <summary>Returns the snapshot files, the newest first.</summary>
+    private async Task<string[]> FillAsync(int valueBytes = 1)
+    {
+        byte[] value = new byte[valueBytes];
+        var random = new Random(1);
         foreach (int[] keys in Enumerable.Range(0, 25).Chunk(10))
         {
             _log.Clear();
             await using ServerRuntime server = await StartAsync();
             foreach (int key in keys)
             {
-                CommandBuffer command = new SetKey(Encoding.UTF8.GetBytes($"k{key}"), 0, null).Encode(1);
-                command.Write("v"u8);
+                CommandBuffer command = new SetKey(Encoding.UTF8.GetBytes($"k{key}"), 0, null).Encode(valueBytes);
+                random.NextBytes(value);
+                command.Write(value);
                 await server.ProposeAsync(command, CancellationToken.None);
             }
 
             if (keys.Length == 10)
                 await _log.UntilAsync("snapshot complete");
+            if (keys.Length == 10 && _raft.TrailingEntries == 0)
+                await Agent.AgentHarness.UntilAsync(() => _entries.FirstIndex > server.Status.LastSnapshotIndex, "the log is not cut");
         }
 
         return [.. Directory.GetFiles(_snapshots.Path).OrderDescending(StringComparer.Ordinal)];
@@ -86,7 +116,8 @@ public sealed class DamagedSnapshotTests : IDisposable
     {
         var options = new ServerOptions { ServerId = "s1", RpcAddress = "a:1", Bootstrap = true, Snapshots = new SnapshotOptions(10, 0) };
         var snapshots = new FileSnapshotStore(_snapshots.Path, new Lz4StreamCompression(), _log);
-        var server = ServerRuntime.Start(options, new ServerStores(_entries, new MemoryRecordHeap(), snapshots), TimeProvider.System, _log);
+        var stores = new ServerStores(_entries, new MemoryRecordHeap(), snapshots);
+        var server = ServerRuntime.Start(options with { Raft = _raft }, stores, TimeProvider.System, _log);
         Assert.True(await server.WaitForLeaderAsync(TimeSpan.FromMinutes(1), CancellationToken.None));
         return server;
     }

@@ -14,6 +14,7 @@ using Praetor.Storage.Snapshots;
 using Praetor.Tests.Agent;
 using Praetor.Tests.State;
 using Praetor.Tests.Support;
+using PublishedState = Praetor.Runtime.Consensus.PublishedState;
 using SnapshotHeader = Praetor.Runtime.Consensus.SnapshotHeader;
 
 namespace Praetor.Tests.Runtime.Disks;
@@ -63,6 +64,37 @@ public sealed class ReleasedStateTests : IAsyncDisposable
         await SendAsync("b");
         await FinishSecondAsync();
         Assert.False(_memory.Collecting.Task.IsCompleted);
+    }
+
+    [Theory]
+    [InlineData(1, 500_000, false)]
+    [InlineData(500, 1000, false)]
+    [InlineData(100_000, 400_000, true)]
+    public async Task Values_count_far_less_than_keys_for_the_room_that_a_state_needs(int keyBytes, int valueBytes, bool isReleased)
+    {
+        await LoadFirstAsync();
+        for (int i = 0; i < 40; i++)
+            _leader.Put(i + new string('k', keyBytes), new string('v', valueBytes));
+        _memory.UsedBytes = valueBytes > 1000 ? 20 << 20 : 74 << 20;
+        Hold();
+
+        await SendAsync("b");
+
+        await AgentHarness.UntilAsync(() => _follower.IsLoading || _follower.AppliedIndex == _leader.Root.Index, "nothing is loaded");
+        Assert.Equal(isReleased, _follower.IsLoading);
+        _memory.Held = null;
+    }
+
+    [Fact]
+    public void A_root_may_be_published_after_another_loop_has_died()
+    {
+        var published = new PublishedState(StateRoot.Empty);
+        published.Release();
+        published.Fail(new IOException("disk"));
+
+        published.Publish(StateRoot.Empty);
+
+        Assert.Same(StateRoot.Empty, published.Root);
     }
 
     [Fact]
