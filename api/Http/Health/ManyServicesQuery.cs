@@ -10,7 +10,8 @@ namespace Praetor.Api.Http.Health;
 /// health/services: the instances of the named services, or of all, in one list (http-agent 6.1). With names, only a change of these services
 /// wakes a waiting request.
 /// </summary>
-internal sealed class ManyServicesQuery(IReadOnlyList<string> names, InstanceForm form, InstanceSelection selection, string shareKey) : CatalogList
+internal sealed class ManyServicesQuery(IReadOnlyList<string> names, InstanceForm form, InstanceSelection selection,
+    string shareKey) : CatalogList
 {
     /// <summary>A waiting request watches one topic for each name.</summary>
     public const int MaxNames = 256;

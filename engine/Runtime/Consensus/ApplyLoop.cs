@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using Praetor.Core;
 using Praetor.Core.Consensus;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
@@ -69,7 +68,7 @@ internal sealed class ApplyLoop : LoopThread
         _onApplied = onApplied;
         _onChanged = onChanged;
         _onCommand = OnCommand;
-        _rows = new RowUpkeep(state, time, () => Admission?.CollectAsync().Detach("collection of rows"));
+        _rows = new RowUpkeep(state, new ProcessHeap(), time);
         Published = new PublishedState(state.Root.ForReaders());
         _queue = new ApplyQueue<Proposal>(AppliedIndex);
         _history.Add(new KvEpoch(state.Root, null), AppliedIndex, [], NowMs);

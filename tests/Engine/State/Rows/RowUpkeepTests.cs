@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Consensus;
 using Praetor.Tests.Support;
 using static Praetor.Tests.State.StateHarness;
@@ -14,7 +15,7 @@ public class RowUpkeepTests
         var state = new StateHarness(WatchedRowHeap.Settings(cacheBytes: 0, opened => heap = opened));
         FillAndDelete(state);
         long before = heap.MemoryBytes;
-        var upkeep = new RowUpkeep(state.Machine, new ManualTime(), GC.Collect);
+        var upkeep = new RowUpkeep(state.Machine, new Memory(GC.Collect), new ManualTime());
         for (int steps = 0; upkeep.IsDue; steps++)
         {
             Assert.InRange(steps, 0, 20);
@@ -31,7 +32,7 @@ public class RowUpkeepTests
         object? held = null;
         FillAndDelete(state, () => held = state.Root);
         (var time, int collections) = (new ManualTime(), 0);
-        var upkeep = new RowUpkeep(state.Machine, time, () => collections++);
+        var upkeep = new RowUpkeep(state.Machine, new Memory(() => collections++), time);
         for (int second = 0; second < 60; second++)
         {
             upkeep.Step();
@@ -42,6 +43,24 @@ public class RowUpkeepTests
         GC.KeepAlive(held);
     }
 
+    [Fact]
+    public void A_large_catalog_is_collected_when_the_heap_has_grown_by_a_fifth()
+    {
+        var state = new StateHarness();
+        state.Register(Node("n") with { Service = Service("web") });
+        var collectedAt = new List<long>();
+        Memory memory = null!;
+        memory = new Memory(() => collectedAt.Add(memory.UsedBytes >> 20));
+        var upkeep = new RowUpkeep(state.Machine, memory, new ManualTime()) { ManyInstances = 1 };
+        for (long megabytes = 1000; megabytes < 1400; megabytes += 10)
+        {
+            memory.UsedBytes = megabytes << 20;
+            upkeep.Step();
+        }
+
+        Assert.Equal([1210], collectedAt);
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void FillAndDelete(StateHarness state, Action? beforeDelete = null)
     {
@@ -49,5 +68,18 @@ public class RowUpkeepTests
             state.Register(Node("n") with { Checks = [Check($"c{i}", "passing") with { Output = new string('o', 4000) }] });
         beforeDelete?.Invoke();
         state.Deregister("n");
+    }
+
+    private sealed class Memory(Action collect) : IManagedHeap
+    {
+        public long LimitBytes => long.MaxValue;
+
+        public long UsedBytes { get; set; }
+
+        public Task<long> CollectAsync()
+        {
+            collect();
+            return Task.FromResult(UsedBytes);
+        }
     }
 }
