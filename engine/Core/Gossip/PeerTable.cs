@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using Praetor.Core.Codec;
 
 namespace Praetor.Core.Gossip;
 
@@ -9,7 +10,7 @@ namespace Praetor.Core.Gossip;
 /// </summary>
 internal class PeerTable
 {
-    private readonly Dictionary<byte[], Peer> _byName = new(NameComparer.Instance);
+    private readonly Dictionary<byte[], Peer> _byName = new(BytesComparer.Instance);
     private readonly Dictionary<byte[], Peer>.AlternateLookup<ReadOnlySpan<byte>> _byBytes;
     private readonly Dictionary<string, Peer> _byId = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<Peer> _all = [];
@@ -125,25 +126,5 @@ internal class PeerTable
     {
         if (_byId.GetValueOrDefault(peer.Id) == peer)
             _byId.Remove(peer.Id);
-    }
-
-    internal sealed class NameComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
-    {
-        public static readonly NameComparer Instance = new();
-
-        public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
-
-        public int GetHashCode(byte[] obj) => GetHashCode(obj.AsSpan());
-
-        public bool Equals(ReadOnlySpan<byte> alternate, byte[] other) => alternate.SequenceEqual(other);
-
-        public int GetHashCode(ReadOnlySpan<byte> alternate)
-        {
-            var hash = default(HashCode);
-            hash.AddBytes(alternate);
-            return hash.ToHashCode();
-        }
-
-        public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
     }
 }

@@ -154,7 +154,7 @@ public static class PoolExchange
             throw new InvalidDataException("a state of more members than a pool may have");
         var peers = new PeerState[count];
         // Refuse duplicate members: honest senders never produce them, and each would cost as much as a real change.
-        var names = new HashSet<byte[]>(count, PeerTable.NameComparer.Instance);
+        var names = new HashSet<byte[]>(count, BytesComparer.Instance);
         for (int i = 0; i < peers.Length; i++)
         {
             peers[i] = ReadPeer(ref reader, known);

@@ -28,7 +28,12 @@ public sealed class OrderedIndex<T>
     public OrderedIndexBatch<T> Begin() => new(this);
 
     /// <summary>Finds a key. O(log n), no allocation.</summary>
-    public bool TryGet(ReadOnlySpan<byte> key, [MaybeNullWhen(false)] out T value) => TryGet(Root, key, out value);
+    public bool TryGet(ReadOnlySpan<byte> key, [MaybeNullWhen(false)] out T value)
+    {
+        TreeNode<T>? leaf = Find(Root, key, out int at);
+        value = leaf is null ? default : leaf.Items[at];
+        return leaf is not null;
+    }
 
     /// <summary>
     /// Returns the entries whose key starts with <paramref name="prefix"/>, in byte order. An empty prefix returns all entries.
@@ -39,19 +44,13 @@ public sealed class OrderedIndex<T>
     public OrderedIndexScan<T> ScanFrom(byte[] prefix, byte[] from) =>
         new(Root, prefix, from.AsSpan().SequenceCompareTo(prefix) > 0 ? from : prefix);
 
-    internal static bool TryGet(TreeNode node, ReadOnlySpan<byte> key, [MaybeNullWhen(false)] out T value)
+    /// <summary>Returns the leaf that has a key, and the position in it; null if there is none.</summary>
+    internal static TreeNode<T>? Find(TreeNode node, ReadOnlySpan<byte> key, out int at)
     {
         while (node is Branch branch)
             node = branch.Items[branch.ChildFor(key)];
         var leaf = (TreeNode<T>)node;
-        int at = leaf.Keys.LowerBound(key);
-        if (at < leaf.Count && leaf.Keys[at].SequenceEqual(key))
-        {
-            value = leaf.Items[at];
-            return true;
-        }
-
-        value = default;
-        return false;
+        at = leaf.Keys.LowerBound(key);
+        return at < leaf.Count && leaf.Keys[at].SequenceEqual(key) ? leaf : null;
     }
 }

@@ -14,6 +14,10 @@ public sealed class OrderedIndexBatch<T>
     private TreeNode _root;
     private int _count;
 
+    // The place of the key that was last found or written. A command asks for the same key several times.
+    private TreeNode<T>? _lastLeaf;
+    private int _lastAt;
+
     internal OrderedIndexBatch(OrderedIndex<T> index)
     {
         _base = index;
@@ -25,7 +29,22 @@ public sealed class OrderedIndexBatch<T>
     public int Count => _count;
 
     /// <summary>Finds a key, including writes of this batch.</summary>
-    public bool TryGet(ReadOnlySpan<byte> key, [MaybeNullWhen(false)] out T value) => OrderedIndex<T>.TryGet(_root, key, out value);
+    public bool TryGet(ReadOnlySpan<byte> key, [MaybeNullWhen(false)] out T value)
+    {
+        if (!IsLast(key))
+        {
+            if (OrderedIndex<T>.Find(_root, key, out int at) is not { } leaf)
+            {
+                value = default;
+                return false;
+            }
+
+            (_lastLeaf, _lastAt) = (leaf, at);
+        }
+
+        value = _lastLeaf!.Items[_lastAt];
+        return true;
+    }
 
     /// <summary>
     /// Returns the current entries with a prefix. A write invalidates the scan, so collect the keys first and then write. Collected keys
@@ -39,6 +58,12 @@ public sealed class OrderedIndexBatch<T>
     /// <summary>Adds or replaces an entry. The key is copied.</summary>
     public void Set(ReadOnlySpan<byte> key, T value)
     {
+        if (ReferenceEquals(_lastLeaf?.Owner, _owner) && IsLast(key))
+        {
+            _lastLeaf!.Items[_lastAt] = value;
+            return;
+        }
+
         TreeNode left = Put(_root, key, value, out TreeNode? right);
         if (right is null)
         {
@@ -62,6 +87,7 @@ public sealed class OrderedIndexBatch<T>
     public bool RemoveRange(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
     {
         int before = _count;
+        _lastLeaf = null;
         _root = Delete(_root, first, last);
         while (_root is Branch { Count: 1 } single)
             _root = single.Items[0];
@@ -78,6 +104,8 @@ public sealed class OrderedIndexBatch<T>
         _owner = new object();
         return new OrderedIndex<T>(_root, _count);
     }
+
+    private bool IsLast(ReadOnlySpan<byte> key) => _lastLeaf is not null && _lastLeaf.Keys[_lastAt].SequenceEqual(key);
 
     private TreeNode Put(TreeNode node, ReadOnlySpan<byte> key, T value, out TreeNode? right)
     {
@@ -110,6 +138,7 @@ public sealed class OrderedIndexBatch<T>
     {
         right = null;
         int at = leaf.Keys.LowerBound(key);
+        (_lastLeaf, _lastAt) = (leaf, at);
         if (at < leaf.Count && leaf.Keys[at].SequenceEqual(key))
         {
             leaf.Items[at] = value;
@@ -127,7 +156,7 @@ public sealed class OrderedIndexBatch<T>
         if (at <= leaf.Count)
             leaf.Insert(at, key, value);
         else
-            upper.Insert(at - leaf.Count, key, value);
+            (_lastLeaf = upper).Insert(_lastAt = at - leaf.Count, key, value);
         right = upper;
         return leaf;
     }

@@ -93,7 +93,11 @@ internal sealed class LogWriter(IRaftLog log, SyncTimes? syncs, Action<long> onP
             if (write.ResetTo is not null || write.HardState is not null || write.TruncateFrom is not null)
                 AppendBatch();
             if (write.ResetTo is { } index)
+            {
                 log.Reset(index);
+                Compacted?.Invoke(log.FirstIndex);
+            }
+
             if (write.HardState is { } state)
                 log.SaveHardState(state);
             if (write.TruncateFrom is { } from)

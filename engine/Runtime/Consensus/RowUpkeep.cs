@@ -6,8 +6,7 @@ namespace Praetor.Runtime.Consensus;
 
 /// <summary>
 /// Gives back the memory that changes of the catalog leave: replaced rows, and replaced nodes of its trees. The collector would let such
-/// old
-/// garbage grow as large as the state. Apply thread only.
+/// old garbage grow as large as the state. Apply thread only.
 /// </summary>
 /// <param name="state">The state.</param>
 /// <param name="heap">The memory. Its collections run in the background.</param>
@@ -33,7 +32,7 @@ internal sealed class RowUpkeep(StateMachine state, IManagedHeap heap, TimeProvi
     public bool IsCompacting { get; private set; }
 
     /// <summary>False if a loop without work need not wake up for <see cref="Step"/>.</summary>
-    public bool IsDue => IsCompacting || state.RowGarbage is { IsMuch: true };
+    public bool IsDue => IsCompacting || !_collection.IsCompleted || state.RowGarbage is { IsMuch: true };
 
     /// <summary>Frees what can be freed, and compacts a little.</summary>
     public void Step()
@@ -44,7 +43,7 @@ internal sealed class RowUpkeep(StateMachine state, IManagedHeap heap, TimeProvi
         bool isNew = garbage.TakeNeedOfCollection();
         // A reader may have held an old root during the last collection.
         if (isNew || (garbage.IsMuch && time.GetElapsedTime(_lastCollection) >= _patience))
-            _patience = isNew ? s_firstPatience : _patience < s_mostPatience ? 2 * _patience : _patience;
+            _patience = isNew ? s_firstPatience : 2 * _patience < s_mostPatience ? 2 * _patience : s_mostPatience;
         else if (!HasGrown())
             return;
         (_lastCollection, _leastUsedBytes, _collection) = (_lastStep, long.MaxValue, heap.CollectAsync());
@@ -64,6 +63,7 @@ internal sealed class RowUpkeep(StateMachine state, IManagedHeap heap, TimeProvi
             return false;
         long used = heap.UsedBytes;
         _leastUsedBytes = Math.Min(_leastUsedBytes, used);
-        return used - _leastUsedBytes > Math.Max(LeastGrowthBytes, _leastUsedBytes / 5);
+        return used - _leastUsedBytes > Math.Max(LeastGrowthBytes, _leastUsedBytes / 5)
+            && time.GetElapsedTime(_lastCollection) >= s_firstPatience;
     }
 }

@@ -1,3 +1,4 @@
+using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 
 namespace Praetor.Tests.Simulation.Gossip;
@@ -15,7 +16,7 @@ internal sealed class SharedPeers
     private readonly Peer[] _records;
     private readonly bool[] _isLent;
     private readonly List<int> _lent = [];
-    private readonly Dictionary<byte[], int> _byName = new(PeerTable.NameComparer.Instance);
+    private readonly Dictionary<byte[], int> _byName = new(BytesComparer.Instance);
     private readonly Dictionary<byte[], int>.AlternateLookup<ReadOnlySpan<byte>> _byBytes;
     private readonly Dictionary<string, int> _byId = new(StringComparer.OrdinalIgnoreCase);
 

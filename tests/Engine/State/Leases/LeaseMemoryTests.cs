@@ -26,11 +26,11 @@ public sealed class LeaseMemoryTests
 
     private long Measure(bool ofServices)
     {
-        // Rows as plain arrays: FASTER takes its memory in large steps.
-        var state = new StateHarness(
-            Rows.WatchedRowHeap.Settings(cacheBytes: 0) with { OpenHeap = () => new FasterRowHeap(0, long.MaxValue) });
+        StateHarness state = null!;
         long Fill(bool isLeased)
         {
+            // Rows as plain arrays: FASTER takes its memory in large steps.
+            state = new StateHarness(FasterRowHeap.SettingsFor(0) with { OpenHeap = () => new FasterRowHeap(0, long.MaxValue) });
             for (int i = 0; i < _count; i++)
             {
                 var set = new SetKey(StateHarness.Bytes($"service/workers/{i:D8}"), 0, null);
@@ -38,8 +38,6 @@ public sealed class LeaseMemoryTests
                 state.Apply(ofServices ? isLeased ? new RegisterLeased(30_000, service).Encode() : service.Encode() : isLeased ? new SetLeasedKey(30_000, set).Encode() : set.Encode());
             }
 
-            if (ofServices)
-                Rows.WatchedRowHeap.Collect(state.Machine);
             return ReachableBytes.Of(state.Machine);
         }
 

@@ -51,10 +51,12 @@ public class RowUpkeepTests
         var collectedAt = new List<long>();
         Memory memory = null!;
         memory = new Memory(() => collectedAt.Add(memory.UsedBytes >> 20));
-        var upkeep = new RowUpkeep(state.Machine, memory, new ManualTime()) { ManyInstances = 1 };
+        var time = new ManualTime();
+        var upkeep = new RowUpkeep(state.Machine, memory, time) { ManyInstances = 1 };
         for (long megabytes = 1000; megabytes < 1400; megabytes += 10)
         {
             memory.UsedBytes = megabytes << 20;
+            time.Advance(TimeSpan.FromSeconds(1));
             upkeep.Step();
         }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 
@@ -66,7 +67,7 @@ internal sealed class CatalogLoader(RowStore store, RowSettings settings)
     private OrderedIndex<long>[] Build(List<long> versions, KeyOf? counted, params KeyOf[] keys)
     {
         LoadingIndex[] indexes = Array.ConvertAll(keys, keyOf => new LoadingIndex(store, keyOf));
-        OrderedIndexBatch<long> counts = OrderedIndex<long>.Empty.Begin();
+        var counts = new KeyMap<StrongBox<long>>();
         var key = new ArrayBufferWriter<byte>();
         foreach (long version in versions)
         {
@@ -77,10 +78,13 @@ internal sealed class CatalogLoader(RowStore store, RowSettings settings)
                 continue;
             key.ResetWrittenCount();
             counted(record, key);
-            counts.Tally(key.WrittenSpan, 1);
+            counts[key.WrittenSpan].Value++;
         }
 
-        return [.. Array.ConvertAll(indexes, static index => index.Finish()), counts.Commit()];
+        var tallies = new OrderedIndexLoader<long>();
+        foreach ((ReadOnlyMemory<byte> each, StrongBox<long> count) in counts.InOrder())
+            tallies.TryAdd(each.Span, count.Value);
+        return [.. Array.ConvertAll(indexes, static index => index.Finish()), tallies.Finish()];
     }
 
     private OrderedIndex<long> FindStrays(OrderedIndex<long> services)

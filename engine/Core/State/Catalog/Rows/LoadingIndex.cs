@@ -12,7 +12,7 @@ internal sealed class LoadingIndex(RowStore store, KeyOf keyOf)
 {
     private readonly ArrayBufferWriter<byte> _key = new();
     private OrderedIndexLoader<long> _sorted = new();
-    private OrderedIndexBatch<List<long>>? _runs;
+    private KeyMap<List<long>>? _runs;
 
     public void Add(long version, ReadOnlySpan<byte> record)
     {
@@ -21,19 +21,19 @@ internal sealed class LoadingIndex(RowStore store, KeyOf keyOf)
             return;
         if (_runs is null)
         {
-            _runs = OrderedIndex<List<long>>.Empty.Begin();
+            _runs = new();
             foreach ((ReadOnlyMemory<byte> earlier, long itsVersion) in _sorted.Finish().Scan([]))
-                AddToRun(earlier.Span, itsVersion);
+                _runs[CatalogKey.FirstOf(earlier.Span)].Add(itsVersion);
             _sorted = new();
         }
 
-        AddToRun(key, version);
+        _runs[CatalogKey.FirstOf(key)].Add(version);
     }
 
     /// <exception cref="InvalidDataException">Two rows have the same key.</exception>
     public OrderedIndex<long> Finish()
     {
-        foreach ((_, List<long> run) in (_runs?.Commit() ?? OrderedIndex<List<long>>.Empty).Scan([]))
+        foreach ((_, List<long> run) in (_runs ?? new()).InOrder())
         {
             byte[][] keys = [.. run.ConvertAll(version => KeyOf(store.RecordOf(version)).ToArray())];
             bool isSorted = true;
@@ -56,12 +56,5 @@ internal sealed class LoadingIndex(RowStore store, KeyOf keyOf)
         _key.ResetWrittenCount();
         keyOf(record, _key);
         return _key.WrittenSpan;
-    }
-
-    private void AddToRun(ReadOnlySpan<byte> key, long version)
-    {
-        if (!_runs!.TryGet(CatalogKey.FirstOf(key), out List<long>? run))
-            _runs.Set(CatalogKey.FirstOf(key), run = []);
-        run.Add(version);
     }
 }
