@@ -7,8 +7,8 @@ namespace Praetor.Tests.State.Rows;
 /// <summary>A catalog as three lists. Every question is a search, and an index moves when the answer differs from the last one.</summary>
 internal sealed record CatalogModel
 {
-    public static readonly string[] NodeNames = ["a", "a\0b", "ab", "Bär", "c", "d"];
-    public static readonly string[] ServiceNames = ["web", "WEB", "web2", "db", "Übel"];
+    public static readonly string[] NodeNames = ["a", "a\0b", "ab", "B\u00e4r", "c", "d"];
+    public static readonly string[] ServiceNames = ["web", "WEB", "web2", "db", "\u00dcbel"];
     public static readonly string[] Addresses = ["10.0.0.1", "10.0.0.2", "Host"];
 
     public ImmutableList<NodeRecord> Nodes { get; private init; } = [];

@@ -50,7 +50,7 @@ public class CatalogModelTests
     {
         T Any<T>(params T[] values) => values[random.Next(values.Length)];
         string node = Any(CatalogModel.NodeNames);
-        string serviceId = Any("s1", "S1", "s2", "s3", "ßü"), checkId = Any("c1", "C1", "c2", "c3", "é");
+        string serviceId = Any("s1", "S1", "s2", "s3", "\u00df\u00fc"), checkId = Any("c1", "C1", "c2", "c3", "\u00e9");
         var service = new ServiceRecord
         {
             Id = serviceId,
