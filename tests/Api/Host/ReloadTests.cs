@@ -115,6 +115,7 @@ public sealed class ReloadTests : IDisposable
         await WriteAsync(settings);
         HostedAgent agent = await HostedAgent.StartAsync(TimeProvider.System, _log, "alone", _address, isServer: true, [$$"""
             node_name = "alone", bind_addr = "{{_address}}", client_addr = "{{_address}}", server = true, bootstrap = true, data_dir = "{{Path.Combine(_files.Path, "data")}}"
+            telemetry { prometheus_retention_time = "1h" }
             """], ConfigPath);
         await agent.UntilAsync(async () => (await agent.SendAsync("PUT", "/v1/kv/ready", "x")).Status == 200, "leader");
         return agent;
@@ -137,7 +138,7 @@ public sealed class ReloadTests : IDisposable
 
     private static async Task<bool> HasServiceAsync(HostedAgent agent, string name) => (await agent.JsonAsync("/v1/agent/services")).TryGetProperty(name, out _);
 
-    /// <summary>How often writing a key was measured since the start.</summary>
+    /// <summary>How often writing a key was measured since the start. Without a retention, the count would end every ten seconds.</summary>
     private static Task<long> CountOfAsync(HostedAgent agent) =>
         Task.FromResult(agent.Host.Metrics.Accumulated().Where(static series => series.Name == "kvs.apply").Sum(static series => series.Total.Count));
 }
