@@ -1,0 +1,33 @@
+using Praetor.Api.Http.Mesh.Troubles;
+using Praetor.Core.State.Catalog;
+using Praetor.Storage.Heap;
+using Praetor.Tests.State;
+using static Praetor.Tests.State.StateHarness;
+
+namespace Praetor.Tests.Http.Mesh;
+
+public class ProxyLivesTests
+{
+    // Without a cache, each read of the proxy gives another object.
+    private readonly StateHarness _state = new(FasterRowHeap.SettingsFor(1L << 30) with { CacheBytes = 0 });
+    private readonly ProxyLives _lives = new();
+
+    public ProxyLivesTests()
+    {
+        _state.Register(Node("n") with { Service = Service("proxy") with { Tags = ["a"] }, Checks = [Check("serfHealth", "critical")] });
+        _lives.Note(_state.Catalog, Proxy, isInAgent: true, accessorId: null);
+    }
+
+    private ServiceRecord Proxy => _state.Catalog.FindService("n", "proxy")!;
+
+    [Fact]
+    public void A_proxy_of_a_failed_agent_is_gone_also_when_its_row_is_decoded_again() =>
+        Assert.Equal(Life.Gone, _lives.Of(_state.Root, Proxy, report: null, now: default));
+
+    [Fact]
+    public void A_changed_registration_has_no_known_sender()
+    {
+        _state.Register(Node("n") with { Service = Service("proxy", port: 81) });
+        Assert.Equal(Life.Unknown, _lives.Of(_state.Root, Proxy, report: null, now: default));
+    }
+}
