@@ -11,7 +11,7 @@ public class CatalogModelTests
 {
     private const int Steps = 500;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", 6))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", 3))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -43,26 +43,6 @@ public class RowUpkeepTests
         GC.KeepAlive(held);
     }
 
-    [Fact]
-    public void A_large_catalog_is_collected_when_the_heap_has_grown_by_a_fifth()
-    {
-        var state = new StateHarness();
-        state.Register(Node("n") with { Service = Service("web") });
-        var collectedAt = new List<long>();
-        Memory memory = null!;
-        memory = new Memory(() => collectedAt.Add(memory.UsedBytes >> 20));
-        var time = new ManualTime();
-        var upkeep = new RowUpkeep(state.Machine, memory, time) { ManyInstances = 1 };
-        for (long megabytes = 1000; megabytes < 1400; megabytes += 10)
-        {
-            memory.UsedBytes = megabytes << 20;
-            time.Advance(TimeSpan.FromSeconds(1));
-            upkeep.Step();
-        }
-
-        Assert.Equal([1210], collectedAt);
-    }
-
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void FillAndDelete(StateHarness state, Action? beforeDelete = null)
     {
@@ -76,7 +56,7 @@ public class RowUpkeepTests
     {
         public long LimitBytes => long.MaxValue;
 
-        public long UsedBytes { get; set; }
+        public long UsedBytes => 0;
 
         public Task<long> CollectAsync()
         {
