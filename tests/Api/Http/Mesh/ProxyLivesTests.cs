@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime;
 using Praetor.Storage.Heap;
 using Praetor.Tests.State;
 using static Praetor.Tests.State.StateHarness;
@@ -8,6 +9,8 @@ namespace Praetor.Tests.Http.Mesh;
 
 public class ProxyLivesTests
 {
+    private static readonly Moment s_now = new(DateTimeOffset.UnixEpoch, TimeSpan.Zero);
+
     // Without a cache, each read of the proxy gives another object.
     private readonly StateHarness _state = new(FasterRowHeap.SettingsFor(1L << 30) with { CacheBytes = 0 });
     private readonly ProxyLives _lives = new();
@@ -22,12 +25,12 @@ public class ProxyLivesTests
 
     [Fact]
     public void A_proxy_of_a_failed_agent_is_gone_also_when_its_row_is_decoded_again() =>
-        Assert.Equal(Life.Gone, _lives.Of(_state.Root, Proxy, report: null, now: default));
+        Assert.Equal(Life.Gone, _lives.Of(_state.Root, Proxy, report: null, s_now));
 
     [Fact]
     public void A_changed_registration_has_no_known_sender()
     {
         _state.Register(Node("n") with { Service = Service("proxy", port: 81) });
-        Assert.Equal(Life.Unknown, _lives.Of(_state.Root, Proxy, report: null, now: default));
+        Assert.Equal(Life.Unknown, _lives.Of(_state.Root, Proxy, report: null, s_now));
     }
 }

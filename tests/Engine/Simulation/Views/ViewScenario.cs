@@ -1,3 +1,4 @@
+using Praetor.Core.Views;
 using Praetor.Core.Views.Publishing;
 
 namespace Praetor.Tests.Simulation.Views;
@@ -71,6 +72,7 @@ internal sealed class ViewScenario
             Converge("no convergence");
             Elect();
             CutServer();
+            KeepWriting();
             End();
         }
         catch (Exception failure)
@@ -115,6 +117,20 @@ internal sealed class ViewScenario
         }
 
         Converge("old answer while a leader is in reach");
+    }
+
+    /// <summary>More deliveries than one window of credit allows, so that the last ones depend on grants.</summary>
+    private void KeepWriting()
+    {
+        for (int step = 0; step < 2 * Credit.Window; step++)
+        {
+            Log.Write();
+            Log.Write();
+            Servers.ForEach(static server => server.OnCommit());
+            Pass(StepMs);
+        }
+
+        Converge("no convergence after many deliveries");
     }
 
     /// <summary>Nothing may stay at the servers after the agents have gone.</summary>

@@ -39,7 +39,7 @@ public sealed class ViewSimulationTests
     [InlineData(ViewSabotage.RowsUnfiltered, "hidden row")]
     [InlineData(ViewSabotage.ChangeNotReported, "unreported change")]
     [InlineData(ViewSabotage.WritesWakeNobody, "no convergence|old answer")]
-    [InlineData(ViewSabotage.CutServerKept, "old answer")]
+    [InlineData(ViewSabotage.CutServerKept, "old answer|no convergence after")]
     [InlineData(ViewSabotage.SilenceIgnored, "moved in an election")]
     [InlineData(ViewSabotage.GrantIgnored, "no convergence|old answer")]
     [InlineData(ViewSabotage.PushIsFree, "beyond the credit")]
