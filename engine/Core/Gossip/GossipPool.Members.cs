@@ -97,7 +97,7 @@ public sealed partial class GossipPool
         string? refusal = MergeRules.NotAdmitted(_identity, text, tags) ?? PoolClusters.NotAdmitted(_identity, text, tags)
             ?? MergeRules.NotAdmittedFrom(_identity, text, facts.EndPoint.Address)
             ?? MergeRules.TakenId(_identity, _peers, text, peer, tags)
-            ?? (peer is { IsUp: false } && IsSameNode(peer, facts) ? PoolClusters.Namesake(_peers, text, tags, peer.GoneSinceUs) : null);
+            ?? (peer is { IsUp: false } && IsSameNode(peer, facts) ? PoolClusters.Namesake(_peers, text, tags, peer.AnsweredUs) : null);
         if (refusal is not null)
         {
             _drops[(int)GossipDrop.NotAdmitted]++;

@@ -187,6 +187,7 @@ public sealed partial class GossipPool
             }
 
             _probe = null;
+            probe.Target.AnsweredUs = nowUs;
             Timed(nowUs, probe, effects);
             AddToScore(-1);
             return;

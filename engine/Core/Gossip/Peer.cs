@@ -61,6 +61,9 @@ internal sealed class Peer(string name, PeerFacts facts)
     /// <summary>Time of the last change of <see cref="State"/>.</summary>
     public long StateSinceUs { get; set; }
 
+    /// <summary>Time at which it last answered a probe of this node.</summary>
+    public long AnsweredUs { get; set; }
+
     public Suspicion? Suspicion { get; set; }
 
     /// <summary>Status for operators.</summary>

@@ -27,9 +27,9 @@ public static class PoolClusters
     /// <summary>
     /// Returns the reason why a server is refused because all living servers with its datacenter's name belong to another cluster, or
     /// null. A third datacenter asks this in the WAN pool, and every member if a server returns. Its cluster was not replaced by
-    /// one that was already alive at <paramref name="goneSinceUs"/>.
+    /// one that was already alive when it last answered. The time of its failure would not do: that is found long after it has stopped.
     /// </summary>
-    internal static string? Namesake(PeerTable known, string name, IReadOnlyDictionary<string, string> tags, long goneSinceUs = 0)
+    internal static string? Namesake(PeerTable known, string name, IReadOnlyDictionary<string, string> tags, long answeredUs = 0)
     {
         if (!tags.TryGetValue(Tag, out string? theirs) || !tags.TryGetValue("dc", out string? datacenter))
             return null;
@@ -38,7 +38,7 @@ public static class PoolClusters
         {
             if (!peer.IsUp || peer.Name == name || peer.Tags.GetValueOrDefault("dc") != datacenter || !peer.Tags.TryGetValue(Tag, out string? cluster))
                 continue;
-            if (cluster == theirs || peer.StateSinceUs < goneSinceUs)
+            if (cluster == theirs || peer.StateSinceUs < answeredUs)
                 return null;
             refusal = $"Member '{name}' and member '{peer.Name}' are servers of different clusters whose datacenters are both called '{datacenter}'";
         }

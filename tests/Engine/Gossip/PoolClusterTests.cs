@@ -115,6 +115,25 @@ public class PoolClusterTests
     }
 
     [Fact]
+    public void A_client_agent_that_hears_of_a_new_cluster_before_it_misses_its_old_servers_does_not_return_to_them()
+    {
+        (VirtualMember old, VirtualMember early, VirtualMember late) = (Server("old", "a"), _pool.Add("early"), _pool.Add("late"));
+        Assert.Null(Join(early, old));
+        Assert.Null(Join(late, old));
+        _pool.Run(TimeSpan.FromSeconds(5));
+        _pool.Passes = (from, to) => from != old && to != old;
+        VirtualMember next = Server("new", "");
+        Assert.Null(Join(early, next));
+        var tags = new SortedList<string, string>(next.Identity.Tags.ToDictionary()) { [PoolClusters.Tag] = "b" };
+        next.Do((pool, nowUs, effects) => pool.SetTags(nowUs, tags, effects));
+        Assert.True(_pool.RunUntil(() => late.StatusOf("old") == MemberStatus.Failed, TimeSpan.FromMinutes(1)));
+
+        _pool.Passes = static (_, _) => true;
+
+        Assert.False(_pool.RunUntil(() => late.StatusOf("old") == MemberStatus.Alive, TimeSpan.FromMinutes(2)));
+    }
+
+    [Fact]
     public void A_client_agent_in_both_clusters_takes_its_servers_back_after_a_cut()
     {
         (VirtualMember prod, VirtualMember test, VirtualMember client) = (Server("prod", "a"), Server("test", ""), _pool.Add("client"));
@@ -122,6 +141,7 @@ public class PoolClusterTests
         Assert.Null(Join(client, test));
         var tags = new SortedList<string, string>(test.Identity.Tags.ToDictionary()) { [PoolClusters.Tag] = "b" };
         test.Do((pool, nowUs, effects) => pool.SetTags(nowUs, tags, effects));
+        _pool.Run(TimeSpan.FromSeconds(5));
         _pool.Passes = (from, to) => from != prod && to != prod;
         Assert.True(_pool.RunUntil(() => client.StatusOf("prod") == MemberStatus.Failed, TimeSpan.FromMinutes(1)));
 

@@ -82,7 +82,7 @@ internal sealed class SharedPeers
     private bool IsFresh(int member) =>
         _records[member] is
         {
-            State: SwimState.Alive, StateSinceUs: 0, Status: MemberStatus.Alive, IntentTime: JoinTime,
+            State: SwimState.Alive, StateSinceUs: 0, AnsweredUs: 0, Status: MemberStatus.Alive, IntentTime: JoinTime,
             Suspicion: null, Coordinate: null, Prune: false, IsInProbeOrder: false, Heir: null, Former: null,
         } peer
         && peer.Incarnation == _first[member].Incarnation && peer.Facts == _facts[member];
