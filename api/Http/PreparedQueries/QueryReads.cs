@@ -35,7 +35,7 @@ internal sealed class DefinitionsQuery(string? id) : BlockingQuery
             return base.Render(root, json);
         if (root.Queries.Find(id) is not { } query)
             return ReadOutcome.Refused(404, PreparedQueryEndpoints.NotFound);
-        // Whoever knows the id of a query without a name may read it.
+        // The id of a query without a name is the right to read it.
         if (!query.IsUnnamed && root.Viewer?.Sees(query) == false)
             return Denied;
         json.BeginArray();

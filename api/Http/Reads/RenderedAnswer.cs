@@ -163,7 +163,7 @@ internal sealed class RenderedAnswer
                 return false;
             if (form is null)
             {
-                // A caller from whom rows are hidden gets a new owner each time, so nobody would share the answer.
+                // A caller from whom rows are hidden gets a new owner each time, so the answer could not be shared.
                 if (query.Shared(root)?.Find<RenderedAnswer>(key) != this || lists.WasTooLong(FormOf(query, key)))
                     return true;
                 lists.Turn.Enter();

@@ -6,10 +6,7 @@ namespace Praetor.Core.Ports;
 /// </summary>
 public interface IRowHeap
 {
-    /// <summary>Total size of all rows.</summary>
-    long LiveBytes { get; }
-
-    /// <summary>The memory that holds them, with the room of freed rows that is not reclaimed yet.</summary>
+    /// <summary>The memory that holds the rows, with the room of freed rows that is not reclaimed yet.</summary>
     long MemoryBytes { get; }
 
     /// <summary>Fills an empty slot with a row of at least one byte.</summary>
@@ -20,9 +17,6 @@ public interface IRowHeap
 
     /// <summary>Returns a row. It is valid until this thread reads another.</summary>
     ReadOnlySpan<byte> Read(int slot);
-
-    /// <summary>Returns the length of a row.</summary>
-    int LengthOf(int slot);
 
     /// <summary>Reclaims room for a few milliseconds, as writes also do. False if there was too little to reclaim.</summary>
     bool Compact();

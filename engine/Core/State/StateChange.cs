@@ -53,13 +53,13 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
     public DateTime? Time { get; init; }
 
     /// <summary>Returns what changed from one state to a later one. It costs as much as the writes between them.</summary>
-    public static IEnumerable<StateChange> Between(StateRoot before, StateRoot after) =>
-        Nodes(before.Catalog, after.Catalog).Concat(Instances(before.Catalog, after.Catalog)).Concat(Statuses(before.Catalog, after)).Concat(Keys(before.Kv, after))
-            .Concat(Sessions(before, after)).Concat(Entries(before.ConfigEntries, after.ConfigEntries)).Concat(Grants(before.Acl, after.Acl));
-
-    /// <summary>Returns the checks that differ. One without a new record was removed.</summary>
-    public static IEnumerable<(CheckRecord? Before, CheckRecord? After)> ChecksBetween(StateRoot before, StateRoot after) =>
-        CatalogDifference.Checks(before.Catalog, after.Catalog, keep: false);
+    /// <param name="before">The older state.</param>
+    /// <param name="after">The newer one.</param>
+    /// <param name="onCheck">Receives the old and new record of each check that differs, while the changes are read. Optional.</param>
+    public static IEnumerable<StateChange> Between(StateRoot before, StateRoot after, Action<CheckRecord?, CheckRecord?>? onCheck = null) =>
+        Nodes(before.Catalog, after.Catalog).Concat(Instances(before.Catalog, after.Catalog))
+            .Concat(Statuses(before.Catalog, after, onCheck)).Concat(Keys(before.Kv, after)).Concat(Sessions(before, after))
+            .Concat(Entries(before.ConfigEntries, after.ConfigEntries)).Concat(Grants(before.Acl, after.Acl));
 
     /// <summary>Returns the sessions that began or ended.</summary>
     public static IEnumerable<SessionRecord> SessionsBetween(StateRoot before, StateRoot after)
@@ -102,7 +102,7 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
 
     private static IEnumerable<StateChange> Instances(CatalogTables before, CatalogTables after)
     {
-        foreach ((ServiceRecord? Before, ServiceRecord? After) service in CatalogDifference.Services(before, after, keep: false))
+        foreach ((ServiceRecord? Before, ServiceRecord? After) service in CatalogDifference.Services(before, after))
         {
             if (service.Before is null)
                 yield return new StateChange(ChangedThing.Service, service.After!.Name, service.After.Node, "", "registered", service.After.ModifyIndex) { Node = service.After.Node };
@@ -112,10 +112,11 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
     }
 
     /// <summary>A new check counts from passing, so that a service that begins with a failure is reported.</summary>
-    private static IEnumerable<StateChange> Statuses(CatalogTables before, StateRoot after)
+    private static IEnumerable<StateChange> Statuses(CatalogTables before, StateRoot after, Action<CheckRecord?, CheckRecord?>? onCheck)
     {
-        foreach ((CheckRecord? Before, CheckRecord? After) check in CatalogDifference.Checks(before, after.Catalog, keep: false))
+        foreach ((CheckRecord? Before, CheckRecord? After) check in CatalogDifference.Checks(before, after.Catalog))
         {
+            onCheck?.Invoke(check.Before, check.After);
             string from = check.Before?.Status ?? CheckStatus.Passing;
             if (check.After is not { } now || now.Status == from)
                 continue;

@@ -203,8 +203,8 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
             // A restore replaces everything: that is one event for people, not a million.
             if (now.LastRestore == seen.LastRestore)
             {
-                Take(StateChange.ChecksBetween(seen, now));
-                Take(StateChange.Between(seen, now));
+                long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+                Take(StateChange.Between(seen, now, (before, after) => NoteSince(before, after, nowMs)));
             }
             else
             {
@@ -270,19 +270,13 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         }
     }
 
-    private void Take(IEnumerable<(CheckRecord? Before, CheckRecord? After)> checks)
+    /// <summary>Called under the gate.</summary>
+    private void NoteSince(CheckRecord? before, CheckRecord? after, long nowMs)
     {
-        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        lock (_gate)
-        {
-            foreach ((CheckRecord? before, CheckRecord? after) in checks)
-            {
-                if (after is null)
-                    _since.Remove(KeyOf(before!));
-                else if (before?.Status != after.Status)
-                    _since[KeyOf(after)] = now;
-            }
-        }
+        if (after is null)
+            _since.Remove(KeyOf(before!));
+        else if (before?.Status != after.Status)
+            _since[KeyOf(after)] = nowMs;
     }
 
     /// <summary>Adds changes.</summary>

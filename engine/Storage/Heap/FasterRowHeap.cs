@@ -40,7 +40,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     private long _loggedBytes;
     private int _sinceStep;
 
-    /// <inheritdoc/>
+    /// <summary>Total size of all rows.</summary>
     public long LiveBytes { get; private set; }
 
     /// <inheritdoc/>
@@ -78,7 +78,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     /// <inheritdoc/>
     public void Free(int slot)
     {
-        int length = LengthOf(slot);
+        int length = Math.Abs(_lengths[slot]);
         LiveBytes -= length;
         if (_lengths[slot] < 0 && _plain.TryRemove(slot, out _))
             _plainBytes -= length;
@@ -91,12 +91,9 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     public ReadOnlySpan<byte> Read(int slot) => _lengths[slot] < 0 ? _plain[slot] : _log!.Read(slot, t_row ??= new byte[MaxLoggedBytes]);
 
     /// <inheritdoc/>
-    public int LengthOf(int slot) => Math.Abs(_lengths[slot]);
-
-    /// <inheritdoc/>
     public bool Compact() => Compact(2 << 20);
 
-    // Not on the thread pool, which a running follower needs for its requests.
+    // The apply loop waits for them. They are not on the thread pool, which a running follower needs for its requests.
     private static void RunOnThreads(Action[] jobs)
     {
         Task[] running = Array.ConvertAll(jobs, static job =>

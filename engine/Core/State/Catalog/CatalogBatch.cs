@@ -327,7 +327,7 @@ internal sealed partial class CatalogBatch
             _indexes = _indexes with { EndpointsVanished = index };
     }
 
-    private static bool IsSameName(string name, string? other) => other is not null && CatalogKey.Lower(name) == CatalogKey.Lower(other);
+    public static bool IsSameName(string name, string? other) => other is not null && CatalogKey.Lower(name) == CatalogKey.Lower(other);
 
     private void WakePlans(ServiceRecord? service)
     {

@@ -143,12 +143,12 @@ public sealed class CatalogTables
     }
 
     /// <summary>Adds the checks of an instance to a list, and returns their decoded size.</summary>
-    internal long AddChecksOfInstance(string node, string serviceId, List<CheckRecord> checks)
+    internal long AddChecksOfInstance(string node, string serviceId, List<CheckRecord> checks, bool keep = true)
     {
         long bytes = 0;
         foreach ((_, long version) in CheckTable.ByInstance.Scan(CatalogKey.BelowInstance(node, serviceId)))
         {
-            if ((CheckRecord)Rows.Read(version, keep: true) is var check && !CheckTable.IsOfInstance(check, serviceId))
+            if ((CheckRecord)Rows.Read(version, keep) is var check && !CheckTable.IsOfInstance(check, serviceId))
                 continue;
             checks.Add(check);
             bytes += Rows.DecodedBytesOf(version);
@@ -185,12 +185,9 @@ public sealed class CatalogTables
     }
 
     /// <summary>Checks of one service name by (lower-case node, lower-case check id).</summary>
-    public IEnumerable<CheckRecord> ChecksOfService(string service) => Visible(ChecksNamed(service, node: null));
-
-    /// <summary>The same on one node or on all, without regard to the caller's rights.</summary>
-    internal IEnumerable<CheckRecord> ChecksNamed(string service, string? node)
+    public IEnumerable<CheckRecord> ChecksOfService(string service)
     {
-        byte[] below = node is null ? CatalogKey.Below(service) : CatalogKey.Below(service, node);
+        byte[] below = CatalogKey.Below(service);
         string name = CatalogKey.Lower(service);
         OrderedIndexBatch<long> found = OrderedIndex<long>.Empty.Begin();
         foreach ((ReadOnlyMemory<byte> key, long version) in CheckTable.Strays.Scan(below))
@@ -205,7 +202,7 @@ public sealed class CatalogTables
             }
         }
 
-        return Read<CheckRecord>(found.Commit(), []);
+        return Visible(Read<CheckRecord>(found.Commit(), []));
     }
 
     /// <summary>The instances whose own Address equals the text, by (lower-case node, lower-case id) (reverse DNS).</summary>
@@ -320,8 +317,8 @@ public sealed class CatalogTables
         : FindNode(request.Node) is null;
 
     /// <summary>Returns the row with a key, without regard to the caller's rights; null if there is none.</summary>
-    internal T? Find<T>(OrderedIndex<long> index, ReadOnlySpan<byte> key) where T : class =>
-        index.TryGet(key, out long version) ? (T)Rows.Read(version, keep: true) : null;
+    internal T? Find<T>(OrderedIndex<long> index, ReadOnlySpan<byte> key, bool keep = true) where T : class =>
+        index.TryGet(key, out long version) ? (T)Rows.Read(version, keep) : null;
 
     /// <summary>Returns the rows with a prefix in one of this catalog's indexes, without regard to the caller's rights.</summary>
     internal IEnumerable<T> Read<T>(OrderedIndex<long> index, byte[] prefix, bool keep = true) where T : class

@@ -40,7 +40,7 @@ internal static class CatalogChanges
     /// <param name="was">The older catalog.</param>
     /// <param name="now">The newer one.</param>
     /// <param name="onInstance">Receives the instances.</param>
-    /// <param name="onCheck">Receives the checks that differ, or whose nodes do. Optional.</param>
+    /// <param name="onCheck">Receives the checks that differ, or whose nodes do; an old record only if it has moved. Optional.</param>
     public static void FindInstances(CatalogTables was, CatalogTables now, Action<ServiceRecord> onInstance, Action<CheckRecord>? onCheck)
     {
         foreach ((ServiceRecord? old, ServiceRecord? service) in CatalogDifference.Services(was, now))
@@ -52,7 +52,9 @@ internal static class CatalogChanges
         var nodes = new HashSet<string>(Nodes(was, now), StringComparer.Ordinal);
         foreach ((CheckRecord? old, CheckRecord? check) in CatalogDifference.Checks(was, now))
         {
-            AddCheck(old);
+            // Most changes leave a check where it is.
+            if ((old?.Node, old?.ServiceId, old?.ServiceName) != (check?.Node, check?.ServiceId, check?.ServiceName))
+                AddCheck(old);
             AddCheck(check);
         }
 
@@ -78,7 +80,7 @@ internal static class CatalogChanges
             if (check.ServiceId.Length == 0)
                 nodes.Add(check.Node);
             else
-                AddInstance(now.FindService(check.Node, check.ServiceId));
+                AddInstance(now.Find<ServiceRecord>(now.ServiceTable.ByNode, CatalogKey.Of(check.Node, check.ServiceId), keep: false));
         }
     }
 }

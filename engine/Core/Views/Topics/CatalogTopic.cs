@@ -76,9 +76,18 @@ internal abstract class CatalogTopic : TableTopic
 
     protected static void Add(RowList rows, CheckRecord check) => rows.Add(KeyOf('c', check.Node, check.CheckId), check);
 
-    /// <summary>Returns the checks of an instance's node, then its own.</summary>
-    protected static IEnumerable<CheckRecord> ChecksOf(CatalogTables catalog, ServiceRecord service) =>
-        catalog.ChecksOfInstance(service.Node, "").Concat(service.Id.Length > 0 ? catalog.ChecksOfInstance(service.Node, service.Id) : []);
+    /// <summary>
+    /// Returns the checks of an instance's node, then its own. A feed encodes a row once, so keeping it decoded would only burden the
+    /// collector, and push the rows of busy services out of the cache.
+    /// </summary>
+    protected static List<CheckRecord> ChecksOf(CatalogTables catalog, ServiceRecord service)
+    {
+        var checks = new List<CheckRecord>();
+        catalog.AddChecksOfInstance(service.Node, "", checks);
+        if (service.Id.Length > 0)
+            catalog.AddChecksOfInstance(service.Node, service.Id, checks, keep: false);
+        return checks;
+    }
 
     /// <summary>Returns an open batch with these rows: the given one, or a new one.</summary>
     protected static CatalogBatch BatchOf(IEnumerable<KeyValuePair<string, object>> rows, CatalogBatch? batch = null)

@@ -168,7 +168,7 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
 
     private static void AddEndpoints(CatalogTables catalog, byte[] below, RowList rows)
     {
-        foreach (ServiceRecord service in catalog.Read<ServiceRecord>(catalog.Endpoints.Members, below))
+        foreach (ServiceRecord service in catalog.Read<ServiceRecord>(catalog.Endpoints.Members, below, keep: false))
         {
             if (rows.Shows(rows.Viewer.Sees(service)) && catalog.FindNode(service.Node) is { } node)
                 rows.Add(KeyOf("e", service), new ServiceInstance(node, service, [.. ChecksOf(catalog, service)]));

@@ -30,35 +30,24 @@ internal sealed class ServiceTopic : CatalogTopic
     {
         CatalogTables catalog = root.Catalog;
         byte[] below = part is null ? CatalogKey.Below(name) : CatalogKey.Below(name, part);
-        foreach (ServiceRecord service in catalog.Read<ServiceRecord>(catalog.ByName.Members, below))
+        // After an instance has got another name, its checks still carry the old one.
+        List<CheckRecord> named = [.. catalog.Read<CheckRecord>(catalog.CheckTable.Strays, below, keep: false)];
+        foreach (ServiceRecord service in catalog.Read<ServiceRecord>(catalog.ByName.Members, below, keep: false))
         {
-            if (!rows.Shows(rows.Viewer.Sees(service)) || catalog.FindNode(service.Node) is not { } node)
-                continue;
-            Add(rows, node);
-            Add(rows, service);
-            foreach (CheckRecord check in ChecksOf(catalog, service))
-                Add(rows, check);
+            List<CheckRecord> checks = ChecksOf(catalog, service);
+            if (rows.Shows(rows.Viewer.Sees(service)) && catalog.FindNode(service.Node) is { } node)
+            {
+                Add(rows, node);
+                Add(rows, service);
+                checks.ForEach(check => Add(rows, check));
+                if (rows.Viewer.Sees(node))
+                    checks.RemoveAll(rows.Viewer.Sees);
+            }
+
+            named.AddRange(checks.Where(check => check.ServiceId.Length > 0 && CatalogBatch.IsSameName(name, check.ServiceName)));
         }
 
-        // After an instance has got another name, its checks still carry the old one.
-        foreach (CheckRecord check in catalog.ChecksNamed(name, part))
-        {
-            if (!rows.Viewer.Sees(check))
-            {
-                // Without a hidden instance, only answers about checks would say that rows are hidden. A view has one flag for all.
-                if (catalog.Find<ServiceRecord>(catalog.ByName.Members, CatalogKey.Of(name, check.Node, check.ServiceId)) is not { } owner
-                    || rows.Viewer.Sees(owner))
-                    rows.Refusal = ViewEnd.Unsupported;
-            }
-            else if (check.ServiceId.Length > 0 && catalog.FindNode(check.Node) is { } node)
-            {
-                // The node's name may have changed its case since the check was written, and the token may read only the old one.
-                if (!rows.Viewer.Sees(node))
-                    rows.Refusal = ViewEnd.Unsupported;
-                Add(rows, node);
-                Add(rows, check);
-            }
-        }
+        named.ForEach(check => AddNamed(catalog, name, check, rows));
     }
 
     public override StateRoot Build(string name, ViewHead head, IEnumerable<KeyValuePair<string, object>> rows) =>
@@ -78,6 +67,26 @@ internal sealed class ServiceTopic : CatalogTopic
 
     public override WatchTopic[] WatchTopicsOf(string name) =>
         [WatchTopic.Service(name), WatchTopic.Named(WatchKind.ServiceWithoutChecks, name)];
+
+    /// <summary>Adds a check with the name of the service that is not shown with its instance.</summary>
+    private static void AddNamed(CatalogTables catalog, string name, CheckRecord check, RowList rows)
+    {
+        if (!rows.Viewer.Sees(check))
+        {
+            // Without a hidden instance, only answers about checks would say that rows are hidden. A view has one flag for all.
+            byte[] key = CatalogKey.Of(name, check.Node, check.ServiceId);
+            if (catalog.Find<ServiceRecord>(catalog.ByName.Members, key, keep: false) is not { } owner || rows.Viewer.Sees(owner))
+                rows.Refusal = ViewEnd.Unsupported;
+        }
+        else if (check.ServiceId.Length > 0 && catalog.FindNode(check.Node) is { } node)
+        {
+            // The node's name may have changed its case since the check was written, and the token may read only the old one.
+            if (!rows.Viewer.Sees(node))
+                rows.Refusal = ViewEnd.Unsupported;
+            Add(rows, node);
+            Add(rows, check);
+        }
+    }
 
     private static StateRoot RootOf(CatalogBatch batch, ViewHead head)
     {

@@ -23,6 +23,18 @@ public class CatalogModelTests
         Assert.Equal(model.RowCount, WatchedRowHeap.Collect(state.Machine).Count);
     }
 
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void No_name_outlives_the_rows(int seed)
+    {
+        var state = new StateHarness(WatchedRowHeap.Settings(cacheBytes: 0));
+        Play(state, new Random(-seed));
+        Assert.NotEqual(0, WatchedRowHeap.Collect(state.Machine).Names.Count);
+        foreach (string node in CatalogModel.NodeNames)
+            state.Deregister(node);
+        Assert.Equal(0, WatchedRowHeap.Collect(state.Machine).Names.Count);
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static CatalogModel Play(StateHarness state, Random random)
     {
@@ -65,7 +77,7 @@ public class CatalogModelTests
         var check = new CheckRecord
         {
             CheckId = checkId,
-            Name = Any("http", "HTTP", ""),
+            Name = Any("http", "HTTP", "", "a longer name", $"name {random.Next(40)}"),
             Status = Any("passing", "passing", "Passing", "warning", "critical", ""),
             ServiceId = Any("", serviceId, serviceId),
             Output = new string('o', Any(0, 10, 3000, 9000)),

@@ -38,6 +38,24 @@ public class HeapRowsTests
     }
 
     [Fact]
+    public void Names_and_tags_that_rows_repeat_are_stored_once()
+    {
+        string name = new('x', 200);
+        var state = new StateHarness(WatchedRowHeap.Settings(cacheBytes: 0, heap => _heap = heap));
+        for (int i = 0; i < 100; i++)
+        {
+            state.Register(Node("node-" + name) with
+            {
+                Service = Service(name, $"i{i}") with { Tags = [name, "b"] },
+                Checks = [Check($"c{i}", "passing", $"i{i}") with { Name = "check-" + name }],
+            });
+        }
+
+        Assert.InRange(_heap.LiveBytes, 0, 100 * name.Length);
+        Assert.Equal([name, "b"], state.Catalog.FindCheck("node-" + name, "c7")!.ServiceTags!);
+    }
+
+    [Fact]
     public void Rows_that_wait_for_the_collector_ask_for_one_collection()
     {
         StateHarness state = Filled(instances: 1500, output: 4000);
@@ -130,7 +148,7 @@ public class HeapRowsTests
     [Fact]
     public void A_large_snapshot_loads_as_the_catalog_that_decoding_gives()
     {
-        StateHarness state = Filled(instances: 3000);
+        StateHarness state = Filled(instances: 3000, output: 800);
         state.Apply(new RegisterLeased(5000, Node("leased") with { Service = Service("s1") }).Encode());
         CheckRecord session = Check("lock", "critical") with { Type = CheckTypes.Session, Definition = new() { SessionName = "Leader" } };
         state.Register(Node("n1") with { Checks = [session, Check("a", "passing", "i19"), Check("z", "passing", "i10")] });

@@ -62,7 +62,5 @@ internal sealed class WatchedRowHeap : IRowHeap
         return _heap.Read(slot);
     }
 
-    public int LengthOf(int slot) => _heap.LengthOf(slot);
-
     public bool Compact() => _heap.Compact();
 }

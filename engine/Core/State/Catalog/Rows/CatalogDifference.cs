@@ -12,7 +12,7 @@ internal static class CatalogDifference
         foreach ((_, NodeEntry old, NodeEntry entry) in OrderedIndexDifference.Between(was.NodesByName, now.NodesByName))
         {
             if (old.Version != entry.Version)
-                yield return (Read<NodeRecord>(was, old.Version, keep: true), Read<NodeRecord>(now, entry.Version, keep: true));
+                yield return (Read<NodeRecord>(was, old.Version), Read<NodeRecord>(now, entry.Version));
         }
     }
 
@@ -20,20 +20,19 @@ internal static class CatalogDifference
     public static IEnumerable<string> TouchedNodes(CatalogTables was, CatalogTables now)
     {
         foreach ((_, NodeEntry old, NodeEntry entry) in OrderedIndexDifference.Between(was.NodesByName, now.NodesByName))
-            yield return (Read<NodeRecord>(now, entry.Version, keep: false) ?? Read<NodeRecord>(was, old.Version, keep: false))!.Name;
+            yield return (Read<NodeRecord>(now, entry.Version) ?? Read<NodeRecord>(was, old.Version))!.Name;
     }
 
-    public static IEnumerable<(ServiceRecord? Before, ServiceRecord? After)> Services(
-        CatalogTables was, CatalogTables now, bool keep = true)
+    public static IEnumerable<(ServiceRecord? Before, ServiceRecord? After)> Services(CatalogTables was, CatalogTables now)
     {
         foreach ((_, long old, long version) in OrderedIndexDifference.Between(was.ServiceTable.ByNode, now.ServiceTable.ByNode))
-            yield return (Read<ServiceRecord>(was, old, keep), Read<ServiceRecord>(now, version, keep));
+            yield return (Read<ServiceRecord>(was, old), Read<ServiceRecord>(now, version));
     }
 
-    public static IEnumerable<(CheckRecord? Before, CheckRecord? After)> Checks(CatalogTables was, CatalogTables now, bool keep = true)
+    public static IEnumerable<(CheckRecord? Before, CheckRecord? After)> Checks(CatalogTables was, CatalogTables now)
     {
         foreach ((_, long old, long version) in OrderedIndexDifference.Between(was.CheckTable.ByNode, now.CheckTable.ByNode))
-            yield return (Read<CheckRecord>(was, old, keep), Read<CheckRecord>(now, version, keep));
+            yield return (Read<CheckRecord>(was, old), Read<CheckRecord>(now, version));
     }
 
     /// <summary>
@@ -50,6 +49,6 @@ internal static class CatalogDifference
         _ => Equals(one, other),
     };
 
-    private static T? Read<T>(CatalogTables catalog, long version, bool keep) where T : class =>
-        version == 0 ? null : (T)catalog.Rows.Read(version, keep);
+    private static T? Read<T>(CatalogTables catalog, long version) where T : class =>
+        version == 0 ? null : (T)catalog.Rows.Read(version, keep: false);
 }

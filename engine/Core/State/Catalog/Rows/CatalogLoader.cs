@@ -1,109 +1,104 @@
 using System.Buffers;
-using System.Runtime.CompilerServices;
+using Praetor.Core.Codec;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 
 namespace Praetor.Core.State.Catalog.Rows;
 
 /// <summary>
-/// Loads the services and checks of a server's snapshot. It copies their bytes to the heap, and then builds the indexes side by side, from
-/// the few fields of their keys. Reading a row costs more than making a key, so each job serves several indexes.
+/// Loads the services of a server's snapshot, and then its checks. It gathers a chunk of records. Then one job copies their bytes to the
+/// heap, while others make the keys of the indexes from a few of their fields.
 /// </summary>
-internal sealed class CatalogLoader(RowStore store, RowSettings settings)
+internal sealed class CatalogLoader
 {
-    /// <summary>Fewer rows are not worth a thread.</summary>
-    private const int FewRows = 4096;
+    private const int ChunkBytes = 1 << 20;
 
-    private readonly List<long> _services = [];
-    private readonly List<long> _checks = [];
+    private readonly RowStore _store;
+    private readonly RowSettings _settings;
+    private readonly ArrayBufferWriter<byte> _chunk = new();
 
-    public ServiceTable Services { get; private set; } = ServiceTable.Empty;
+    private readonly LoadingVersions _services = new(StoredKeys.ServiceByNode), _byAddress = new(StoredKeys.ServiceByAddress),
+        _members = new(StoredKeys.Member), _endpoints = new(StoredKeys.Endpoint), _checks = new(StoredKeys.CheckByNode),
+        _byInstance = new(StoredKeys.CheckByInstance), _bySession = new(StoredKeys.CheckBySession), _failing = new(StoredKeys.FailingCheck);
 
-    public CheckTable Checks { get; private set; } = CheckTable.Empty;
+    private readonly LoadingTallies _variants = new(StoredKeys.Variant), _names = new(StoredKeys.CheckName);
+    private readonly LoadingVersions _strays;
+    private SnapshotTag _tag = SnapshotTag.Service;
+    private bool _isLarge;
+
+    public CatalogLoader(RowStore store, RowSettings settings) =>
+        (_store, _settings, _strays) = (store, settings, new((record, key) => StoredKeys.StrayCheck(record, ByName, key)));
+
+    private delegate void Take(long version, ReadOnlySpan<byte> record);
+
+    public ServiceTable Services => new(_services.Index, _byAddress.Index, _variants.Index);
+
+    public CheckTable Checks => new(_checks.Index, _byInstance.Index, _strays.Index, _bySession.Index, _failing.Index, _names.Index);
 
     /// <summary>The members of the groups of services.</summary>
-    public OrderedIndex<long> ByName { get; private set; } = OrderedIndex<long>.Empty;
+    public OrderedIndex<long> ByName => _members.Index;
 
     /// <summary>The members of the groups of mesh endpoints.</summary>
-    public OrderedIndex<long> Endpoints { get; private set; } = OrderedIndex<long>.Empty;
+    public OrderedIndex<long> Endpoints => _endpoints.Index;
 
-    /// <summary>Takes a record of a snapshot if it is a service or a check.</summary>
+    /// <summary>The indexes of the present kind of records, in shares of about the same work.</summary>
+    private LoadingIndex[][] Jobs => _tag == SnapshotTag.Service
+        ? [[_services, _byAddress, _endpoints], [_members], [_variants]]
+        : [[_checks, _bySession, _failing, _names], [_byInstance], [_strays]];
+
+    /// <summary>Takes a record of a snapshot if it is a check, or a service before all checks.</summary>
+    /// <exception cref="InvalidDataException">A record is malformed, or occurs twice.</exception>
     public bool TryAdd(ReadOnlySpan<byte> record)
     {
-        var tag = (SnapshotTag)record[0];
-        if (tag is not (SnapshotTag.Service or SnapshotTag.Check))
+        if (((SnapshotTag)record[0], _tag) is (SnapshotTag.Check, SnapshotTag.Service))
+        {
+            Finish();
+            _tag = SnapshotTag.Check;
+        }
+
+        if ((SnapshotTag)record[0] != _tag)
             return false;
-        (tag == SnapshotTag.Service ? _services : _checks).Add(store.Add(tag, record[1..]));
+        if (_chunk.WrittenCount >= ChunkBytes)
+        {
+            _isLarge = true;
+            TakeChunk();
+        }
+
+        var to = new FieldWriter(_chunk);
+        to.Int(_store.NextVersion());
+        to.Bytes(record[1..]);
         return true;
     }
 
-    /// <summary>Builds the indexes.</summary>
+    /// <summary>Builds the indexes of the present kind of records.</summary>
     /// <exception cref="InvalidDataException">A record is malformed, or occurs twice.</exception>
     public void Finish()
     {
-        OrderedIndex<long>[] services = [], names = [], checks = [], instances = [];
-        OrderedIndex<long> strays = OrderedIndex<long>.Empty;
-        Action[] jobs =
+        TakeChunk();
+        Run(Array.ConvertAll(Jobs, static indexes => (Action)(() => Array.ForEach(indexes, static index => index.Finish()))));
+    }
+
+    private void TakeChunk()
+    {
+        Run(
         [
-            () =>
-            {
-                services = Build(_services, counted: null, StoredKeys.ServiceByNode, StoredKeys.ServiceByAddress, StoredKeys.Endpoint);
-                strays = FindStrays(services[0]);
-            },
-            () => names = Build(_services, StoredKeys.Variant, StoredKeys.Member),
-            () => checks = Build(_checks, StoredKeys.CheckName, StoredKeys.CheckByNode, StoredKeys.CheckBySession, StoredKeys.FailingCheck),
-            () => instances = Build(_checks, counted: null, StoredKeys.CheckByInstance),
-        ];
-        if (_services.Count + _checks.Count < FewRows)
-            Array.ForEach(jobs, static job => job());
+            () => ForEachRecord((version, record) => _store.Put(version, _tag, record)),
+            .. Array.ConvertAll(Jobs, indexes => (Action)(() => Array.ForEach(indexes, index => ForEachRecord(index.Add)))),
+        ]);
+        _chunk.ResetWrittenCount();
+    }
+
+    private void ForEachRecord(Take take)
+    {
+        for (var from = new FieldReader(_chunk.WrittenSpan); !from.AtEnd;)
+            take(from.Int(), from.Bytes());
+    }
+
+    private void Run(Action[] jobs)
+    {
+        if (_isLarge)
+            _settings.RunAll(jobs);
         else
-            settings.RunAll(jobs);
-        Services = new(ByNode: services[0], ByAddress: services[1], Variants: names[1]);
-        Checks = new(ByNode: checks[0], ByInstance: instances[0], strays, BySession: checks[1], Failing: checks[2], Names: checks[3]);
-        (ByName, Endpoints) = (names[0], services[2]);
-    }
-
-    /// <summary>Returns an index for each kind of key, and after them the counts of one more.</summary>
-    private OrderedIndex<long>[] Build(List<long> versions, KeyOf? counted, params KeyOf[] keys)
-    {
-        LoadingIndex[] indexes = Array.ConvertAll(keys, keyOf => new LoadingIndex(store, keyOf));
-        var counts = new KeyMap<StrongBox<long>>();
-        var key = new ArrayBufferWriter<byte>();
-        foreach (long version in versions)
-        {
-            ReadOnlySpan<byte> record = store.RecordOf(version);
-            foreach (LoadingIndex index in indexes)
-                index.Add(version, record);
-            if (counted is null)
-                continue;
-            key.ResetWrittenCount();
-            counted(record, key);
-            counts[key.WrittenSpan].Value++;
-        }
-
-        var tallies = new OrderedIndexLoader<long>();
-        foreach ((ReadOnlyMemory<byte> each, StrongBox<long> count) in counts.InOrder())
-            tallies.TryAdd(each.Span, count.Value);
-        return [.. Array.ConvertAll(indexes, static index => index.Finish()), tallies.Finish()];
-    }
-
-    private OrderedIndex<long> FindStrays(OrderedIndex<long> services)
-    {
-        var strays = new LoadingIndex(store, StoredKeys.CheckByName);
-        ArrayBufferWriter<byte> owner = new(), name = new();
-        foreach (long version in _checks)
-        {
-            ReadOnlySpan<byte> record = store.RecordOf(version);
-            owner.ResetWrittenCount();
-            StoredKeys.OwnerOfCheck(record, owner);
-            // The next read ends the validity of this one.
-            name.ResetWrittenCount();
-            name.Write(new CheckRow(record).ServiceName);
-            if (!services.TryGet(owner.WrittenSpan, out long service)
-                || !new ServiceRow(store.RecordOf(service)).Name.SequenceEqual(name.WrittenSpan))
-                strays.Add(version, store.RecordOf(version));
-        }
-
-        return strays.Finish();
+            Array.ForEach(jobs, static job => job());
     }
 }

@@ -34,13 +34,21 @@ internal sealed class RowStore : IRowGarbage
     /// <summary>Less garbage than this is left to the collector's own pace.</summary>
     private const int LeastGarbageBytes = 4 << 20;
 
+    /// <summary>Freeing a row reads it, and writes wait meanwhile.</summary>
+    private const int RowsFreedAtOnce = 2048;
+
     private readonly RowSettings _settings;
     private readonly IRowHeap _heap;
     private readonly DecodedRows _decoded;
     private readonly Stack<int> _freeSlots = new();
     private readonly List<Epoch> _epochs = [];
-    private ArrayBufferWriter<byte> _row = new();
+    private readonly Queue<long> _unreachable = new();
+    private ArrayBufferWriter<byte> _row = new(), _packed = new();
+
+    // By slot: the length of the row with its names.
+    private volatile int[] _lengths = [];
     private int _slots;
+    private long _bytes;
     private long _waitingBytes;
     private long _waitingAtCollection;
     private long _mostMemoryBytes;
@@ -53,25 +61,27 @@ internal sealed class RowStore : IRowGarbage
 
     public ViewBudget Views { get; }
 
+    public SharedNames Names { get; } = new();
+
     /// <summary>Number of rows in the heap, with the dropped ones that wait for their readers.</summary>
     public int Count => _slots - _freeSlots.Count;
 
     /// <summary>Memory of the decoded rows and views that are kept.</summary>
     public long CachedBytes => _decoded.Bytes + Views.Bytes;
 
-    public bool IsMuch => _waitingBytes >= GarbageBytes;
+    public bool IsMuch => _waitingBytes >= GarbageBytes || _unreachable.Count > 0;
 
-    private long GarbageBytes => Math.Max(LeastGarbageBytes, _heap.LiveBytes / 8);
+    private long GarbageBytes => Math.Max(LeastGarbageBytes, _bytes / 8);
 
     /// <summary>Returns the first rows of an empty store.</summary>
     public static HeapRows Open(RowSettings settings) => new RowStore(settings).BeginEpoch();
 
-    public ReadOnlySpan<byte> BytesOf(long version) => _heap.Read(SlotOf(version));
+    public ReadOnlySpan<byte> BytesOf(long version) => Names.Unpack(_heap.Read(SlotOf(version)), LengthOf(version));
 
     /// <summary>Returns the record of a row, as snapshots have it. It is valid until this thread reads another.</summary>
     public ReadOnlySpan<byte> RecordOf(long version) => RowCodec.RecordOf(BytesOf(version), out _);
 
-    public int DecodedBytesOf(long version) => DecodedRows.BytesFor(_heap.LengthOf(SlotOf(version)));
+    public int DecodedBytesOf(long version) => DecodedRows.BytesFor(LengthOf(version));
 
     public object Read(long version, bool keep)
     {
@@ -84,22 +94,40 @@ internal sealed class RowStore : IRowGarbage
     public long Add(object record)
     {
         RowCodec.Write(new FieldWriter(_row), record);
-        return Put();
+        return Put(NextVersion());
+    }
+
+    /// <summary>Returns the version id for a row that is about to be put.</summary>
+    public long NextVersion()
+    {
+        int slot = _freeSlots.TryPop(out int free) ? free : _slots++;
+        if (slot >> SlotBits != 0)
+            throw new InsufficientMemoryException("the catalog has too many rows");
+        if (slot == _lengths.Length)
+        {
+            int[] longer = _lengths;
+            Array.Resize(ref longer, slot + (slot / 2) + 16);
+            _lengths = longer;
+        }
+
+        return (_epochs[^1].Number << SlotBits) | (uint)slot;
     }
 
     /// <summary>Adds a record as a snapshot has it.</summary>
-    public long Add(SnapshotTag tag, ReadOnlySpan<byte> record)
+    public void Put(long version, SnapshotTag tag, ReadOnlySpan<byte> record)
     {
         RowCodec.WriteHead(new FieldWriter(_row), tag, leaseMs: 0);
         _row.Write(record);
-        return Put();
+        Put(version);
     }
 
     /// <summary>Frees a row that no root has.</summary>
     public void Free(long version)
     {
         _decoded.Remove(SlotOf(version), DecodedBytesOf(version));
+        Names.Release(_heap.Read(SlotOf(version)));
         _heap.Free(SlotOf(version));
+        _bytes -= LengthOf(version);
         _freeSlots.Push(SlotOf(version));
     }
 
@@ -111,7 +139,7 @@ internal sealed class RowStore : IRowGarbage
             throw new InvalidOperationException("only the newest catalog can be changed");
         foreach (long version in dropped)
         {
-            int length = _heap.LengthOf(SlotOf(version));
+            int length = LengthOf(version);
             epoch.Dropped.Add(version);
             epoch.DroppedBytes += length;
             _waitingBytes += length;
@@ -120,14 +148,14 @@ internal sealed class RowStore : IRowGarbage
         if (epoch.DroppedBytes < _settings.EpochBytes)
             return newest;
         HeapRows next = BeginEpoch();
-        Sweep();
+        Sweep(dropped.Count + RowsFreedAtOnce);
         return next;
     }
 
     public bool Reclaim()
     {
-        Sweep();
-        return _heap.Compact();
+        Sweep(RowsFreedAtOnce);
+        return _unreachable.Count > 0 || _heap.Compact();
     }
 
     public bool TakeNeedOfCollection()
@@ -142,16 +170,18 @@ internal sealed class RowStore : IRowGarbage
 
     private static int SlotOf(long version) => (int)(version & ((1 << SlotBits) - 1));
 
-    private long Put()
+    private int LengthOf(long version) => _lengths[SlotOf(version)];
+
+    private long Put(long version)
     {
-        int slot = _freeSlots.TryPop(out int free) ? free : _slots++;
-        if (slot >> SlotBits != 0)
-            throw new InsufficientMemoryException("the catalog has too many rows");
-        _heap.Put(slot, _row.WrittenSpan);
+        Names.Pack(_row.WrittenSpan, new FieldWriter(_packed));
+        _heap.Put(SlotOf(version), _packed.WrittenSpan);
+        _bytes += _lengths[SlotOf(version)] = _row.WrittenCount;
         _row.ResetWrittenCount();
+        _packed.ResetWrittenCount();
         if (_row.Capacity > 64 * 1024)
-            _row = new();
-        return (_epochs[^1].Number << SlotBits) | (uint)slot;
+            (_row, _packed) = (new(), new());
+        return version;
     }
 
     private HeapRows BeginEpoch()
@@ -164,7 +194,7 @@ internal sealed class RowStore : IRowGarbage
     /// <summary>
     /// Forgets the epochs that are not held. Their dropped rows are freed, unless they were born in an older one that is.
     /// </summary>
-    private void Sweep()
+    private void Sweep(int mostFreed)
     {
         int held = 0;
         for (int i = 0; i < _epochs.Count; i++)
@@ -184,12 +214,14 @@ internal sealed class RowStore : IRowGarbage
                     continue;
                 }
 
-                _waitingBytes -= _heap.LengthOf(SlotOf(version));
-                Free(version);
+                _waitingBytes -= LengthOf(version);
+                _unreachable.Enqueue(version);
             }
         }
 
         _epochs.RemoveRange(held, _epochs.Count - held);
+        while (mostFreed-- > 0 && _unreachable.TryDequeue(out long version))
+            Free(version);
     }
 
     private sealed class Epoch(long number, WeakReference<HeapRows> rows)

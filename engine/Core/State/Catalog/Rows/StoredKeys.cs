@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Praetor.Core.Codec;
+using Praetor.Core.Mvcc;
 
 namespace Praetor.Core.State.Catalog.Rows;
 
@@ -69,9 +70,19 @@ internal static class StoredKeys
         CatalogKey.Write(key, check.CheckId, isLast: true);
     }
 
-    public static void CheckByName(ReadOnlySpan<byte> record, ArrayBufferWriter<byte> key)
+    /// <summary>Outside ASCII, the instance with a check's service id need not be its owner.</summary>
+    public static void StrayCheck(ReadOnlySpan<byte> record, OrderedIndex<long> members, ArrayBufferWriter<byte> key)
     {
-        if (new CheckRow(record).ServiceName is not { IsEmpty: false } name)
+        var check = new CheckRow(record);
+        if (check.ServiceName is not { IsEmpty: false } name)
+            return;
+        ReadOnlySpan<byte> id = check.ServiceId;
+        CatalogKey.Write(key, name, isLast: false);
+        CatalogKey.Write(key, check.Node, isLast: false);
+        CatalogKey.Write(key, id, isLast: true);
+        bool isOwned = !id.IsEmpty && Ascii.IsValid(id) && members.TryGet(key.WrittenSpan, out _);
+        key.ResetWrittenCount();
+        if (isOwned)
             return;
         CatalogKey.Write(key, name, isLast: false);
         CheckByNode(record, key);
@@ -91,14 +102,4 @@ internal static class StoredKeys
     }
 
     public static void CheckName(ReadOnlySpan<byte> record, ArrayBufferWriter<byte> key) => key.Write(new CheckRow(record).Name);
-
-    /// <summary>The key of a check's instance in <see cref="ServiceTable.ByNode"/>. Outside ASCII that need not be its owner.</summary>
-    public static void OwnerOfCheck(ReadOnlySpan<byte> record, ArrayBufferWriter<byte> key)
-    {
-        var check = new CheckRow(record);
-        if (check.ServiceId is not { IsEmpty: false } id || !Ascii.IsValid(id))
-            return;
-        CatalogKey.Write(key, check.Node, isLast: false);
-        CatalogKey.Write(key, id, isLast: true);
-    }
 }
