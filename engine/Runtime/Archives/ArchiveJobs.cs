@@ -162,6 +162,7 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         }
         catch
         {
+            // A job has a thread of its own, which may block.
             server.Restores.EndAsync(id, isCommitted: false).GetAwaiter().GetResult();
             throw;
         }

@@ -323,6 +323,7 @@ internal sealed class ApplyLoop : LoopThread
                     return;
             }
 
+            // This thread has nothing else to do until the old state is gone.
             admission.CollectAsync().GetAwaiter().GetResult();
         }
     }
