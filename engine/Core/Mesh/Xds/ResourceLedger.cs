@@ -142,7 +142,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     {
         TrackedResource entry = Admit(name);
         entry.IsNamed |= !IsWildcard;
-        (entry.IsUnsent, entry.IsInherited) = (false, entry.Wanted?.Version != version);
+        (entry.IsUnsent, entry.IsInherited, entry.IsAtWork) = (false, entry.Wanted?.Version != version, true);
         if (entry.Wanted?.Version == version)
             entry.Held = entry.Wanted.Version;
         else
@@ -163,6 +163,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     /// <summary>Puts an entry into the queue where it belongs, or forgets it. One in flight is reviewed when the answer comes.</summary>
     public void Review(TrackedResource entry)
     {
+        entry.IsAtWork = entry.Held is not null && (entry.IsAtWork || entry.Held != TrackedResource.Unknown);
         if (entry.IsInFlight)
             return;
         if (!Covers(entry) || (entry.Wanted is null && !TellsAbsence(entry)))
@@ -201,7 +202,12 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
                 (entry.Differs || entry.IsRetired ? pending : accepted).Add(entry.Name);
         }
 
-        return new(type, accepted, pending, refused, missing);
+        return new(type, accepted, pending, refused, missing)
+        {
+            Absent = [.. refused.Select(static each => each.Name).Where(name => !_entries[name].IsAtWork)],
+            // A listener whose new routes are refused never replaces the old one.
+            KeepsOldRules = refused.Exists(each => type == XdsType.Route || _entries[each.Name] is { IsAtWork: true, Wanted.Rules: not 0 }),
+        };
     }
 
     private static long BytesOf(string name) => BytesOfAnEntry + (2L * name.Length);

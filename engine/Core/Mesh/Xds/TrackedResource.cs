@@ -14,6 +14,9 @@ internal sealed class TrackedResource(string name)
     /// <summary>The version that the proxy has, or null.</summary>
     public string? Held { get; set; }
 
+    /// <summary>The proxy has accepted some version, which works on while it refuses others. <see cref="Unknown"/> does not tell.</summary>
+    public bool IsAtWork { get; set; }
+
     /// <summary>Why the proxy has refused <see cref="Wanted"/>.</summary>
     public string? Refusal { get; set; }
 

@@ -14,5 +14,5 @@ public sealed record XdsNode(string Id, string UserAgent = "", Version? Version 
     /// <summary>Its <c>user_agent_version</c>, which gRPC's clients send in place of numbers; empty for none.</summary>
     public string UserAgentVersion { get; init; } = "";
 
-    internal bool IsTooOld => UserAgent == "envoy" && Version is not null && Version < OldestEnvoy;
+    public bool IsTooOld => UserAgent == "envoy" && Version is not null && Version < OldestEnvoy;
 }

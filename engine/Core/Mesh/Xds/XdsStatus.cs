@@ -11,7 +11,14 @@ public sealed record XdsStatus(
     IReadOnlyList<string> Accepted,
     IReadOnlyList<string> Pending,
     IReadOnlyList<XdsRefusal> Refused,
-    IReadOnlyList<string> Missing);
+    IReadOnlyList<string> Missing)
+{
+    /// <summary>The refused ones of which it has no older version either.</summary>
+    public IReadOnlyList<string> Absent { get; init; } = [];
+
+    /// <summary>True if a refusal may leave older intentions at work.</summary>
+    public bool KeepsOldRules { get; init; }
+}
 
 /// <summary>A resource that a proxy has refused, and its own words for the cause.</summary>
 public sealed record XdsRefusal(string Name, string Words)

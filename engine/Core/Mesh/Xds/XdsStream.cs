@@ -80,6 +80,10 @@ public abstract class XdsStream
     /// <summary>True if a resource is a part of the present configuration.</summary>
     public bool Has(XdsType type, string name) => _senders[(int)type].Ledger.Find(name) is { Wanted: not null, IsRetired: false };
 
+    /// <summary>The version that the proxy has accepted. Empty if that is unknown, or a first one is in flight; null for none.</summary>
+    public string? Held(XdsType type, string name) =>
+        _senders[(int)type].Ledger.Find(name) is { } entry && (entry.IsAtWork || entry.IsInFlight) ? entry.Held ?? "" : null;
+
     /// <summary>True if this is the nonce of a response that has no answer yet.</summary>
     public bool Awaits(XdsType type, string nonce) => _senders[(int)type].Awaits(nonce);
 
