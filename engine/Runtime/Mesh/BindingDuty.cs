@@ -76,7 +76,8 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
                 EntryTable entries = (await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false)).ConfigEntries;
                 _followed.MoveTo(entries);
                 _inputs = new BindingInputs(entries);
-                WantedEntry[] changes = [.. GatewayBinding.Changes(_inputs, server.Datacenter, time.GetUtcNow())];
+                WantedEntry[] changes = [.. GatewayBinding.Changes(
+                    _inputs, server.Datacenter, time.GetUtcNow(), route => entries.Find(route.Kind.Name, route.Name)!.CreateIndex)];
                 hasChanged = await WriteAsync(entries, changes, cancellation).ConfigureAwait(false);
             }
 

@@ -1,4 +1,5 @@
 using Praetor.Core.Codec;
+using Praetor.Core.Json;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
@@ -15,7 +16,9 @@ internal sealed class BoundRoute(JudgedEntry entry, IReadOnlyList<EntryReference
     public JudgedEntry Entry => entry;
 
     /// <summary>http or tcp.</summary>
-    public string Protocol => entry is HttpRoute ? Http : Tcp;
+    public string Protocol => IsTcp ? Tcp : Http;
+
+    public bool IsTcp => entry is TcpRoute;
 
     /// <summary>The gateways or listeners that it belongs to.</summary>
     public IReadOnlyList<EntryReference> Parents => parents ?? [];
@@ -51,6 +54,14 @@ internal sealed class BoundRoute(JudgedEntry entry, IReadOnlyList<EntryReference
         (DiscoveryChain.HasRequests(listener.Protocol) ? Http : listener.Protocol) != Protocol ? $"its protocol is {listener.Protocol}"
         : Hostnames.Count > 0 && !Hostnames.Any(host => Covers(listener.Hostname, host)) ? $"its hostname is {GoQuote.Quote(listener.Hostname)}"
         : null;
+
+    /// <summary>Returns a text for each thing that only one route can have: a TCP port, or the requests of a host and a match.</summary>
+    public IEnumerable<string> WantsAt(ApiListener listener) => entry is not HttpRoute route ? [$"{listener.Port}"] :
+        from rule in route.Rules ?? []
+        where rule.Services is not null
+        from match in rule.Matches?.Select(static each => CompactJson.Of(json => HttpRouteMatch.Fields.Write(json, each, default))) ?? [""]
+        from host in HostsAt(listener, route)
+        select $"{listener.Port} {HostNames.WithoutPort(host).ToLowerInvariant()} {match}";
 
     private (string Reason, string Message)? Judge(IConfigEntries entries, string datacenter)
     {

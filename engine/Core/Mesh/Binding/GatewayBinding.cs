@@ -16,6 +16,9 @@ public sealed record WantedEntry(EntryKind Kind, string Name, ConfigEntry? Entry
 /// </summary>
 public sealed class GatewayBinding
 {
+    /// <summary>A gateway's status names at most so many routes with conflicts. Each of these has its own status.</summary>
+    private const int MaxConflicts = 20;
+
     private readonly IConfigEntries _entries;
     private readonly string _now;
     private readonly IReadOnlyList<BoundRoute> _routes;
@@ -23,6 +26,7 @@ public sealed class GatewayBinding
 
     // Which gateways have taken a route: the names of their listeners.
     private readonly HashSet<(BoundRoute Route, string Gateway, string Listener)> _bound = [];
+    private readonly Dictionary<BoundRoute, List<EntryCondition>> _conflicts = [];
 
     private GatewayBinding(IConfigEntries entries, string datacenter, DateTimeOffset now)
     {
@@ -39,18 +43,22 @@ public sealed class GatewayBinding
     /// <param name="entries">All entries.</param>
     /// <param name="datacenter">The datacenter of the servers.</param>
     /// <param name="now">Time of new conditions.</param>
-    public static IEnumerable<WantedEntry> Changes(IConfigEntries entries, string datacenter, DateTimeOffset now) =>
-        new GatewayBinding(entries, datacenter, now).Changes();
+    /// <param name="createdAt">Returns the index at which a route was first written. Optional.</param>
+    public static IEnumerable<WantedEntry> Changes(
+        IConfigEntries entries, string datacenter, DateTimeOffset now, Func<ConfigEntry, long>? createdAt = null) =>
+        new GatewayBinding(entries, datacenter, now).Changes(createdAt ?? (static _ => 0));
 
-    private IEnumerable<WantedEntry> Changes()
+    private IEnumerable<WantedEntry> Changes(Func<ConfigEntry, long> createdAt)
     {
         // Routes come last: their status depends on what the gateways have taken.
         foreach (ApiGateway gateway in _entries.All(ApiGateway.Description))
         {
             var conditions = new List<EntryCondition>();
-            BoundApiGateway bound = Bind(gateway, conditions);
-            if (_entries.FindAny(bound.Kind, bound.Name) is not { } stored
-                || !bound.Kind.Encode(bound).AsSpan().SequenceEqual(bound.Kind.Encode(stored)))
+            BoundApiGateway? stored = _entries.Find(BoundApiGateway.Description, gateway.Name);
+            List<PortClaim> claims = [.. (gateway.Listeners ?? []).SelectMany(listener => _routesByGateway[gateway.Name].Distinct()
+                .Where(route => IsFor(route, gateway, listener)).Select(route => new PortClaim(listener, route)))];
+            BoundApiGateway bound = Bind(gateway, PortClaims.Settle(gateway, stored, claims, createdAt), conditions);
+            if (stored is null || !bound.Kind.Encode(bound).AsSpan().SequenceEqual(bound.Kind.Encode(stored)))
                 yield return new WantedEntry(bound.Kind, bound.Name, bound);
             if (StatusChange(gateway, conditions) is { } change)
                 yield return change;
@@ -64,7 +72,7 @@ public sealed class GatewayBinding
 
         foreach (BoundRoute route in _routes)
         {
-            if (StatusChange(route.Entry, [.. ConditionsOf(route)]) is { } change)
+            if (StatusChange(route.Entry, [.. ConditionsOf(route), .. _conflicts.GetValueOrDefault(route) ?? []]) is { } change)
                 yield return change;
         }
     }
@@ -72,20 +80,28 @@ public sealed class GatewayBinding
     private static WantedEntry? StatusChange(JudgedEntry entry, IReadOnlyList<EntryCondition> conditions) =>
         entry.Has(conditions) ? null : new WantedEntry(entry.Kind, entry.Name, entry.With(conditions));
 
-    private BoundApiGateway Bind(ApiGateway gateway, List<EntryCondition> conditions)
+    private BoundApiGateway Bind(ApiGateway gateway, List<PortClaim> claims, List<EntryCondition> conditions)
     {
         bool isValid = true;
         var listeners = new List<BoundApiListener>();
         var services = new Dictionary<string, List<EntryReference>>(StringComparer.Ordinal);
         var listed = new HashSet<BoundRoute>();
-        List<BoundRoute> candidates = [.. _routesByGateway[gateway.Name].Distinct()];
+        var lost = new List<EntryCondition>();
         foreach (ApiListener listener in gateway.Listeners ?? [])
         {
             var resource = new EntryReference { Kind = gateway.Kind.Name, Name = gateway.Name, SectionName = listener.Name };
             EntryReference? missing = (listener.Tls?.Certificates ?? []).FirstOrDefault(IsMissing);
             isValid &= missing is null;
+            List<PortClaim> own = claims.FindAll(claim => claim.Listener == listener);
             // Without its certificates, a listener would accept plain connections.
-            BoundRoute[] routes = missing is null ? [.. candidates.Where(route => IsFor(route, gateway, listener))] : [];
+            BoundRoute[] routes = missing is null ? [.. own.Where(static each => !each.IsOut).Select(static each => each.Route)] : [];
+            foreach (PortClaim claim in own.Where(static each => each.Conflict is not null))
+            {
+                lost.Add(Condition("Conflicted", true, "RouteConflict", claim.Conflict!, claim.Route.Reference));
+                _conflicts.TryAdd(claim.Route, []);
+                _conflicts[claim.Route].Add(Condition("Conflicted", true, "RouteConflict", claim.Conflict!, resource));
+            }
+
             foreach (BoundRoute route in routes)
             {
                 _bound.Add((route, gateway.Name, listener.Name));
@@ -108,11 +124,12 @@ public sealed class GatewayBinding
             conditions.Add(missing is null
                 ? Condition("ResolvedRefs", true, "ResolvedRefs", "resolved refs", resource)
                 : Condition("ResolvedRefs", false, "InvalidCertificateRef", $"{missing.Kind} {GoQuote.Quote(missing.Name)} was not found", resource));
-            conditions.Add(listener.Protocol == "tcp" && routes.Length > 1
+            conditions.Add(listener.Protocol == "tcp" && own.Exists(static each => each.IsOut)
                 ? Condition("Conflicted", true, "RouteConflict", "TCP-based listeners currently only support binding a single route", resource)
                 : Condition("Conflicted", false, "NoConflict", "listener has no route conflicts", resource));
         }
 
+        conditions.AddRange(lost.Take(MaxConflicts));
         conditions.Insert(0, isValid
             ? Condition("Accepted", true, "Accepted", "gateway is valid", null)
             : Condition("Accepted", false, "InvalidCertificates", "gateway references invalid certificates", null));
@@ -144,12 +161,15 @@ public sealed class GatewayBinding
         }
     }
 
-    private static string Obstacle(BoundRoute route, EntryReference parent, ApiGateway gateway)
+    private string Obstacle(BoundRoute route, EntryReference parent, ApiGateway gateway)
     {
         ApiListener? listener = (gateway.Listeners ?? []).FirstOrDefault(each => IsNamed(parent, gateway, each));
         return listener is null
             ? $"gateway {GoQuote.Quote(gateway.Name)} has no listener {GoQuote.Quote(parent.SectionName)}"
-            : $"listener {GoQuote.Quote(listener.Name)} of gateway {GoQuote.Quote(gateway.Name)} cannot take the route: {route.Mismatch(listener) ?? "its certificates are missing"}";
+            : _conflicts.GetValueOrDefault(route)?.Find(each => each.Resource!.Name == gateway.Name
+                && (parent.SectionName.Length == 0 || parent.SectionName == each.Resource.SectionName))?.Message
+            ?? $"listener {GoQuote.Quote(listener.Name)} of gateway {GoQuote.Quote(gateway.Name)} cannot take the route: "
+                + (route.Mismatch(listener) ?? "its certificates are missing");
     }
 
     private static bool IsFor(BoundRoute route, ApiGateway gateway, ApiListener listener) =>

@@ -33,7 +33,7 @@ public abstract class ConfigEntry(EntryKind kind)
     internal virtual IEnumerable<HeaderChanges?> ChangedHeaders => [];
 
     /// <summary>Returns what no proxy can carry out, or null. What the stored entry has already is accepted again.</summary>
-    public string? NewlyUnusable(ConfigEntry? stored)
+    public virtual string? NewlyUnusable(ConfigEntry? stored)
     {
         static IEnumerable<string> In(ConfigEntry? entry) => (entry?.ChangedHeaders ?? []).SelectMany(static each => each?.Unusable ?? []);
 

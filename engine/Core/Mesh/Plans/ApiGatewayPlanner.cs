@@ -19,6 +19,8 @@ internal sealed class ApiGatewayPlanner(PlanBuilder builder, ServiceRecord regis
     public void AddParts()
     {
         BoundApiGateway? bound = builder.Find(BoundApiGateway.Description, registration.Name);
+        foreach (EntryCondition conflict in PortClaims.LostAt(_gateway))
+            builder.AddProblem(conflict.Message);
         List<Ready> ready = [];
         foreach (ApiListener listener in _gateway?.Listeners ?? [])
         {

@@ -1,7 +1,9 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Filtering;
+using Praetor.Core.Mesh.Binding;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Exports;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Proxies;
@@ -60,12 +62,19 @@ public sealed class CallExplainer
 
     private CallExplanation Result(string protocol, List<CallPart> parts) => new(
         _call, _canCall && parts.Exists(static part => part is { Percent: > 0, Arrives: true }),
-        protocol, "", parts, [.. _entries], [.. _obstacles.Distinct()])
+        protocol, "", parts, [.. _entries], [.. _obstacles.Concat(Conflicts()).Distinct()])
     {
         Proxies = _proxies,
         CanCall = _canCall,
         MeshGateways = _usesGateways ? [.. PeerAddresses.GatewayNames(_root)] : [],
     };
+
+    /// <summary>What the routes from a gateway to the called service have lost to others.</summary>
+    private IEnumerable<string> Conflicts() =>
+        from lost in PortClaims.LostAt(_proxies.Count == 0 ? null : _root.ConfigEntries.Find(ApiGateway.Description, _call.Source))
+        where RouteService.Of(_root.ConfigEntries.Find(lost.Resource!.Kind, lost.Resource.Name)?.Entry)
+            .Any(service => service.Name.Equals(_call.FullDestination, StringComparison.OrdinalIgnoreCase))
+        select lost.Message;
 
     private CallExplanation Explain()
     {

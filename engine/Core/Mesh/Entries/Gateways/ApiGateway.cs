@@ -26,6 +26,18 @@ public sealed partial class ApiGateway() : JudgedEntry(Description)
     /// <summary>Limits for services whose routes set none. Optional.</summary>
     public GatewayLimits? Defaults { get; internal set; }
 
+    /// <summary>Of the TCP listeners at one port the first serves it, at once. So none may move in front of one that is there.</summary>
+    public override string? NewlyUnusable(ConfigEntry? stored)
+    {
+        long PortBefore(ApiListener now) => (stored as ApiGateway)?.Listeners?.FirstOrDefault(each => each.Name == now.Name)?.Port ?? 0;
+        return (from moved in Listeners ?? []
+                where moved.Protocol == "tcp" && PortBefore(moved) is > 0 and var before && before != moved.Port
+                from kept in Listeners!.SkipWhile(each => each != moved)
+                where kept.Port == moved.Port && PortBefore(kept) == kept.Port
+                select $"listener {GoQuote.Quote(moved.Name)} would take port {kept.Port} from listener {GoQuote.Quote(kept.Name)}")
+            .FirstOrDefault();
+    }
+
     internal override void Normalize()
     {
         // Clients send these objects also when they are empty.
