@@ -37,6 +37,9 @@ internal sealed record ProxySetup(ProxyPlan Plan, IReadOnlyList<string> Roots, I
         return new ProxySetup(plan, [], new Dictionary<string, ProxyCertificate>()) { Pages = pages };
     }
 
+    /// <summary>For an Envoy: <c>connect.tcp_idle_timeout</c> of its agent; 0 for Envoy's own hour, negative for no limit.</summary>
+    public long TcpIdleTimeoutNs { get; init; }
+
     /// <summary>Listeners besides those of the plan.</summary>
     public IReadOnlyList<PageListener> Pages { get; private init; } = [];
 }

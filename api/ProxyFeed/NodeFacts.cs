@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
@@ -86,7 +87,8 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
                 Protocol = check.Protocol,
                 ConnectTimeoutNs = app.ConnectTimeoutNs,
                 SecondAddress = app.SecondAddress,
-                Endpoints = [.. app.Endpoints.Select(endpoint => endpoint.Port > 0 ? endpoint with { Port = check.LocalPathPort } : endpoint)],
+                Endpoints = [.. app.Endpoints.Select(endpoint =>
+                    endpoint with { Address = endpoint.Port > 0 ? endpoint.Address : Hosts.Loopback4, Port = check.LocalPathPort })],
             };
             // The cluster of the service must speak the protocol of the check.
             bool isAtApp = app.Endpoints is [{ } only] && only.Port == check.LocalPathPort

@@ -39,6 +39,9 @@ internal sealed class EnvoyParts
 
     public required TimeSpan RootChangeSpread { get; init; }
 
+    /// <summary>See <see cref="Proxy.ProxySetup.TcpIdleTimeoutNs"/>.</summary>
+    public long TcpIdleTimeoutNs { get; init; }
+
     public LeafGauges? Leaves { get; init; }
 
     public required SharedFollowers Followers { get; init; }

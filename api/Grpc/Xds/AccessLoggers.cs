@@ -13,11 +13,12 @@ internal static class AccessLoggers
     public const string FilterLog = "Consul Listener Filter Log";
 
     /// <summary>For each request or connection that a filter handles.</summary>
-    public static JsonArray? OfFilter(Translation work) => Repeated(Logger(work, FilterLog));
+    public static JsonArray? OfFilter(Translation work, Formats formats) => Repeated(Logger(work, FilterLog, formats));
 
     /// <summary>For connections that no filter chain matches.</summary>
     public static JsonArray? OfListener(Translation work) => work.Plan.AccessLogs is not { DisableListenerLogs: false } ? null : Repeated(
-        Logger(work, "Consul Listener Log")?.With(("filter", Message(("responseFlagFilter", Message(("flags", Strings(["NR"]))))))));
+        Logger(work, "Consul Listener Log", work.ConnectionFormats)
+            ?.With(("filter", Message(("responseFlagFilter", Message(("flags", Strings(["NR"]))))))));
 
     /// <summary>Returns one logger; null, after a report, if the settings are wrong.</summary>
     public static JsonObject? Of(AccessLogs logs, string name, Action<string> report, Formats? formats = null)
@@ -33,8 +34,8 @@ internal static class AccessLoggers
         return Named(name, config.With(("logFormat", format)));
     }
 
-    private static JsonObject? Logger(Translation work, string name) =>
-        work.Plan.AccessLogs is { } logs ? Of(logs, name, work.Report, work.Formats) : null;
+    private static JsonObject? Logger(Translation work, string name, Formats formats) =>
+        work.Plan.AccessLogs is { } logs ? Of(logs, name, work.Report, formats) : null;
 
     private static JsonObject? Format(AccessLogs logs, Formats formats)
     {

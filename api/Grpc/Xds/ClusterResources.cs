@@ -69,24 +69,23 @@ internal sealed class ClusterResources(Translation work)
             return;
         }
 
-        // Clusters that follow no discovery chain keep Envoy's rule: with few healthy instances, all get traffic.
-        bool mayPanic = cluster.Query.Length > 0
-            || (cluster.Tls is not { Certificate.Length: > 0 } && !cluster.Name.Contains("exported~", StringComparison.Ordinal));
         UpstreamLimits? limits = cluster.Limits;
         made.With(
-            ("commonLbConfig", mayPanic ? null : Message(("healthyPanicThreshold", Message()))),
+            // By default, Envoy calls all instances once fewer than half are healthy.
+            ("commonLbConfig", Message(("healthyPanicThreshold", Message()))),
             ("circuitBreakers", Breakers(limits?.MaxConnections, limits?.MaxPendingRequests, limits?.MaxConcurrentRequests)),
             ("outlierDetection", Outliers(cluster.PassiveHealthCheck)),
             ("upstreamConnectionOptions", KeepAlive(cluster)));
         AddBalancer(made, cluster.LoadBalancer);
     }
 
-    /// <summary>A logical cluster has exactly one endpoint. Beside IP addresses, that one would take the traffic of all.</summary>
+    /// <summary>A logical cluster has exactly one endpoint. Of several, that one would take the traffic of all.</summary>
     private void AddHostNames(JsonObject made, PlanCluster cluster)
     {
         PlanEndpoint[] all = [.. cluster.Endpoints.Where(static each => each is { Port: > 0, Address.Length: > 0 })];
-        bool isStrict = work.Settings.Is("envoy_dns_discovery_type", ["strict_dns"], "logical_dns")
-            || !all.All(EndpointResources.HasHostName);
+        const string Key = "envoy_dns_discovery_type";
+        bool isStrict = work.Settings.Is(Key, ["strict_dns"], "logical_dns") || !all.All(EndpointResources.HasHostName)
+            || (all.Length > 1 && !work.Settings.TextOf(Key).Equals("logical_dns", StringComparison.OrdinalIgnoreCase));
         PlanEndpoint[] used = isStrict ? all : [Array.Find(all, static each => each.IsHealthy) ?? all[^1]];
         bool isDualStack = work.Plan.Listeners.Any(static each => Hosts.IsIPv6(each.Address) || Hosts.IsIPv6(each.SecondAddress))
             || Array.Exists(used, static each => Hosts.IsIPv6(each.Address));

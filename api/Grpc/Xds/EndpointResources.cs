@@ -34,7 +34,14 @@ internal static class EndpointResources
     /// <summary>Endpoints that Envoy cannot connect to are left out: it would refuse all others with them.</summary>
     public static JsonObject Assignment(string cluster, IEnumerable<PlanEndpoint> endpoints, string secondAddress = "") => Message(
         ("clusterName", cluster),
-        ("endpoints", Repeated(Message(("lbEndpoints", Repeated(endpoints.Select(each => Endpoint(each, secondAddress))))))));
+        ("endpoints", Repeated(Message(
+            ("lbEndpoints", Repeated(Offered(cluster, endpoints).Select(each => Endpoint(each, secondAddress))))))));
+
+    /// <summary>Envoy fails over in part as soon as it knows of unhealthy instances. A failover is for when none is left.</summary>
+    private static IEnumerable<PlanEndpoint> Offered(string cluster, IEnumerable<PlanEndpoint> all) =>
+        cluster.StartsWith("failover-target~", StringComparison.Ordinal) && all.Any(static each => each.IsHealthy)
+            ? all.Where(static each => each.IsHealthy)
+            : all;
 
     private static JsonObject? Endpoint(PlanEndpoint endpoint, string second) => AddressOf(endpoint) is not { } address ? null : Message(
         ("endpoint", Message(("address", address), ("additionalAddresses", Addresses.Additional(second, endpoint.Port)))),

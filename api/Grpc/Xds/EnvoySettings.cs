@@ -40,5 +40,5 @@ internal sealed class EnvoySettings
         return null;
     }
 
-    private string TextOf(string key) => Convert.ToString(_values.GetValueOrDefault(key), CultureInfo.InvariantCulture) ?? "";
+    public string TextOf(string key) => Convert.ToString(_values.GetValueOrDefault(key), CultureInfo.InvariantCulture) ?? "";
 }

@@ -104,7 +104,8 @@ internal sealed class FilterChains(Translation work, PlanListener listener)
             yield return Filter("sni_cluster", "SniCluster");
         yield return entrance.Hosts is not null ? new HttpFilters(work, entrance, name).Manager()
             : Filter("tcp_proxy", "TcpProxy", ("statPrefix", name.Stats), ("cluster", entrance.Cluster),
-                ("accessLog", AccessLoggers.OfFilter(work)));
+                ("accessLog", AccessLoggers.OfFilter(work, work.ConnectionFormats)),
+                ("idleTimeout", Limit(work.Plan.IdleTimeoutNs) ?? Limit(work.Setup.TcpIdleTimeoutNs)));
     }
 
     private static JsonObject Filter(string name, string type, params ReadOnlySpan<(string Name, JsonNode? Value)> fields) =>

@@ -70,7 +70,10 @@ internal sealed class HttpFilters(Translation work, PlanEntrance entrance, Entra
             ("serverName", Text(ServerHeader?.Set?.GetValueOrDefault(Server))),
             ("serverHeaderTransformation", HidesServer ? "PASS_THROUGH" : null),
             ("stripTrailingHostDot", Flag(_ofRoutes.Length > 0)),
-            ("accessLog", AccessLoggers.OfFilter(work)));
+            ("accessLog", AccessLoggers.OfFilter(work, work.Formats)));
+        // Otherwise Envoy takes the client's address from X-Forwarded-For, before a route drops that header.
+        if (entrance.TrustedProxies is not null)
+            manager.With(("useRemoteAddress", true), ("skipXffAppend", true), ("preserveExternalRequestId", true));
         AddCaller(manager);
         if (entrance.Access is not null || work.Plan.Kind == ServiceKinds.ApiGateway)
             AddNormalization(manager, work.Plan.Http?.Incoming?.RequestNormalization);

@@ -54,6 +54,9 @@ internal static class Messages
 
     public static JsonObject? IfFilled(JsonObject message) => message.Count > 0 ? message : null;
 
+    /// <summary>Returns a time-out. In a plan 0 is the default and a negative time is no limit; for Envoy 0 is no limit.</summary>
+    public static JsonNode? Limit(long nanoseconds) => nanoseconds < 0 ? "0s" : Duration(nanoseconds);
+
     /// <summary>Returns a duration; null unless it is positive.</summary>
     public static JsonNode? Duration(long? nanoseconds)
     {

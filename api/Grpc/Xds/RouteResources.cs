@@ -3,7 +3,7 @@ using Praetor.Api.Proxy.Routing;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Plans;
-using Praetor.Core.State.Catalog;
+using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Transport.Http1;
 using static Praetor.Api.Grpc.Xds.Messages;
 
@@ -24,9 +24,10 @@ internal sealed class RouteResources(Translation work)
         // Envoy refuses a domain that is there twice.
         var taken = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         List<JsonObject> hosts = [];
+        var spellings = new HostSpellings(entrance.Hosts ?? []);
         foreach (PlanHost host in entrance.Hosts ?? [])
         {
-            string[] domains = [.. host.Domains.Where(domain => domain.Length > 0 && HttpSyntax.IsValue(domain) && taken.Add(domain))];
+            string[] domains = [.. spellings.Of(host).Where(domain => HttpSyntax.IsValue(domain) && taken.Add(domain))];
             if (domains.Length == 0)
                 continue;
             JsonArray? routes = Repeated(Routes(host, entrance.RateLimit));
@@ -40,7 +41,7 @@ internal sealed class RouteResources(Translation work)
             ("requestHeadersToRemove", Strings(removed)),
             ("validateClusters", Flag(work.Envoy.ValidatesClusters)),
             // Another port must not lead past the routes of a name, and the tokens they require, to those of a wildcard.
-            ("ignorePortInHostMatching", Flag(work.Plan.Kind == ServiceKinds.ApiGateway)));
+            ("ignorePortInHostMatching", Flag(spellings.IgnoresPorts)));
     }
 
     /// <summary>Another spelling must not lead past a route that requires a token, to one that does not (dataplane 7.3).</summary>
@@ -180,7 +181,7 @@ internal sealed class RouteResources(Translation work)
             ("hostRewriteLiteral", newHost),
             ("autoHostRewrite", Flag(route.RewritesHost && newHost is null)),
             ("timeout", isPerTry ? "0s" : Limit(timeout.Nanoseconds)),
-            ("idleTimeout", Limit(settings?.IdleTimeoutNs ?? 0) ?? Limit(route.IdleTimeoutNs)),
+            ("idleTimeout", Limit(settings?.IdleTimeoutNs ?? 0) ?? Limit(route.IdleTimeoutNs) ?? Limit(work.Plan.IdleTimeoutNs)),
             ("retryPolicy", retries),
             ("hashPolicy", Repeated((route.HashBalancer?.HashPolicies ?? []).Select(Hash))));
     }
@@ -195,9 +196,6 @@ internal sealed class RouteResources(Translation work)
             work.Report("a change of the header \"Host\" is left out: all parts of a split must have the same");
         return hosts is [var only] ? only : null;
     }
-
-    /// <summary>In a plan 0 is the default and a negative time is no limit; for Envoy 0 is no limit.</summary>
-    private static JsonNode? Limit(long nanoseconds) => nanoseconds < 0 ? "0s" : Duration(nanoseconds);
 
     private static JsonObject? Retries(RouteDestination settings)
     {

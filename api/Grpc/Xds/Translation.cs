@@ -29,7 +29,9 @@ internal sealed class Translation(ProxySetup setup, string envoyVersion)
 
     public EnvoySettings Settings => field ??= new EnvoySettings(Envoy.ConfigJson, Report);
 
-    public Formats Formats => field ??= new Formats(_release.Is140, Report);
+    public Formats Formats => field ??= new Formats(_release.Is140, Report) { IsForRequests = true };
+
+    public Formats ConnectionFormats => field ??= new Formats(_release.Is140, Report);
 
     public JwtProviders Tokens => field ??= new JwtProviders(this);
 

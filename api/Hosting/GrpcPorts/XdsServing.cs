@@ -56,6 +56,9 @@ internal sealed class XdsServing : IAsyncDisposable
             DeniesByDefault = config.ClosesOwnProxies,
             Domains = config.Dns.Domains,
             RootChangeSpread = config.Mesh.RootChangeSpread,
+            // The default is Envoy's own. Naming it would change each listener, and so cut its sessions.
+            TcpIdleTimeoutNs = config.Mesh.TcpIdleTimeout == MeshSettings.DefaultTcpIdleTimeout ? 0
+                : config.Mesh.TcpIdleTimeout is { Ticks: > 0 } idle ? idle.Ticks * TimeSpan.NanosecondsPerTick : -1,
             Leaves = context.Leaves,
             Followers = _parts.Datacenter.Followers,
             Kept = _kept = new KeptEnvoys((node, id) => IsNeeded(server, node, id), _parts.Datacenter.Callers, context.Time),

@@ -43,6 +43,7 @@ internal sealed class Entrance
         NamesCaller = parts.Plan.Kind == ServiceKinds.MeshGateway || (plan.Protocol != "grpc" && parts.Plan.Http?.SanitizeXForwardedClientCert != true);
         int headKb = plan.MaxHeadKb > 0 ? plan.MaxHeadKb : parts.Plan.MaxHeadKb;
         HeadPolicy = headKb > 0 ? Http1Policy.StrictUpTo(headKb * 1024) : Http1Policy.Strict;
+        IdleTimeoutNs = parts.Plan.IdleTimeoutNs;
         Stats = parts.StatsOf(listener, plan);
         Log = parts.Log;
     }
@@ -65,6 +66,9 @@ internal sealed class Entrance
 
     /// <summary>Has the limit for the head of a request. A connection keeps the one with which it began.</summary>
     public Http1Policy HeadPolicy { get; }
+
+    /// <summary>See <see cref="ProxyPlan.IdleTimeoutNs"/>.</summary>
+    public long IdleTimeoutNs { get; }
 
     public RequestHygiene? Hygiene { get; }
 

@@ -17,6 +17,7 @@ internal sealed class Route
     private readonly string _newPrefix;
     private readonly int? _prefixLength;
     private readonly string _kind;
+    private readonly long _idleOfProxyNs;
 
     public Route(PlanRoute plan, PlanHost host, PlanParts parts)
     {
@@ -31,7 +32,7 @@ internal sealed class Route
         // Without a condition on the path, the prefix is the first slash.
         _prefixLength = plan.Match is { PathExact.Length: > 0 } or { PathRegex.Length: > 0 } ? null : Math.Max(1, HttpSyntax.BytesOf(plan.Match?.PathPrefix ?? "").Length);
         Match = RequestMatch.Of(plan.Match, parts.Pattern);
-        (Plan, _kind) = (plan, parts.Plan.Kind);
+        (Plan, _kind, _idleOfProxyNs) = (plan, parts.Plan.Kind, parts.Plan.IdleTimeoutNs);
         RouteTimeout timeout = RequestLimit;
         (Timeout, TimeoutEndsWithHead) = (ProxyLimits.Of(timeout.Nanoseconds, default), timeout.IsDefault);
         IdleTimeout = ProxyLimits.Of(IdleLimit.Nanoseconds, default);
@@ -66,7 +67,7 @@ internal sealed class Route
     /// <summary><see cref="Timeout"/> with its setting. Made on each call, as is <see cref="IdleLimit"/>.</summary>
     public RouteTimeout RequestLimit => Plan.RequestLimit(_kind);
 
-    public RouteTimeout IdleLimit => Plan.IdleLimit(_kind);
+    public RouteTimeout IdleLimit => Plan.IdleLimit(_kind, _idleOfProxyNs);
 
     public RetryPolicy Retries { get; }
 

@@ -83,7 +83,7 @@ public sealed class GatewayRouterTests
             + "'RequestHeaders':{'Set':{'a':'router','b':'router'}}");
         PlanRoute route = Routes(Plan("'Filters':{'TimeoutFilter':{'IdleTimeout':'9s'},'Headers':[{'Set':{'a':'rule'}}]}," + Old))[0];
         Assert.Equal("7s, as set by RequestTimeout of the service-router", route.RequestLimit(ServiceKinds.ApiGateway).Description);
-        Assert.Equal("9s", route.IdleLimit(ServiceKinds.ApiGateway).Value);
+        Assert.Equal("9s", route.IdleLimit(ServiceKinds.ApiGateway, 0).Value);
         Assert.Equal(["5xx"], route.Settings!.RetryOn!);
         Assert.Equal(["rule", "router"], route.Shares[0].RequestHeaders!.Set!.Values);
     }

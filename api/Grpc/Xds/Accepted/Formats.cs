@@ -53,6 +53,9 @@ internal sealed partial class Formats(bool is140, Action<string>? report)
         UPSTREAM_TLS_GROUP
         """);
 
+    /// <summary>For a request, Envoy's remote address is the last one in X-Forwarded-For. Operators then get the direct one.</summary>
+    public bool IsForRequests { get; init; }
+
     /// <summary>Returns the value of a header.</summary>
     public string OfHeader(string text) => OfHeader(text, out _);
 
@@ -88,7 +91,9 @@ internal sealed partial class Formats(bool is140, Action<string>? report)
             if (s_plain.Contains(name) || WithArguments().IsMatch(inner) || isOther(inner)
                 || (is140 && (s_plainSince140.Contains(name) || WithArgumentsSince140().IsMatch(inner))))
             {
-                return found.Value;
+                const string Remote = "DOWNSTREAM_REMOTE_";
+                bool isRemote = IsForRequests && inner.StartsWith(Remote, StringComparison.Ordinal);
+                return isRemote ? $"%DOWNSTREAM_DIRECT_REMOTE_{inner[Remote.Length..]}%" : found.Value;
             }
 
             keepsAll = false;

@@ -79,13 +79,16 @@ internal static class CallWay
         if (way.Route is not { } route)
         {
             // A server does not know the settings of the proxy's agent.
-            Add("idle, unless connect.tcp_idle_timeout is set there", Of(ProxyLimits.IdleConnection));
+            if (plan.IdleTimeoutNs == 0)
+                Add("idle, unless connect.tcp_idle_timeout is set there", Of(ProxyLimits.IdleConnection));
+            else
+                Add("idle", new RouteTimeout(plan.IdleTimeoutNs, RouteTimeout.IdleOfProxy, IsDefault: false));
             return;
         }
 
         RouteTimeout request = route.RequestLimit(plan.Kind);
         Add(request.IsDefault ? "head of the response" : "whole response", request);
-        Add("idle", route.IdleLimit(plan.Kind));
+        Add("idle", route.IdleLimit(plan.Kind, plan.IdleTimeoutNs));
 
         static RouteTimeout Of(TimeSpan time) => new(time.Ticks * TimeSpan.NanosecondsPerTick, Setting: "", IsDefault: true);
 

@@ -75,6 +75,13 @@ public sealed partial class RouteHttpMatch : HttpConditions
     /// <summary>Query parameters; null if there are no conditions.</summary>
     public IReadOnlyList<RouteQueryMatch>? QueryParam { get; internal set; }
 
+    internal RouteHttpMatch Without(RouteHeaderMatch[] tests)
+    {
+        var copy = (RouteHttpMatch)MemberwiseClone();
+        copy.Header = [.. Header!.Except(tests)];
+        return copy;
+    }
+
     internal void Validate(string prefix, EntryProblems problems)
     {
         HttpRules.ValidatePath(prefix.TrimEnd(), prefix, PathExact, PathPrefix, PathRegex, problems);

@@ -28,6 +28,8 @@ internal sealed partial class GatewayConfig : IDocument
 
     public long ConnectTimeoutMs { get; private set; }
 
+    [Field("MaxRequestHeadersKB")] public long MaxHeadKb { get; private set; }
+
     /// <summary>Reads the settings. What is unknown or has a wrong type is ignored.</summary>
     public static GatewayConfig Of(SortedList<string, object?> config)
     {
@@ -69,7 +71,7 @@ internal sealed partial class GatewayConfig : IDocument
 
         var all = new SortedList<string, ServiceAddress>(StringComparer.Ordinal);
         if (!HasNoDefault)
-            all["default"] = new ServiceAddress(gateway.Address, gateway.Port);
+            all["default"] = new ServiceAddress(builder.OwnAddress, gateway.Port);
         // The virtual addresses of linked services belong to no machine.
         foreach (string name in (BindsTagged ? gateway.TaggedAddresses?.Keys : null)
             ?.Where(static name => !name.StartsWith("consul-virtual", StringComparison.Ordinal)) ?? [])

@@ -16,6 +16,8 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
     /// <summary>Name of the certificate with the identity of mesh gateways.</summary>
     public const string Certificate = "mesh-gateway";
 
+    private const int UsualHeadKb = 60;
+
     private readonly List<PlanEntrance> _entrances = [];
 
     public void AddParts()
@@ -84,7 +86,16 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
         {
             ServerNames = [.. peers.Select(peer => Importers.SniOf(service, peer, builder.TrustDomain))],
             Tls = DiscoveryChain.HasRequests(chain.Protocol) ? new PlanServerTls(Certificate, RequiresClient: true, builder.Mesh?.Tls?.Incoming) { Peers = builder.Peers.Recognized(peers) } : null,
+            MaxHeadKb = HeadLimitOf(chain),
         });
+    }
+
+    /// <summary>That of the exported service; else the largest of those that it leads to, if that is above the gateway's.</summary>
+    private int HeadLimitOf(DiscoveryChain chain)
+    {
+        int Of(string name) => builder.MayRead(name) ? (int)(builder.Find(ServiceDefaults.Description, name)?.MaxRequestHeadersKb ?? 0) : 0;
+        int largest = chain.Targets.Values.Max(target => Of(target.Name.Service));
+        return Of(chain.Service) is > 0 and int own ? own : largest > (config.MaxHeadKb > 0 ? config.MaxHeadKb : UsualHeadKb) ? largest : 0;
     }
 
     /// <summary>The streams of peerings, in both directions (datacenters 6.7).</summary>

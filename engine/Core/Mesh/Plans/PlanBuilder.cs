@@ -16,6 +16,8 @@ namespace Praetor.Core.Mesh.Plans;
 /// <summary>What the planners of all kinds of proxies share: questions to the state, which are noted, and the parts of the plan so far. Use once.</summary>
 internal sealed class PlanBuilder : PlanReads, IConfigEntries
 {
+    private const string Localhost = "localhost";
+
     private readonly StateRoot _root;
     private readonly Authorizer _rights;
     private readonly Dictionary<(EntryKind Kind, string Name), ConfigEntry?> _entries = [];
@@ -45,6 +47,10 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
 
     /// <summary>True if the proxy or its node has an IPv6 address. Default addresses then cover both families (mesh 6.1).</summary>
     public bool IsDualStack { get; }
+
+    /// <summary>Where the proxy listens by default. Empty, so everywhere, for a host name: only callers look that up.</summary>
+    public string OwnAddress => Registration!.Address is var name && name != Localhost && HostNames.IsDomain(name)
+        && name.Any(char.IsAsciiLetter) ? "" : name;
 
     public string TrustDomain { get; }
 
@@ -202,7 +208,9 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
     public PlanClientTls TlsIntoMesh(string serverName, string caller, params IReadOnlyList<string> identities) => new(serverName, LeafOf(caller), identities) { Versions = Mesh?.Tls?.Outgoing };
 
     /// <summary>Gives a listener without an address the default: all addresses for calls to the proxy, otherwise loopback.</summary>
-    public PlanListener Placed(PlanListener listener) => listener.Address.Length > 0 ? listener
+    public PlanListener Placed(PlanListener listener) =>
+        listener.Address == Localhost && Envoy is not null ? listener with { Address = Hosts.Loopback4 }
+        : listener.Address.Length > 0 ? listener
         : !IsDualStack ? listener with { Address = listener.IsInbound ? Hosts.Any4 : Hosts.Loopback4 }
         // Proxies of older releases know only the first address. With it they are reached, and their programs keep 127.0.0.1.
         : listener.IsInbound ? listener with { Address = Hosts.Any6, SecondAddress = Hosts.Any4 }

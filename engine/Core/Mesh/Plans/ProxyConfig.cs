@@ -27,11 +27,17 @@ internal sealed partial class ProxyConfig : IDocument
     /// <summary>Null for the default, 0 for no limit.</summary>
     public long? LocalIdleTimeoutMs { get; private set; }
 
+    /// <summary>As a text, because a wrong number would be read as 0, which is no limit.</summary>
+    public string IdleTimeoutMs { get; private set; } = "";
+
     /// <summary>Largest head of a request in KiB; 0 for the default.</summary>
     [Field("MaxRequestHeadersKB")] public long MaxHeadKb { get; private set; }
 
     /// <summary>Where metrics are served; empty for nowhere.</summary>
     [Field("EnvoyPrometheusBindAddr")] public string PrometheusAddress { get; private set; } = "";
+
+    /// <summary>In the settings 0 means no limit, in a plan it means the default.</summary>
+    public static long TimeoutNs(long? givenMs) => givenMs == 0 ? -1 : (givenMs ?? 0) * 1_000_000;
 
     /// <summary>Reads the settings. What is unknown or has a wrong type is ignored.</summary>
     public static ProxyConfig Of(SortedList<string, object?> config) => Fields.Read(config, "", new DocumentReader(DocumentSource.State))!;

@@ -63,6 +63,9 @@ public sealed record ProxyPlan
     /// <summary>Largest head of a request in KiB, for entrances without their own; 0 for the default.</summary>
     [Field("MaxRequestHeadersKB")] public int MaxHeadKb { get; init; }
 
+    /// <summary>Time without a byte, for sessions and for routes without their own; 0 for the defaults, negative for no limit.</summary>
+    public long IdleTimeoutNs { get; init; }
+
     /// <summary>Where the proxy serves its metrics, as <c>ip:port</c>. Optional.</summary>
     public string PrometheusAddress { get; init; } = "";
 
@@ -285,12 +288,15 @@ public sealed record PlanRoute([Field(FieldStyle.Last)] IReadOnlyList<PlanShare>
 
     /// <summary>Returns the time that may pass without a byte in either direction.</summary>
     /// <param name="kind">That of the proxy.</param>
-    public RouteTimeout IdleLimit(string kind) => RouteTimeout.Of(
+    /// <param name="ofProxyNs">See <see cref="ProxyPlan.IdleTimeoutNs"/>.</param>
+    public RouteTimeout IdleLimit(string kind, long ofProxyNs) => RouteTimeout.Of(
         Settings?.IdleTimeoutNs ?? 0,
-        IdleTimeoutNs,
+        IdleTimeoutNs != 0 ? IdleTimeoutNs : ofProxyNs,
         RouteTimeout.DefaultIdleNs,
-        IsExposed || kind == ServiceKinds.TerminatingGateway ? ""
-        : IsLocal ? "local_idle_timeout_ms of the proxy's Config"
+        IsExposed || (IdleTimeoutNs == 0 && Inherits(Settings?.IdleTimeoutNs, ofProxyNs)) ? RouteTimeout.IdleOfProxy
+        : IsLocal || kind == ServiceKinds.TerminatingGateway ? "local_idle_timeout_ms of the proxy's Config"
+        // Peers, prepared queries and destinations have no chain, whose weights would add up to 10,000.
+        : Shares is [{ Weight: 1 }] ? RouteTimeout.IdleOfProxy
         : kind == ServiceKinds.ApiGateway && !Inherits(Settings?.IdleTimeoutNs, IdleTimeoutNs)
             ? "TimeoutFilter.IdleTimeout of the http-route"
         : "IdleTimeout of the service-router");
@@ -309,6 +315,9 @@ public sealed record RouteTimeout(long Nanoseconds, string Setting, bool IsDefau
 
     /// <summary>5 minutes.</summary>
     public const long DefaultIdleNs = 300_000_000_000;
+
+    /// <summary>The setting behind <see cref="ProxyPlan.IdleTimeoutNs"/>.</summary>
+    public const string IdleOfProxy = "idle_timeout_ms of the proxy's Config";
 
     /// <summary>Such as <c>15s</c>, or <c>none</c>.</summary>
     public string Value => Nanoseconds < 0 ? "none" : GoDuration.Format(Nanoseconds);

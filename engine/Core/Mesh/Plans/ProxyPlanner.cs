@@ -1,3 +1,5 @@
+using System.Globalization;
+using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Proxies;
@@ -54,6 +56,10 @@ public static class ProxyPlanner
             ? SpiffeId.OfMeshGateway(builder.TrustDomain, builder.Request.Datacenter).ToString()
             : builder.IdentityOf(service, builder.Request.Datacenter);
         var central = new CentralConfig(proxy, builder);
+        var config = ProxyConfig.Of(central.Config);
+        bool hasOwnIdle = config.LocalIdleTimeoutMs is not null
+            && ProxyConfig.Of(CentralConfig.MembersOf(proxy.Proxy?.ConfigJson)).LocalIdleTimeoutMs is not null;
+        bool hasIdle = int.TryParse(config.IdleTimeoutMs, NumberStyles.None, CultureInfo.InvariantCulture, out int idleMs);
         switch (proxy.Kind)
         {
             case ServiceKinds.ConnectProxy:
@@ -66,7 +72,10 @@ public static class ProxyPlanner
                 new ApiGatewayPlanner(builder, proxy, GatewayConfig.Of(central.Config)).AddParts();
                 break;
             case ServiceKinds.TerminatingGateway:
-                new TerminatingPlanner(builder, proxy, GatewayConfig.Of(central.Config)).AddParts();
+                // A short time in proxy-defaults is meant for the way from a sidecar to its own service.
+                long idleNs = ProxyConfig.TimeoutNs(config.LocalIdleTimeoutMs);
+                idleNs = hasOwnIdle || idleNs is < 0 or > RouteTimeout.DefaultIdleNs ? idleNs : 0;
+                new TerminatingPlanner(builder, proxy, GatewayConfig.Of(central.Config), idleNs).AddParts();
                 break;
             case ServiceKinds.MeshGateway:
                 new MeshGatewayPlanner(builder, proxy, GatewayConfig.Of(central.Config)).AddParts();
@@ -76,7 +85,14 @@ public static class ProxyPlanner
         }
 
         bool isClosed = builder.Envoy is null && UnsupportedExtensions.CloseProxy(central, proxy.Kind, builder.Add);
-        var config = ProxyConfig.Of(central.Config);
+        if (!hasIdle && config.IdleTimeoutMs.Length > 0)
+            builder.AddProblem($"idle_timeout_ms is ignored: it must be a whole number from 0 to {int.MaxValue}");
+        if (hasOwnIdle && proxy.Kind != ServiceKinds.TerminatingGateway
+            && !(proxy.Kind == ServiceKinds.ConnectProxy && DiscoveryChain.HasRequests(config.Protocol)))
+        {
+            builder.AddProblem("local_idle_timeout_ms is ignored: it is for HTTP requests to a proxy's own service. Set idle_timeout_ms");
+        }
+
         bool hasHeadLimit = config.MaxHeadKb is >= 0 and <= HttpRules.MaxHeadKb;
         // The translation for Envoy reports its own problems.
         if (builder.Envoy is null && !hasHeadLimit)
@@ -90,6 +106,7 @@ public static class ProxyPlanner
             Listeners = isClosed ? [] : plan.Listeners,
             PrometheusAddress = config.PrometheusAddress,
             MaxHeadKb = hasHeadLimit ? (int)config.MaxHeadKb : 0,
+            IdleTimeoutNs = hasIdle ? ProxyConfig.TimeoutNs(idleMs) : 0,
             Envoy = builder.Envoy?.Build(central),
         };
     }

@@ -21,7 +21,7 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
 
     public void AddParts()
     {
-        string address = Texts.FirstOf(_config.BindAddress, registration.Address);
+        string address = Texts.FirstOf(_config.BindAddress, builder.OwnAddress);
         AddInbound(address);
         AddExposedPaths(address);
         var explicitly = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
@@ -43,7 +43,7 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
 
     private void AddInbound(string address)
     {
-        builder.Add(LocalCluster(LocalApp, _proxy.LocalServicePort));
+        builder.Add(LocalCluster(LocalApp, _proxy.LocalServicePort, _proxy.LocalServiceSocketPath));
         int port = _config.BindPort > 0 ? (int)_config.BindPort : registration.Port;
         // Connections that were redirected from the service's own port may come without TLS.
         bool isPermissive = _proxy.Mode == CentralConfig.Transparent && central.MutualTlsMode == "permissive" && _proxy.LocalServicePort > 0;
@@ -70,8 +70,8 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
     }
 
     private PlanEntrance FromMesh(string cluster) =>
-        PlanEntrance.To(cluster, Protocol, TimeoutNs(_config.LocalRequestTimeoutMs),
-            idleTimeoutNs: TimeoutNs(_config.LocalIdleTimeoutMs)) with
+        PlanEntrance.To(cluster, Protocol, ProxyConfig.TimeoutNs(_config.LocalRequestTimeoutMs),
+            idleTimeoutNs: ProxyConfig.TimeoutNs(_config.LocalIdleTimeoutMs)) with
         {
             Tls = builder.TlsFromMesh(service),
             Access = builder.AccessTo(service),
@@ -90,7 +90,7 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
         {
             string name = port.Name.ToLowerInvariant(), sni = MeshPorts.SniOf(own, name, builder.TrustDomain);
             string cluster = MeshPorts.LocalPrefix + name;
-            builder.Add(LocalCluster(cluster, port.Port) with { Endpoints = [new PlanEndpoint(LocalAddress, port.Port, true, 1)] });
+            builder.Add(LocalCluster(cluster, port.Port));
             if (tlsPort > 0)
                 entrances.Add(new PlanEntrance { DestinationPort = port.Port, Cluster = cluster });
             entrances.Add(FromMesh(cluster) with { ServerNames = [sni, $"*.{sni}"], DestinationPort = tlsPort });
@@ -106,15 +106,12 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
         return entrances;
     }
 
-    /// <summary>In the settings 0 means no limit, in a plan it means the default.</summary>
-    private static long TimeoutNs(long? givenMs) => givenMs == 0 ? -1 : (givenMs ?? 0) * NanosecondsPerMillisecond;
-
-    private PlanCluster LocalCluster(string name, int port) => new(name)
+    private PlanCluster LocalCluster(string name, int port, string socket = "") => new(name)
     {
         Protocol = Protocol,
         ConnectTimeoutNs = _config.LocalConnectTimeoutMs > 0 ? _config.LocalConnectTimeoutMs * NanosecondsPerMillisecond : DiscoveryChain.DefaultConnectTimeoutNs,
-        Endpoints = [_proxy.LocalServiceSocketPath.Length > 0 ? new PlanEndpoint(_proxy.LocalServiceSocketPath, 0, true, 1) : new PlanEndpoint(LocalAddress, port, true, 1)],
-        SecondAddress = builder.IsDualStack && _proxy is { LocalServiceAddress: "", LocalServiceSocketPath: "" } ? Hosts.Loopback6 : "",
+        Endpoints = [socket.Length > 0 ? new PlanEndpoint(socket, 0, true, 1) : new PlanEndpoint(LocalAddress, port, true, 1)],
+        SecondAddress = builder.IsDualStack && _proxy.LocalServiceAddress.Length + socket.Length == 0 ? Hosts.Loopback6 : "",
     };
 
     /// <summary>Paths that everyone may call without TLS, each on a port of its own.</summary>

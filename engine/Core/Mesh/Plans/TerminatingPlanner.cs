@@ -9,7 +9,7 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Core.Mesh.Plans;
 
 /// <summary>Plans a terminating gateway (dataplane 7.4). It has the certificates of all linked services, and checks who may call them.</summary>
-internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord registration, GatewayConfig config)
+internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord registration, GatewayConfig config, long idleTimeoutNs)
 {
     private readonly List<PlanEntrance> _entrances = [];
 
@@ -75,9 +75,11 @@ internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord regi
                 Source = source,
                 Tls = link.CaFile.Length == 0 ? null : new PlanClientTls(link.Sni, "", []) { RootsFile = link.CaFile, CertificateFile = link.CertFile, KeyFile = link.KeyFile },
             });
-            PlanEntrance entrance = PlanEntrance.To(serverNames[0], protocol, resolver?.RequestTimeoutNs ?? 0, rewritesHost: !link.DisableAutoHostRewrite);
+            PlanEntrance entrance = PlanEntrance.To(
+                serverNames[0], protocol, resolver?.RequestTimeoutNs ?? 0, rewritesHost: !link.DisableAutoHostRewrite, idleTimeoutNs);
             if (resolver?.LoadBalancer is { IsHashBased: true } balancer && entrance.Hosts is [{ Routes: [var route] }])
                 entrance = entrance with { Hosts = [PlanHost.All(route with { HashBalancer = balancer })] };
+            entrance = entrance with { MaxHeadKb = (int)(defaults?.MaxRequestHeadersKb ?? 0) };
             _entrances.Add(entrance with { ServerNames = serverNames, Tls = builder.TlsFromMesh(name), Access = access });
         }
     }

@@ -76,11 +76,17 @@ public sealed class CentralConfig
     internal static string ProtocolOf(IConfigEntries entries, string service) =>
         Texts.FirstOf(entries.Find(ServiceDefaults.Description, service)?.Protocol, entries.Find(ProxyDefaults.Description, ProxyDefaults.Global)?.Protocol);
 
-    /// <summary>Returns the completed settings for calls to a service. No entry is about prepared queries.</summary>
+    /// <summary>Returns the completed settings for calls to a service. A prepared query gets those of the defaults that fit it.</summary>
     internal CallSettings CallsTo(ServiceUpstream upstream)
     {
         if (!IsService(upstream))
-            return new CallSettings(MembersOf(upstream.ConfigJson)) { MeshGatewayMode = upstream.MeshGatewayMode };
+        {
+            // Its result may be any service, so the protocol and the overrides of Envoy are not for it.
+            SortedList<string, object?> shared = Join(_service?.UpstreamConfig?.Defaults?.ProxyConfig);
+            Array.ForEach(["protocol", "envoy_listener_json", "envoy_cluster_json"], key => shared.Remove(key));
+            return new CallSettings(Join(shared, MembersOf(upstream.ConfigJson))) { MeshGatewayMode = upstream.MeshGatewayMode };
+        }
+
         UpstreamSettings? forService = Overrides[upstream.DestinationName].FirstOrDefault(settings => IsFor(settings, upstream));
         string protocol = upstream.DestinationPeer.Length == 0 ? ProtocolOf(_entries, upstream.DestinationName) : _all?.Protocol ?? "";
         if (forService is not null || upstream is not { ConfigJson: null, MeshGatewayMode: "" })

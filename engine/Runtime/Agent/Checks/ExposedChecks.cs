@@ -57,9 +57,10 @@ internal static class ExposedChecks
         Spec = check.Spec is { } spec ? spec with { ProxyHttp = "", ProxyGrpc = "" } : null,
     };
 
-    /// <summary>The proxy through which a check must go; null if it goes to its service.</summary>
+    /// <summary>The proxy through which a check must go; null if it goes to its service, as one with TLS does.</summary>
     private static ServiceRecord? ProxyOf(LocalCheck check, LocalSnapshot local) =>
-        check.Spec is { } spec && CheckRules.KindThatRuns(spec) is CheckKind.Http or CheckKind.Grpc
+        check.Spec is { } spec && (CheckRules.KindThatRuns(spec) is CheckKind.Grpc ? !spec.GrpcUseTls
+            : CheckRules.KindThatRuns(spec) is CheckKind.Http && !spec.Http.StartsWith("https:", StringComparison.OrdinalIgnoreCase))
             ? local.FindExposingProxy(check.Record.ServiceId)
             : null;
 

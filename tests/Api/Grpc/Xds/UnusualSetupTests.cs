@@ -137,7 +137,7 @@ public sealed class UnusualSetupTests
     }
 
     [Theory]
-    [InlineData("localhost", 1, "", "")]
+    [InlineData("db.example", 1, "", "")]
     [InlineData("0.0.0.0", 9999, "", "")]
     [InlineData("", 0, "/tmp/db", "rw")]
     public void A_listener_that_Envoy_would_refuse_is_left_out(string address, int port, string path, string mode)

@@ -21,10 +21,23 @@ public static class ForwardedChanges
     /// <summary>Returns the entrance with the changes in each share, where they come before those of the user.</summary>
     public static PlanEntrance AddTo(PlanEntrance entrance, string kind)
     {
-        PlanHost OfHost(PlanHost host) => host with { Routes = [.. host.Routes.Select(route => OfRoute(host, route))] };
-        PlanRoute OfRoute(PlanHost host, PlanRoute route) =>
-            route with { Shares = [.. route.Shares.Select(share => OfShare(entrance, host, route, share))] };
+        PlanHost OfHost(PlanHost host) => host with
+        {
+            Routes = [.. host.Routes.Select(route => entrance.TrustedProxies is [] ? Unforged(route) : route).OfType<PlanRoute>()
+                .Select(route => route with { Shares = [.. route.Shares.Select(share => OfShare(entrance, host, route, share))] })],
+        };
         return entrance.NamesVisitor(kind) ? entrance with { Hosts = [.. entrance.Hosts!.Select(OfHost)] } : entrance;
+    }
+
+    /// <summary>Envoy drops these headers after routing, so a route's tests of them are decided here. Null if one fails.</summary>
+    private static PlanRoute? Unforged(PlanRoute route)
+    {
+        RouteHeaderMatch[] tests =
+            [.. (route.Match?.Header ?? []).Where(static each => s_forged.Contains(each.Name, StringComparer.OrdinalIgnoreCase))];
+        return tests.Length == 0 ? route
+            : Array.TrueForAll(tests, static each => each is { Invert: true, Present: true })
+                ? route with { Match = route.Match!.Without(tests) }
+                : null;
     }
 
     private static PlanShare OfShare(PlanEntrance entrance, PlanHost host, PlanRoute route, PlanShare share)
