@@ -35,7 +35,7 @@ internal sealed class SecretResources(Translation work)
         // Earlier releases sent the names of the plan with another source. Envoy would await such a secret, and never ask for it.
         string entry = name.Split('/', 2)[^1];
         if (work.Envoy.CertificateFiles.FirstOrDefault(each => each.Name == name) is { CertificateFile: not "", KeyFile: not "" } files)
-            return Add($"files/{entry}", "tlsCertificate", () => Watched(files));
+            return Add($"files/{entry}", "tlsCertificate", () => Files(files.CertificateFile, files.KeyFile));
         ProxyCertificate? found = work.Setup.Certificates.GetValueOrDefault(name);
         string? fault = found is null ? "is missing" : s_faults.GetValue(found, static each => new(FaultOf(each))).Value;
         if (found is null || fault is not null)
@@ -76,6 +76,7 @@ internal sealed class SecretResources(Translation work)
 
     public static bool HasCa(IReadOnlyList<string>? roots) => roots?.Any(static root => !string.IsNullOrWhiteSpace(root)) == true;
 
+    /// <summary>Envoy reads them again after a rename in their folders. A <c>watchedDirectory</c> could abort Envoy 1.36.</summary>
     public static JsonObject Files(string certificate, string key) =>
         Message(("certificateChain", Message(("filename", certificate))), ("privateKey", Message(("filename", key))));
 
@@ -84,16 +85,6 @@ internal sealed class SecretResources(Translation work)
         if (!work.Resources.Secrets.Exists(secret => (string?)secret["name"] == name))
             work.Resources.Secrets.Add(Message(("name", name), (kind, content())));
         return Message(("name", name), ("sdsConfig", OwnStream()));
-    }
-
-    /// <summary>Any rename in the watched folder reloads both files. Envoy takes only one, so files in two folders name none.</summary>
-    private static JsonObject Watched(PlanCertificateFiles files)
-    {
-        static string FolderOf(string file) => file[..Math.Max(0, file.AsSpan().LastIndexOfAny('/', '\\'))];
-
-        string folder = FolderOf(files.CertificateFile);
-        return Files(files.CertificateFile, files.KeyFile)
-            .With(("watchedDirectory", folder.Length > 0 && folder == FolderOf(files.KeyFile) ? Message(("path", folder)) : null));
     }
 
     /// <summary>After a leaf with a wrong key, Envoy refuses each changed listener that names it, also one with a new deny.</summary>

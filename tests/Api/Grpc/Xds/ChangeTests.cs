@@ -80,15 +80,12 @@ public sealed class ChangeTests
         Strict.CheckReferences(made);
     }
 
-    [Theory]
-    [InlineData("/etc/live/f.key", "/etc/live")]
-    [InlineData("/etc/keys/f.key", null)]
-    public void Envoy_watches_the_folder_that_has_both_files_of_a_certificate(string key, string? folder)
+    [Fact]
+    public void No_secret_names_a_watched_folder_since_a_rename_there_can_abort_envoy()
     {
         EnvoyResources made = SceneOf("Api/files")
-            .Entry("file-system-certificate", "f", $"'Certificate':'/etc/live/f.crt','PrivateKey':'{key}'").Resources();
-        Assert.Equal(folder, (string?)made.Secrets.All("path").SingleOrDefault());
-        Strict.CheckSchema(made);
+            .Entry("file-system-certificate", "f", "'Certificate':'/etc/live/f.crt','PrivateKey':'/etc/live/f.key'").Resources();
+        Assert.Equal((2, 0), (made.Secrets.All("filename").Count(), made.Secrets.All("watchedDirectory").Count()));
     }
 
     private static Scene SceneOf(string name) => (SidecarScenes.All.GetValueOrDefault(name) ?? GatewayScenes.All[name])();
