@@ -91,7 +91,7 @@ internal sealed class Instance
 
     /// <summary>Opens a connection, with the cluster's TLS.</summary>
     /// <exception cref="UpstreamException">That failed or took too long.</exception>
-    public async Task<Link> ConnectAsync(bool isHttp2, CancellationToken cancellation)
+    public async Task<Link> ConnectAsync(Version? http, CancellationToken cancellation)
     {
         using var late = new Watchdog(Cluster.Time, ProxyLimits.Of(Cluster.Plan.ConnectTimeoutNs, ProxyLimits.Connect));
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
@@ -114,7 +114,7 @@ internal sealed class Instance
             opened = link;
             Cluster.DeadPeers.Watch(socket, socket.RemoteEndPoint);
             if (Cluster.Tls is { } tls)
-                await tls.ConnectAsync(link, isHttp2, either.Token).ConfigureAwait(false);
+                await tls.ConnectAsync(link, http, either.Token).ConfigureAwait(false);
             Cluster.Stats.Connections.Add(1);
             return link;
         }

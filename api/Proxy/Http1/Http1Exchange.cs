@@ -1,7 +1,9 @@
+using System.Net.Security;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Listeners;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Requests;
+using Praetor.Api.Proxy.Security;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Http1;
@@ -16,6 +18,7 @@ internal sealed class Http1Exchange(Connection connection) : Exchange(connection
     private readonly MessageReader _reader = new(connection.Link, connection.Entrance!.HeadPolicy);
     private readonly MessageWriter _writer = new(connection.Link);
     private bool _closes;
+    private bool _isOfEnvoy;
 
     public async Task RunAsync()
     {
@@ -54,6 +57,7 @@ internal sealed class Http1Exchange(Connection connection) : Exchange(connection
                 (Request.Method, Request.Target, Request.Closes) = ("", "", true);
             }
 
+            _isOfEnvoy |= isFirst && IsOfEnvoy();
             // HTTP/1.0 needs no host, but the next hop does.
             if (Request.IsHttp10 && string.IsNullOrEmpty(Request.Host))
                 Request.Host = Connection.Destination?.ToString() ?? "localhost";
@@ -81,15 +85,24 @@ internal sealed class Http1Exchange(Connection connection) : Exchange(connection
 
     /// <summary>
     /// HTTP/1.1 cannot announce the end of an idle connection. But a proxy drops one on which bytes arrive unasked, and skips an interim
-    /// response if its request is already on the way. So callers from the mesh get one, and none of their requests meets the end.
+    /// response if its request is already on the way. So the proxies of the mesh get one, and none of their requests meets the end.
+    /// Other programs may take it for their answer, and each later answer for that of the next request.
     /// </summary>
     private async Task<bool> WaitForLastRequestAsync()
     {
         Watchdog.Watch(ProxyLimits.IdleWhileDraining, isResting: true);
-        if (Connection.Caller is not null)
+        if (Connection.Caller is not null && (_isOfEnvoy || _link.AgreedProtocol == ClientTls.ProxyHttp11))
             await _link.WriteAsync(s_processing, Watchdog.Token).ConfigureAwait(false);
         return await _link.FillAsync(Watchdog.Token).ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// A program may pass on the header of Envoy's router. But a proxy that carries its bytes offers no protocol, and a program with TLS
+    /// of its own has no reason to ask for the server name of a cluster.
+    /// </summary>
+    private bool IsOfEnvoy() => _link.AgreedProtocol == SslApplicationProtocol.Http11
+        && Connection.ServerName?.Split('.') is [_, .., "internal" or "external", _, "consul"]
+        && Request.Headers.Find("x-envoy-expected-rq-timeout-ms") is not null;
 
     /// <summary>The end of the connection is the end of such a body, so only a reset can show that it broke off.</summary>
     private async ValueTask ResetUnlessWholeAsync(ValueTask write)

@@ -1,3 +1,4 @@
+using System.Net;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
 
@@ -55,7 +56,7 @@ internal sealed class Http1Pool(Instance instance)
         long began = instance.Cluster.Time.GetTimestamp();
         try
         {
-            Link link = await instance.ConnectAsync(isHttp2: false, cancellation).ConfigureAwait(false);
+            Link link = await instance.ConnectAsync(HttpVersion.Version11, cancellation).ConfigureAwait(false);
             EndOpening(instance.Cluster.Time.GetElapsedTime(began), null);
             return new Http1Call(link, this);
         }

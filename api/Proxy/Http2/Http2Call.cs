@@ -69,7 +69,7 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
         try
         {
             if (error is not (HttpProtocolException or HttpRequestException))
-                (await instance.ConnectAsync(isHttp2: true, cancellation).ConfigureAwait(false)).Dispose();
+                (await instance.ConnectAsync(HttpVersion.Version20, cancellation).ConfigureAwait(false)).Dispose();
             return false;
         }
         catch (UpstreamException)

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Runtime.Outbound;
@@ -18,7 +19,7 @@ internal sealed class Lane(Instance instance, Greeting greeting)
     public HttpMessageInvoker Client { get; } = new HttpClientFactory(ProxyUse.Never)
     {
         Connect = async (_, cancellation) =>
-            greeting.Watch((await instance.ConnectAsync(isHttp2: true, cancellation).ConfigureAwait(false)).AsStream()),
+            greeting.Watch((await instance.ConnectAsync(HttpVersion.Version20, cancellation).ConfigureAwait(false)).AsStream()),
         Tune = static handler =>
         {
             handler.EnableMultipleHttp2Connections = true;

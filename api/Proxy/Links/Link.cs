@@ -96,6 +96,9 @@ internal sealed class Link(Socket socket) : IDisposable
         socket.Shutdown(SocketShutdown.Send);
     }
 
+    /// <summary>What TLS has agreed on by ALPN; the default if nothing.</summary>
+    public SslApplicationProtocol AgreedProtocol => (_stream as SslStream)?.NegotiatedApplicationProtocol ?? default;
+
     /// <summary>Puts TLS on top. The caller does the handshake.</summary>
     public SslStream Secure() => (SslStream)(_stream = new SslStream(AsStream()));
 

@@ -21,7 +21,7 @@ internal static class TcpSession
             if (instance is null)
                 return;
             connection.Watchdog.Watch(connection.Services.Options.TcpIdleTimeout is { Ticks: > 0 } idle ? idle : ProxyLimits.Never);
-            using Link upstream = await instance.ConnectAsync(isHttp2: false, connection.Watchdog.Token).ConfigureAwait(false);
+            using Link upstream = await instance.ConnectAsync(http: null, connection.Watchdog.Token).ConfigureAwait(false);
             instance.Cluster.Report(instance, isSuccess: true);
             instance.Cluster.Calls.Add(Outcome.Good);
             record.UpstreamSource = upstream.Socket.LocalEndPoint;

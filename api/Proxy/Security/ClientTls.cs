@@ -9,14 +9,18 @@ namespace Praetor.Api.Proxy.Security;
 /// <summary>Opens the TLS of a cluster: into the mesh (dataplane 11.2), or with files to a server outside (dataplane 7.4).</summary>
 internal sealed class ClientTls(PlanClientTls plan, Credential? credential, MeshTrust trust)
 {
+    /// <summary>HTTP/1.1 of a built-in proxy. Unlike a header, a program behind a proxy cannot pass this on.</summary>
+    public static readonly SslApplicationProtocol ProxyHttp11 = new("praetor-proxy-http/1.1");
+
     private static readonly List<SslApplicationProtocol> s_http2 = [SslApplicationProtocol.Http2];
+    private static readonly List<SslApplicationProtocol> s_http11InMesh = [ProxyHttp11, SslApplicationProtocol.Http11];
 
     private readonly CipherSuitesPolicy? _suites = TlsVersions.SuitesOf(plan.Versions);
     private volatile Files? _files;
 
-    /// <summary>Does the handshake.</summary>
+    /// <summary>Does the handshake, for a version of HTTP or without one for the bytes of a program.</summary>
     /// <exception cref="AuthenticationException">It failed, or the server is not the expected one.</exception>
-    public async Task ConnectAsync(Link link, bool isHttp2, CancellationToken cancellation)
+    public async Task ConnectAsync(Link link, Version? http, CancellationToken cancellation)
     {
         string? fault = null;
         bool isVerified = false;
@@ -31,7 +35,7 @@ internal sealed class ClientTls(PlanClientTls plan, Credential? credential, Mesh
                 ClientCertificateContext = (files?.Credential ?? credential)?.Context,
                 EnabledSslProtocols = TlsVersions.Of(plan.Versions),
                 CipherSuitesPolicy = _suites,
-                ApplicationProtocols = isHttp2 ? s_http2 : null,
+                ApplicationProtocols = http is null ? null : http.Major == 2 ? s_http2 : files is null ? s_http11InMesh : null,
                 CertificateChainPolicy = files is null ? trust.NewPolicy() : MeshTrust.PolicyOf(files.Roots),
                 RemoteCertificateValidationCallback = (_, _, chain, errors) =>
                     isVerified = (fault = files is null ? FaultInMesh(chain) : FaultOutside(chain, errors)) is null,

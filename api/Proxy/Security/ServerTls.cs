@@ -15,8 +15,8 @@ internal sealed class ServerTls(PlanServerTls plan, string protocol, Credential?
     private readonly CipherSuitesPolicy? _suites = TlsVersions.SuitesOf(plan.Versions);
     private readonly List<SslApplicationProtocol>? _protocols = protocol switch
     {
-        "http" when !plan.OffersHttp2 => [SslApplicationProtocol.Http11],
-        "http" or "http2" or "grpc" => [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
+        "http" when !plan.OffersHttp2 => [ClientTls.ProxyHttp11, SslApplicationProtocol.Http11],
+        "http" or "http2" or "grpc" => [SslApplicationProtocol.Http2, ClientTls.ProxyHttp11, SslApplicationProtocol.Http11],
         _ => null,
     };
 

@@ -8,21 +8,32 @@ public sealed class DrainTests : ProxyTest
     private const string Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + Settings;
     private const string Settings = "\0\0\0\u0004\0\0\0\0\0";
     private const string HalfAnUpload = "PUT / HTTP/1.1\r\nHost: db\r\nContent-Length: 9\r\n\r\nfirst";
+    private const string ClusterName = "db.default.dc1.internal.1f.consul";
+    private const string OfEnvoy = "x-envoy-expected-rq-timeout-ms: 15000\r\n";
     private const string GoAway = "\0\0\b\a\0\0\0\0\0";
 
-    [Fact]
-    public async Task A_rested_connection_of_http_1_is_warned_and_serves_a_request_that_crosses_the_warning()
+    [Theory]
+    [InlineData("praetor-proxy-http/1.1", "", "")]
+    [InlineData("http/1.1", ClusterName, OfEnvoy)]
+    public async Task A_rested_connection_of_a_proxy_is_warned_and_serves_a_request_that_crosses_the_warning(
+        string protocol, string serverName, string header)
     {
-        await StartAsync("http", await ServeAsync("served"));
-        Wire caller = await ConnectAsAsync(TestRoot.Local.LeafOf("web"));
-        await caller.SendAsync(Get);
-        await caller.ReadAsync("served");
-        Db.Proxy.DrainPresent();
-        await UntilAsync(() => Time.TimesLeft.Contains(ProxyLimits.IdleWhileDraining));
-        Time.Advance(ProxyLimits.IdleWhileDraining);
+        Wire caller = await RestedInDrainAsync(protocol, serverName, header);
         Assert.StartsWith("HTTP/1.1 102 ", await caller.ReadAsync());
         await caller.SendAsync(Get);
         Assert.StartsWith("HTTP/1.1 200 OK\r\nConnection: close\r\n", await caller.ReadAsync("served"));
+    }
+
+    [Theory]
+    [InlineData(null, "", "")]
+    [InlineData(null, ClusterName, OfEnvoy)]
+    [InlineData("http/1.1", "", OfEnvoy)]
+    [InlineData("http/1.1", "db.service.consul", OfEnvoy)]
+    [InlineData("http/1.1", ClusterName, "x-request-id: 1\r\nx-forwarded-proto: http\r\n")]
+    public async Task A_program_gets_nothing_unasked_whatever_headers_it_passes_on(string? protocol, string serverName, string header)
+    {
+        Wire caller = await RestedInDrainAsync(protocol, serverName, header);
+        Assert.Equal("", await AsTimePassesAsync(caller.ReadToEndAsync()));
     }
 
     [Fact]
@@ -113,6 +124,18 @@ public sealed class DrainTests : ProxyTest
 
     /// <summary>The frame for GET http://db/.</summary>
     private static string GetOn(int stream) => $"\0\0\a\u0001\u0005\0\0\0{(char)stream}\u0082\u0086\u0084\u0001\u0002db";
+
+    private async Task<Wire> RestedInDrainAsync(string? protocol, string serverName, string header)
+    {
+        await StartAsync("http", await ServeAsync("served"));
+        Wire caller = await (await ConnectAsync(Db.Public)).SecureAsync(TestRoot.Local.LeafOf("web"), serverName, protocol);
+        await caller.SendAsync($"GET / HTTP/1.1\r\nhost: db\r\n{header}\r\n");
+        await caller.ReadAsync("served");
+        Db.Proxy.DrainPresent();
+        await UntilAsync(() => Time.TimesLeft.Contains(ProxyLimits.IdleWhileDraining));
+        Time.Advance(ProxyLimits.IdleWhileDraining);
+        return caller;
+    }
 
     private async Task<Wire> WarnedOverHttp2Async()
     {

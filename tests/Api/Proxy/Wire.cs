@@ -21,13 +21,14 @@ internal sealed class Wire(Socket socket) : IDisposable
 
     public static EndPoint EndPointOf(string address) => address.StartsWith('/') ? new UnixDomainSocketEndPoint(address) : IPEndPoint.Parse(address);
 
-    public async Task<Wire> SecureAsync(ProxyCertificate? certificate, string serverName = "")
+    public async Task<Wire> SecureAsync(ProxyCertificate? certificate, string serverName = "", string? protocol = null)
     {
         var secured = new SslStream(_stream);
         _stream = secured;
         await secured.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
         {
             TargetHost = serverName,
+            ApplicationProtocols = protocol is null ? null : [new(protocol)],
             ClientCertificateContext = certificate is null ? null : new Credential(certificate).Context,
             CertificateChainPolicy = MeshTrust.PolicyOf([]),
             RemoteCertificateValidationCallback = static (_, presented, _, _) => presented is not null,

@@ -164,7 +164,7 @@ internal sealed class CallProbe(ConsulClient client, ExplainedCall explained, Ti
             return new(hop, $"{_way.Text("Cluster")} has no healthy instance");
         try
         {
-            using Link link = await instance.ConnectAsync(isHttp2: false, cancellation).ConfigureAwait(false);
+            using Link link = await instance.ConnectAsync(http: null, cancellation).ConfigureAwait(false);
             if (!DiscoveryChain.HasRequests(cluster.Plan.Protocol))
                 return await new FarEnd(link, instance.Address, _way.Text("Allowed"), time).ListenAsync(cancellation).ConfigureAwait(false);
         }
