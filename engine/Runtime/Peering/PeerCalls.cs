@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Exports;
@@ -15,19 +16,19 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
 {
     private static readonly TimeSpan s_dialTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Time for the local gateways to learn the way to a new peer (datacenters 6.7).</summary>
-    private static readonly TimeSpan s_gatewayDelay = TimeSpan.FromSeconds(1);
+    // A local gateway learns the way to a new peer with all that is exported to it, which can take an Envoy many seconds (datacenters 6.7).
+    private static readonly TimeSpan s_onlyGateways = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_gatewayPatience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_betweenRounds = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Trades the secret of a token for that of streams.</summary>
     /// <exception cref="PeeringException">No server did that.</exception>
     internal async Task<string> ExchangeAsync(PeeringRecord peering, string secret, CancellationToken cancellation)
     {
-        if (PeerAddresses.OfLocalGateways(state()).Any())
-            await Task.Delay(s_gatewayDelay, time, cancellation).ConfigureAwait(false);
-        List<string> errors = [];
-        foreach (string address in AddressesOf(peering))
+        HashSet<string> errors = [];
+        await foreach ((string address, Greeted answer) in GreetAllAsync(peering, PeeringMessage.Exchange, secret, cancellation)
+            .ConfigureAwait(false))
         {
-            Greeted answer = await GreetAsync(address, peering, PeeringMessage.Exchange, secret, cancellation).ConfigureAwait(false);
             if (answer.Connection is { } accepted)
             {
                 await accepted.DisposeAsync().ConfigureAwait(false);
@@ -46,23 +47,17 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
     /// <exception cref="IOException">No server accepted it.</exception>
     internal async Task<IPeeringConnection?> OpenAsync(PeeringRecord peering, CancellationToken cancellation)
     {
-        List<string> addresses = [.. AddressesOf(peering)], errors = [];
-        bool mayRedirect = peering.ManualAddresses.Count == 0;
-        for (int i = 0; i < addresses.Count; i++)
+        HashSet<string> errors = [];
+        await foreach ((string address, Greeted answer) in GreetAllAsync(peering, PeeringMessage.Open, peering.Secrets.Active, cancellation)
+            .ConfigureAwait(false))
         {
-            Greeted answer = await GreetAsync(addresses[i], peering, PeeringMessage.Open, peering.Secrets.Active, cancellation).ConfigureAwait(false);
             if (answer.Kind is PeeringMessage.Accepted or PeeringMessage.Terminated)
                 return answer.Connection;
-            bool isFollower = answer.Kind == PeeringMessage.NotLeader;
-            errors.Add($"{addresses[i]}: {(isFollower ? "cannot establish a peering stream on a follower node" : answer.Text + AdviceFor(answer.Text))}");
-            if (isFollower && mayRedirect && answer.Text.Length > 0)
-            {
-                addresses.Insert(i + 1, answer.Text);
-                mayRedirect = false;
-            }
+            errors.Add(answer.Kind == PeeringMessage.NotLeader ? $"{address}: cannot establish a peering stream on a follower node"
+                : $"{address}: {answer.Text}{AdviceFor(answer.Text)}");
         }
 
-        throw new IOException(string.Join("; ", errors.Distinct()));
+        throw new IOException(string.Join("; ", errors));
     }
 
     /// <summary>The text of a message, on one line and of bounded length.</summary>
@@ -74,8 +69,44 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
         : refusal == PeerAcceptor.InvalidStream ? " (one side has restored a snapshot, or a newer token was used: establish the peering with a new token)"
         : "";
 
-    private IEnumerable<string> AddressesOf(PeeringRecord peering) =>
-        PeerAddresses.OfLocalGateways(state()).Concat(peering.ManualAddresses.Count > 0 ? peering.ManualAddresses : peering.Remote.Addresses);
+    /// <summary>
+    /// Greets the local gateways in rounds, until the peer refuses through one of them or the patience ends. The peer's own addresses join
+    /// the later rounds, each followed by the leader that it names.
+    /// </summary>
+    private async IAsyncEnumerable<(string Address, Greeted Answer)> GreetAllAsync(
+        PeeringRecord peering, PeeringMessage kind, string secret, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        for (long began = time.GetTimestamp(); ; await Task.Delay(s_betweenRounds, time, cancellation).ConfigureAwait(false))
+        {
+            string[] gateways = [.. PeerAddresses.OfLocalGateways(state())];
+            bool isLast = gateways.Length == 0 || time.GetElapsedTime(began) >= s_gatewayPatience;
+            foreach (string gateway in gateways)
+            {
+                Greeted answer = await GreetAsync(gateway, peering, kind, secret, cancellation).ConfigureAwait(false);
+                isLast |= answer.Kind == PeeringMessage.Refused;
+                yield return (gateway, answer);
+            }
+
+            if (!isLast && time.GetElapsedTime(began) < s_onlyGateways)
+                continue;
+            bool mayRedirect = peering.ManualAddresses.Count == 0;
+            List<string> addresses = [.. mayRedirect ? peering.Remote.Addresses : peering.ManualAddresses];
+            for (int i = 0; i < addresses.Count; i++)
+            {
+                Greeted answer = await GreetAsync(addresses[i], peering, kind, secret, cancellation).ConfigureAwait(false);
+                isLast |= answer.Kind == PeeringMessage.Refused;
+                yield return (addresses[i], answer);
+                if (mayRedirect && answer is { Kind: PeeringMessage.NotLeader, Text.Length: > 0 })
+                {
+                    addresses.Insert(i + 1, answer.Text);
+                    mayRedirect = false;
+                }
+            }
+
+            if (isLast)
+                yield break;
+        }
+    }
 
     private async Task<Greeted> GreetAsync(string address, PeeringRecord peering, PeeringMessage kind, string secret, CancellationToken cancellation)
     {
@@ -92,7 +123,7 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            return new Greeted(PeeringMessage.Refused, failure is IOException ? failure.Message : "i/o timeout", null);
+            return new Greeted(null, failure is IOException ? failure.Message : "i/o timeout", null);
         }
         finally
         {
@@ -101,6 +132,6 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
         }
     }
 
-    /// <summary>An acceptor's answer. The connection stays open only if it was accepted.</summary>
-    private sealed record Greeted(PeeringMessage Kind, string Text, IPeeringConnection? Connection);
+    /// <summary>An acceptor's answer; without a kind if none was reached. The connection stays open only if it was accepted.</summary>
+    private sealed record Greeted(PeeringMessage? Kind, string Text, IPeeringConnection? Connection);
 }
