@@ -24,7 +24,7 @@ internal static class StaticResources
                 continue;
             var backend = new IPEndPoint(BootstrapAddresses.Reachable(request.Admin.Address), listener.BackendPort ?? request.Admin.Port);
             clusters.Add(backend.Port > 0
-                ? Cluster(listener.Cluster, "5s", "http_protocol_options", new ListenAddress(backend, null))
+                ? Cluster(listener.Cluster, "5s", Message(("http_protocol_options", Message())), new ListenAddress(backend, null))
                 : throw new FormatException($"{listener.Name} needs a port other than 0 in -admin-bind"));
         }
 
@@ -60,21 +60,25 @@ internal static class StaticResources
             : BootstrapAddresses.Parse(text) ?? throw new FormatException($"invalid {name} bind address: {key} must be ip:port");
     }
 
-    private static JsonObject Agent(BootstrapRequest request) => Cluster(AgentCluster, "1s", "http2_protocol_options", request.Agent).With(
+    private static JsonObject Agent(BootstrapRequest request) => Cluster(AgentCluster, "1s", PingedHttp2(), request.Agent).With(
         ("transport_socket", request.CaPem is not { } pem ? null : Tls("Upstream", Message(
             // As a client, Envoy would stop at TLS 1.2, which an agent may refuse.
             ("tls_params", Message(("tls_maximum_protocol_version", "TLSv1_3"))),
             ("alpn_protocols", Strings(["h2"])),
             ("validation_context", Message(("trusted_ca", Message(("inline_string", pem)))))))));
 
+    /// <summary>Envoy sends nothing on an idle stream, so without pings it would never notice a connection that is lost.</summary>
+    private static JsonObject PingedHttp2() =>
+        Message(("http2_protocol_options", Message(("connection_keepalive", Message(("interval", "30s"), ("timeout", "20s"))))));
+
     /// <summary>The mixed spelling is Consul's, on which scripts may rely. Envoy reads both.</summary>
-    private static JsonObject Cluster(string name, string timeout, string protocol, ListenAddress address)
+    private static JsonObject Cluster(string name, string timeout, JsonObject protocol, ListenAddress address)
     {
         const string Options = "upstreams.http.v3.HttpProtocolOptions";
         JsonObject endpoint = Message(("endpoint", Message(("address", BootstrapAddresses.SocketOrPipe(address)))));
         return Message(("name", name), ("connect_timeout", timeout), ("type", "STATIC"),
             ("typed_extension_protocol_options", Message(
-                ($"envoy.extensions.{Options}", Typed(Options, ("explicit_http_config", Message((protocol, Message()))))))),
+                ($"envoy.extensions.{Options}", Typed(Options, ("explicit_http_config", protocol))))),
             ("loadAssignment", Message(("clusterName", name), ("endpoints", Repeated(Message(("lbEndpoints", Repeated(endpoint))))))));
     }
 

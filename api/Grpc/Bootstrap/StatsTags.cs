@@ -12,10 +12,14 @@ internal static class StatsTags
     private const string Key = "envoy_stats_tags";
     private const string Word = "[^.]+";
 
-    // Forms of names (dataplane 4): <part> is a word, [...] may be absent, {part ...} is several words, and * the rest of a word.
-    private const string Target = "{target [<custom_hash>~][<service_subset>.]<service>.<namespace>.[<partition>.]<datacenter>}";
-    private const string Cluster = "{full_target " + Target + ".<routing_type>.<trust_domain>}.consul.";
-    private const string OwnCluster = Target + ".internal*.<trust_domain>.consul.";
+    // Forms of names (dataplane 4): <part> is a word, [...] may be absent, (...) is absent if it can be, {part ...} is several words,
+    // * is the rest of a word, and & up to two words. Envoy tries each expression on each metric of a new cluster, and each wrong guess
+    // costs a pass over the name. So an expression tells apart only what its part needs.
+    private const string Names = "[<service_subset>.]<service>.<namespace>.(<partition>.)<datacenter>";
+    private const string Domain = ".<routing_type>.<trust_domain>";
+    private const string OwnDomain = ".internal*.<trust_domain>.consul.";
+    private const string Target = "&<service>.<namespace>.<datacenter>";
+    private const string Cluster = "{full_target {target " + Target + "}" + Domain + "}.consul.";
     private const string PeerCluster = "<service>.[<namespace>.]<peer>.external.<trust_domain>.consul.";
     private const string Upstream = "<service>[.<namespace>][.<partition>].<datacenter>.";
     private const string PeerUpstream = "<service>[.<namespace>].<peer>.";
@@ -45,8 +49,9 @@ internal static class StatsTags
                 warn($"{Key} has a tag twice; the first one counts");
         }
 
-        AddParts("consul.destination.", OfAnyCluster, Cluster, "custom_hash service_subset service namespace");
-        AddParts("consul.destination.", OfAnyCluster, OwnCluster, "partition datacenter");
+        AddNames("consul.destination.", OfAnyCluster);
+        AddParts("consul.destination.", OfAnyCluster, Names + OwnDomain, "partition");
+        AddParts("consul.destination.", OfAnyCluster, Target + OwnDomain, "datacenter");
         AddParts("consul.destination.", OfCluster, PeerCluster, "peer");
         AddParts("consul.destination.", OfAnyCluster, Cluster, "routing_type trust_domain target full_target");
         AddParts("consul.upstream.", OfAnyUpstream, Upstream, "service");
@@ -56,8 +61,8 @@ internal static class StatsTags
         AddParts("consul.upstream.", OfUpstream, Upstream, "partition");
         if (!request.OmitsDeprecatedTags)
         {
-            AddParts("consul.", OfCluster, Cluster, "custom_hash service_subset service namespace");
-            AddParts("consul.", OfCluster, OwnCluster, "datacenter");
+            AddNames("consul.", OfCluster);
+            AddParts("consul.", OfCluster, Target + OwnDomain, "datacenter");
             AddParts("consul.", OfCluster, Cluster, "routing_type trust_domain target full_target");
         }
 
@@ -67,6 +72,13 @@ internal static class StatsTags
         Add("consul.source.partition", "fixed_value", EnvoyBootstrap.Default);
         Add("consul.source.datacenter", "fixed_value", request.Datacenter);
         return Message(("stats_tags", tags), ("use_all_default_tags", true));
+
+        void AddNames(string prefix, string start)
+        {
+            AddParts(prefix, start, "[<custom_hash>~]" + Target + Domain + ".consul.", "custom_hash");
+            AddParts(prefix, start, "[<custom_hash>~]" + Names + Domain + ".consul.", "service_subset service");
+            AddParts(prefix, start, Names + Domain + ".consul.", "namespace");
+        }
 
         void AddParts(string prefix, string start, string form, string parts)
         {
@@ -104,8 +116,10 @@ internal static class StatsTags
                 '<' => isWanted ? $"({Word})" : Word,
                 '{' => isWanted ? "(" : "",
                 '}' => ends[^1],
-                '[' => "(?:",
+                '[' or '(' => "(?:",
                 ']' => ")?",
+                ')' => ")??",
+                '&' => $@"(?:{Word}\.){{0,2}}?",
                 '.' => @"\.",
                 '*' => "[^.]*",
                 _ => sign.ToString(),

@@ -97,7 +97,8 @@ internal sealed class GrpcBootstrapCommand : ClientCommand
         json.EndObject();
         json.EndArray();
         json.Name("server_features"u8);
-        json.StringList(["xds_v3"]);
+        // A client keeps a cluster that its routes have left while it was disconnected, until it can use the new routes.
+        json.StringList(["xds_v3", "ignore_resource_deletion"]);
         json.EndObject();
         json.EndArray();
     }

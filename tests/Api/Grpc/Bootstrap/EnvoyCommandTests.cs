@@ -1,10 +1,14 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Cli.Commands.Connect.Envoy;
+using Praetor.Api.Client;
 using Praetor.Api.Grpc.Bootstrap;
 using Praetor.Api.Http.Agent;
 using Praetor.Core.Mesh.Xds;
+using Praetor.Tests.Agent;
 using Praetor.Tests.Cli;
 using Praetor.Tests.Host;
 using Praetor.Tests.Host.Proxies;
@@ -209,11 +213,35 @@ public sealed class EnvoyCommandTests(EnvoyCommandTests.Agents agents) : IClassF
     [InlineData("unknown option", "Couldn't get envoy version: --version has printed none")]
     public void Only_supported_versions_are_run(string printed, string? refusal) => Assert.Equal(refusal, EnvoyProcess.Refusal(printed));
 
+    [Fact]
+    public async Task Without_a_server_the_start_waits_three_seconds_for_proxy_defaults_and_warns()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        Assert.Null(ConsulClient.Create(new ClientSettings { Address = $"{silent.LocalEndpoint}" }, out ConsulClient made));
+        using ConsulClient client = made;
+        (ManualTime time, List<string> warnings) = (new(), []);
+
+        var logs = RegisteredProxy.AccessLogsAsync(client, warnings.Add, time, TestContext.Current.CancellationToken);
+        time.Advance(TimeSpan.FromSeconds(1));
+        await AgentHarness.UntilAsync(() => time.TimesLeft.Contains(TimeSpan.FromSeconds(2)), "no stale read follows");
+        time.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Null(await logs);
+        Assert.EndsWith("no server answers", Assert.Single(warnings), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("--restart-epoch=1")]
     [InlineData("--disable-hot-restart")]
     public void No_flag_for_hot_restart_is_added_beside_one_of_the_user(string own) =>
         Assert.Equal(["e", "--config-path", "p", "--drain-strategy", "immediate", own], EnvoyProcess.Arguments("e", "p", [own]));
+
+    [Theory]
+    [InlineData("--drain-time-s", "5")]
+    [InlineData("--drain-time-s=5")]
+    public void A_drain_time_leaves_hot_restart_off_so_that_a_second_envoy_can_start(params string[] own) =>
+        Assert.Contains("--disable-hot-restart", EnvoyProcess.Arguments("e", "p", own));
 
     [Theory]
     [InlineData("--drain-strategy|gradual")]

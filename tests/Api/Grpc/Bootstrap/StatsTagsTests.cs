@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Praetor.Api.Grpc.Bootstrap;
@@ -40,6 +41,27 @@ public sealed class StatsTagsTests
     }
 
     [Fact]
+    public void Every_series_has_the_name_and_labels_that_the_expressions_of_release_0_3_gave()
+    {
+        string[][] earlier = [.. File.ReadLines(EarlierFile()).Select(static line => line.Split(' '))];
+        (string, Regex)[] before = [.. earlier.Select(static each => (each[0], new Regex(each[1], RegexOptions.ECMAScript)))];
+        (string, Regex)[] now = [.. Tags(Cart()).Where(static tag => tag!["regex"] is not null)
+            .Select(static tag => ((string)tag!["tag_name"]!, new Regex((string)tag["regex"]!, RegexOptions.ECMAScript)))];
+        IEnumerable<string> metrics =
+            from mark in (string[])["", "0a1b2c3d~", "passthrough~", "exported~", "failover-target~1~", "passthrough~0a1b2c3d~"]
+            from subset in (string[])["", "v2.", "destination.10-0-0-7.", "destination.api-example-com.", "admin.v2.", "a.b.c."]
+            from service in (string[])["db", "consul", "internal", "my.db", "d"]
+            from place in (string[])["default.dc2.internal", "default.east.external", "east.external", "default.p1.dc2.internal-v1"]
+            from stat in (string[])["bind_errors", "ssl.ciphers.TLS_AES_128_GCM_SHA256", "internal.upstream_rq_200", "grpc.a.B.Call.0"]
+            select $"cluster.{mark}{subset}{service}.{place}.1f.consul.{stat}";
+
+        Assert.All(metrics, metric => Assert.Equal(Series(before, metric), Series(now, metric)));
+
+        static string Series((string Name, Regex Expression)[] tags, string metric) => string.Join(' ', tags.Select(tag =>
+            tag.Expression.Match(metric) is { Success: true } found ? $"{tag.Name}={found.Groups[2]} without {found.Groups[1]}" : ""));
+    }
+
+    [Fact]
     public void A_users_tags_come_first_and_replace_ours()
     {
         List<string> warnings = [];
@@ -50,6 +72,9 @@ public sealed class StatsTagsTests
         Assert.Distinct(tags.Select(static tag => (string?)tag!["tag_name"]));
         Assert.Equal("envoy_stats_tags has a tag twice; the first one counts", Assert.Single(warnings));
     }
+
+    private static string EarlierFile([CallerFilePath] string file = "") =>
+        Path.Combine(Path.GetDirectoryName(file)!, "Golden", "tags-0.3.txt");
 
     private static JsonArray Tags(BootstrapRequest request, List<string>? warnings = null) =>
         Of(request, warnings)["stats_config"]!["stats_tags"]!.AsArray();

@@ -25,6 +25,11 @@ public sealed class GrpcBootstrapCommandTests
     }
 
     [Fact]
+    public async Task A_client_is_told_to_keep_a_cluster_that_a_new_stream_lacks() => Assert.Equal(
+        """["xds_v3","ignore_resource_deletion"]""",
+        (await PrintAsync("-grpc-addr=127.0.0.1:8502"))["xds_servers"]![0]!["server_features"]!.ToJsonString());
+
+    [Fact]
     public async Task The_node_has_the_name_and_the_token() => Assert.Equal(
         """{"id":"shop","locality":{},"metadata":{"x-consul-token":"secret"}}""",
         (await PrintAsync("-grpc-addr=127.0.0.1:8502", "-name=shop", "-token=secret"))["node"]!.ToJsonString());

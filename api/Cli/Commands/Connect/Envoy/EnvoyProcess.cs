@@ -16,8 +16,7 @@ internal static class EnvoyProcess
 
     private static readonly string[] s_products = ["CONSUL_", "PRAETOR_", "NOMAD_", "VAULT_"];
     private static readonly TimeSpan s_versionTime = TimeSpan.FromSeconds(30);
-    private static readonly string[] s_hotRestart =
-        ["--restart-epoch", "--hot-restart-version", "--drain-time-s", "--parent-shutdown-time-s"];
+    private static readonly string[] s_hotRestart = ["--restart-epoch", "--hot-restart-version", "--parent-shutdown-time-s"];
 
     /// <summary>Asks the program for its version.</summary>
     /// <exception cref="FormatException">It is missing or not supported; the message is for the user.</exception>

@@ -17,8 +17,8 @@ internal sealed record RegisteredProxy(string Kind, string Service, string Datac
 {
     private const string ProxyDefaults = "/v1/config/proxy-defaults/global";
 
-    /// <summary>Without a leader, a current read fails only after the hold time, for which Envoy's start would wait.</summary>
-    private static readonly TimeSpan s_leaderTime = TimeSpan.FromSeconds(1);
+    /// <summary>Without a leader or a server, a read fails only after the hold time, for which Envoy's start would wait.</summary>
+    private static readonly TimeSpan s_leaderTime = TimeSpan.FromSeconds(1), s_serverTime = TimeSpan.FromSeconds(2);
 
     /// <summary>Asks the agent, or with a node's name the catalog.</summary>
     /// <exception cref="FormatException">The message is for the user.</exception>
@@ -44,24 +44,29 @@ internal sealed record RegisteredProxy(string Kind, string Service, string Datac
     public static async Task<AccessLogs?> AccessLogsAsync(
         ConsulClient client, Action<string> warn, TimeProvider time, CancellationToken cancellation)
     {
-        using var limit = new CancellationTokenSource(s_leaderTime, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
-        ApiAnswer answer;
-        try
-        {
-            answer = await client.GetAsync(new ApiQuery(ProxyDefaults), either.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            answer = await client.GetAsync(new ApiQuery(ProxyDefaults).WithFlag("stale"), cancellation).ConfigureAwait(false);
-        }
-
-        using JsonDocument? entry = answer.ReadJson(out string? error);
-        if (entry is null && !answer.IsNotFound)
+        ApiAnswer? answer = await AskAsync(new ApiQuery(ProxyDefaults), s_leaderTime).ConfigureAwait(false)
+            ?? await AskAsync(new ApiQuery(ProxyDefaults).WithFlag("stale"), s_serverTime).ConfigureAwait(false);
+        string? error = "no server answers";
+        using JsonDocument? entry = answer?.ReadJson(out error);
+        if (entry is null && answer?.IsNotFound != true)
             warn($"proxy-defaults cannot be read, so the bootstrap may lack its settings: {error}");
         JsonElement logs = entry?.RootElement.Field("AccessLogs") ?? default;
         return logs.Text("Enabled") != "true" ? null
             : new AccessLogs(true, false, logs.Text("Type"), logs.Text("Path"), logs.Text("JSONFormat"), logs.Text("TextFormat"));
+
+        async Task<ApiAnswer?> AskAsync(ApiQuery query, TimeSpan patience)
+        {
+            using var limit = new CancellationTokenSource(patience, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
+            try
+            {
+                return await client.GetAsync(query, either.Token).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                return null;
+            }
+        }
     }
 
     /// <summary>
