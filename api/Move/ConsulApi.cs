@@ -3,10 +3,12 @@ using System.Globalization;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
+using Praetor.Api.Client;
 using Praetor.Api.Http;
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Gossip;
+using Praetor.Core.Mesh.Xds;
 using Praetor.Core.Move;
 using Praetor.Runtime.Datacenters;
 
@@ -77,6 +79,16 @@ internal sealed class ConsulApi(ChildConnections connections)
         static json => [.. Items(json).Select(MemberOf).Where(static each => each.Status is MemberStatus.Alive or MemberStatus.Failed)],
         cancellation);
 
+    /// <summary>Returns true if this Consul supports Envoys that Praetor refuses. Without a gRPC port it lists none.</summary>
+    public Task<bool> TakesOldEnvoysAsync(string token, CancellationToken cancellation) => ReadAsync("/v1/agent/self", token, static json =>
+    {
+        static bool IsBelow(string version, Version least) =>
+            !Version.TryParse(string.Join('.', version.Split('.').Take(2)), out Version? known) || known < least;
+        return Items(json.Field("xDS").Field("SupportedProxies").Field("envoy")) is { Count: > 0 } envoys
+            ? envoys.Exists(static each => IsBelow(each.Json.AsText(), XdsNode.OldestEnvoy))
+            : IsBelow(json.Field("Config").Text("Version"), new Version(1, 23));
+    }, cancellation);
+
     /// <summary>Returns the checks of the agent.</summary>
     public Task<ConsulCheck[]> ChecksAsync(string token, CancellationToken cancellation) =>
         ReadAsync<ConsulCheck[]>("/v1/agent/checks", token, static json => [.. Items(json).Select(static each => new ConsulCheck(
@@ -106,7 +118,7 @@ internal sealed class ConsulApi(ChildConnections connections)
             foreach (JsonProperty each in list.EnumerateObject())
                 items.Add(new Item(each.Value));
         }
-        else if (list.ValueKind != JsonValueKind.Null)
+        else if (list.ValueKind is not (JsonValueKind.Null or JsonValueKind.Undefined))
         {
             foreach (JsonElement each in list.EnumerateArray())
                 items.Add(new Item(each));

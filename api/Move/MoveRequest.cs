@@ -24,7 +24,7 @@ internal enum MoveVerb : byte
 /// <param name="Token">The caller's token. Secret.</param>
 internal sealed record MoveRequest(MoveVerb Verb, string Token = "")
 {
-    /// <summary>Nodes, peerings and datacenters that are not to stop the step.</summary>
+    /// <summary>The subjects of obstacles that are not to stop the step.</summary>
     public string[] GivenUp { get; init; } = [];
 
     public bool AcceptsLosses { get; init; }

@@ -13,6 +13,9 @@ from history import now
 from programs import HURRY
 
 EXTRA_PORT = 8305
+# Consul 1.7.3 supports only old Envoys, which is an obstacle. The proxies here are its own.
+OLD_ENVOYS = "old-envoys"
+NO_ENVOYS = f"-give-up={OLD_ENVOYS}"
 REHEARSAL = "3s"
 
 
@@ -79,7 +82,7 @@ def prepare(cluster):
         Command(cluster, server, "start").output(0)
     await_fronts(cluster)
     cluster.say("the move has started, and all fronts report")
-    for command in [Command(cluster, server, "rehearse", f"-duration={REHEARSAL}") for server in firsts]:
+    for command in [Command(cluster, server, "rehearse", f"-duration={REHEARSAL}", NO_ENVOYS) for server in firsts]:
         report = command.output(0, 2)
         if reasons := [reason for reason in report["Reasons"] if not any(name in reason for name in staying(cluster))]:
             raise Stuck(f"the rehearsal advises against a switch: {reasons}")
@@ -87,9 +90,9 @@ def prepare(cluster):
 
 
 def require_refusal(cluster, name):
-    text = Command(cluster, desk(cluster), "switch").output(1)
+    text = Command(cluster, desk(cluster), "switch", NO_ENVOYS).output(1)
     after = Command(cluster, desk(cluster), "status").output(2)
-    obstacles = [(obstacle["Subject"], obstacle["CanGiveUp"]) for obstacle in after["Obstacles"]]
+    obstacles = [(obstacle["Subject"], obstacle["CanGiveUp"]) for obstacle in after["Obstacles"] if obstacle["Subject"] != OLD_ENVOYS]
     if name not in text or (after["Phase"], after["Attempt"], obstacles) != ("copying", 0, [(name, True)]):
         raise Stuck(f"the switch had to be refused for {name} alone: {text} {after}")
     cluster.say(f"the switch is refused for {name}")
@@ -104,7 +107,7 @@ def hurry(cluster):
 
 def begin_switch(cluster):
     hurry(cluster)
-    return Command(cluster, desk(cluster), "switch", *(f"-give-up={name}" for name in staying(cluster)))
+    return Command(cluster, desk(cluster), "switch", NO_ENVOYS, *(f"-give-up={name}" for name in staying(cluster)))
 
 
 def await_commit(cluster, attempt, absent=()):

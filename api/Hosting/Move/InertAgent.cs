@@ -93,7 +93,10 @@ internal sealed class InertAgent(ConsulApi consul, ChildHttp http, Func<ChildDns
             using var limit = new CancellationTokenSource(s_filesLimit, context.Time);
             AgentConfig config = context.Current;
             CheckRunnerOptions checks = LocalServices.OptionsOf(config, static () => throw new InvalidOperationException("no check runs"));
-            var setup = new LocalSetup(LocalServices.IdentityOf(config), checks, LocalServices.DefinitionsOf(config));
+            var setup = new LocalSetup(LocalServices.IdentityOf(config), checks, LocalServices.DefinitionsOf(config))
+            {
+                Tokens = context.Tokens,
+            };
             await parts.Sampler.CompareFilesAsync(config.Keys.Text("data_dir"), setup, consul.AskAsync, context.Tokens.OfAgent, limit.Token)
                 .ConfigureAwait(false);
         });

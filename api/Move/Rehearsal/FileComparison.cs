@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Shapes;
 using Praetor.Core.Json;
+using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Checks;
 using Praetor.Runtime.Agent.Store;
@@ -10,7 +11,10 @@ using Praetor.Runtime.Datacenters;
 namespace Praetor.Api.Move.Rehearsal;
 
 /// <summary>What an agent takes from its configuration to register its services and checks.</summary>
-internal sealed record LocalSetup(AgentOptions Node, CheckRunnerOptions Checks, AgentDefinitions Definitions);
+internal sealed record LocalSetup(AgentOptions Node, CheckRunnerOptions Checks, AgentDefinitions Definitions)
+{
+    public AgentTokens Tokens { get; init; } = new();
+}
 
 /// <summary>Compares what the child has registered with what Praetor would load from its files and its configuration.</summary>
 internal sealed class FileComparison(string dataDirectory, LocalSetup setup, DatacenterCall consul, string token)
@@ -25,6 +29,9 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
     /// <summary>Consul merges central defaults into these fields of a proxy. Praetor does that when the proxy asks.</summary>
     private static readonly string[] s_central =
         ["Config", "MeshGateway", "Expose", "Mode", "TransparentProxy", "AccessLogs", "EnvoyExtensions", "MutualTLSMode"];
+
+    /// <summary>What Praetor would load. Null before <see cref="RunAsync"/>, and if the configuration is refused.</summary>
+    public LocalSnapshot? Loaded { get; private set; }
 
     /// <exception cref="IOException">A file cannot be read, or the child does not answer.</exception>
     public async Task RunAsync(Tally tally, CancellationToken cancellation)
@@ -48,8 +55,8 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
     {
         MemoryAgentStore store = ConsulRegistrations.Read(dataDirectory);
         IReadOnlyList<StoredDocument> serviceFiles = store.Load(AgentFileKind.Service), checkFiles = store.Load(AgentFileKind.Check);
-        LocalSnapshot? local = await TrialRegistration.LoadAsync(setup.Node, setup.Checks, setup.Definitions, store).ConfigureAwait(false);
-        if (local is null)
+        Loaded = await TrialRegistration.LoadAsync(setup.Node, setup.Checks, setup.Definitions, store).ConfigureAwait(false);
+        if (Loaded is not { } local)
             return new() { [""] = new(Services, ["a definition of the configuration is refused: see `praetor validate`"]) };
         Dictionary<string, JsonObject> services = await ListAsync("/v1/agent/services",
             local.Services.ToDictionary(static each => each.Key, static each => each.Value.Token), cancellation).ConfigureAwait(false);

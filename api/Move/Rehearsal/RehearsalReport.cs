@@ -117,7 +117,8 @@ internal static class RehearsalReport
         if (rows.Count > 0)
             Append("", static outcome => NameOf(outcome).ToLowerInvariant());
         rows.ForEach(row => Append(row.Route, outcome => row[outcome].ToString(CultureInfo.InvariantCulture)));
-        List<Row> reads = rows.FindAll(static row => row.Route is not (FileComparison.Services or FileComparison.Checks));
+        List<Row> reads =
+            rows.FindAll(static row => row.Route is not (FileComparison.Services or FileComparison.Checks or ProxyTrial.Route));
         if (reads.Count == 0)
             text.Append("  This rehearsal saw no reads, so it says nothing about them. Rehearse longer, while programs use Consul.\n");
         else if (reads.TrueForAll(static row => row.Sums.TrueForAll(static sum => sum.Finding.Outcome == Outcome.Newer)))

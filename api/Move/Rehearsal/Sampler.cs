@@ -106,7 +106,7 @@ internal sealed class Sampler(DatacenterCall copy, IDnsListener? dns, RouteTable
         });
     }
 
-    /// <summary>Compares the child's services and checks with those that Praetor would load at the switch.</summary>
+    /// <summary>Compares the child's services and checks with those that Praetor would load at the switch, and tries its proxies.</summary>
     /// <param name="dataDirectory">Consul's data directory.</param>
     /// <param name="setup">What the configuration defines.</param>
     /// <param name="consul">Asks the child.</param>
@@ -121,6 +121,8 @@ internal sealed class Sampler(DatacenterCall copy, IDnsListener? dns, RouteTable
         {
             var files = new FileComparison(dataDirectory, setup, consul, token);
             await Task.Run(() => files.RunAsync(run.Tally, cancellation), cancellation).ConfigureAwait(false);
+            if (files.Loaded is { } local)
+                await ProxyTrial.RunAsync(local, setup, copy, run.Tally, cancellation).ConfigureAwait(false);
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or JsonException)
         {

@@ -30,13 +30,13 @@ internal enum Outcome : byte
 /// <summary>The subject of a count.</summary>
 /// <param name="Route">Route, type of DNS question, or kind of registration.</param>
 /// <param name="Outcome">What happened.</param>
-/// <param name="Detail">A field or a parameter; empty for the count of the route itself. Never a user's text.</param>
+/// <param name="Detail">A field or a parameter; empty for the count of the route itself. Only that of a proxy has names.</param>
 internal sealed record Finding(string Route, Outcome Outcome, string Detail = "");
 
 /// <summary>The counts of one agent. Their encoding stays below 64 KB. Thread-safe.</summary>
 internal sealed class Tally
 {
-    private const int MaxFindings = 400, MaxDetails = 150, MaxLength = 80;
+    private const int MaxFindings = 400, MaxDetails = 150, MaxLength = 80, MaxDetailLength = 170;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Finding, long> _counts = [];
@@ -45,7 +45,7 @@ internal sealed class Tally
     /// <summary>Counts an outcome once, and each of its details.</summary>
     public void Add(string route, Outcome outcome, params IEnumerable<string> details)
     {
-        route = Cut(route);
+        route = Cut(route, MaxLength);
         lock (_gate)
         {
             var whole = new Finding(route, outcome);
@@ -54,7 +54,7 @@ internal sealed class Tally
             _counts[whole] = _counts.GetValueOrDefault(whole) + 1;
             foreach (string detail in details)
             {
-                Finding part = whole with { Detail = Cut(detail) };
+                Finding part = whole with { Detail = Cut(detail, MaxDetailLength) };
                 if (_counts.TryGetValue(part, out long count) || (_counts.Count < MaxFindings && _details++ < MaxDetails))
                     _counts[part] = count + 1;
             }
@@ -84,5 +84,5 @@ internal sealed class Tally
         return counts;
     }
 
-    private static string Cut(string text) => text.Length > MaxLength ? text[..MaxLength] : text;
+    private static string Cut(string text, int length) => text.Length > length ? text[..length] : text;
 }

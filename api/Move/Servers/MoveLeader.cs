@@ -84,6 +84,8 @@ internal sealed class MoveLeader(LeaderParts parts)
         try
         {
             members = await parts.Consul.MembersAsync(move.Token, isWan: false, cancellation).ConfigureAwait(false);
+            if (await MoveStatus.OfEnvoysAsync(Server.Root, parts.Consul, move.Token, cancellation).ConfigureAwait(false) is { } old)
+                general.Add(old);
         }
         catch (Exception failure) when (failure is IOException or PermissionDeniedException)
         {
@@ -146,7 +148,8 @@ internal sealed class MoveLeader(LeaderParts parts)
             List<(string, byte[])> hosts = [];
             foreach ((string node, byte[] bytes) in counts)
                 hosts.Add((node, bytes));
-            List<string> obstacles = (await StatusAsync(cancellation).ConfigureAwait(false)).Obstacles.ConvertAll(static each => $"{each}");
+            MoveStatus status = await StatusAsync(cancellation).ConfigureAwait(false);
+            List<string> obstacles = status.Remaining(request).ConvertAll(static each => $"{each}");
             if (await DelayRefusalAsync(request.Token, cancellation).ConfigureAwait(false) is { } untold)
                 obstacles.Add(untold);
             long holdMs = FixedHoldMs + (long)parts.Copies.Time.TotalMilliseconds;

@@ -2,8 +2,10 @@ using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.Move;
 using Praetor.Core.State.Restore;
 using Praetor.Runtime.Cluster;
@@ -66,6 +68,19 @@ internal sealed record MoveStatus(MoveState? Move, List<MovedHost> Hosts, List<O
         }
 
         return status;
+    }
+
+    /// <summary>Returns the obstacle of a mesh whose Envoys may be too old, or null. Consul does not tell which ones run.</summary>
+    public static async Task<Obstacle?> OfEnvoysAsync(StateRoot root, ConsulApi consul, string token, CancellationToken cancellation)
+    {
+        if (root.Catalog.CountInstances(static each => each.Kind.Length > 0) == 0
+            || !await consul.TakesOldEnvoysAsync(token, cancellation).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        return new("old-envoys", $"this Consul supports Envoys below {XdsNode.OldestEnvoy}, which would miss every new deny",
+            $"Upgrade each Envoy to {XdsNode.OldestEnvoy} or later. When no older one runs, give this up", CanGiveUp: true);
     }
 
     /// <summary>Returns the status after the switch. An imported node keeps a mark until its agent has joined.</summary>

@@ -151,7 +151,7 @@ public sealed class ReferenceTests
         { "monitor", "C", "log-json log-level" },
         { "move", "group", "" },
         { "move finish", "C", "format give-up" },
-        { "move rehearse", "C", "duration format" },
+        { "move rehearse", "C", "duration format give-up" },
         { "move start", "C", "format" },
         { "move status", "C", "all format" },
         { "move switch", "C", "accept-losses format give-up" },

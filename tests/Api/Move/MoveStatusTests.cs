@@ -79,6 +79,38 @@ public sealed class MoveStatusTests
         Assert.Equal((new MovedHost("n1", "10.0.0.1", isServer, state), effect), (Assert.Single(status.Hosts), EffectOf(status)));
     }
 
+    [Theory]
+    [InlineData("{'Config':{'Version':'1.7.3'}}", MayGiveUp)]
+    [InlineData("{'Config':{'Version':'1.15.0dev'}}", MayGiveUp)]
+    [InlineData("{'Config':{'Version':'2.0.4'}}", Free)]
+    [InlineData("{'Config':{'Version':'2.0.4'},'xDS':{'SupportedProxies':{'envoy':['1.35.3','1.32.12']}}}", MayGiveUp)]
+    [InlineData("{'Config':{'Version':'1.22.9'},'xDS':{'SupportedProxies':{'envoy':['1.35.3','1.33.0']}}}", Free)]
+    public async Task A_mesh_stops_the_switch_if_its_Consul_supports_Envoys_that_Praetor_refuses(string self, string effect)
+    {
+        await using ScriptedChild child = new ScriptedChild().Listening();
+        var catalog = new StateHarness();
+        catalog.Register(StateHarness.Node("n1") with { Service = StateHarness.Service("edge") with { Kind = ServiceKinds.MeshGateway } });
+
+        Task<Obstacle?> asked = MoveStatus.OfEnvoysAsync(catalog.Root, child.Api, "secret", TestContext.Current.CancellationToken);
+        using ScriptedChild.Call call = await child.AcceptAsync();
+        await call.ReadAsync();
+        await call.AnswerAsync(self.Replace('\'', '"'));
+
+        var status = new MoveStatus(null, [], await asked is { } obstacle ? [obstacle] : []);
+        Assert.Equal(effect, EffectOf(status));
+        Assert.Empty(status.Remaining(new MoveRequest(MoveVerb.Switch) { GivenUp = ["old-envoys"] }));
+    }
+
+    [Fact]
+    public async Task Without_proxies_Consul_is_not_asked_about_Envoys()
+    {
+        await using var child = new ScriptedChild();
+        var catalog = new StateHarness();
+        catalog.Register(StateHarness.Node("n1") with { Service = StateHarness.Service("web") });
+
+        Assert.Null(await MoveStatus.OfEnvoysAsync(catalog.Root, child.Api, "secret", TestContext.Current.CancellationToken));
+    }
+
     [Fact]
     public void Only_what_can_be_given_up_is()
     {

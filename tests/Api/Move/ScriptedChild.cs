@@ -38,6 +38,8 @@ internal sealed class ScriptedChild : IAsyncDisposable
 
     public HttpClient Client { get; }
 
+    public ConsulApi Api => new(_connections);
+
     public ScriptedChild Listening()
     {
         _listener.Bind(new UnixDomainSocketEndPoint(_path));

@@ -53,7 +53,7 @@ internal abstract class MoveCommand : ClientCommand
     }
 
     /// <summary>The flag of the steps that need not wait for everybody.</summary>
-    protected static ListFlag GiveUp() => new("give-up", "Proceeds without this node, peering or datacenter. It may be repeated.");
+    protected static ListFlag GiveUp() => new("give-up", "Proceeds without this node, peering or datacenter, or old-envoys. Repeatable.");
 
     /// <summary>The request for a step, with what it gives up.</summary>
     protected static ApiQuery QueryOf(string step, string[] givenUp)

@@ -79,9 +79,11 @@ internal static class MoveCommands
     private sealed class Rehearse : MoveCommand
     {
         private readonly DurationFlag _duration;
+        private readonly ListFlag _giveUp;
 
-        public Rehearse() =>
-            _duration = Declare(new DurationFlag("duration", "For how long to compare. The default is 1m.", TimeSpan.FromMinutes(1)));
+        public Rehearse() => (_duration, _giveUp) = (
+            Declare(new DurationFlag("duration", "For how long to compare. The default is 1m.", TimeSpan.FromMinutes(1))),
+            Declare(GiveUp()));
 
         public override string Usage => "move rehearse [options]";
 
@@ -96,8 +98,8 @@ internal static class MoveCommands
 
         protected override string Mark => "Verdict";
 
-        protected override ApiQuery QueryOf(CliCall call) =>
-            QueryOf("rehearse", []).With("duration", GoDuration.Format(GoDuration.FromTimeSpan(_duration.Get(call.Flags))));
+        protected override ApiQuery QueryOf(CliCall call) => QueryOf("rehearse", _giveUp.Get(call.Flags))
+            .With("duration", GoDuration.Format(GoDuration.FromTimeSpan(_duration.Get(call.Flags))));
 
         protected override string TextOf(CliCall call, JsonElement answer) => answer.Text("Text").TrimEnd() + "\n";
 

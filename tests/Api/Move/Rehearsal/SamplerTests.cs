@@ -12,6 +12,7 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Move.Rehearsal;
 using Praetor.Core.Import;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Datacenters;
 using Praetor.Tests.Config;
 using Praetor.Tests.Storage;
@@ -232,6 +233,41 @@ public sealed partial class SamplerTests
             (request, _) => new(Answer(200, request.Token == "of-web" ? ofChild : "{}")), "agent", stop);
 
         Assert.Equal(difference, string.Concat(Findings().Select(static finding => finding.Detail)));
+    }
+
+    [Theory]
+    [InlineData(200, "", "{}", "")]
+    [InlineData(200, "calls to \"db\" fail", "{}", "edge: calls to \"db\" fail")]
+    [InlineData(200, "", """{"envoy_cluster_json":"{}"}""", "edge: invalid envoy_cluster_json: name is required")]
+    [InlineData(403, "Permission denied", "", "edge: the token of its registration is refused: Permission denied")]
+    [InlineData(404, "no proxy", "", "")]
+    public async Task The_plan_of_each_local_proxy_is_made_with_its_token(int status, string problem, string settings, string listed)
+    {
+        using var data = new TemporaryDirectory();
+        AgentConfig config =
+            ConfigHarness.Good("""{"services":[{"name":"db"},{"name":"edge","kind":"mesh-gateway","port":5,"token":"own"}]}""");
+        var plan = new ProxyPlan
+        {
+            Node = "n1",
+            Id = "edge",
+            Kind = "mesh-gateway",
+            Service = "edge",
+            Datacenter = "dc1",
+            TrustDomain = "",
+            Identity = "",
+            Roots = [],
+            Listeners = [],
+            Clusters = [],
+            Problems = problem.Length > 0 ? [new(problem)] : [],
+            Envoy = new() { ConfigJson = settings },
+        };
+        _copy = () => status == 200 ? DatacenterAnswer.Of(plan) : Answer(status, problem);
+
+        await _sampler.CompareFilesAsync(data.Path, new(LocalServices.IdentityOf(config), new(), LocalServices.DefinitionsOf(config)),
+            static (_, _) => new(Answer(200, "{}")), "agent", TestContext.Current.CancellationToken);
+
+        Assert.Equal("own", Assert.Single(_asked).Token);
+        Assert.Equal(listed, string.Concat(Findings().Select(static finding => finding.Detail)));
     }
 
     [Theory]
