@@ -38,7 +38,7 @@ internal sealed class ExtAuthz : Extension
         _target = _grpc?.Target ?? new CallTarget(http!);
         Arguments? request = http?.Part("AuthorizationRequest");
         _httpService = http is null ? null : Message(
-            ("pathPrefix", http.Text("PathPrefix")),
+            ("pathPrefix", PathPrefix(http)),
             ("authorizationRequest", request is null ? null : Message(("headersToAdd", ExtensionParts.Headers(request, "HeadersToAdd")))),
             ("authorizationResponse", Response(http.Part("AuthorizationResponse"))));
         _common = Message(
@@ -114,6 +114,16 @@ internal sealed class ExtAuthz : Extension
         }
 
         return Named("envoy.filters.http.ext_authz", "envoy.extensions.filters.http.ext_authz.v3.ExtAuthz", config);
+    }
+
+    /// <summary>A write without the slash is refused. A stored one gets it, since its listener would be refused or closed.</summary>
+    private static string PathPrefix(Arguments http)
+    {
+        string prefix = http.Text("PathPrefix");
+        if (prefix is "" or ['/', ..])
+            return prefix;
+        http.Refuse("PathPrefix", http.Findings.Envoy == EnvoyRelease.Any ? "must begin with a slash" : null);
+        return "/" + prefix;
     }
 
     private static JsonObject? Response(Arguments? response) =>

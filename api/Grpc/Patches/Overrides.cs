@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Praetor.Api.Grpc.Xds;
+using Praetor.Api.Grpc.Xds.Accepted;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.Mesh.Proxies;
@@ -40,12 +41,47 @@ internal sealed class Overrides
         return overrides._roles;
     }
 
+    /// <summary>
+    /// Envoy 1.36 runs a cluster's first health check without its secrets, and the next a minute later. A cluster with endpoints by
+    /// discovery asks for secrets only after these, so an empty one asks in its place. Any other gets its next check in the usual time.
+    /// </summary>
+    public static void AskForSecretsEarly(EnvoyResources resources, EnvoyRelease envoy)
+    {
+        int number = 0;
+        foreach (JsonObject cluster in resources.Clusters.FindAll(static each => each.Items("healthChecks").Any()
+            && Shapes.Objects(each["transportSocket"]).Any(static part => part["sdsConfig"] is not null)))
+        {
+            if (cluster.Text("type") == "EDS")
+            {
+                resources.Clusters.Add(Shapes.Message(("name", ++number == 1 ? "early-secrets" : $"early-secrets~{number}"),
+                    ("type", "STATIC"), ("transportSocket", cluster["transportSocket"]!.DeepClone())));
+            }
+            else if (!envoy.Is140)
+            {
+                foreach (JsonObject check in cluster.Items("healthChecks").Where(static each => each["interval"] is not null))
+                    check["noTrafficInterval"] ??= check["interval"]!.DeepClone();
+            }
+        }
+    }
+
+    /// <summary>Returns an override, completed. Null if it is not set, or Envoy would refuse it: the rest is then still sent.</summary>
+    private JsonObject? Read(OverrideConfig config, OverrideKey key, string source)
+    {
+        JsonObject? message = Try(source, () => config.Read(key));
+        if (message is null || OverrideCompletion.Complete(key.Type, message) is not { } fault)
+            return message;
+        _resources.Problems.Add($"{source} is left out: {fault}");
+        return null;
+    }
+
     private void Trace(OverrideConfig config)
     {
         try
         {
             if (config.Read(OverrideKey.Tracing) is not { } tracing)
                 return;
+            if (OverrideCompletion.Complete(OverrideKey.Tracing.Type, tracing) is { } fault)
+                throw new FormatException(fault);
             IEnumerable<JsonObject> traced = _roles.Listeners(_resources, isInbound: false)
                 .Where(static listener => !listener.Text("name").Contains("?peer=", StringComparison.Ordinal))
                 .Concat(_roles.Listeners(_resources, isInbound: true));
@@ -61,16 +97,16 @@ internal sealed class Overrides
     private void ReadInbound(OverrideConfig config)
     {
         string source = OverrideKey.PublicListener.Name;
-        if (Try(source, () => config.Read(OverrideKey.PublicListener)) is { } listener
-            && _resources.Listeners.Find(_roles.IsPublic) is { } generated)
+        if (Read(config, OverrideKey.PublicListener, source) is { } listener && _resources.Listeners.Find(_roles.IsPublic) is { } generated)
         {
             if (_resources.Clusters.Exists(static each => each.Text("name") == MeshPorts.LocalPrefix))
                 throw new PatchException($"invalid {source}: it cannot lead to the named ports of the service", isOfExtension: false);
+            listener["address"] ??= generated["address"]!.DeepClone();
             _listeners[generated.Text("name")] = (Try(source, () => PublicListenerGuard.Protect(listener, generated, Warn)), source);
         }
 
         source = OverrideKey.LocalCluster.Name;
-        if (Try(source, () => config.Read(OverrideKey.LocalCluster)) is not { } cluster)
+        if (Read(config, OverrideKey.LocalCluster, source) is not { } cluster)
             return;
         foreach (string name in _resources.Clusters.Select(static each => each.Text("name")))
         {
@@ -85,10 +121,10 @@ internal sealed class Overrides
     {
         string place = $"upstream {GoQuote.Quote(upstream.Listener)}";
         OverrideConfig config = Try($"the settings of {place}", () => new OverrideConfig(upstream.ConfigJson));
-        Read(OverrideKey.Listener, _resources.Listeners, upstream.Listener, "trafficDirection", _listeners);
-        Read(OverrideKey.Cluster, _resources.Clusters, upstream.Cluster, "transportSocket", _clusters);
+        Take(OverrideKey.Listener, _resources.Listeners, upstream.Listener, "trafficDirection", _listeners);
+        Take(OverrideKey.Cluster, _resources.Clusters, upstream.Cluster, "transportSocket", _clusters);
 
-        void Read(OverrideKey key, List<JsonObject> all, string name, string kept, Dictionary<string, (JsonObject, string)> into)
+        void Take(OverrideKey key, List<JsonObject> all, string name, string kept, Dictionary<string, (JsonObject, string)> into)
         {
             if (!config.Has(key))
                 return;
@@ -99,15 +135,19 @@ internal sealed class Overrides
                 return;
             }
 
-            JsonObject resource = Try(source, () => config.Read(key))!;
+            if (Read(config, key, source) is not { } resource)
+                return;
             // A cluster whose TLS cannot be set up has no socket. Its override would send the calls in plain text.
-            if (all.Find(each => each.Text("name") == name)?[kept] is not { } member)
+            if (all.Find(each => each.Text("name") == name) is not { } generated || generated[kept] is not { } member)
             {
                 _resources.Problems.Add($"{source} is ignored: there is nothing to replace yet");
                 return;
             }
 
             resource[kept] = member.DeepClone();
+            string needed = resource.Text("type") == "EDS" ? "edsClusterConfig" : "address";
+            if (generated[needed] is { } usual && resource["internalListener"] is null)
+                resource[needed] ??= usual.DeepClone();
             if (!into.TryAdd(name, (resource, source)) && !JsonNode.DeepEquals(into[name].Item1, resource))
                 _resources.Problems.Add($"{source} is ignored: {into[name].Item2} replaces the same cluster");
         }

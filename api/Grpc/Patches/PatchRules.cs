@@ -27,7 +27,8 @@ internal static class PatchRules
             foreach (OverrideKey key in OverrideKey.All)
             {
                 prefix = key.ErrorPrefix;
-                config.Read(key);
+                if (config.Read(key) is { } message && OverrideCompletion.Complete(key.Type, message) is { } fault)
+                    throw new FormatException(fault);
             }
 
             return null;

@@ -78,7 +78,7 @@ internal sealed class PropertyOverride : Extension
 
             bool HasCluster(string name)
             {
-                bool isApp = name == roles.PresentName(MeshPorts.LocalApp);
+                bool isApp = name == roles.PresentName(MeshPorts.LocalApp) || MeshPorts.IsApplication(name);
                 if (IsInbound || isApp)
                     return IsInbound && isApp;
                 return Services.Count > 0

@@ -131,10 +131,6 @@ internal static class PublicListenerGuard
             manager[field] = value.DeepClone();
     }
 
-    /// <summary>The keys that mean a field. One that our schema lacks is still spelt as the user wrote it.</summary>
-    private static List<string> Spellings(JsonObject message, string field) =>
-        [.. ((IDictionary<string, JsonNode?>)message).Keys.Where(key => Arguments.Means(key, field))];
-
     private static JsonObject ForConnections(JsonObject httpRules, Action<string> warn)
     {
         JsonObject rules = ConnectionRules.Of(httpRules);

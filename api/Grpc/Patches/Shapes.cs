@@ -9,6 +9,7 @@ internal static class Shapes
     public const string Listener = "envoy.config.listener.v3.Listener";
     public const string Cluster = "envoy.config.cluster.v3.Cluster";
     public const string Manager = "envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager";
+    public const string TcpProxy = "envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy";
 
     private const string TypeUrl = "type.googleapis.com/";
 
@@ -22,6 +23,10 @@ internal static class Shapes
 
     /// <summary>A member that is a list. It is added if it is missing.</summary>
     public static JsonArray ListAt(this JsonObject parent, string name) => (JsonArray)(parent[name] ??= new JsonArray());
+
+    /// <summary>The keys that mean a field. One that our schema lacks is still spelt as the user wrote it.</summary>
+    public static List<string> Spellings(JsonObject message, string field) =>
+        [.. ((IDictionary<string, JsonNode?>)message).Keys.Where(key => Arguments.Means(key, field))];
 
     public static JsonObject Copy(this JsonObject message) => (JsonObject)message.DeepClone();
 

@@ -79,7 +79,7 @@ public sealed class OverrideTests
     [Fact]
     public void An_upstream_cannot_take_the_name_of_the_public_listener() => Assert.Equal(
         $"invalid envoy_listener_json of upstream \"{Db}\": another listener has the name \"{Public}\"",
-        new TestProxy().WithUpstream(Db, "envoy_listener_json", $"{{'name':'{Public}'}}").Failure().Message);
+        new TestProxy().WithUpstream(Db, "envoy_listener_json", s_ownListener.Replace("own", Public)).Failure().Message);
 
     [Theory]
     [InlineData("{'name':'a','x':s3cret}", "JSON at line 1")]

@@ -8,6 +8,19 @@ namespace Praetor.Tests.Grpc.Patches;
 public sealed class PropertyOverrideTests
 {
     [Theory]
+    [InlineData("inbound", true)]
+    [InlineData("outbound", false)]
+    public void The_cluster_of_a_named_port_is_inbound(string direction, bool isChanged)
+    {
+        var proxy = new TestProxy();
+        proxy.Resources.Clusters.Add(new() { ["name"] = "local_app_port_admin" });
+
+        proxy.With(Patch("'Op':'add','Path':'/per_connection_buffer_limit_bytes','Value':4242", "cluster", direction, "")).Patch();
+
+        Assert.Equal(isChanged, proxy.Cluster("local_app_port_admin").ContainsKey("perConnectionBufferLimitBytes"));
+    }
+
+    [Theory]
     [InlineData("cluster", "inbound", "", "/per_connection_buffer_limit_bytes", "local_app")]
     [InlineData("cluster", "outbound", "", "/per_connection_buffer_limit_bytes", "pay.dc1 db.dc1 v1.shop v2.shop")]
     [InlineData("cluster", "outbound", "shop", "/per_connection_buffer_limit_bytes", "v1.shop v2.shop")]
