@@ -14,7 +14,7 @@ internal interface IEnvoyStream
     /// <summary>The node that the proxy is registered on.</summary>
     string Node { get; }
 
-    /// <summary>The token of the stream. Secret.</summary>
+    /// <summary>The token of its reports. Secret.</summary>
     string Token { get; }
 
     /// <summary>Such as 1.35.2; empty if Envoy has not sent it.</summary>
@@ -32,6 +32,28 @@ internal interface IEnvoyStream
     int Revision { get; }
 
     IReadOnlyList<XdsStatus> Status();
+}
+
+/// <summary>What remains of a stream whose end the leader has got. It is reported on, because another leader does not know it.</summary>
+internal sealed class EndedEnvoy(IEnvoyStream stream) : IEnvoyStream
+{
+    public string Id { get; } = stream.Id;
+
+    public string Node { get; } = stream.Node;
+
+    public string Token { get; } = stream.Token;
+
+    public string Version { get; } = stream.Version;
+
+    public DateTimeOffset Since { get; } = stream.Since;
+
+    public IReadOnlyList<ProxyProblem> Problems { get; } = stream.Problems;
+
+    public string? EndCause { get; } = stream.EndCause;
+
+    public int Revision => 0;
+
+    public IReadOnlyList<XdsStatus> Status() => [];
 }
 
 /// <summary>What an agent reports to the leader about one Envoy (mesh 14). Its size is bounded.</summary>
@@ -52,8 +74,12 @@ internal static class EnvoyReport
     {
         var (end, version, since, token) = (envoy.EndCause, envoy.Version, envoy.Since, envoy.Token);
         ProxyProblem[] problems = [.. envoy.Problems.Where(static each => each.IsReported)];
+        bool isRepeated = envoy is EndedEnvoy;
+        string kept = status.Any(static each => each.KeepsOldRules) ? "intentions"
+            : status.Any(static each => each.Refused.Count > each.Absent.Count) ? "others" : "nothing";
         return new(envoy.Node, envoy.Id, IsOfEnvoy: true, () => JsonValues.Object(
             ("Connected", end is null), ("Agent", agent), ("Version?", version), ("Since", GoTime.Format(since)),
+            ("Repeated?", isRepeated), ("KeepsOld", kept),
             ("Counts", status.Select(CountsOf)), ("Services", ServicesOf(status)), ("Details", DetailsOf(status, problems, end, token))));
     }
 
@@ -69,8 +95,9 @@ internal static class EnvoyReport
             JsonValues.Map(status.Where(each => of(each).Count > 0), TypeOf, each => of(each).Take(MaxNames).Select(Short));
 
         // Listeners before clusters: one fault of TLS can have all clusters refused.
-        IEnumerable<object> refused = status.Reverse().SelectMany(each => each.Refused.Select(
-            refusal => JsonValues.Object(("Type", TypeOf(each)), ("Name", Short(refusal.Name)), ("Words", Safe(refusal.Words)))));
+        IEnumerable<object> refused = status.Reverse().SelectMany(each => each.Refused.Select(refusal => JsonValues.Object(
+            ("Type", TypeOf(each)), ("Name", Short(refusal.Name)), ("Words", Safe(refusal.Words)),
+            ("Absent?", each.Absent.Contains(refusal.Name)))));
         return ProblemJson.ObjectOf([.. problems.Take(MaxTexts).Select(static each => each with { Text = XdsRefusal.Clean(each.Text) })],
             ("EndCause", end is { Length: > 0 } ? XdsRefusal.Clean(end) : null),
             ("Accepted", Names(static each => each.Accepted)),

@@ -23,6 +23,9 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
     /// <summary>The end of a stream is given up after this many attempts. Its proxy or token may be gone.</summary>
     private const int MaxFailuresOfEnd = 4;
 
+    /// <summary>The same once a leader has taken it. These attempts outlast a quarter of an hour without a leader.</summary>
+    private const int MaxFailuresOfRepeat = 20;
+
     private static readonly Backoff s_backoff = new(Look, Interval) { Jitter = (0.75, 1) };
 
     private readonly Followers _calls = new(ask, time);
@@ -31,7 +34,9 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private TaskCompletionSource? _firstStream;
 
-    /// <summary>Begins to report a stream, up to its end. Of several streams of one proxy, the newest that is open counts.</summary>
+    /// <summary>
+    /// Begins to report a stream, and its end until the leader refuses that. Of several of one proxy, the newest open one counts.
+    /// </summary>
     public void Add(IEnvoyStream stream)
     {
         string key = $"{stream.Node}\0{stream.Id}";
@@ -75,12 +80,16 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
                 stream = entry.Current();
             bool hasEnded = stream.EndCause is not null;
             await ReportAsync(entry, stream, hasEnded, stopping).ConfigureAwait(false);
-            if (!hasEnded || entry.Failures is > 0 and < MaxFailuresOfEnd)
+            if (!hasEnded)
                 continue;
             lock (_gate)
             {
-                if (entry.Current() == stream)
+                if (entry.Current() != stream)
+                    continue;
+                if (entry.IsRefused || entry.Failures >= (stream is EndedEnvoy ? MaxFailuresOfRepeat : MaxFailuresOfEnd))
                     _entries.Remove(entry.Key);
+                else if (entry.Failures == 0 && stream is not EndedEnvoy)
+                    entry.Seen = entry.Streams[0] = new EndedEnvoy(stream);
             }
         }
     }
@@ -89,7 +98,7 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
     {
         int revision = stream.Revision;
         bool isDue = time.GetElapsedTime(_start) >= entry.Due;
-        if (!isDue && entry.Seen == stream && (entry.Failures > 0 || (entry.Revision == revision && !hasEnded)))
+        if (!isDue && entry.Seen == stream && (entry.Failures > 0 || stream is EndedEnvoy || (entry.Revision == revision && !hasEnded)))
             return;
         IReadOnlyList<XdsStatus> status = stream.Status();
         // The revision does not change when pending endpoints are accepted.
@@ -101,8 +110,10 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
         Task<DatacenterAnswer> sent = _calls.AskAsync(request, stopping).AsTask();
         await ((Task)sent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stopping.ThrowIfCancellationRequested();
-        bool isKept = sent.IsCompletedSuccessfully && (await sent.ConfigureAwait(false)).Status == 200;
-        (entry.Hash, entry.Failures) = (hash, isKept ? 0 : entry.Failures + 1);
+        int answer = sent.IsCompletedSuccessfully ? (await sent.ConfigureAwait(false)).Status : 0;
+        bool isKept = answer == 200;
+        // The token or the proxy is gone, or another stream or proxy has taken over.
+        (entry.Hash, entry.Failures, entry.IsRefused) = (hash, isKept ? 0 : entry.Failures + 1, hasEnded && answer is 403 or 404 or 409);
         // Envoys that have connected together do not stay in step.
         double chance = Random.Shared.NextDouble();
         TimeSpan pause = isKept ? (Interval - Look) * (1 - (chance / 5)) : s_backoff.After(entry.Failures, chance);
@@ -125,6 +136,8 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
         public TimeSpan Due { get; set; }
 
         public int Failures { get; set; }
+
+        public bool IsRefused { get; set; }
 
         /// <summary>Returns the stream that counts, and drops the others that have ended.</summary>
         public IEnvoyStream Current()

@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Xds;
@@ -25,9 +26,9 @@ internal sealed class ConnectedEnvoys
         Added?.Invoke(envoy);
     }
 
-    public void Remove(ConnectedEnvoy envoy)
+    public void Remove(ConnectedEnvoy envoy, string readerToken)
     {
-        envoy.End();
+        envoy.End(readerToken);
         lock (_gate)
             _all.Remove(envoy);
     }
@@ -45,7 +46,7 @@ internal sealed class ConnectedEnvoy(AdsClient client, string node, string servi
     /// <summary>The destination of a sidecar, or the name of a gateway.</summary>
     public string Service { get; set; } = service;
 
-    public string Token => client.Token;
+    public string Token { get; private set; } = client.Token;
 
     public string Version => client.Node.Version?.ToString() ?? "";
 
@@ -71,5 +72,13 @@ internal sealed class ConnectedEnvoy(AdsClient client, string node, string servi
     /// <summary>Schedules an update of its feed.</summary>
     public void Wake() => client.Wake();
 
-    public void End() => EndCause = client.EndCause;
+    /// <summary>A refused token cannot report that, but the one that has read the inputs may.</summary>
+    public void End(string readerToken)
+    {
+        if (client.EndCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.Aborted)
+            Problems = [new("its token, or that of its registration, is refused", ProblemKind.Plan) { IsOfToken = true }];
+        if (client.EndCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied)
+            Token = readerToken;
+        EndCause = client.EndCause;
+    }
 }

@@ -74,6 +74,15 @@ internal sealed class EnvoyAdmission : IDisposable
         return (_client.Token, _client.Caller);
     }
 
+    /// <summary>Lets the end of a stream that will not be served be reported, if its token may act for a registered proxy.</summary>
+    public void AdmitForReport()
+    {
+        ServiceRecord? proxy = (_isOwnNode ? _parts.Agent.Snapshot.Services.GetValueOrDefault(Request.Id)?.Record : null)
+            ?? _parts.Server?.Root.Catalog.FindService(Request.Node, Request.Id);
+        if (proxy is { Kind.Length: > 0 } && _client.Caller.Authorizer.Allows(ProxyRights.Needed(ProxyRights.ServiceOf(proxy))))
+            Admit(ProxyRights.ServiceOf(proxy));
+    }
+
     /// <summary>Binds the stream to a service. A new registration with the same id may be for another one.</summary>
     /// <exception cref="PermissionDeniedException">The stream's token may not write it.</exception>
     public void ActFor(string service)
@@ -99,7 +108,7 @@ internal sealed class EnvoyAdmission : IDisposable
         }
 
         if (Envoy is not null)
-            _parts.Connected.Remove(Envoy);
+            _parts.Connected.Remove(Envoy, ReaderToken);
     }
 
     /// <summary>A server that has just started must not take a working configuration back to an older state.</summary>

@@ -1,6 +1,8 @@
 using Praetor.Api.Config;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http.Doctor;
+using Praetor.Api.Http.Mesh;
+using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Doctor;
@@ -9,6 +11,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Restore;
+using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
@@ -55,8 +58,20 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
             .Concat(Stopped(context.StoppedByToken, SymptomKind.StoppedByToken))
             .Concat(server.IsReadyLeader ? JudgeClients(server.Root) : [])
             .Concat(server.IsReadyLeader
-                ? RegistrationTroubles.OfClients(_pools.LanMembers, server.Root.Catalog, rights).Take(MaxOfClients) : []);
+                ? RegistrationTroubles.OfClients(_pools.LanMembers, server.Root.Catalog, rights).Take(MaxOfClients) : [])
+            .Concat(server.IsReadyLeader ? OutdatedEnvoys(server, rights).Take(MaxOfClients) : []);
         return [.. found, .. ofClients.Select(each => rights.NodeRead(each.Node) ? each : each with { Node = "" })];
+    }
+
+    private IEnumerable<Symptom> OutdatedEnvoys(ServerRuntime server, Authorizer rights)
+    {
+        VisibleReports reports = context.LiveProxies.VisibleTo(server, Caller.Unrestricted.Authorizer, Moment.Of(context.Time));
+        Symptom Of(ProxyReport envoy, string text) => new(SymptomKind.OutdatedEnvoy, envoy.Node,
+            rights.ServiceRead(envoy.Service) && rights.NodeRead(envoy.Node) ? $"{GoQuote.Quote(envoy.Id)} {text}"
+                : "service:read and node:read show which");
+        return reports.ServicesWithEnvoys().Order(StringComparer.Ordinal).SelectMany(service => reports.Disconnected(service)
+            .Select(each => Of(each.Proxy, each.Fault.Text))
+            .Concat(reports.Of(service).Where(static each => each.Facts.Lag.Length > 0).Select(each => Of(each, each.Facts.Lag))));
     }
 
     private IEnumerable<Symptom> JudgeClients(StateRoot root)

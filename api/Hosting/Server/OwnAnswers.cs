@@ -85,7 +85,8 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
     private DatacenterAnswer Take(OwnReport own, StateRoot root, Caller caller)
     {
         var report = new ProxyReport(own.Node.Length > 0 ? own.Node : Node, own.Id, "", caller.AccessorId, [], Moment.Of(context.Time));
-        return new(context.LiveProxies.Take(root, caller, report with { IsOfEnvoy = own.IsOfEnvoy, Own = own.Content }), 0, default);
+        report = report with { IsOfEnvoy = own.IsOfEnvoy, Own = own.Content, Term = services.Runtime.ReadyTerm };
+        return new(context.LiveProxies.Take(root, caller, report), 0, default);
     }
 
     private DatacenterAnswer PlanOf(WantedPlan wanted, StateRoot root, Caller caller)

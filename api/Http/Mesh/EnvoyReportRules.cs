@@ -10,8 +10,11 @@ namespace Praetor.Api.Http.Mesh;
 /// <summary>How the leader keeps and shows an <see cref="EnvoyReport"/> (mesh 14). Owners of services can send any object. Pure.</summary>
 internal static class EnvoyReportRules
 {
-    /// <summary>Long, so that the cause of a disconnect can still be looked up.</summary>
-    public static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(15);
+    /// <summary>An Envoy without a stream goes on serving, and its agent may be unable to say so again.</summary>
+    public static readonly TimeSpan Lifetime = TimeSpan.MaxValue;
+
+    /// <summary>How long the cause of a disconnect can be looked up after a built-in proxy has taken over.</summary>
+    public static readonly TimeSpan Afterlife = TimeSpan.FromMinutes(15);
 
     /// <summary>An agent may miss one report.</summary>
     private static readonly TimeSpan s_silence = EnvoyReports.Interval * 2.5;

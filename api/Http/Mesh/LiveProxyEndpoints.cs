@@ -11,6 +11,7 @@ using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
+using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Mesh;
 
@@ -39,12 +40,20 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     }
 
     /// <summary>Returns the reports that the caller may see. Only the leader has any.</summary>
-    public VisibleReports VisibleTo(ApiRequest request)
-    {
-        var now = Moment.Of(request.Services.Time);
-        return new VisibleReports(_reports.All(now).Concat(_envoys.All(now)), _lives,
-            request.Services.Runtime.Root, request.Caller.Authorizer, now);
-    }
+    public VisibleReports VisibleTo(ApiRequest request) =>
+        VisibleTo(request.Services.Runtime, request.Caller.Authorizer, Moment.Of(request.Services.Time));
+
+    /// <inheritdoc cref="VisibleTo(ApiRequest)"/>
+    public VisibleReports VisibleTo(ServerRuntime server, Authorizer rights, Moment now) =>
+        new(_reports.All(now).Concat(_envoys.All(now).Where(Counts(server.Root, server.ReadyTerm, now))), _lives, server.Root, rights, now);
+
+    /// <summary>Selects reports about Envoys. Those of an earlier term may have been overtaken by reports to another leader.</summary>
+    private Func<ProxyReport, bool> Counts(StateRoot root, long? term, Moment now) => envoy => Find(root, envoy.Node, envoy.Id) is not null
+        && (envoy.Term == term || EnvoyReportRules.IsRecent(envoy, now))
+        && (now - envoy.Arrived <= EnvoyReportRules.Afterlife || !IsTakenOver(envoy, now));
+
+    private bool IsTakenOver(ProxyReport envoy, Moment now) =>
+        _reports.Before(envoy) is { Facts.LacksPort: false } own && now - own.Arrived <= ProxyReports.Lifetime;
 
     private ValueTask TroublesAsync(ApiRequest request) =>
         request.RespondJsonAsync(new MeshTroubles(VisibleTo(request), request.Options.Datacenter, otherwise).Write);
@@ -67,9 +76,18 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         if (report.Read() is not { } content)
             return 400;
         report = report with { Node = proxy.Node, Id = proxy.Id, Service = ProxyRights.ServiceOf(proxy), Kind = proxy.Kind };
-        _lives.Note(root.Catalog, proxy, content.GetValueOrDefault("InAgent") is true, root.Acl.FindToken(report.Sender)?.AccessorId);
-        bool isLate = report.IsOfEnvoy && !EnvoyReportRules.Replaces(report, _envoys.Before(report));
-        return isLate || (report.IsOfEnvoy ? _envoys : _reports).TryPut(report) ? 200 : 429;
+        bool hasEnded = report.IsOfEnvoy && content.GetValueOrDefault("Connected") is not true;
+        if (!hasEnded)
+            _lives.Note(root.Catalog, proxy, content.GetValueOrDefault("InAgent") is true, root.Acl.FindToken(report.Sender)?.AccessorId);
+        if (!report.IsOfEnvoy)
+            return _reports.TryPut(report) ? 200 : 429;
+        if (!EnvoyReportRules.Replaces(report, _envoys.Before(report))
+            || (content.GetValueOrDefault("Repeated") is true && IsTakenOver(report, report.Arrived)))
+        {
+            return hasEnded ? 409 : 200;
+        }
+
+        return _envoys.TryPut(report, Counts(root, report.Term, report.Arrived)) ? 200 : 429;
     }
 
     private static ServiceRecord? Find(StateRoot root, string node, string id) =>
@@ -88,7 +106,8 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         Admit(request.Services.Runtime.Root, request.Caller, node, request.Tail);
         byte[] body = await request.ReadBodyAsync(MaxReportBytes).ConfigureAwait(false) ?? [];
         var report = new ProxyReport(node, request.Tail, "", request.Caller.AccessorId, body, Moment.Of(request.Services.Time));
-        int status = Take(request.Services.Runtime.Root, request.Caller, report with { IsOfEnvoy = isOfEnvoy });
+        ServerRuntime server = request.Services.Runtime;
+        int status = Take(server.Root, request.Caller, report with { IsOfEnvoy = isOfEnvoy, Term = server.ReadyTerm });
         if (status == 400)
             await request.RespondErrorAsync(400, $"a report is a JSON object of up to {MaxReportBytes} bytes").ConfigureAwait(false);
         else
@@ -100,9 +119,10 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         request.Require(new AclRight(AclResource.Service, AclLevel.Read, request.Tail));
         Authorizer rights = request.Caller.Authorizer;
         var now = Moment.Of(request.Services.Time);
+        Func<ProxyReport, bool> counts = Counts(request.Services.Runtime.Root, request.Services.Runtime.ReadyTerm, now);
         void Write(GoJsonWriter json, ProxyReports reports, Func<ProxyReport, SortedList<string, object?>> show)
         {
-            foreach (ProxyReport report in reports.Of(request.Tail, now)
+            foreach (ProxyReport report in reports.Of(request.Tail, now).Where(report => !report.IsOfEnvoy || counts(report))
                 .Where(report => rights.NodeRead(report.Node) && Find(request.Services.Runtime.Root, report.Node, report.Id) is not null)
                 .OrderBy(static report => $"{report.Node} {report.Id}", StringComparer.Ordinal))
             {

@@ -19,6 +19,9 @@ internal sealed record ProxyReport(string Node, string Id, string Service, strin
     /// <summary>True if an agent has sent it about an Envoy.</summary>
     public bool IsOfEnvoy { get; init; }
 
+    /// <summary>The leader's term when it came.</summary>
+    public long? Term { get; init; }
+
     /// <summary>Takes the place of the JSON, if this process has made the report.</summary>
     public Func<SortedList<string, object?>>? Own { get; init; }
 
@@ -64,12 +67,14 @@ internal sealed class ProxyReports(TimeSpan lifetime)
     private long _sizeBytes;
 
     /// <summary>Replaces the report of a proxy. False if there is no room: a token may grow to half of what the others leave.</summary>
-    public bool TryPut(ProxyReport report)
+    /// <param name="report">The new one.</param>
+    /// <param name="counts">False for a report that may be dropped before its time. Optional.</param>
+    public bool TryPut(ProxyReport report, Func<ProxyReport, bool>? counts = null)
     {
         lock (_gate)
         {
-            if (_swept is null || report.Arrived - _swept > lifetime)
-                Sweep(report.Arrived);
+            if (_swept is null || report.Arrived - _swept > Lifetime)
+                Sweep(report.Arrived, counts);
             string key = KeyOf(report);
             ProxyReport? old = _reports.GetValueOrDefault(key);
             long growthBytes = report.SizeBytes - (old?.Sender == report.Sender ? old.SizeBytes : 0);
@@ -110,12 +115,12 @@ internal sealed class ProxyReports(TimeSpan lifetime)
             _bytesBySender.Remove(sender);
     }
 
-    private void Sweep(Moment now)
+    private void Sweep(Moment now, Func<ProxyReport, bool>? counts)
     {
         _swept = now;
         foreach ((string key, ProxyReport report) in _reports)
         {
-            if (now - report.Arrived > lifetime && _reports.Remove(key))
+            if ((now - report.Arrived > lifetime || counts?.Invoke(report) == false) && _reports.Remove(key))
                 Count(report.Sender, -report.SizeBytes);
         }
     }

@@ -43,6 +43,7 @@ public static class Topics
     internal const string Certificates = "certificates";
     internal const string Tokens = "tokens";
     internal const string Catalog = "catalog";
+    internal const string Mesh = "mesh";
     internal const string Encryption = "encryption";
     internal const string Acl = "acl";
     internal const string Backups = "backups";
@@ -54,7 +55,7 @@ public static class Topics
     /// <summary>All of them, in the order of findings of one severity.</summary>
     public static IReadOnlyList<string> All { get; } =
         [Quorum, Members, Versions, Ports, Clock, Disk, Sync, Memory, Certificates, Tokens,
-            Catalog, Encryption, Acl, Backups, Settings, Move];
+            Catalog, Mesh, Encryption, Acl, Backups, Settings, Move];
 }
 
 /// <summary>Collects findings. Those that say the same about several nodes become one.</summary>

@@ -41,6 +41,9 @@ public enum SymptomKind : byte
 
     /// <summary>Two services or checks of the node have one id. The detail says which.</summary>
     RepeatedId = 12,
+
+    /// <summary>An Envoy of the node is not up to date. The detail names it, and says why.</summary>
+    OutdatedEnvoy = 13,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

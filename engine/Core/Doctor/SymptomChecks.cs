@@ -1,6 +1,6 @@
 namespace Praetor.Core.Doctor;
 
-/// <summary>Findings about dead secrets, hosts that pass for servers, hosts of an earlier cluster, and refused registrations.</summary>
+/// <summary>Findings about dead secrets, hosts that pass for servers, hosts of an earlier cluster, registrations and Envoys.</summary>
 internal static class SymptomChecks
 {
     private const string Stolen = "follow runbooks/stolen-host.md (`praetor evict NAME`).";
@@ -80,6 +80,10 @@ internal static class SymptomChecks
             case SymptomKind.RepeatedId:
                 found.Warn(Topics.Catalog, node, $"An ID is repeated: {symptom.Detail}.",
                     "Give each service and check of an agent an ID of its own, and register both again.");
+                break;
+            case SymptomKind.OutdatedEnvoy:
+                found.Warn(Topics.Mesh, node, $"An Envoy is not up to date, and may enforce old intentions: {symptom.Detail}.",
+                    "`praetor connect explain` and the log of its agent tell the cause. If it has stopped for good, deregister its proxy.");
                 break;
         }
     }

@@ -109,7 +109,8 @@ internal sealed class ConnectExplainCommand : ClientCommand
         }
 
         Print(call, format, explained, proxies, probed);
-        return !explained.Arrives ? ExitCode.Special : explained.Verdict is "degraded" or "unknown" ? Degraded : ExitCode.Success;
+        return explained is { Arrives: false, IsOutdated: false } ? ExitCode.Special
+            : explained.Verdict is "degraded" or "unknown" ? Degraded : ExitCode.Success;
     }
 
     private static async Task<ApiAnswer> AskAsync(ConsulClient client, ApiQuery query, TimeProvider time, CancellationToken cancellation)

@@ -31,11 +31,17 @@ internal sealed class ExplainedCall(JsonElement answer)
 
     public IEnumerable<JsonElement> Instances => Parts.SelectMany(static part => part.Field("Instances").Elements());
 
+    /// <summary>True if calls may arrive although the state forbids them.</summary>
+    public bool IsOutdated => Doubts.Contains(CallSummary.Outdated);
+
     /// <summary>A real call outweighs what the servers assume.</summary>
     public void Revise(ProbeResult probed)
     {
         // The real requests may have the header or token that the probe lacks.
         if (Verdict == "failing" || (probed.Hop == TroubleCause.Intention && Doubts.Contains(CallSummary.Allow)))
+            return;
+        // Another instance may have older intentions, and only a real call takes the caller's old ways.
+        if (probed.HasFailed && IsOutdated && (probed.Hop == TroubleCause.Intention ? Instances.Count() > 1 : !probed.IsReal))
             return;
         if (probed.Hop == ProbeResult.Listener && Doubts.Contains(CallSummary.Gateway))
         {
@@ -50,6 +56,8 @@ internal sealed class ExplainedCall(JsonElement answer)
         else if (Parts.Count == 1 && Doubts.Count > 0)
         {
             Doubts.RemoveAll(static each => each is CallSummary.End or CallSummary.Allow or CallSummary.Deny or CallSummary.Datacenter);
+            if (probed.IsReal && !IsOutdated)
+                Doubts.Remove(CallSummary.Incomplete);
             if (probed.IsReal && Doubts.Remove(CallSummary.Caller))
                 Doubts.Add(CallSummary.Callers);
             // The worst is the first.

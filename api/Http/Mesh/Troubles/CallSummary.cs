@@ -30,8 +30,17 @@ internal static class CallSummary
     /// <summary>The caller's proxy counts no failed calls. That is so in a healthy mesh, and leaves the first line alone.</summary>
     public const string Envoy = "envoy";
 
+    /// <summary>An Envoy may not have the rule or the route that stops the call.</summary>
+    public const string Outdated = "outdated";
+
+    /// <summary>Beside <see cref="Outdated"/>: a change was on its way to that Envoy.</summary>
+    public const string Pending = "pending";
+
+    /// <summary>An Envoy on the way has refused or lacks a part of its configuration, and does not tell whether calls fail.</summary>
+    public const string Incomplete = "incomplete";
+
     /// <summary>True for a doubt that the next report may end.</summary>
-    public static bool IsOfSilence(string doubt) => doubt is Caller or End or Callers or Instances;
+    public static bool IsOfSilence(string doubt) => doubt is Caller or End or Callers or Instances or Pending;
 
     public static string VerdictOf(Harm harm, IReadOnlyCollection<string> doubts) =>
         IsUnknown(harm, doubts) ? "unknown" : harm switch { Harm.None => "well", Harm.Outage => "failing", _ => "degraded" };
@@ -47,5 +56,5 @@ internal static class CallSummary
     };
 
     private static bool IsUnknown(Harm harm, IReadOnlyCollection<string> doubts) =>
-        harm < Harm.Outage && doubts.Any(static doubt => doubt is Caller or End or Allow);
+        harm < Harm.Outage && doubts.Any(static doubt => doubt is Caller or End or Allow or Outdated or Incomplete);
 }

@@ -15,6 +15,8 @@ internal sealed class CallVerdict
     private readonly List<string> _obstacles;
     private readonly List<Trouble> _troubles = [];
     private readonly SortedSet<string> _doubts = new(StringComparer.Ordinal);
+    private readonly List<ProxyReport> _envoys = [];
+    private readonly HashSet<string> _disconnected = new(StringComparer.Ordinal);
     private readonly CallExplanation _judged;
     private readonly Harm _harm;
     private readonly bool _hasGoodCalls;
@@ -28,6 +30,7 @@ internal sealed class CallVerdict
         var names = new HashSet<string>(explained.Proxies.Select(static each => $"{each.Node}/{each.Id}"), StringComparer.Ordinal);
         List<ProxyReport> callers = _call.SourcePeer.Length > 0 ? []
             : reports.Of(_call.Source).FindAll(each => names.Count == 0 || names.Contains(each.Name));
+        List<string> lost = FindEnvoys(explained);
         Harm stopped = Keep(reports.Stopped(explained.Proxies) is { } trouble ? [trouble] : []);
         var parts = new List<CallPart>();
         var open = new List<CallPart>();
@@ -36,17 +39,28 @@ internal sealed class CallVerdict
             Harm harm = part.Percent == 0 ? Harm.None
                 : Worse(Worse(stopped, AtCaller(callers, part, example)), Worse(AtGateways(explained, part), AtEnd(part)));
             parts.Add(harm == Harm.Outage ? part with { Arrives = false } : part);
-            bool isOpen = harm != Harm.Outage && part is { Arrives: true } or { HasWay: true, IsUndecided: true };
+            bool isOpen = harm != Harm.Outage && (part is { Arrives: true } or { HasWay: true, IsUndecided: true }
+                || (part.Percent > 0 && explained.CanCall && NoteOutdated(EndsOf(part), isEnd: true)));
             if (part.Percent > 0 && isOpen)
                 open.Add(part);
             _harm = Worse(_harm, part.Percent > 0 && !isOpen ? Harm.Partial : harm);
         }
 
         if (!explained.CanCall || open.Count == 0)
-            _harm = Harm.Outage;
+        {
+            // The caller's Envoy may still have a way that the state has lost. That does not help against a deny at the end.
+            bool mayHaveWay = !_troubles.Exists(static each => each.Harm == Harm.Outage)
+                && (parts.Count == 0 || parts.Exists(part => part.IsAllowed != false || EndsOf(part).Any(HasOldRules)));
+            _harm = mayHaveWay && NoteOutdated(_envoys.Where(each => IsSame(each.Service, _call.Source)), isEnd: false)
+                ? Harm.Risk
+                : Harm.Outage;
+        }
+
+        if (_harm == Harm.Risk && _troubles.Exists(each => each.Proxy.IsOfEnvoy || _disconnected.Contains(each.Proxy.Name)))
+            _doubts.Add(CallSummary.Incomplete);
         _troubles = [.. _troubles.DistinctBy(static each => each.Text).Order(Comparer<Trouble>.Create(Trouble.Compare))];
         _obstacles.AddRange(_troubles.Select(static each => each.Text));
-        NoteDisconnected(explained);
+        _obstacles.AddRange(lost);
         _hasGoodCalls = open.Exists(part => HasGoodCalls(callers, part));
         if (_harm < Harm.Partial)
             NoteDoubts(explained, example.Doubt, callers, open);
@@ -203,16 +217,41 @@ internal sealed class CallVerdict
 
     private Harm Keep(List<Trouble> found)
     {
+        // An Envoy without a stream goes on serving at the ports that the agent's own proxy cannot open.
+        found = found.ConvertAll(each =>
+            each.Fault.Cause == TroubleCause.Port && _disconnected.Contains(each.Proxy.Name) ? each with { Harm = Harm.Risk } : each);
         _troubles.AddRange(found);
         return found.Aggregate(Harm.None, static (worst, each) => Worse(worst, each.Harm));
     }
 
-    /// <summary>Such an Envoy may still run, with the configuration that it has.</summary>
-    private void NoteDisconnected(CallExplanation explained)
+    /// <summary>Collects the Envoys on the way that may run. Returns an obstacle for each one that is not connected.</summary>
+    private List<string> FindEnvoys(CallExplanation explained)
     {
         string[] ends = [_call.SourcePeer.Length > 0 ? "" : _call.Source, _call.DestinationPeer.Length > 0 ? "" : _call.Destination];
-        IEnumerable<string> services = ends.Concat(explained.Parts.SelectMany(ServicesAt)).Concat(explained.MeshGateways).Distinct();
-        foreach (ProxyReport envoy in services.SelectMany(_reports.Disconnected))
-            _obstacles.Add($"{envoy.Title} is not connected, so it learns of no change");
+        string[] services = [.. ends.Concat(explained.Parts.SelectMany(ServicesAt)).Concat(explained.MeshGateways).Distinct()];
+        _envoys.AddRange(services.SelectMany(service => _reports.Disconnected(service)).Select(static each => each.Proxy));
+        _disconnected.UnionWith(_envoys.Select(static each => each.Name));
+        _envoys.AddRange(services.SelectMany(_reports.Of).Where(static each => each.IsOfEnvoy));
+        return [.. services.SelectMany(service => _reports.Disconnected(service, mayRun: false)).Select(static each => each.Text)];
+    }
+
+    private IEnumerable<ProxyReport> EndsOf(CallPart part)
+    {
+        HashSet<string> names = [.. part.Instances.Where(static each => each.IsHealthy).Select(static each => $"{each.Node}/{each.Id}")];
+        return _envoys.Where(each => part.Service.Length > 0 && names.Contains(each.Name));
+    }
+
+    private bool HasOldRules(ProxyReport envoy) =>
+        _disconnected.Contains(envoy.Name) || envoy.Facts.HasOldRules || envoy.Facts.AwaitsListeners;
+
+    /// <summary>Returns true if one of some Envoys may lack what stops the call: intentions at the end, or ways at the caller.</summary>
+    private bool NoteOutdated(IEnumerable<ProxyReport> envoys, bool isEnd)
+    {
+        if (envoys.FirstOrDefault(each => HasOldRules(each) || (!isEnd && each.Facts.HasOldWays)) is not { } old)
+            return false;
+        if (old.Facts is { AwaitsListeners: true, Lag: "" } && !_disconnected.Contains(old.Name))
+            _doubts.Add(CallSummary.Pending);
+        Note(CallSummary.Outdated, $"{old.Title} is not up to date, so its old {(isEnd ? "intentions" : "routes")} may apply");
+        return true;
     }
 }

@@ -99,7 +99,7 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
     /// </summary>
     private List<Trouble> Find()
     {
-        List<Trouble> all = [.. reports.ServicesWith(IsTroubled).SelectMany(Of), .. Stopped()];
+        List<Trouble> all = [.. reports.ServicesWith(IsTroubled).SelectMany(Of), .. Stopped(), .. Disconnected()];
         all.Sort(Trouble.Compare);
         var causes = new Dictionary<string, Trouble>(StringComparer.Ordinal);
         foreach (Trouble trouble in all.FindAll(static each => each.Harm > Harm.Risk))
@@ -137,6 +137,14 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
             .SelectMany(catalog.ServicesOfNode).Where(IsShown).Select(ProxyRights.ServiceOf).Distinct(StringComparer.OrdinalIgnoreCase)
             .Select(name => reports.Stopped(ProxiesOf(name))).OfType<Trouble>();
     }
+
+    private IEnumerable<Trouble> Disconnected() =>
+        from service in reports.ServicesWithEnvoys()
+        let lost = reports.Disconnected(service)
+        where lost.Count > 0
+        let total = reports.Of(service).UnionBy(lost.Select(static each => each.Proxy), static each => each.Name).Count()
+        from same in lost.GroupBy(static each => each.Fault.Text)
+        select same.First() with { Affected = same.Count(), Total = total };
 
     private bool IsHere(string cluster) => cluster.EndsWith(_localEnd, StringComparison.Ordinal);
 

@@ -1,6 +1,7 @@
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Http.Mesh.Troubles;
@@ -23,6 +24,8 @@ internal sealed record ReportedUpstream(
 /// </summary>
 internal sealed class ProxyFacts
 {
+    public const string TokenRefused = "its token is refused";
+
     private const int MaxTextLength = 400;
     private const double MaxRate = 1e9;
 
@@ -37,7 +40,7 @@ internal sealed class ProxyFacts
         SortedList<string, object?> content = report.Read() ?? [];
         if (report.IsOfEnvoy)
         {
-            ReadEnvoy(content);
+            ReadEnvoy(content, report);
             return;
         }
 
@@ -77,6 +80,24 @@ internal sealed class ProxyFacts
     /// <summary>True if an Envoy's stream was open.</summary>
     public bool IsConnected { get; private set; }
 
+    /// <summary>Why an Envoy gets no stream, as the end of a sentence; empty if that is not known.</summary>
+    public string Refusal { get; private set; } = "";
+
+    /// <summary>What a connected Envoy has not taken; empty for nothing. It follows the name of the proxy.</summary>
+    public string Lag { get; private set; } = "";
+
+    /// <summary>True if a connected Envoy may enforce old intentions.</summary>
+    public bool HasOldRules { get; private set; }
+
+    /// <summary>True if it may send calls where an old configuration says.</summary>
+    public bool HasOldWays { get; private set; }
+
+    /// <summary>True if listeners were on their way to it.</summary>
+    public bool AwaitsListeners { get; private set; }
+
+    /// <summary>True if it cannot open a port, which an Envoy without a stream may hold.</summary>
+    public bool LacksPort => _faults.Exists(static fault => fault.Cause == TroubleCause.Port);
+
     /// <summary>Returns what a fault does to the calls to one cluster, or to all if the name is empty.</summary>
     public Harm HarmOf(ProxyFault fault, string cluster)
     {
@@ -87,14 +108,35 @@ internal sealed class ProxyFacts
             : concerned.Exists(static each => each.IsClosed) ? Harm.Partial : Harm.Risk;
     }
 
-    /// <summary>An Envoy goes on with what it had, so the harm is not known. Its own words may name any service, and stay out.</summary>
-    private void ReadEnvoy(SortedList<string, object?> content)
+    /// <summary>An Envoy goes on with what it had, so the harm is seldom known. Its own words may name any service, and stay out.</summary>
+    private void ReadEnvoy(SortedList<string, object?> content, ProxyReport report)
     {
+        var details = content.GetValueOrDefault("Details") as SortedList<string, object?> ?? [];
+        List<ProxyProblem> problems = [.. ProblemJson.Read(details).Where(IsFault).Take(MaxItems)];
+        double Count(string state, string? type = null) => ListOf(content, "Counts").OfType<SortedList<string, object?>>()
+            .Sum(each => type is null || TextOf(each, "Type") == type ? RateOf(each, state) : 0);
         IsConnected = content.GetValueOrDefault("Connected") is true;
-        if (ListOf(content, "Counts").OfType<SortedList<string, object?>>().Any(static each => RateOf(each, "Refused") > 0))
-            _faults.Add(new ProxyFault(TroubleCause.Configuration, "has refused a part of its configuration", Harm.Risk));
-        else if (content.GetValueOrDefault("Details") is SortedList<string, object?> details && ProblemJson.Read(details).Any(IsFault))
-            _faults.Add(new ProxyFault(TroubleCause.Configuration, "lacks a part of its configuration", Harm.Risk));
+        Refusal = Version.TryParse(TextOf(content, "Version"), out Version? version) && version < XdsNode.OldestEnvoy
+                ? $"its version {version} is too old"
+            : problems.Exists(static each => each is { IsOfToken: true, Kind: ProblemKind.Plan }) ? TokenRefused
+            : TextOf(details, "EndCause").Length > 0 ? "its agent has ended its stream" : "";
+        (bool hasRefused, bool lacksPlan) = (Count("Refused") > 0, problems.Exists(static each => each.Kind == ProblemKind.Plan));
+        // An agent of an older release does not tell what is kept.
+        string kept = hasRefused ? TextOf(content, "KeepsOld") : "nothing";
+        (HasOldRules, HasOldWays) = (lacksPlan || kept is not ("nothing" or "others"), lacksPlan || kept != "nothing");
+        AwaitsListeners = Count("Pending", "listeners") > 0;
+        Lag = hasRefused ? "has refused a part of its configuration" : lacksPlan ? "gets no new configuration" : "";
+        if (hasRefused || problems.Count > 0)
+            _faults.Add(new(TroubleCause.Configuration, Lag.Length > 0 ? Lag : "lacks a part of its configuration", Harm.Risk));
+        _faults.AddRange(problems.Where(static each => each.Kind == ProblemKind.Calls).Select(each =>
+            ProxyFault.OfProblem(each with { Text = Cut(each.Text), Subject = Cut(each.Subject) }, report, static _ => true)));
+        // A listener that it has never had is a closed port. Where those of a gateway lead is not known here.
+        string[] closed = [.. ListOf(details, "Refused").OfType<SortedList<string, object?>>().Take(MaxItems)
+            .Where(static each => TextOf(each, "Type") == "listeners" && each.GetValueOrDefault("Absent") is true)
+            .Select(static each => TextOf(each, "Name")).Where(static name => name.Contains(':'))];
+        bool areAll = closed.Length == Count("Refused", "listeners") + Count("Accepted", "listeners") + Count("Pending", "listeners");
+        if (areAll || report.Kind == ServiceKinds.ConnectProxy)
+            _faults.AddRange(closed.Select(name => ProxyFault.OfListener(name, $"listener {name}: it has refused it", report)));
     }
 
     private static bool IsFault(ProxyProblem problem) => problem.Kind != ProblemKind.NoView;

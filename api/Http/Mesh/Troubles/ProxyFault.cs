@@ -113,7 +113,8 @@ internal sealed record ProxyFault(string Cause, string Text, Harm Harm)
             Cluster = upstream.Name,
         };
 
-    private static ProxyFault OfListener(string name, string text, ProxyReport report)
+    /// <summary>The fault of a proxy that cannot open a listener.</summary>
+    public static ProxyFault OfListener(string name, string text, ProxyReport report)
     {
         var fault = new ProxyFault(TroubleCause.Port, $"cannot open the {text}", Harm.Outage);
         string id = name.Split(':')[0];

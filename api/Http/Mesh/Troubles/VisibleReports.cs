@@ -57,12 +57,25 @@ internal sealed class VisibleReports(
             areAll ? Harm.Outage : Harm.Partial, stopped.Count, proxies.Count);
     }
 
-    /// <summary>Returns the Envoys of a service that are not connected, and have no built-in proxy in their place.</summary>
-    public List<ProxyReport> Disconnected(string service)
+    /// <summary>Returns the Envoys of a service that get no changes, and whose ports no built-in proxy has taken over.</summary>
+    /// <param name="service">The service.</param>
+    /// <param name="mayRun">Leaves out those whose port is known to be closed.</param>
+    public List<Trouble> Disconnected(string service, bool mayRun = true)
     {
         List<ProxyReport> all = Registered(service);
-        return all.FindAll(envoy => !IsRunning(envoy) && !all.Exists(other => !other.IsOfEnvoy && other.Name == envoy.Name));
+        HashSet<string> own = [.. all.Where(static each => !each.IsOfEnvoy && !each.Facts.LacksPort).Select(static each => each.Name)];
+        return [.. from envoy in all
+                   where envoy.IsOfEnvoy && !own.Contains(envoy.Name)
+                   let life = LifeOf(Root.Catalog.FindService(envoy.Node, envoy.Id)!)
+                   where (life != Life.Reports || !IsRunning(envoy)) && (life < Life.Closed || !mayRun)
+                   let why = life == Life.Refused ? ProxyFacts.TokenRefused : envoy.Facts.Refusal
+                   let cause = why == ProxyFacts.TokenRefused ? TroubleCause.Token : TroubleCause.Configuration
+                   let text = $"is not connected, so it learns of no change{(why.Length > 0 ? ": " : "")}{why}"
+                   select new Trouble(envoy, new ProxyFault(cause, text, Harm.Risk), Harm.Risk, 1, 1)];
     }
+
+    /// <summary>Returns the readable services that have Envoys.</summary>
+    public List<string> ServicesWithEnvoys() => ServicesWith(static all => all.Any(static each => each.IsOfEnvoy));
 
     /// <summary>Returns the faults of a proxy as the caller may see them. The proxy's token may read more services.</summary>
     public IEnumerable<ProxyFault> FaultsOf(ProxyReport proxy) => proxy.Facts.Faults

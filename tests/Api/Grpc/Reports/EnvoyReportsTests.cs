@@ -66,12 +66,27 @@ public sealed class EnvoyReportsTests
     }
 
     [Fact]
-    public async Task A_stream_that_ends_before_any_look_is_reported_once_with_its_cause()
+    public async Task A_stream_that_ends_before_any_look_is_reported_with_its_cause()
     {
         _envoy.EndCause = "broken override";
-        Assert.Equal(1, await LookAsync(100));
+        Assert.Equal(1, await LookAsync(20));
         Assert.Contains("\"Connected\":false", Last, StringComparison.Ordinal);
         Assert.Contains("\"EndCause\":\"broken override\"", Last, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(403)]
+    [InlineData(404)]
+    [InlineData(409)]
+    public async Task The_end_of_a_stream_is_repeated_for_new_leaders_until_one_refuses_it(int status)
+    {
+        _envoy.EndCause = "too old";
+        Assert.InRange(await LookAsync(300), 10, 13);
+        _status = 0;
+        await LookAsync(100);
+        _status = status;
+        Assert.Equal(1, await LookAsync(300));
+        Assert.Contains("too old", Last, StringComparison.Ordinal);
     }
 
     [Theory]

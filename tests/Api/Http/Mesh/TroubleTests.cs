@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Praetor.Api.Cli.Commands.Connect;
+using Praetor.Api.Cli.Commands.Connect.Probe;
 using Praetor.Tests.Grpc.Ads;
 using Praetor.Tests.Host;
 using Praetor.Tests.Host.Proxies;
@@ -21,6 +23,8 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
         + "'Failing':'all','Cause':'instances'}";
     private const string NotKnown = "it is not known whether calls of WEB to DB arrive";
     private const string Taken = "'Problems':['listener DB:127.0.0.1:1: in use']";
+    private const string Refuses = "'Connected':true,'Counts':[{'Type':'listeners','Refused':1}],'KeepsOld':";
+    private const string Lacks = "'Connected':true,'Details':{'Problems':['its permission denies all']}";
     private const string Unsigned = "'Problems':['leaf/DB: Permission denied']";
 
     private readonly string _node = EnvoyMesh.Fresh("node");
@@ -148,6 +152,65 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
             $"/v1/internal/mesh/envoy/a?node={_node}", $"{{'Connected':{isConnected},'Counts':[{{'Refused':1}}]}}");
         (int exitCode, string output, _) = await ExplainAsync();
         Assert.Equal((code, $"   the Envoy of {_node}/a {obstacle}"), (exitCode, output.Split('\n')[2]));
+    }
+
+    [Theory]
+    [InlineData("deny", "c", Refuses + "'intentions'", 3, NotKnown)]
+    [InlineData("deny", "c", "'Connected':true,'Counts':[{'Type':'listeners','Refused':1}]", 3, NotKnown)]
+    [InlineData("deny", "c", "'Connected':true,'Counts':[{'Type':'listeners','Pending':1}]", 3, NotKnown)]
+    [InlineData("deny", "c", "'Connected':true,'Details':{'Problems':['plan: no leader']}", 3, NotKnown)]
+    [InlineData("deny", "c", "'Connected':false", 3, NotKnown)]
+    [InlineData("deny", "c", Refuses + "'others'", 2, "WEB does not reach DB")]
+    [InlineData("deny", "c", Lacks, 2, "WEB does not reach DB")]
+    [InlineData("deny", "a", "'Connected':false", 2, "WEB does not reach DB")]
+    [InlineData("allow", "c", Lacks, 3, NotKnown)]
+    [InlineData("allow", "a", Refuses + "'nothing'", 3, NotKnown)]
+    [InlineData("allow", "c", Refuses + "'nothing','Details':{'Refused':[{'Type':'listeners','Name':'public_listener:1','Absent':true}]}",
+        3, "some calls of WEB to DB fail")]
+    public async Task The_state_decides_only_as_far_as_an_Envoy_has_it(string action, string id, string envoy, int code, string line)
+    {
+        await mesh.Server.EntryAsync("service-intentions", _db, $"'Sources':[{{'Name':'{_web}','Action':'{action}'}}]");
+        await ReportAsync(id == "a" ? null : "", "", id == "c" ? null : "", "");
+        await mesh.Client.WriteAsync($"/v1/internal/mesh/envoy/{id}?node={_node}", $"{{ {envoy} }}");
+        Assert.Equal((code, line), await VerdictAsync());
+    }
+
+    [Fact]
+    public async Task A_caller_without_a_stream_may_still_know_instances_that_are_gone()
+    {
+        await mesh.Client.WriteAsync($"/v1/internal/mesh/envoy/a?node={_node}", "{'Connected':false}");
+        await ReportAsync(null, "");
+        foreach (string id in (string[])["c", "d"])
+            await mesh.Server.WriteAsync("/v1/catalog/deregister", $"{{'Node':'{_node}','ServiceID':'{id}'}}");
+        Assert.Equal((3, NotKnown), await VerdictAsync());
+    }
+
+    [Theory]
+    [InlineData(null, "passing", "DB configuration risk 1/1 []")]
+    [InlineData(null, "critical", "DB proxy partial 1/2 []")]
+    [InlineData("", "passing", "")]
+    [InlineData("'Problems':['listener public_listener:1: in use']", "passing", "DB port partial 1/2 []; DB configuration risk 1/1 []")]
+    public async Task An_Envoy_without_a_stream_is_a_trouble_while_it_may_hold_its_port(string? builtIn, string check, string all)
+    {
+        await CheckAsync($"'CheckID':'port','ServiceID':'c','Type':'tcp','Output':'dialed','Status':'{check}'");
+        await ReportAsync(null, null, builtIn);
+        await mesh.Client.WriteAsync($"/v1/internal/mesh/envoy/c?node={_node}", "{'Connected':false}");
+        Assert.Equal(all, await OverviewAsync("root"));
+    }
+
+    [Theory]
+    [InlineData("intention", 2, false, "unknown")]
+    [InlineData("intention", 1, false, "failing")]
+    [InlineData("sidecar", 1, false, "unknown")]
+    [InlineData("sidecar", 1, true, "failing")]
+    [InlineData("", 1, true, "unknown")]
+    public void A_probe_decides_about_an_outdated_way_only_if_it_has_taken_it(string hop, int instances, bool isReal, string verdict)
+    {
+        string listed = string.Join(',', Enumerable.Repeat("{}", instances));
+        using var answer = JsonDocument.Parse($$"""{"Verdict":"unknown","Doubts":["outdated"],"Parts":[{"Instances":[{{listed}}]}]}""");
+        var explained = new ExplainedCall(answer.RootElement);
+        explained.Revise(new ProbeResult(hop, "") { IsReal = isReal });
+        Assert.Equal(verdict, explained.Verdict);
     }
 
     [Fact]

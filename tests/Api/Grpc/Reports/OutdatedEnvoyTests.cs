@@ -1,0 +1,149 @@
+using Praetor.Api.Grpc.Protos.Discovery;
+using Praetor.Core.Mesh.Xds;
+using Praetor.Tests.Grpc.Ads;
+using Praetor.Tests.Grpc.Serving;
+using Praetor.Tests.Host;
+using Praetor.Tests.Host.Proxies;
+
+namespace Praetor.Tests.Grpc.Reports;
+
+/// <summary>From an Envoy that is not up to date to doctor, health and explain, asked at a client agent with ACLs (mesh 14).</summary>
+public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
+{
+    [Theory]
+    [InlineData(Place.Client)]
+    [InlineData(Place.Catalog)]
+    public async Task An_Envoy_that_refuses_a_deny_is_a_finding_until_it_takes_one(Place place)
+    {
+        (MeshedProxy web, MeshedProxy db) = await PairAsync(place);
+        await IntendAsync(web, db, "allow");
+        await using ScriptedEnvoy envoy = await db.StartAsync();
+        envoy.Refuse = static response => response.TypeUrl == XdsType.Listener.Url() ? "bad script" : null;
+
+        await IntendAsync(web, db, "deny");
+        await envoy.UntilAsync(() => envoy.Requests.Count(static each => each.ErrorDetail is not null) >= 2);
+
+        await UntilNamedAsync(db, "has refused a part of its configuration");
+        await AssertOldIntentionsAsync(web, db);
+        envoy.Refuse = static _ => null;
+        await db.RegisterAsync(port: 21001);
+        await envoy.UntilAsync(() => envoy.Names(XdsType.Listener) is [var only] && only.EndsWith("21001", StringComparison.Ordinal));
+        await UntilUnnamedAsync(db);
+        await MeshSteps.UntilTextAsync(async () => (await ExplainAsync(web, db)).Output, $"{web.Service} does not reach");
+    }
+
+    [Fact]
+    public async Task An_Envoy_that_has_lost_its_stream_is_a_finding_until_it_has_another()
+    {
+        (MeshedProxy web, MeshedProxy db) = await PairAsync(Place.Server);
+
+        await (await db.StartAsync()).DisposeAsync();
+
+        await UntilNamedAsync(db, "is not connected");
+        await AssertOldIntentionsAsync(web, db);
+        await using ScriptedEnvoy again = await db.StartAsync();
+        await UntilUnnamedAsync(db);
+    }
+
+    [Fact]
+    public async Task An_Envoy_whose_token_is_deleted_is_a_finding()
+    {
+        (MeshedProxy web, MeshedProxy db) = await PairAsync(Place.Catalog);
+        await using ScriptedEnvoy envoy = await db.StartAsync();
+        await mesh.Client.UntilReportedAsync(db.Service, "\"Connected\":true");
+
+        await mesh.Server.WriteAsync($"/v1/acl/token/{db.Accessor}", method: "DELETE");
+
+        await UntilNamedAsync(db, "is not connected, so it learns of no change: its token is refused");
+        await AssertOldIntentionsAsync(web, db);
+    }
+
+    [Fact]
+    public async Task The_token_of_the_registration_reports_an_Envoy_whose_own_has_lost_its_right()
+    {
+        MeshedProxy db = await mesh.ProxyAsync(Place.Server) with { RegistrationToken = "root" };
+        await db.RegisterAsync();
+        await using ScriptedEnvoy envoy = await db.StartAsync();
+
+        await mesh.Server.WriteAsync($"/v1/acl/token/{db.Accessor}", "{'ServiceIdentities':[{'ServiceName':'other'}]}");
+        await db.RegisterAsync(port: 21001);
+        await envoy.EndAsync();
+
+        await UntilNamedAsync(db, "is not connected, so it learns of no change: its token is refused");
+    }
+
+    [Fact]
+    public async Task The_doctor_hides_the_proxy_from_a_token_that_may_not_read_it()
+    {
+        MeshedProxy db = await mesh.ProxyAsync(Place.Catalog);
+        await db.RegisterAsync();
+        await mesh.Client.WriteAsync($"/v1/internal/mesh/envoy/{db.Id}?node={db.Node}", "{'Connected':false}");
+        string token = Guid.NewGuid().ToString();
+        await mesh.Server.WriteAsync("/v1/acl/policy", $@"{{'Name':'{db.Service}','Rules':'operator = \'read\''}}");
+        await mesh.Server.WriteAsync("/v1/acl/token", $"{{'SecretID':'{token}','Policies':[{{'Name':'{db.Service}'}}]}}");
+
+        string found = (await mesh.Client.RunAsync("doctor", $"-token={token}")).Output;
+
+        Assert.Contains("may enforce old intentions: service:read and node:read show which", found, StringComparison.Ordinal);
+        Assert.DoesNotContain(db.Service, found, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_caller_whose_Envoy_cannot_open_the_port_of_an_upstream_does_not_reach_it()
+    {
+        (MeshedProxy web, MeshedProxy db) = await PairAsync(Place.Client);
+        await IntendAsync(web, db, "allow");
+        await using ScriptedEnvoy envoy = web.Connect();
+        envoy.Refuse = response => response.Resources.Any(each => each.Name.StartsWith($"{db.Service}:", StringComparison.Ordinal))
+            ? "cannot bind"
+            : null;
+
+        await envoy.UntilAsync(() => envoy.Names(XdsType.Listener).Length == 1
+            && envoy.Requests.Count(static request => request.ErrorDetail is not null) >= 2);
+
+        await MeshSteps.UntilTextAsync(async () => (await ExplainAsync(web, db)).Output, $"{web.Service} does not reach {db.Service}");
+    }
+
+    private static async Task ConnectOldAsync(MeshedProxy proxy, string token)
+    {
+        await using var old = new ScriptedEnvoy(GrpcCall.At(proxy.Agent), proxy.Id, token, proxy.Node, minor: 28);
+        await old.SendAsync(new DeltaDiscoveryRequest { TypeUrl = XdsType.Cluster.Url() });
+        Assert.Contains("is too old", (await old.EndAsync()).Text, StringComparison.Ordinal);
+    }
+
+    /// <summary>A caller and the service that it calls. Without an intention, the call is denied.</summary>
+    private async Task<(MeshedProxy Web, MeshedProxy Db)> PairAsync(Place place)
+    {
+        (MeshedProxy web, MeshedProxy db) = (await mesh.ProxyAsync(place), await mesh.ProxyAsync(place));
+        await web.RegisterAsync(MeshedProxy.Upstreams(db.Service));
+        await db.RegisterAsync();
+        await mesh.Client.UntilBodyAsync($"/v1/catalog/connect/{web.Service}", web.Id);
+        await mesh.Client.UntilBodyAsync($"/v1/catalog/connect/{db.Service}", db.Id);
+        return (web, db);
+    }
+
+    private Task IntendAsync(MeshedProxy web, MeshedProxy db, string action) =>
+        mesh.Server.EntryAsync("service-intentions", db.Service, $"'Sources':[{{'Name':'{web.Service}','Action':'{action}'}}]");
+
+    private Task<(int Code, string Output, string Error)> ExplainAsync(MeshedProxy web, MeshedProxy db) =>
+        mesh.Client.RunAsync("connect", "explain", web.Service, db.Service);
+
+    private async Task AssertOldIntentionsAsync(MeshedProxy web, MeshedProxy db)
+    {
+        string answer = (await mesh.Client.GetAsync($"/v1/internal/mesh/explain?source={web.Service}&destination={db.Service}")).Body;
+        Assert.Contains("\"Verdict\":\"unknown\"", answer, StringComparison.Ordinal);
+        Assert.Contains($"/{db.Id} is not up to date, so its old intentions may apply", answer, StringComparison.Ordinal);
+    }
+
+    private async Task UntilNamedAsync(MeshedProxy proxy, string fault)
+    {
+        await MeshSteps.UntilTextAsync(async () => (await mesh.Client.RunAsync("health")).Output, $"/{proxy.Id} {fault}");
+        await MeshSteps.UntilTextAsync(
+            async () => (await mesh.Client.RunAsync("doctor")).Output, $"may enforce old intentions: \"{proxy.Id}\" {fault}");
+    }
+
+    private Task UntilUnnamedAsync(MeshedProxy proxy) => mesh.Client.UntilAsync(
+        async () => !$"{await mesh.Client.RunAsync("health")}{await mesh.Client.RunAsync("doctor")}"
+            .Contains(proxy.Id, StringComparison.Ordinal),
+        "end of the finding");
+}
