@@ -18,6 +18,9 @@ internal sealed class Greeting
     private volatile bool _isForeign;
     private volatile uint _maxHeadBytes = uint.MaxValue;
 
+    /// <summary>A GOAWAY with COMPRESSION_ERROR for the first stream, from its type on.</summary>
+    private static ReadOnlySpan<byte> CannotDecode => [7, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 9];
+
     public bool IsForeign => _isForeign;
 
     public long MaxHeadBytes => _maxHeadBytes;
@@ -57,7 +60,8 @@ internal sealed class Greeting
             buffer[..kept].CopyTo(_first.AsMemory(_seen));
             _seen += kept;
             greeting.Read(_first.AsSpan(0, _seen));
-            return count;
+            // Node then leaves the connection open, and the runtime's client would wait for a response.
+            return _first.AsSpan(0, _seen).IndexOf(CannotDecode) < 0 ? count : throw new IOException("it cannot decode the headers");
         }
     }
 }

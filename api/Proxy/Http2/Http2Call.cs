@@ -22,6 +22,9 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
 
     public IBody? Body { get; private set; }
 
+    /// <summary>True if its connection ends with it.</summary>
+    public bool OwnsLane { get; init; }
+
     public async ValueTask SendAsync(RequestHead request, RequestBody? body, CancellationToken cancellation)
     {
         try
@@ -61,6 +64,8 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
         _received?.Dispose();
         if (_sent?.Content is Upload upload)
             await upload.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (OwnsLane)
+            lane.Client.Dispose();
     }
 
     /// <summary>A server may also drop the connection for an odd request. But it then still listens.</summary>

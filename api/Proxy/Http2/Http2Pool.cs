@@ -1,4 +1,5 @@
 using Praetor.Api.Proxy.Clusters;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Http2;
 
@@ -11,8 +12,10 @@ internal sealed class Http2Pool(Instance instance)
     private readonly List<Lane> _lanes = [];
 
     /// <summary>Takes the first lane that no upload holds up, otherwise the least held up. The caller has entered the instance.</summary>
-    public Http2Call NewCall()
+    public Http2Call NewCall(RequestHead request)
     {
+        if (OddRequests.HasLargeField(request))
+            return new Http2Call(new Lane(instance, new Greeting()), instance) { OwnsLane = true };
         lock (_gate)
         {
             Lane? best = null;

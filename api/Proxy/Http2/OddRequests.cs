@@ -21,6 +21,18 @@ internal static class OddRequests
     /// <summary>What every server should take (RFC 9110 4.1).</summary>
     private const int SafeLineBytes = 8000;
 
+    /// <summary>For a longer value, nghttp2 ends the whole connection. Envoy and Node use it, and announce no limit.</summary>
+    private const int SafeFieldBytes = 64 * 1024;
+
+    /// <summary>True for a request that could take other calls on its connection with it.</summary>
+    public static bool HasLargeField(RequestHead request)
+    {
+        int longest = request.Target.Length;
+        foreach (Header header in request.Headers.All)
+            longest = Math.Max(longest, header.Value.Length);
+        return longest > SafeFieldBytes;
+    }
+
     /// <summary>Returns the status for a request that explains its own failure; otherwise null.</summary>
     /// <param name="request">As it was sent.</param>
     /// <param name="maxHeadBytes">What the server has announced.</param>
@@ -37,6 +49,7 @@ internal static class OddRequests
             isMalformed |= !Utf8.IsValid(Encoding.Latin1.GetBytes(header.Value));
         }
 
-        return isMalformed ? 400 : head > maxHeadBytes ? 431 : isCalledMalformed && line > SafeLineBytes ? 414 : null;
+        return isMalformed ? 400 : head > maxHeadBytes || HasLargeField(request) ? 431
+            : isCalledMalformed && line > SafeLineBytes ? 414 : null;
     }
 }

@@ -2,13 +2,15 @@ using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Requests;
-using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Proxy.Listeners;
 
 /// <summary>Forwards a connection without requests (dataplane 11.1). Whatever fails, the client sees a connection that closes without data.</summary>
 internal static class TcpSession
 {
+    private const string IdleOfProcess = "connect.tcp_idle_timeout (or -tcp-idle-timeout)";
+
     private static readonly TimeSpan s_undelivered = ProxyLimits.Connect + TimeSpan.FromSeconds(1);
 
     public static async Task RunAsync(Connection connection)
@@ -16,11 +18,13 @@ internal static class TcpSession
         var record = new CallRecord(connection, null);
         Instance? instance = Admit(connection, record);
         bool hasEnded = false;
+        RouteTimeout idle = connection.Entrance!.IdleTimeoutNs is not 0 and long own ? new(own, RouteTimeout.IdleOfProxy, IsDefault: false)
+            : new(connection.Services.Options.TcpIdleTimeout.Ticks * TimeSpan.NanosecondsPerTick, IdleOfProcess, IsDefault: false);
         try
         {
             if (instance is null)
                 return;
-            connection.Watchdog.Watch(connection.Services.Options.TcpIdleTimeout is { Ticks: > 0 } idle ? idle : ProxyLimits.Never);
+            connection.Watchdog.Watch(idle.Nanoseconds > 0 ? ProxyLimits.Of(idle.Nanoseconds, default) : ProxyLimits.Never);
             using Link upstream = await instance.ConnectAsync(http: null, connection.Watchdog.Token).ConfigureAwait(false);
             instance.Cluster.Report(instance, isSuccess: true);
             instance.Cluster.Calls.Add(Outcome.Good);
@@ -36,7 +40,7 @@ internal static class TcpSession
         finally
         {
             if (instance is not null && connection.Watchdog.Reason == Expiry.Idle)
-                NoteCut(connection, instance);
+                NoteCut(connection, instance, idle);
             instance?.Cluster.Connections.Return();
             instance?.Leave();
             connection.Entrance!.Log?.Write(record);
@@ -61,13 +65,8 @@ internal static class TcpSession
     }
 
     /// <summary>That is no failed call: pools leave their spare connections idle.</summary>
-    private static void NoteCut(Connection connection, Instance instance)
-    {
-        string limit = GoDuration.Format(connection.Services.Options.TcpIdleTimeout.Ticks * TimeSpan.NanosecondsPerTick);
-        instance.Cluster.NoteCut(
-            $"{instance.Address}: time-out: no byte moved for {limit}, as set by connect.tcp_idle_timeout (or -tcp-idle-timeout)",
-            connection.Entrance!.Stats.IdleTimeouts);
-    }
+    private static void NoteCut(Connection connection, Instance instance, RouteTimeout idle) => instance.Cluster.NoteCut(
+        $"{instance.Address}: time-out: no byte moved for {idle.Description}", connection.Entrance!.Stats.IdleTimeouts);
 
     /// <summary>Returns the instance, entered and with a place among its cluster's connections. Null if the session is refused.</summary>
     private static Instance? Admit(Connection connection, CallRecord record)

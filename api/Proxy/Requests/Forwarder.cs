@@ -196,7 +196,8 @@ internal sealed class Forwarder(Exchange exchange)
         UpstreamException? failure = null;
         try
         {
-            _call = _hasConnection ? instance.Http1.Take() ?? await instance.Http1.OpenAsync(Watchdog.Token).ConfigureAwait(false) : instance.Http2.NewCall();
+            _call = _hasConnection ? instance.Http1.Take() ?? await instance.Http1.OpenAsync(Watchdog.Token).ConfigureAwait(false)
+                : instance.Http2.NewCall(Request);
             try
             {
                 await _call.SendAsync(Request, _body, Watchdog.Token).ConfigureAwait(false);

@@ -48,6 +48,30 @@ public sealed class OddRequestTests : ProxyTest
         Assert.Equal(status, await answer);
     }
 
+    [Fact]
+    public async Task A_header_for_which_a_server_ends_the_connection_harms_no_other_call()
+    {
+        const string Settings = "\0\0\0\u0004\0\0\0\0\0";
+        const string CompressionError = "\0\0\u0008\u0007\0\0\0\0\0\0\0\0\u0001\0\0\0\u0009";
+        const string Status200 = "\0\0\u0001\u0001\u0005\0\0\0\u0001\u0088";
+        await StartAsync("grpc");
+        await WriteAsync("'Kind':'proxy-defaults','Name':'global','Config':{'protocol':'grpc','max_request_headers_kb':96}");
+        Task<int> other = StatusOfAsync("GET / HTTP/1.1\r\nHost: db\r\nx: other\r\n\r\n");
+        Wire shared = await App.AcceptAsync();
+        await shared.SendAsync(Settings);
+        await shared.ReadAsync("other");
+
+        Task<int> large = StatusOfAsync($"GET / HTTP/1.1\r\nHost: db\r\nx: {new string('a', 66 * 1024)}end\r\n\r\n");
+        Wire own = await App.AcceptAsync();
+        await own.SendAsync(Settings);
+        await own.ReadAsync("aend");
+        await own.SendAsync(CompressionError);
+
+        Assert.Equal(431, await large);
+        await shared.SendAsync(Status200);
+        Assert.Equal(200, await other);
+    }
+
     private static IEnumerable<string> OddHeads()
     {
         static string Head(string target = "/", string host = "db", string headers = "", string method = "PUT") =>

@@ -134,6 +134,20 @@ public sealed class TcpTests : ProxyTest
     }
 
     [Fact]
+    public async Task The_idle_limit_of_a_proxy_goes_before_that_of_its_agent()
+    {
+        Options = new ProxyOptions(TimeSpan.FromMinutes(1));
+        await StartAsync("tcp");
+        await WriteAsync("'Kind':'proxy-defaults','Name':'global','Config':{'idle_timeout_ms':7200000}");
+        (Wire client, Wire served) = await SessionAsync();
+        Time.Advance(TimeSpan.FromMinutes(119));
+        await client.TalkToAsync(served);
+        Time.Advance(TimeSpan.FromHours(3));
+        await UntilAsync(() => Web.Connections + Db.Connections == 0);
+        Assert.Contains(Log.Lines, static line => line.Text.Contains("2h0m0s, as set by idle_timeout_ms", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_half_open_session_ends_after_an_hour_without_bytes()
     {
         await StartAsync("tcp");

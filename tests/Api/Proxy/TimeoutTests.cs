@@ -90,6 +90,16 @@ public sealed class TimeoutTests : ProxyTest
     }
 
     [Fact]
+    public async Task A_route_without_an_idle_time_has_that_of_its_proxy()
+    {
+        await StartAsync("http", config: "'idle_timeout_ms':60000");
+        (Wire client, _) = await OpenStreamAsync();
+        Time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal("", await client.ReadToEndAsync());
+        Assert.EndsWith("no byte moved for 1m0s, as set by idle_timeout_ms of the proxy's Config", LastErrorOf(Db));
+    }
+
+    [Fact]
     public async Task The_default_timeout_names_the_setting_that_changes_it()
     {
         await StartAsync("http", config: "'local_request_timeout_ms':0");
