@@ -8,7 +8,7 @@ namespace Praetor.Tests.Agent;
 public sealed class ExposedCheckTests
 {
     private static readonly ServiceDefinition s_web = AgentHarness.Service("web",
-        Every("http") with { Http = "https://localhost:80/health?full#x", Header = new SortedList<string, string[]> { ["Host"] = ["web"] } },
+        Every("http") with { Http = "http://localhost:80/health?full#x", Header = new SortedList<string, string[]> { ["Host"] = ["web"] } },
         Every("grpc") with { Grpc = "localhost:81/web.Health" },
         Every("plain-grpc") with { Grpc = "localhost:81" },
         Every("tcp") with { Tcp = "localhost:80" });
@@ -33,13 +33,24 @@ public sealed class ExposedCheckTests
         .Select(static check => $"{check.Record.CheckId} {check.Record.ExposedPort} {check.Spec!.ProxyHttp}{check.Spec.ProxyGrpc}")];
 
     [Fact]
+    public async Task Checks_with_tls_go_to_the_service_because_an_exposed_path_is_plain()
+    {
+        await using AgentHarness agent = await AgentHarness.StartAsync();
+        await agent.RegisterAsync(AgentHarness.Service("web",
+            Every("https") with { Http = "HTTPS://localhost:80/" }, Every("grpc") with { Grpc = "localhost:81", GrpcUseTls = true }));
+        await agent.RegisterAsync(Proxy(exposes: true));
+
+        Assert.Empty(Exposed(agent));
+    }
+
+    [Fact]
     public async Task Http_and_grpc_checks_go_through_the_proxy_that_exposes_them()
     {
         await using AgentHarness agent = await AgentHarness.StartAsync();
         await agent.RegisterAsync(s_web);
         await agent.RegisterAsync(Proxy(exposes: true));
 
-        Assert.Equal(["grpc 21500 10.0.0.5:21500/web.Health", "http 21501 https://10.0.0.5:21501/health?full#x", "plain-grpc 21502 10.0.0.5:21502"], Exposed(agent));
+        Assert.Equal(["grpc 21500 10.0.0.5:21500/web.Health", "http 21501 http://10.0.0.5:21501/health?full#x", "plain-grpc 21502 10.0.0.5:21502"], Exposed(agent));
         Assert.Equal(21501, agent.Catalog.Check("http")?.ExposedPort);
     }
 
@@ -69,7 +80,7 @@ public sealed class ExposedCheckTests
         Assert.Equal((before.Version, 21501), (agent.Check("http").Version, agent.Check("http").Record.ExposedPort));
 
         await agent.RegisterAsync(Every("late") with { ServiceId = "web", Http = "http://localhost/" });
-        Assert.Equal(["http 21501 https://10.0.0.5:21501/health?full#x", "late 21500 http://10.0.0.5:21500/", "plain-grpc 21502 10.0.0.5:21502"], Exposed(agent));
+        Assert.Equal(["http 21501 http://10.0.0.5:21501/health?full#x", "late 21500 http://10.0.0.5:21500/", "plain-grpc 21502 10.0.0.5:21502"], Exposed(agent));
     }
 
     [Fact]
