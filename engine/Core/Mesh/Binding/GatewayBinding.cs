@@ -98,8 +98,10 @@ public sealed class GatewayBinding
             foreach (PortClaim claim in own.Where(static each => each.Conflict is not null))
             {
                 lost.Add(Condition("Conflicted", true, "RouteConflict", claim.Conflict!, claim.Route.Reference));
+                // With the rival's name in them, the statuses of many equal rules would all be written again when it goes.
+                string message = claim.Route.IsTcp ? claim.Conflict! : "an earlier route has a rule for the same requests";
                 _conflicts.TryAdd(claim.Route, []);
-                _conflicts[claim.Route].Add(Condition("Conflicted", true, "RouteConflict", claim.Conflict!, resource));
+                _conflicts[claim.Route].Add(Condition("Conflicted", true, "RouteConflict", message, resource));
             }
 
             foreach (BoundRoute route in routes)

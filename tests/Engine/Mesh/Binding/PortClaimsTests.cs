@@ -129,6 +129,17 @@ public sealed class PortClaimsTests
     }
 
     [Fact]
+    public void The_end_of_the_first_of_equal_rules_changes_the_status_of_only_the_next()
+    {
+        Gateway(Web);
+        Array.ForEach(["a", "b", "c", "d"], name => Http(name, "web", ""));
+        long before = Entries.Find("http-route", "d")!.ModifyIndex;
+        Http("a", "none", "");
+
+        Assert.Equal(("80:b", before), (Served, Entries.Find("http-route", "d")!.ModifyIndex));
+    }
+
+    [Fact]
     public void Different_rules_of_equal_rank_go_by_the_names_of_their_routes()
     {
         Gateway(Web);
