@@ -98,12 +98,12 @@ internal sealed class AdsClient : IDisposable
     }
 
     /// <summary>Sets all that the client should have. Only within an update of the feed.</summary>
-    /// <exception cref="ArgumentException">Two resources have the same type and name.</exception>
-    public void Configure(IReadOnlyList<XdsResource> resources)
+    /// <inheritdoc cref="XdsStream.Configure"/>
+    public void Configure(IReadOnlyList<XdsResource> resources, Func<string, XdsResource?>? standIns = null)
     {
         lock (_gate)
         {
-            Queue(_wire.Stream.Configure(resources));
+            Queue(_wire.Stream.Configure(resources, standIns));
             _revision++;
         }
     }
@@ -115,11 +115,11 @@ internal sealed class AdsClient : IDisposable
             Queue(_wire.Stream.Change(resources));
     }
 
-    /// <summary>True if a resource is a part of the configuration.</summary>
-    public bool Has(XdsType type, string name)
+    /// <inheritdoc cref="XdsStream.EndpointsOf"/>
+    public string? EndpointsOf(string cluster)
     {
         lock (_gate)
-            return _wire.Stream.Has(type, name);
+            return _wire.Stream.EndpointsOf(cluster);
     }
 
     /// <inheritdoc cref="XdsStream.Status"/>

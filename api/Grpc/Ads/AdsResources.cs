@@ -33,6 +33,21 @@ internal sealed class AdsResources
     public XdsResource Endpoints(string cluster, string source, Func<JsonObject> make) =>
         _shared.Get(XdsType.Endpoints, cluster, source, () => Encode(XdsType.Endpoints, make()));
 
+    /// <summary>Returns the same routes under another name. The name is the first field of the bytes.</summary>
+    public XdsResource Renamed(XdsResource routes, string name) => _shared.Get(XdsType.Route, name, routes.Version, () =>
+    {
+        static ReadOnlyMemory<byte> Named(string name) => Encode(XdsType.Route, Messages.Message(("name", name))).Bytes;
+        byte[] bytes = [.. Named(name).Span, .. routes.Bytes.Span[Named(routes.Name).Length..]];
+        return new(XdsType.Route, name, bytes) { Clusters = routes.Clusters, Rules = routes.Rules };
+    });
+
+    /// <summary>Returns the clusters that routes lead to.</summary>
+    public static string[] ClustersOf(JsonObject? routes) =>
+    [
+        .. routes.Items("virtualHosts").SelectMany(static host => host.Items("routes"))
+            .SelectMany(static route => Patches.Shapes.ClusterReferences(route["route"])).Select(static name => (string)name!).Distinct(),
+    ];
+
     private XdsResource Translate(string cluster, EndpointSet set)
     {
         XdsResource resource = Endpoints(cluster, set.Hash, () => EndpointResources.Assignment(cluster, set));
@@ -50,6 +65,7 @@ internal sealed class AdsResources
         {
             XdsType.Cluster => new(type, name, bytes, EndpointsOf(message, name)) { Members = MembersOf(message) },
             XdsType.Listener => new(type, name, bytes, RoutesOf(message)) { Rules = RulesOf(message) },
+            XdsType.Route => new(type, name, bytes) { Clusters = ClustersOf(message), Rules = GuardedRoutes.RulesOf(message) },
             _ => new(type, name, bytes),
         };
     }
@@ -76,8 +92,11 @@ internal sealed class AdsResources
         foreach (JsonObject filter in Patches.Shapes.Chains(listener).SelectMany(static chain => chain.Items("filters"))
             .Concat(Patches.Shapes.Managers(listener).SelectMany(static manager => manager.Items("httpFilters"))))
         {
-            if (filter["typedConfig"] is JsonObject config && config.Text("@type").Split('.')[^1] is "RBAC" or "JwtAuthentication")
+            if (filter["typedConfig"] is JsonObject { Count: > 1 } config
+                && config.Text("@type").Split('.')[^1] is "RBAC" or "JwtAuthentication")
+            {
                 hash = HashCode.Combine(hash, config.ToJsonString()) | 1;
+            }
         }
 
         return hash;

@@ -16,6 +16,9 @@ namespace Praetor.Api.Grpc.Ads;
 /// <param name="IsPatched">True if the user may have changed or renamed endpoints, so that they cannot be translated alone.</param>
 internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, IReadOnlyList<ProxyProblem> Problems, bool IsPatched)
 {
+    /// <summary>Gives the routes for the connections of older listeners. Null if no routes of this proxy decide who may call.</summary>
+    public Func<string, XdsResource?>? StandIns { get; private init; }
+
     /// <summary>Translates, patches and encodes a setup.</summary>
     /// <exception cref="PatchException">An override or a required extension has failed.</exception>
     /// <exception cref="FormatException">A resource does not fit the schema.</exception>
@@ -28,15 +31,19 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
         // Endpoints that other streams have already are not translated again.
         var separate = new Dictionary<string, PlanCluster>(StringComparer.Ordinal);
         PlanCluster WithoutEndpoints(PlanCluster cluster) =>
-            !isPatched && EndpointResources.AreDiscovered(cluster.Name, cluster.Endpoints) && separate.TryAdd(cluster.Name, cluster)
+            !isPatched && EndpointResources.AreDiscovered(cluster.Name, cluster.Endpoints)
+                && separate.TryAdd(ChangingClusters.EndpointsOf(cluster), cluster)
                 ? cluster with { Endpoints = [] }
                 : cluster;
 
         EnvoyResources all = ProxyResources.Of(
             setup with { Plan = plan with { Clusters = [.. plan.Clusters.Select(WithoutEndpoints)] } }, envoyVersion);
-        EnvoyPatches.Apply(all, envoy, new PatchedProxy(plan.Kind, plan.Service, envoyVersion, ProductVersion.ConsulLevel));
+        Roles roles = EnvoyPatches.Apply(all, envoy, new PatchedProxy(plan.Kind, plan.Service, envoyVersion, ProductVersion.ConsulLevel));
+        var guarded = new GuardedRoutes(plan.Kind, shared);
+        guarded.AddTo(all, roles);
+        ChangingClusters.Prepare(all, plan);
         XdsResource Endpoints(JsonObject assignment) => separate.TryGetValue(assignment.Text("clusterName"), out PlanCluster? cluster)
-            ? shared.Endpoints(cluster.Name, cluster.Endpoints)
+            ? shared.Endpoints(assignment.Text("clusterName"), cluster.Endpoints)
             : shared.Share(XdsType.Endpoints, assignment);
 
         XdsResource[] resources =
@@ -47,6 +54,9 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
             .. all.Listeners.Select(each => shared.Share(XdsType.Listener, each)),
             .. all.Routes.Select(each => shared.Share(XdsType.Route, each)),
         ];
-        return new(resources, [.. plan.Problems, .. all.Problems.Select(static text => new ProxyProblem(text))], isPatched);
+        return new(resources, [.. plan.Problems, .. all.Problems.Select(static text => new ProxyProblem(text))], isPatched)
+        {
+            StandIns = guarded.StandInsAmong(resources),
+        };
     }
 }

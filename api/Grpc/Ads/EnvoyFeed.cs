@@ -39,6 +39,9 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private Authorizer? _keptFor;
     private long _keptAtUs;
     private bool _isPatched;
+
+    /// <summary>The plan may have other targets than the configuration, whose names of endpoints must not get their instances.</summary>
+    private bool _isPlanAhead;
     private bool _hasTakenOver;
     private bool _hasWaited;
     private long _endpointsSentUs = long.MinValue;
@@ -144,6 +147,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 
         _hasPlanChanged = false;
         List<(string Cluster, EndpointSet Set)>? sets = plan.Changes();
+        _isPlanAhead |= sets is null;
         if (sets is null)
             _schedule.Invalidate();
         // The first configuration will have the newest endpoints anyway.
@@ -153,8 +157,9 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         for (int i = 0; i < sets.Count; i++)
         {
             (string cluster, EndpointSet set) = sets[i];
-            if (!_isPatched && client.Has(XdsType.Endpoints, cluster) && EndpointResources.AreDiscovered(cluster, set) && !IsFar(cluster))
-                changed.Add(parts.Resources.Endpoints(cluster, set));
+            string? name = _isPatched ? null : client.EndpointsOf(cluster);
+            if (name is not null && (name == cluster || !_isPlanAhead) && EndpointResources.AreDiscovered(cluster, set) && !IsFar(cluster))
+                changed.Add(parts.Resources.Endpoints(name, set));
             else
                 _schedule.Invalidate();
         }
@@ -203,7 +208,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private async ValueTask<ProxySetup?> ComposeAsync(EnvoyInputs inputs)
     {
         _schedule.Rest();
-        (_builtFor, _keptFor) = (client.Caller, null);
+        (_builtFor, _keptFor, _isPlanAhead) = (client.Caller, null, true);
         ProxySetup? setup;
         try
         {
@@ -263,7 +268,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         try
         {
             built = EnvoyConfiguration.Of(setup, _admission.Envoy!.Version, parts.Resources);
-            client.Configure(built.Resources);
+            client.Configure(built.Resources, built.StandIns);
         }
         catch (Exception wrong) when (wrong is PatchException or FormatException or ArgumentException)
         {
@@ -274,7 +279,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 
         if (_inUse is null)
             parts.StreamStart.Record(client.Age.TotalMilliseconds);
-        (_inUse, _isPatched) = (setup with { Plan = FarPartOf(setup.Plan) }, built.IsPatched);
+        (_inUse, _isPatched, _isPlanAhead) = (setup with { Plan = FarPartOf(setup.Plan) }, built.IsPatched, _keptFor is not null);
         static ProxyProblem Denied(string name) =>
             new($"its token may not have the key of {GoQuote.Quote(name)}", ProblemKind.Certificate, name) { IsOfToken = true };
         _leftOut = [.. denied.Select(Denied), .. built.Problems];

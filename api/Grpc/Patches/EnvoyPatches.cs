@@ -8,11 +8,12 @@ internal static class EnvoyPatches
 {
     /// <summary>Applies the overrides, then the extensions. What is left out becomes a line in the problems of the resources.</summary>
     /// <exception cref="PatchException">An override or a required extension has failed. The resources must not be sent.</exception>
-    public static void Apply(EnvoyResources resources, PlanEnvoy envoy, PatchedProxy proxy)
+    public static Roles Apply(EnvoyResources resources, PlanEnvoy envoy, PatchedProxy proxy)
     {
         Roles roles = Overrides.Apply(resources, envoy, proxy.Kind);
         ExtensionRunner.Apply(resources, envoy, proxy, roles);
         UpgradeTwins.AddTo(resources);
+        return roles;
     }
 }
 

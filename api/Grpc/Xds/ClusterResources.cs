@@ -12,8 +12,8 @@ namespace Praetor.Api.Grpc.Xds;
 internal sealed class ClusterResources(Translation work)
 {
     public const long DefaultTimeoutNs = 5 * NanosecondsPerSecond;
+    public const string HttpOptions = "upstreams.http.v3.HttpProtocolOptions";
 
-    private const string HttpOptions = "upstreams.http.v3.HttpProtocolOptions";
     private const long MinRingSize = 1024;
     private const long MaxRingSize = 8 * 1024 * 1024;
 

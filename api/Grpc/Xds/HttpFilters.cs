@@ -94,8 +94,8 @@ internal sealed class HttpFilters(Translation work, PlanEntrance entrance, Entra
         RbacRules? intentions = entrance.Access is { } access ? new RbacRules(work, access, entrance.Tls, hasRequests: true) : null;
         JsonObject? rules = intentions?.Rules();
         yield return intentions?.Conditions.Filter();
-        // Without rules the filter lets all pass, except on routes with rules of their own.
-        if (rules is not null || _ofRoutes.Length > 0)
+        // Without rules the filter lets all pass, except on routes with rules of their own. An open connection may get those later.
+        if (rules is not null || work.Plan.Kind == ServiceKinds.ApiGateway)
             yield return Named(Rbac, Typed("filters.http.rbac.v3.RBAC", ("rules", rules)));
         if (ShowsCaller && work.Plan.Kind == ServiceKinds.ConnectProxy)
             yield return CallerMetadata();

@@ -11,7 +11,8 @@ namespace Praetor.Api.Grpc.Xds;
 /// </summary>
 internal sealed class JwtProviders
 {
-    private const string FilterName = "envoy.filters.http.jwt_authn";
+    public const string FilterName = "envoy.filters.http.jwt_authn";
+
     private const string RemoverName = "praetor.remove_tokens";
 
     /// <summary>The fields of a provider that decide whether a token is valid.</summary>

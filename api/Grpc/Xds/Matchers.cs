@@ -26,10 +26,11 @@ internal static class Matchers
     }
 
     /// <summary>Returns the condition on a text that a filter has left in the metadata. Without a test, it must be present.</summary>
-    public static JsonObject Metadata(string filter, string[] path, JsonObject? test) => Message(("metadata", Message(
-        ("filter", filter),
-        ("path", Repeated(path.Select(static key => Message(("key", key))))),
-        ("value", Message(("stringMatch", test), ("presentMatch", Flag(test is null)))))));
+    public static JsonObject Metadata(string filter, string[] path, JsonObject? test) =>
+        Message(("sourcedMetadata", Message(("metadataMatcher", Message(
+            ("filter", filter),
+            ("path", Repeated(path.Select(static key => Message(("key", key))))),
+            ("value", Message(("stringMatch", test), ("presentMatch", Flag(test is null)))))))));
 
     /// <summary>Matches a header or a query parameter. Without a test, it must be present.</summary>
     public static JsonObject Value(string name, JsonObject? test, bool inverts = false) =>

@@ -41,12 +41,9 @@ internal sealed class Translation(ProxySetup setup, string envoyVersion)
             Resources.Problems.Add(problem);
     }
 
-    /// <summary>Returns the source of resources that come over the proxy's own stream.</summary>
-    public JsonObject Ads() => Message(
-        ("ads", Message()),
-        ("resourceApiVersion", "V3"),
-        ("initialFetchTimeout",
-            Settings.Number("xds_fetch_timeout_ms") is { } ms ? Duration(ms * NanosecondsPerMillisecond) ?? "0s" : null));
+    /// <summary>Returns the source of endpoints. At a time-out Envoy puts an empty cluster in the place of one that works.</summary>
+    public JsonObject Ads() =>
+        OwnStream().With(("initialFetchTimeout", Duration(Settings.Number("xds_fetch_timeout_ms") * NanosecondsPerMillisecond)));
 
     /// <summary>True if Envoy takes a regular expression, or if it is empty. With a wrong one it would keep its old rules.</summary>
     public bool Compiles(string expression)

@@ -15,6 +15,12 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     private readonly Dictionary<string, TrackedResource> _entries = new(StringComparer.Ordinal);
     private long _unknownBytes;
 
+    /// <summary>The start of the versions that the proxy has of routes which this stream has not sent yet.</summary>
+    private Dictionary<string, string>? _keptRules;
+
+    /// <summary>All that is retired stays only for open connections, so the proxy is not behind.</summary>
+    private bool _areRetiredSpared;
+
     public XdsType Type => type;
 
     public Dictionary<string, TrackedResource>.ValueCollection Entries => _entries.Values;
@@ -25,7 +31,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     /// <summary>What differs, but is not sent again without an occasion.</summary>
     public LinkedList<TrackedResource> Refused { get; } = new();
 
-    /// <summary>Listeners with intentions that the proxy may not have yet.</summary>
+    /// <summary>Listeners or routes with rules that the proxy may not have yet.</summary>
     public List<TrackedResource> Urgent { get; } = [];
 
     /// <summary>The proxy has sent a request of this type.</summary>
@@ -46,10 +52,11 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     public bool Covers(TrackedResource entry) => IsWildcard || entry.IsNamed;
 
     /// <summary>Returns whether the configuration has changed by this.</summary>
-    public bool Put(XdsResource resource)
+    public bool Put(XdsResource resource, bool isRetired = false)
     {
         TrackedResource entry = Find(resource.Name) ?? Add(resource.Name);
-        bool changed = entry.IsRetired || entry.Wanted?.Version != resource.Version;
+        bool returns = entry.IsRetired && !isRetired, isNew = entry.Wanted?.Version != resource.Version, changed = returns || isNew;
+        entry.IsUnsent |= returns && (isNew || entry.Place is not null);
         // The texts of a request are this stream's own copies; those of a resource are shared.
         if (entry.Wanted is null)
         {
@@ -59,20 +66,31 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
 
         if (entry.Held == resource.Version)
             (entry.Held, entry.IsInherited) = (resource.Version, false);
-        bool hasNewRules = resource.Rules != entry.Wanted?.Rules || entry.IsInFlight || entry.Refusal is not null;
+        bool hasNewRules = resource.Rules != entry.Wanted?.Rules || entry.Refusal is not null
+            || (type == XdsType.Route ? returns : entry.IsInFlight);
         Want(entry, resource);
         if (changed && hasNewRules)
             Hurry(entry);
-        SetRetired(entry, false);
+        SetRetired(entry, isRetired);
         Review(entry);
         return changed;
     }
 
-    /// <summary>Lets a listener with intentions leave before its turn.</summary>
+    /// <summary>Lets a resource with rules leave before its turn.</summary>
     public void Hurry(TrackedResource entry)
     {
         if (entry.Wanted is { Rules: not 0 } && !Urgent.Contains(entry))
             Urgent.Add(entry);
+    }
+
+    public bool HasKeptRules(TrackedResource entry) =>
+        _keptRules?.GetValueOrDefault(entry.Name) is { } kept && entry.Wanted!.Version.StartsWith(kept, StringComparison.Ordinal);
+
+    public void NoteSent(TrackedResource entry)
+    {
+        Urgent.Remove(entry);
+        if (_keptRules?.Remove(entry.Name) == true && _keptRules.Count == 0)
+            _keptRules = null;
     }
 
     /// <summary>Retires what the configuration no longer has. Returns whether there was any.</summary>
@@ -89,14 +107,15 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     }
 
     /// <summary>Lets go of what is retired.</summary>
-    /// <param name="keepsUsed">Spares what a client of gRPC still names: it would fail the calls that older routes have led there.</param>
-    public void Release(bool keepsUsed = false)
+    /// <param name="isUsed">Says what is to be spared. Optional.</param>
+    public void Release(Predicate<TrackedResource>? isUsed = null)
     {
+        _areRetiredSpared = true;
         if (RetiredCount == 0)
             return;
         foreach (TrackedResource entry in Entries)
         {
-            if (entry.IsRetired && !(keepsUsed && !isDelta && entry.IsNamed))
+            if (entry.IsRetired && isUsed?.Invoke(entry) != true)
                 Release(entry);
         }
     }
@@ -122,6 +141,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     {
         TrackedResource entry = Admit(name);
         entry.IsNamed = true;
+        Hurry(entry);
         Owe(entry);
     }
 
@@ -130,6 +150,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
         if (Find(name) is not { IsNamed: true } entry)
             return;
         entry.IsNamed = false;
+        _keptRules?.Remove(name);
         // Under a wildcard, an incremental client needs a response to know whether to keep the resource.
         if (isDelta)
             Owe(entry);
@@ -142,6 +163,8 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     {
         TrackedResource entry = Admit(name);
         entry.IsNamed |= !IsWildcard;
+        if (type == XdsType.Route && version.Length == VersionLength)
+            (_keptRules ??= new(StringComparer.Ordinal))[entry.Name] = version[..XdsResource.RulesLength];
         (entry.IsUnsent, entry.IsInherited, entry.IsAtWork) = (false, entry.Wanted?.Version != version, true);
         if (entry.Wanted?.Version == version)
             entry.Held = entry.Wanted.Version;
@@ -199,7 +222,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
             else if (entry is { Wanted: null, IsNamed: true })
                 missing.Add(entry.Name);
             else
-                (entry.Differs || entry.IsRetired ? pending : accepted).Add(entry.Name);
+                (entry.Differs || (entry.IsRetired && !_areRetiredSpared) ? pending : accepted).Add(entry.Name);
         }
 
         return new(type, accepted, pending, refused, missing)
@@ -250,6 +273,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     {
         if (entry.IsRetired != isRetired)
             RetiredCount += isRetired ? 1 : -1;
+        _areRetiredSpared &= entry.IsRetired || !isRetired;
         entry.IsRetired = isRetired;
     }
 }

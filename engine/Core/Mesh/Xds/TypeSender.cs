@@ -5,7 +5,7 @@ namespace Praetor.Core.Mesh.Xds;
 /// <summary>Makes the responses of one type, and enters the proxy's answers into the ledger.</summary>
 internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? children = null)
 {
-    /// <summary>The most responses without an answer. Only early ones are sent beside another.</summary>
+    /// <summary>The most responses whose answers are awaited. Only early ones are sent beside another.</summary>
     internal const int MaxFlights = 16;
 
     private readonly List<Flight> _flights = new(1);
@@ -26,7 +26,9 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
         _flights.Exists(static flight => flight.Offers.Exists(static offer => offer.WasOwed || offer.Entry.IsOwed))
         || (Ledger.Due.Count > 0 && Ledger.Due.Any(static entry => entry.IsOwed));
 
-    public bool MaySendEarly => isDelta && Ledger.IsOpen && _flights.Count < MaxFlights;
+    public bool MaySendEarly => isDelta && Ledger.IsOpen;
+
+    public bool HasAnswer { get; private set; }
 
     /// <summary>The first response is sent even if it is empty: Envoy does not start without it.</summary>
     private bool HasNews => Ledger.IsOpen && (!_hasResponded || Ledger.Due.Count > 0);
@@ -59,8 +61,28 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
         return offers.Count == 0 && Ledger.Due.Count > 0 ? null : Send(offers, isEarly: false, ref nonces);
     }
 
-    /// <summary>A response with one resource, whatever is unanswered. After a NACK the resource is offered again in its turn.</summary>
-    public XdsResponse Early(TrackedResource entry, ref uint nonces) => Send([Offer.Of(entry)], isEarly: true, ref nonces);
+    /// <summary>
+    /// A response, whatever is unanswered. After a NACK its resources are offered again in their turn. So are those of the oldest
+    /// response if there are too many, since its answer is no longer awaited.
+    /// </summary>
+    public XdsResponse Early(List<TrackedResource> entries, ref uint nonces)
+    {
+        XdsResponse response = Send(entries.ConvertAll(Offer.Of), isEarly: true, ref nonces);
+        if (_flights is { Count: > MaxFlights } and [var oldest, ..])
+        {
+            _flights.RemoveAt(0);
+            foreach ((TrackedResource entry, _, _) in oldest.Offers)
+            {
+                (entry.Held, entry.IsInFlight) = (TrackedResource.Unknown, IsInFlight(entry));
+                Ledger.Review(entry);
+            }
+        }
+
+        return response;
+    }
+
+    /// <summary>An empty response, unless any was sent before.</summary>
+    public XdsResponse? Greet(ref uint nonces) => _hasResponded ? null : Send([], isEarly: true, ref nonces);
 
     public bool Awaits(string nonce) => IndexOf(nonce) >= 0;
 
@@ -72,6 +94,7 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
         Flight flight = _flights[index];
         List<Offer> offers = flight.Offers;
         _flights.RemoveAt(index);
+        HasAnswer = true;
         string? words = error is null ? null : XdsRefusal.Clean(error);
         bool isNews = words is not null && words != _lastRefusal
             && (offers.Count == 0 || offers.Exists(static offer => offer.Entry.Refusal is null));
@@ -81,7 +104,7 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
                 Accept(offer);
             else
                 Refuse(offer, words, offers.Count == 1 && !flight.IsTentative);
-            if (words is not null && offers.Count > 1)
+            if (words is not null && (offers.Count > 1 || offer.Entry.Refusal is null))
                 Ledger.Hurry(offer.Entry);
             offer.Entry.IsInFlight = _flights.Count > 0 && IsInFlight(offer.Entry);
             Ledger.Review(offer.Entry);
@@ -127,7 +150,7 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
             entry.IsInFlight = true;
             entry.IsOwed = entry.IsUnsent = false;
             entry.MoveTo(null);
-            Ledger.Urgent.Remove(entry);
+            Ledger.NoteSent(entry);
         }
 
         return new(type, nonce, isDelta ? "" : Ledger.Fingerprint.ToString("x16", CultureInfo.InvariantCulture), resources, removed);
@@ -152,7 +175,8 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
     {
         for (int i = 0; i < names.Count; i++)
         {
-            if (Ledger.Find(names[i]) is { } child)
+            // Routes with rules have left just before their listener, and serve it at once.
+            if (Ledger.Find(names[i]) is { } child && !(isDelta && child is { IsInFlight: true, Wanted.Rules: not 0 }))
                 Ledger.Owe(child);
         }
     }

@@ -6,6 +6,8 @@ namespace Praetor.Core.Mesh.Xds;
 /// <summary>One encoded resource. It never changes, so any number of streams may refer to it.</summary>
 public sealed class XdsResource
 {
+    internal const int RulesLength = 8;
+
     /// <summary>Takes the bytes without a copy.</summary>
     /// <param name="type">Its type.</param>
     /// <param name="name">The name by which a proxy subscribes to it.</param>
@@ -37,11 +39,18 @@ public sealed class XdsResource
     /// <summary>The clusters that an aggregate cluster consists of. The bytes must determine them.</summary>
     public IReadOnlyList<string> Members { get; init; } = [];
 
-    /// <summary>A hash of the intentions and JWT providers in a listener, or 0 if it has none. The bytes must determine it.</summary>
-    public int Rules { get; init; }
+    /// <summary>The clusters that routes lead to. The bytes must determine them.</summary>
+    public IReadOnlyList<string> Clusters { get; init; } = [];
 
-    /// <summary>SHA-256 of the bytes, in lower-case hex.</summary>
-    public string Version { get; }
+    /// <summary>A hash of the access rules in a listener or in routes, or 0 if there are none. The bytes must determine it.</summary>
+    public int Rules
+    {
+        get;
+        init => (field, Version) = (value, Type == XdsType.Route && value != 0 ? $"{value:x8}{Version[RulesLength..]}" : Version);
+    }
+
+    /// <summary>SHA-256 of the bytes, in lower-case hex. Routes begin it with their rules, so that a later stream can tell these.</summary>
+    public string Version { get; private init; }
 
     /// <summary>A cache for the sender: its form in a response.</summary>
     public object? Wrapped { get; set; }

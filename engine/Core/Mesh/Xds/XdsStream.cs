@@ -19,7 +19,9 @@ public abstract class XdsStream
     private readonly TypeSender[] _senders;
     private readonly bool _isDelta;
     private List<XdsResponse>? _responses;
+    private Func<string, XdsResource?>? _standIns;
     private uint _nonces;
+    private bool _mayRelease;
     private bool _isConfigured;
     private bool _hasNewSecret;
 
@@ -41,8 +43,10 @@ public abstract class XdsStream
     public long SizeBytes => _senders.Sum(static sender => sender.Ledger.SizeBytes);
 
     /// <summary>Sets all that the proxy should have. Nothing is sent before the first call.</summary>
+    /// <param name="resources">The configuration.</param>
+    /// <param name="standIns">Gives the routes for a name that has left it, or null if the last ones are to stay. Optional.</param>
     /// <exception cref="ArgumentException">Two resources have the same type and name. The stream is as it was.</exception>
-    public XdsStep Configure(IReadOnlyList<XdsResource> resources)
+    public XdsStep Configure(IReadOnlyList<XdsResource> resources, Func<string, XdsResource?>? standIns = null)
     {
         HashSet<string>[] names = Array.ConvertAll(_senders, static _ => new HashSet<string>(StringComparer.Ordinal));
         foreach (XdsResource resource in resources)
@@ -62,7 +66,8 @@ public abstract class XdsStream
                 sender.Ledger.Release();
         }
 
-        _isConfigured = true;
+        (_isConfigured, _mayRelease, _standIns) = (true, true, standIns);
+        RenewRetiredRoutes();
         return changed ? Retry() : new(Round());
     }
 
@@ -77,8 +82,9 @@ public abstract class XdsStream
         return new(Round());
     }
 
-    /// <summary>True if a resource is a part of the present configuration.</summary>
-    public bool Has(XdsType type, string name) => _senders[(int)type].Ledger.Find(name) is { Wanted: not null, IsRetired: false };
+    /// <summary>The name of the endpoints of a cluster of the present configuration; null if they are no resource of their own.</summary>
+    public string? EndpointsOf(string cluster) =>
+        _clusters.Ledger.Find(cluster) is { IsRetired: false, Wanted.Children: [var name] } ? name : null;
 
     /// <summary>The version that the proxy has accepted. Empty if that is unknown, or a first one is in flight; null for none.</summary>
     public string? Held(XdsType type, string name) =>
@@ -108,7 +114,10 @@ public abstract class XdsStream
         TypeSender sender = _senders[(int)type];
         string? words = sender.Answer(request.Nonce, request.Error);
         subscribe(sender.Ledger, request);
+        if (sender == _routes && !sender.Ledger.IsOpen)
+            RenewRetiredRoutes();
         sender.Ledger.IsOpen = true;
+        _mayRelease |= !_isDelta || type != XdsType.Endpoints;
         return new(Round(), words is null ? null : $"proxy {XdsRefusal.Clean(Node.Id)} has refused an update of the type {type}: {words}");
     }
 
@@ -123,6 +132,19 @@ public abstract class XdsStream
         }
 
         return changed;
+    }
+
+    /// <summary>The open connections of a draining listener follow the routes that it names, so a deny must be in those, too.</summary>
+    private void RenewRetiredRoutes()
+    {
+        if (_standIns is null)
+            return;
+        foreach (TrackedResource route in _routes.Ledger.Entries
+            .Where(static each => each is { IsRetired: true } or { Wanted: null, IsInherited: true }).Take(MaxRetired).ToArray())
+        {
+            if (_standIns(route.Name) is { } standIn)
+                _routes.Ledger.Put(standIn, isRetired: true);
+        }
     }
 
     /// <summary>Make before break (dataplane 2.3).</summary>
@@ -150,11 +172,11 @@ public abstract class XdsStream
             if (!MayHoldOldRoutes())
                 Send(_listeners, retries: true);
             Send(_routes, retries: true);
-            if (Array.Exists(_senders, static sender => sender.Ledger.RetiredCount > 0) && IsRetiredUnused())
-                Array.ForEach(_senders, static sender => sender.Ledger.Release(keepsUsed: true));
+            if (_mayRelease && Array.Exists(_senders, static sender => sender.Ledger.RetiredCount > 0) && IsRetiredUnused())
+                ReleaseRetired();
         }
 
-        SendIntentions();
+        SendRules();
         // Last, so that a cluster which is refused again and again does not keep the listeners waiting.
         Send(_clusters, retries: true);
         Send(_endpoints, retries: false);
@@ -170,25 +192,46 @@ public abstract class XdsStream
     }
 
     /// <summary>A deny waits for no answer. Envoy holds back the ACK of a cluster for a minute if a DNS server is silent.</summary>
-    private void SendIntentions()
+    private void SendRules()
     {
         CloseListeners();
-        while (_listeners.MaySendEarly && _listeners.Ledger.Urgent is [var entry, ..])
+        // Routes come first: their rules replace those of a listener that names them, also if they are older.
+        SendUrgent(_routes);
+        // A proxy that reconnects tells of its routes after its listeners, but before its first answer. If it has none, it is silent.
+        if (_routes.Ledger.IsOpen || _listeners.HasAnswer
+            || !_listeners.Ledger.Urgent.Exists(static entry => entry is { Held: not null, Differs: true, Wanted.Children.Count: > 0 }))
         {
-            _listeners.Ledger.Urgent.RemoveAt(0);
-            // A listener that the proxy lacks admits no call.
-            if (_listeners.Ledger.Covers(entry) && (entry.IsInFlight || entry is { Held: not null, Differs: true }))
-                (_responses ??= []).Add(_listeners.Early(entry, ref _nonces));
+            SendUrgent(_listeners);
         }
-
-        // The old listener works until the new one has the routes that the proxy lacks.
-        for (LinkedListNode<TrackedResource>? next = _routes.Ledger.Due.First; _routes.MaySendEarly && next?.Value is { } route;)
+        else if (_listeners.Greet(ref _nonces) is { } greeting)
         {
-            next = next.Next;
-            if (route is { IsUnsent: true, IsInherited: false } && IsBehindIntentions(route.Name))
-                (_responses ??= []).Add(_routes.Early(route, ref _nonces));
+            (_responses ??= []).Add(greeting);
         }
     }
+
+    private void SendUrgent(TypeSender sender)
+    {
+        if (!sender.MaySendEarly || sender.Ledger.Urgent.Count == 0)
+            return;
+        List<TrackedResource> together = [];
+        foreach (TrackedResource entry in sender.Ledger.Urgent.FindAll(MayLackRules))
+        {
+            if (entry.Refusal is null)
+                together.Add(entry);
+            else
+                (_responses ??= []).Add(sender.Early([entry], ref _nonces));
+        }
+
+        if (together.Count > 0)
+            (_responses ??= []).Add(sender.Early(together, ref _nonces));
+        sender.Ledger.Urgent.Clear();
+    }
+
+    /// <summary>A listener that the proxy lacks admits no call. Routes whose rules it has kept wait for their clusters.</summary>
+    private bool MayLackRules(TrackedResource entry) => entry.Wanted?.Type == XdsType.Listener
+        ? _listeners.Ledger.Covers(entry) && (entry.IsInFlight || entry is { Held: not null, Differs: true })
+        : _routes.Ledger.Covers(entry)
+            && (entry.IsInFlight || (entry.Differs && (_listeners.Ledger.Due.Count > 0 || !_routes.Ledger.HasKeptRules(entry))));
 
     /// <summary>A listener with intentions may be dropped to admit no more calls. One that moves waits for its successor.</summary>
     private void CloseListeners()
@@ -202,16 +245,13 @@ public abstract class XdsStream
                 continue;
             ledger.Release(entry);
             if (ledger.Covers(entry) && (entry.IsInFlight || entry.Held is not null))
-                (_responses ??= []).Add(_listeners.Early(entry, ref _nonces));
+                (_responses ??= []).Add(_listeners.Early([entry], ref _nonces));
         }
     }
 
-    private bool IsBehindIntentions(string route) =>
-        _listeners.Ledger.Entries.Any(listener => listener.Wanted is { Rules: not 0 } wanted && wanted.Children.Contains(route));
-
     /// <summary>A draining listener keeps its routes, whose clusters may be gone. A new one that names them uses them at once.</summary>
-    private bool MayHoldOldRoutes() => _isDelta && _routes.Ledger.Due.Count > 0 && _listeners.Ledger.Due.Count > 0
-        && _routes.Ledger.Due.Any(static route => route.IsUnsent || route.IsInherited);
+    private bool MayHoldOldRoutes() => _isDelta && _listeners.Ledger.Due.Count > 0
+        && (_routes.Ledger.Urgent.Exists(MayLackRules) || _routes.Ledger.Due.Any(static route => route.IsUnsent || route.IsInherited));
 
     /// <summary>
     /// A client of all listeners also wants all clusters, but may ask for them later after a reconnect. A refused cluster holds
@@ -236,6 +276,26 @@ public abstract class XdsStream
         }
 
         return true;
+    }
+
+    /// <summary>
+    /// Spares what a client of gRPC still names: it would fail the calls that older routes have led there. Envoy names routes until their
+    /// listener has drained, and their clusters stay as long. It is not known where those of an earlier stream lead, or what works on in
+    /// the place of a refused version.
+    /// </summary>
+    private void ReleaseRetired()
+    {
+        _mayRelease = false;
+        HashSet<string> used =
+            [.. _routes.Ledger.Entries.SelectMany(static each => each is { IsNamed: true, IsRetired: true } ? each.Wanted!.Clusters : [])];
+        used.UnionWith([.. used.SelectMany(name => _clusters.Ledger.Find(name)?.Wanted?.Members ?? [])]);
+        bool keepsAll = _routes.Ledger.Entries.Any(static each => each is { Wanted: null, IsInherited: true } or { Refusal: not null })
+            || _clusters.Ledger.Refused.Any(each => used.Contains(each.Name));
+        foreach (TypeSender sender in _senders)
+        {
+            sender.Ledger.Release(entry => !_isDelta || sender == _routes ? entry.IsNamed
+                : sender == _clusters && (keepsAll || used.Contains(entry.Name)));
+        }
     }
 
     private bool IsRouteLacking(string name) => _routes.Ledger.Find(name) is { Differs: true };

@@ -7,6 +7,13 @@ namespace Praetor.Tests.Grpc.Ads;
 internal static class AdsReferences
 {
     private const int AdsField = 3;
+    private const int EdsConfigField = 3;
+
+    /// <summary>The name of the endpoints that a cluster asks for: its service name, or else its own. Null for none.</summary>
+    public static string? EndpointsOf(ByteString cluster) =>
+        FieldsOf(cluster) is var fields && fields.Find(static field => field.Number == EdsConfigField).Bytes is { } source
+            ? (FieldsOf(source) is [_, (2, var name)] ? name : fields[0].Bytes).ToStringUtf8()
+            : null;
 
     public static IEnumerable<(XdsType Type, string Name)> In(ByteString message, XdsType owner) => FieldsOf(message) switch
     {

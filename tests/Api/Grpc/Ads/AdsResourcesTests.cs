@@ -61,7 +61,7 @@ public sealed class AdsResourcesTests
 
     private static XdsResource[] Of(Scene scene) => [.. EnvoyConfiguration.Of(scene.Setup(), "1.36.4", new AdsResources()).Resources];
 
-    private static XdsResource Guarded(Scene scene) => Assert.Single(Of(scene), each => each.Rules != 0);
+    private static XdsResource Guarded(Scene scene) => Assert.Single(Of(scene), each => each is { Type: XdsType.Listener, Rules: not 0 });
 
     private static string VersionWith(string source)
     {

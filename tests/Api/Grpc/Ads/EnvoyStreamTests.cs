@@ -92,6 +92,50 @@ public sealed class EnvoyStreamTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
     [Theory]
     [InlineData(Place.Client)]
     [InlineData(Place.Catalog)]
+    public async Task A_deny_of_requests_reaches_the_routes_of_an_older_listener_too_and_waits_for_no_answer(Place place)
+    {
+        MeshedProxy web = await mesh.ProxyAsync(place);
+        await mesh.Server.EntryAsync("service-defaults", web.Service, "'Protocol':'http'");
+        await mesh.Server.EntryAsync("service-intentions", web.Service,
+            "'Sources':[{'Name':'friend','Permissions':[{'Action':'allow','HTTP':{'Header':[{'Name':'x','Exact':'one'}]}}]}]");
+        await web.RegisterAsync();
+        await using ScriptedEnvoy envoy = await web.StartAsync();
+        await envoy.UntilAsync(() => envoy.Text(XdsType.Route).Contains("svc/friend"));
+        string older = envoy.Names(XdsType.Route)[^1];
+        envoy.Ignore = static _ => true;
+
+        await mesh.Server.EntryAsync("service-intentions", web.Service, "'Sources':[{'Name':'other','Action':'allow'}]");
+        List<DeltaDiscoveryResponse> got = await envoy.UntilAsync(() => TypeOf(envoy.Responses[^1]) == "Listener"
+            && ScriptedEnvoy.TextOf(envoy.Responses[^1].Resources[0]).Contains("svc/other"));
+
+        string routes = ScriptedEnvoy.TextOf(got[^2].Resources.Single(each => each.Name == older));
+        Assert.Equal((true, false), (routes.Contains("svc/other"), routes.Contains("svc/friend")));
+    }
+
+    [Theory]
+    [InlineData(Place.Client)]
+    [InlineData(Place.Catalog)]
+    public async Task The_instances_of_a_failover_go_alone_and_never_under_the_name_of_another_target(Place place)
+    {
+        (string pay, string blue, string green) = (EnvoyMesh.Fresh("pay"), EnvoyMesh.Fresh("blue"), EnvoyMesh.Fresh("green"));
+        MeshedProxy web = await mesh.ProxyAsync(place);
+        await mesh.Server.EntryAsync("service-resolver", pay, $"'Failover':{{'*':{{'Service':'{blue}'}} }}");
+        await web.RegisterAsync(MeshedProxy.Upstreams(pay));
+        await using ScriptedEnvoy envoy = await web.StartAsync();
+        await mesh.InstanceAsync(blue, "10.1.1.7");
+        List<DeltaDiscoveryResponse> got = await envoy.UntilAsync(() => envoy.Text(XdsType.Endpoints).Contains("10.1.1.7"));
+        string ofBlue = Assert.Single(Assert.Single(got).Resources).Name;
+
+        await mesh.Server.EntryAsync("service-resolver", pay, $"'Failover':{{'*':{{'Service':'{green}'}} }}");
+        await mesh.InstanceAsync(green, "10.1.1.8");
+        await envoy.UntilAsync(() => envoy.Text(XdsType.Endpoints).Contains("10.1.1.8"));
+
+        Assert.Contains("10.1.1.7", envoy.Text(XdsType.Endpoints, ofBlue), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(Place.Client)]
+    [InlineData(Place.Catalog)]
     public async Task A_prepared_query_gives_its_instances_and_their_identity(Place place)
     {
         (string pay, MeshedProxy web) = (EnvoyMesh.Fresh("pay"), await mesh.ProxyAsync(place));

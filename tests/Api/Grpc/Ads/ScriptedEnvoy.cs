@@ -12,8 +12,6 @@ internal sealed class ScriptedEnvoy(string address, string id, string token, str
 {
     public const string Method = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources";
 
-    private const int EdsConfigField = 3;
-
     private readonly GrpcCall _call = GrpcCall.Open(address, Method, token);
     private readonly HashSet<(XdsType Type, string Name)> _subscribed = [];
     private readonly HashSet<(XdsType Type, string Name)> _awaited = [];
@@ -100,18 +98,6 @@ internal sealed class ScriptedEnvoy(string address, string id, string token, str
 
     public ValueTask DisposeAsync() => _call.DisposeAsync();
 
-    private static bool UsesEds(NamedResource cluster)
-    {
-        using CodedInputStream input = cluster.Resource.Value.CreateCodedInput();
-        for (uint tag; (tag = input.ReadTag()) != 0; input.SkipLastField())
-        {
-            if (WireFormat.GetTagFieldNumber(tag) == EdsConfigField)
-                return true;
-        }
-
-        return false;
-    }
-
     private async Task<bool> TakeAsync()
     {
         if (!_hasStarted)
@@ -154,7 +140,7 @@ internal sealed class ScriptedEnvoy(string address, string id, string token, str
 
     private IEnumerable<(XdsType Type, string Name)> ReferencesOf((XdsType Type, string Name) key) =>
         key.Type is not (XdsType.Cluster or XdsType.Listener) ? []
-        : key.Type == XdsType.Cluster && UsesEds(Held[key])
-        ? [(XdsType.Endpoints, key.Name), .. AdsReferences.In(Held[key].Resource.Value, key.Type)]
+        : key.Type == XdsType.Cluster && AdsReferences.EndpointsOf(Held[key].Resource.Value) is { } endpoints
+        ? [(XdsType.Endpoints, endpoints), .. AdsReferences.In(Held[key].Resource.Value, key.Type)]
         : AdsReferences.In(Held[key].Resource.Value, key.Type);
 }

@@ -7,7 +7,7 @@ namespace Praetor.Tests.Grpc.Schema;
 /// <summary>Our .proto files against Envoy's.</summary>
 public class ProtoFileTests
 {
-    private static RealSchema Ours()
+    internal static RealSchema Ours()
     {
         using var bytes = new MemoryStream();
         using (Stream resource = typeof(EnvoySchema).Assembly.GetManifestResourceStream("envoy.desc")!)

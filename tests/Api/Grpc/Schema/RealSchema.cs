@@ -13,7 +13,8 @@ internal sealed class RealSchema
     private static readonly string s_file = Path.Combine(
         Environment.GetEnvironmentVariable("PRAETOR_ENVOY_SCHEMA") is { Length: > 0 } folder ? folder : DefaultFolder(), "envoy.desc");
 
-    private static readonly Lazy<RealSchema> s_installed = new(() => new RealSchema(File.ReadAllBytes(s_file)));
+    private static readonly Lazy<RealSchema> s_installed =
+        new(() => new RealSchema(File.ReadAllBytes(s_file)).WithSourcedMetadata());
 
     private readonly ConcurrentDictionary<IMessage, JsonObject> _options = new(ReferenceEqualityComparer.Instance);
 
@@ -65,6 +66,30 @@ internal sealed class RealSchema
     }
 
     private static string DefaultFolder() => Repository.PathOf(".artifacts/envoy-schema");
+
+    /// <summary>Envoy has these fields since 1.33, and the package is older. Envoy 1.36.4 and 1.40.2 have taken these numbers.</summary>
+    private RealSchema WithSourcedMetadata()
+    {
+        const string Rbac = ".envoy.config.rbac.v3.";
+        FieldDescriptorProto Like(string owner, string name, string jsonName, int number)
+        {
+            FieldDescriptorProto field = Messages[Rbac + owner].Field.Single(static each => each.Name == "metadata").Clone();
+            (field.Name, field.JsonName, field.Number) = (name, jsonName, number);
+            return field;
+        }
+
+        FieldDescriptorProto matcher = Like("Permission", "metadata_matcher", "metadataMatcher", 1);
+        matcher.ClearOneofIndex();
+        Messages.Add(Rbac + "SourcedMetadata", new() { Name = "SourcedMetadata", Field = { matcher } });
+        foreach ((string owner, int number) in new[] { ("Permission", 14), ("Principal", 13) })
+        {
+            FieldDescriptorProto field = Like(owner, "sourced_metadata", "sourcedMetadata", number);
+            field.TypeName = Rbac + "SourcedMetadata";
+            Messages[Rbac + owner].Field.Add(field);
+        }
+
+        return this;
+    }
 
     private void Add(string scope, IEnumerable<DescriptorProto> messages, IEnumerable<EnumDescriptorProto> enums)
     {

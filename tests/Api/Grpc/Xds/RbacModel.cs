@@ -18,13 +18,16 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
     /// <summary>Envoy 1.40 matches bytes, and each line of a header. 1.36 matches characters, and joins the lines.</summary>
     public bool Is140 { get; init; }
 
+    /// <summary>The HTTP filters of the connection, for rules that stand in routes. By default those around the rules.</summary>
+    public JsonArray? Filters { get; init; }
+
     /// <summary>Returns the route that takes the request.</summary>
     public JsonNode RouteIn(JsonNode host) => host["routes"]!.AsArray().First(route => route!["match"] is { } match
         && Fits(match["path"] is { } exact ? new JsonObject { ["exact"] = (string?)exact } : match, path)
         && (match["headers"]?.AsArray() ?? []).All(header => HasHeader(header!))
         && (match["queryParameters"]?.AsArray() ?? []).All(parameter => HasParameter(parameter!)))!;
 
-    public bool Passes(JsonNode rules) => (string?)rules["action"] == "DENY" != (rules["policies"]?.AsObject() ?? []).Any(policy =>
+    public bool Passes(JsonNode rules) => ($"{rules["action"]}" is "DENY" or "1") != (rules["policies"]?.AsObject() ?? []).Any(policy =>
         policy.Value!["principals"]!.AsArray().Any(Holds) && policy.Value["permissions"]!.AsArray().Any(Holds));
 
     private bool Holds(JsonNode? condition)
@@ -39,7 +42,8 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
             "authenticated" => Fits(inner!["principalName"], identity),
             "urlPath" => Fits(inner!["path"], path),
             "header" => HasHeader(inner!),
-            "metadata" => MetadataOf(inner!) is { } found && Fits(inner!["value"]!["stringMatch"], found),
+            "sourcedMetadata" => inner!["metadataMatcher"] is { } test && MetadataOf(test) is { } found
+                && Fits(test["value"]!["stringMatch"], found),
             _ => throw new InvalidOperationException(kind),
         };
     }
@@ -64,7 +68,7 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
         string[] keys = test["path"].All("key").Texts();
         if ((string?)test["filter"] == "envoy.filters.http.jwt_authn")
             return (keys.Aggregate((JsonNode?)tokens, static (at, key) => at?[key]) as JsonValue)?.ToString();
-        JsonNode filter = test;
+        JsonNode filter = Filters?.First(static each => (string?)each!["name"] == "envoy.filters.http.rbac")!["name"] ?? test;
         while (filter.Parent!.Parent?.GetValueKind() != JsonValueKind.Object || filter.Parent.Parent["httpFilters"] != filter.Parent)
             filter = filter.Parent;
         JsonNode? copy = filter.Parent.AsArray().Take(filter.GetElementIndex()).SelectMany(static each => each.All("onHeaderPresent"))

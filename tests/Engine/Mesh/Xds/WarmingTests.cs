@@ -153,19 +153,9 @@ public sealed class WarmingTests
 
     [Fact]
     public void The_new_routes_of_a_listener_with_a_deny_do_not_wait_for_clusters() => Guarded("""
-        change C:c1 L:p2!2>s R:s1 R:r2 => C c1, L p2!2
-        sub R s => R s1
+        change C:c1 L:p2!2>s R:s1!2 R:r2 => C c1, L p2!2
+        sub R s => R s1!2
         """);
-
-    [Fact]
-    public void A_proxy_that_answers_no_deny_gets_a_bounded_number()
-    {
-        XdsStream stream = Guarded("").Stream;
-
-        int responses = Enumerable.Range(0, 100).Sum(i => stream.Change(XdsScript.Resource($"L:p1!{2 + (i % 2)}")).Responses.Count);
-
-        Assert.Equal(TypeSender.MaxFlights, responses);
-    }
 
     [Fact]
     public void Routes_that_a_draining_listener_has_kept_are_renewed_before_a_listener_names_them_again() => Running($"""

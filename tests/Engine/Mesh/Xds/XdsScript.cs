@@ -6,7 +6,7 @@ namespace Praetor.Tests.Mesh.Xds;
 /// <summary>
 /// Plays lines such as <c>sub E a => E a1</c> against a stream: an input, and the responses that must follow from it. A resource is
 /// written <c>C:a1</c> (type, name, revision). A cluster has the endpoints of its name; <c>L:l1>r</c> has the route r.
-/// <c>C:a1+m+n</c> is an aggregate of m and n, and <c>L:l1!2</c> has intentions of the revision 2.
+/// <c>C:a1+m+n</c> is an aggregate of m and n, and <c>L:l1!2</c> has intentions of the revision 2. <c>R:r1+a</c> leads to a.
 /// </summary>
 internal sealed class XdsScript(XdsStream stream)
 {
@@ -21,17 +21,20 @@ internal sealed class XdsScript(XdsStream stream)
 
     public List<XdsResponse> Responses { get; } = [];
 
+    public Func<string, XdsResource?>? StandIns { get; set; }
+
     public List<string> Log { get; } = [];
 
     public static XdsResource Resource(string text)
     {
         string[] parts = text[2..].Split('>');
         string name = parts[0].Split('+', '!')[0][..^1];
-        string[] members = parts[0].Split('+')[1..];
+        string[] members = parts[0].Split('!')[0].Split('+')[1..];
         XdsType type = TypeOf(text);
         return new(type, name, Encoding.UTF8.GetBytes(parts[0]), type == XdsType.Cluster && members.Length == 0 ? [name] : parts[1..])
         {
-            Members = members,
+            Members = type == XdsType.Cluster ? members : [],
+            Clusters = type == XdsType.Route ? members : [],
             Rules = parts[0] is [.., '!', var rules] ? rules : 0,
         };
     }
@@ -60,7 +63,7 @@ internal sealed class XdsScript(XdsStream stream)
 
     private XdsStep Step(string[] words) => words[0] switch
     {
-        "set" => stream.Configure([.. words[1..].Select(Resource)]),
+        "set" => stream.Configure([.. words[1..].Select(Resource)], StandIns),
         "change" => stream.Change([.. words[1..].Select(Resource)]),
         "retry" => stream.Retry(),
         _ => Request(words[0], TypeOf(words[1]), words[2..]),
@@ -76,7 +79,7 @@ internal sealed class XdsScript(XdsStream stream)
         {
             Subscribe = [.. names.Where(name => name[0] is not ('-' or '='))],
             Unsubscribe = [.. names.Where(name => name[0] == '-').Select(name => name[1..])],
-            InitialVersions = names.Where(name => name[0] == '=').Select(name => Resource("S:" + name[1..]))
+            InitialVersions = names.Where(name => name[0] == '=').Select(name => Resource($"{Letters[(int)type]}:{name[1..]}"))
                 .ToDictionary(resource => resource.Name, resource => resource.Version),
         };
         request = request with

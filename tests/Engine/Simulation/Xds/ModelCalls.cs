@@ -11,6 +11,9 @@ internal sealed class ModelCalls(ModelProxy proxy)
     /// <summary>An open connection is closed after its next call. With gradual draining it may stay for the drain time.</summary>
     public bool DrainsAtOnce { get; set; }
 
+    /// <summary>Some connections are idle, and call at any time until the drain ends: rule 20. Not those with inline routes.</summary>
+    public bool HasIdleConnections { get; set; }
+
     public void NoteRefused(string cluster) => _refused.Add(cluster);
 
     /// <summary>Makes one call on each connection, and returns the calls that fail.</summary>
@@ -27,11 +30,11 @@ internal sealed class ModelCalls(ModelProxy proxy)
         // An open HTTP connection keeps its inline routes, and follows others. A TCP session needs nothing more: rules 17 and 18.
         foreach (ModelParent old in proxy.Draining)
         {
-            if (old is not { Resource.IsHttp: true, HasConnections: true })
+            if (!old.Resource.IsHttp || !(old.HasConnections || (HasIdleConnections && old.Resource.Child.Length > 0)))
                 continue;
             if (ThroughRoute(old) is { } call)
                 lost.Add(call with { Words = $"{call.Words} on an open connection of {old.Resource.Name}" });
-            old.HasConnections = !DrainsAtOnce;
+            old.HasConnections &= !DrainsAtOnce;
         }
 
         return lost;

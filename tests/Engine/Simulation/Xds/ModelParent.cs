@@ -22,6 +22,9 @@ internal sealed class ModelParent(ModelResource resource, ModelChild[] children)
 
     public long DrainsUntilMs { get; set; }
 
+    /// <summary>Its first health check has run without its secrets, and has failed: rule 23.</summary>
+    public bool HasFailedCheck { get; set; }
+
     public bool HasConnections { get; set; }
 
     /// <summary>If it lacks endpoints, no order of responses could have prevented that.</summary>

@@ -5,7 +5,6 @@ namespace Praetor.Tests.Simulation.Xds;
 /// <summary>What Envoy does with resources: it warms, replaces and drains them. The rules are in this folder's README.</summary>
 internal sealed class ModelProxy
 {
-    private const int EndpointsTimeoutMs = 15_000;
     private const int IdleConnectionMs = 3_600_000;
 
     private bool _asksForEndpoints;
@@ -40,6 +39,7 @@ internal sealed class ModelProxy
             return false;
         if (resource.Type is XdsType.Cluster or XdsType.Listener)
             return PutParent(resource);
+        // They also reach the old version of a cluster that is still at work: rule 21.
         foreach (ModelParent cluster in UsersOfEndpoints(resource))
             (cluster.Endpoints, cluster.AwaitsHosts, cluster.IsExcused) = (resource, false, false);
         foreach (ModelChild route in Children(resource.Type).Where(child => child.Name == resource.Name))
@@ -124,8 +124,8 @@ internal sealed class ModelProxy
         if (newest?.Resource == resource)
             return true;
         List<ModelChild> children = [.. ModelResource.Split(resource.Secrets).Select(name => ChildOf(resource, XdsType.Secret, name))];
-        if (resource is { Type: XdsType.Listener, Child.Length: > 0 })
-            children.Add(ChildOf(resource, XdsType.Route, resource.Child));
+        if (resource.Type == XdsType.Listener)
+            children.AddRange(ModelResource.Split(resource.Child).Select(name => ChildOf(resource, XdsType.Route, name)));
         bool lacksCluster = resource.ValidatesCluster && Newest(XdsType.Cluster, resource.Cluster) is null;
         if (lacksCluster || children.Exists(child => child.Latest is { IsBad: true }))
             return false;
@@ -159,12 +159,17 @@ internal sealed class ModelProxy
 
     private bool IsWarm(ModelParent parent)
     {
-        // Without new endpoints a changed cluster takes the old ones: rule 5.
-        if (parent.AwaitsHosts && parent.AskedMs + EndpointsTimeoutMs <= NowMs)
-            (parent.AwaitsHosts, parent.Endpoints) = (false, Active.GetValueOrDefault((XdsType.Cluster, parent.Resource.Name))?.Endpoints);
+        // Without new endpoints a changed cluster takes the old ones of that name, or goes to work empty: rules 5 and 19.
+        if (parent is { AwaitsHosts: true, Resource.EndpointsTimeoutMs: > 0 and int timeoutMs } && parent.AskedMs + timeoutMs <= NowMs)
+        {
+            ModelResource? old = Active.GetValueOrDefault((XdsType.Cluster, parent.Resource.Name))?.Endpoints;
+            (parent.AwaitsHosts, parent.Endpoints) = (false, old?.Name == parent.Resource.Child ? old : null);
+        }
+
         // A cluster asks for its secrets only after its endpoints: rule 2.
         if (parent.AwaitsHosts)
             return false;
+        parent.HasFailedCheck |= parent.Resource.ChecksHealth && Array.Exists(parent.Children, child => child.Value is null);
         foreach (ModelChild child in parent.Children)
         {
             child.AskedMs ??= NowMs;

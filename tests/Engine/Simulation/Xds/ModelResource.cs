@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using System.Text.Json.Nodes;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Tests.Simulation.Xds;
@@ -8,7 +9,7 @@ namespace Praetor.Tests.Simulation.Xds;
 /// <param name="Type">Its type.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="Revision">Stands for all other settings. Envoy refuses a negative one.</param>
-/// <param name="Child">The endpoints of a cluster or the route of a listener, or nothing.</param>
+/// <param name="Child">The endpoints of a cluster or the routes of a listener, with commas between them.</param>
 /// <param name="Cluster">Where a listener or a route sends its traffic, or nothing.</param>
 internal sealed record ModelResource(XdsType Type, string Name, int Revision, string Child = "", string Cluster = "")
 {
@@ -28,6 +29,15 @@ internal sealed record ModelResource(XdsType Type, string Name, int Revision, st
 
     /// <summary>The fetch timeout in the source of its secrets and routes; 0 for none.</summary>
     public int TimeoutMs { get; init; }
+
+    /// <summary>The fetch timeout in the source of a cluster's endpoints; 0 for none.</summary>
+    public int EndpointsTimeoutMs { get; init; } = 15_000;
+
+    /// <summary>The whole message, if this stands for a resource of the product.</summary>
+    public JsonObject? Content { get; init; }
+
+    /// <summary>A cluster with an active health check.</summary>
+    public bool ChecksHealth { get; init; }
 
     /// <summary>The revision of a listener's intentions; 0 for none.</summary>
     public int Rules { get; init; }
@@ -49,6 +59,7 @@ internal sealed record ModelResource(XdsType Type, string Name, int Revision, st
         new(each.Type, each.Name, Encoding.UTF8.GetBytes(each.ToString()), Split(each.Child))
         {
             Members = Split(each.Members),
+            Clusters = each.Type == XdsType.Route ? Split(each.Cluster) : [],
             Rules = each.Rules,
             Wrapped = each,
         });

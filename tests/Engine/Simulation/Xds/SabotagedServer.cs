@@ -55,20 +55,20 @@ internal sealed class SabotagedServer(XdsSabotage sabotage)
         : new(resource.Type, resource.Name, resource.Bytes, sabotage == XdsSabotage.ChildrenNotResent ? [] : resource.Children)
         {
             Members = sabotage == XdsSabotage.AggregateWithMembers ? [] : resource.Members,
+            Clusters = sabotage == XdsSabotage.ClustersOfDrainsRemoved ? [] : resource.Clusters,
             Rules = sabotage == XdsSabotage.DenyBehindClusters ? 0 : resource.Rules,
             Wrapped = resource.Wrapped,
         };
 
     private void Write(XdsStep step)
     {
-        bool delaysRoutes = sabotage == XdsSabotage.ListenersBeforeKeptRoutes;
-        foreach (XdsResponse response in step.Responses.OrderBy(each => delaysRoutes && each.Type == XdsType.Route))
+        foreach (XdsResponse response in step.Responses)
         {
             bool hides = (sabotage, response.Type)
                 is (XdsSabotage.AbsenceUntold, XdsType.Endpoints) or (XdsSabotage.AbsenceOfSecretsUntold, XdsType.Secret);
             Outbox.Enqueue(hides ? response with { Removed = [] } : response);
             bool isAlone = _unanswered.Add(response.Type) || IsNotAwaited(response);
-            Assert.True(isAlone || response.Resources is [{ Rules: not 0 }], "two unanswered responses of one type");
+            Assert.True(isAlone || response.Resources is [{ Rules: not 0 }, ..], "two unanswered responses of one type");
         }
 
         foreach (XdsResponse response in step.Responses.Where(IsNotAwaited))

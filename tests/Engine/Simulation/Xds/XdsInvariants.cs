@@ -29,7 +29,8 @@ internal static class XdsInvariants
     public static void AtRest(ModelEnvoy envoy, ModelResource[] wanted, IReadOnlyList<XdsStatus> statuses)
     {
         ModelResource? Wanted(XdsType type, string name) => Array.Find(wanted, each => each.Type == type && each.Name == name);
-        bool keepsClusters = wanted.Any(each => each is { IsBad: true, Type: not XdsType.Endpoints });
+        bool keepsClusters = wanted.Any(each => each is { IsBad: true, Type: not XdsType.Endpoints })
+            || envoy.Proxy.Children(XdsType.Route).Any(route => Wanted(route.Type, route.Name) is null);
 
         // A listener from an earlier stream may wait for a route that is gone, until Envoy accepts another in its place.
         foreach (ModelResource parent in envoy.Proxy.Warming.Select(each => each.Resource))

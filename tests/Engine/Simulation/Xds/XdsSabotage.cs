@@ -50,6 +50,6 @@ public enum XdsSabotage
     /// <summary>Intentions wait for the clusters, as in release da08e1a8.</summary>
     DenyBehindClusters,
 
-    /// <summary>A listener leaves before the routes that a draining one has kept.</summary>
-    ListenersBeforeKeptRoutes,
+    /// <summary>The clusters of a draining listener's routes are removed, as in release f3b66dab.</summary>
+    ClustersOfDrainsRemoved,
 }

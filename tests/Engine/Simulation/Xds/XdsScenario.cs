@@ -62,6 +62,8 @@ internal sealed class XdsScenario
             _mesh.Mend();
             _server.Configure(_mesh.Build());
             ComeToRest();
+            EndDrains();
+            ComeToRest();
         }
         catch (Exception failure)
         {
@@ -87,7 +89,7 @@ internal sealed class XdsScenario
         EndDrains();
     }
 
-    private ModelEnvoy NewEnvoy() => new() { Calls = { DrainsAtOnce = _drainsAtOnce } };
+    private ModelEnvoy NewEnvoy() => new() { Calls = { DrainsAtOnce = _drainsAtOnce, HasIdleConnections = true } };
 
     /// <summary>What was on its way is lost. A new stream may get requests before it has a configuration.</summary>
     private void Connect()

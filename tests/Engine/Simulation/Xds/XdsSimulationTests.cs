@@ -53,7 +53,7 @@ public sealed class XdsSimulationTests
     [InlineData(XdsSabotage.InlineRoutes, "missing cluster s. on an open connection")]
     [InlineData(XdsSabotage.AggregateWithMembers, "missing cluster failover0")]
     [InlineData(XdsSabotage.DenyBehindClusters, "late deny")]
-    [InlineData(XdsSabotage.ListenersBeforeKeptRoutes, "missing cluster s. at")]
+    [InlineData(XdsSabotage.ClustersOfDrainsRemoved, "missing cluster s. on an open connection")]
     public void Every_sabotage_is_found(XdsSabotage sabotage, string violation) =>
         Assert.Contains(Enumerable.Range(1, UsualSeeds), seed =>
             Record.Exception(new XdsScenario(seed, sabotage, []).Run) is { } found && Regex.IsMatch(found.Message, violation));

@@ -1,0 +1,118 @@
+using Praetor.Api.Proxy;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State.Catalog;
+using Praetor.Tests.Grpc.Xds;
+
+namespace Praetor.Tests.Grpc.Simulation;
+
+/// <summary>What the operators of a small mesh have written, as one proxy sees it. With few choices, earlier ones often return.</summary>
+/// <param name="Kind">Of the proxy: the sidecar of web, a terminating gateway for web, or an API gateway.</param>
+/// <param name="AllowsByDefault">The default of intentions.</param>
+internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
+{
+    /// <summary>The service of each instance.</summary>
+    public static readonly Dictionary<string, string> Instances = new()
+    {
+        ["10.0.0.1"] = "db", ["10.0.0.2"] = "blue", ["10.0.0.3"] = "green", ["10.0.0.4"] = "vault", ["10.0.0.5"] = "web",
+    };
+
+    private const string Token = "'JWT':{'Providers':[{'Name':'p'}]}";
+    private const string AdminToken = "'JWT':{'Providers':[{'Name':'p','VerifyClaims':[{'Path':['role'],'Value':'admin'}]}]}";
+    private const string OtherToken = "'JWT':{'Providers':[{'Name':'q'}]}";
+    private const string Rest = "{'Action':'allow','HTTP':{'PathPrefix':'/'}}";
+    private const string NoRest = "{'Action':'deny','HTTP':{'PathPrefix':'/'}}";
+
+    private static readonly string[] s_intentions =
+    [
+        "{'Name':'a','Action':'allow'},{'Name':'b','Action':'deny'}",
+        "{'Name':'a','Action':'deny'},{'Name':'b','Action':'allow'}",
+        $"{{'Name':'a','Permissions':[{{'Action':'deny','HTTP':{{'PathPrefix':'/vault'}}}},{Rest}]}}",
+        "{'Name':'a','Permissions':[{'Action':'allow','HTTP':{'Header':[{'Name':'x','Prefix':'one'}]}}," + NoRest + "]}",
+        $"{{'Name':'a','Permissions':[{{'Action':'deny','HTTP':{{'Header':[{{'Name':'x','Exact':'two,one'}}]}}}},{Rest}]}}",
+        $"{{'Name':'a','Permissions':[{{{Token},'Action':'allow','HTTP':{{'PathPrefix':'/'}}}},{NoRest}]}}",
+        $"{{'Name':'a','Permissions':[{{{AdminToken},'Action':'deny','HTTP':{{'PathPrefix':'/vault'}}}},{Rest}]}}",
+        $"{{'Name':'a','Permissions':[{{{OtherToken},'Action':'allow','HTTP':{{'PathPrefix':'/'}}}}]}},{{'Name':'b','Action':'allow'}}",
+    ];
+
+    /// <summary>The filters of the gateway's route to vault; null for no such route.</summary>
+    private static readonly string?[] s_filters = [null, null, null, "", Token, Token, AdminToken, OtherToken];
+
+    /// <summary>Chooses the intentions of web, or what the gateway's route to vault requires.</summary>
+    public int Rules { get; init; }
+
+    /// <summary>The audience that the provider p accepts.</summary>
+    public string Audience { get; init; } = "old";
+
+    /// <summary>Where db fails over to, a prepared query leads, and the gateway's other paths lead; db itself for none.</summary>
+    public string Target { get; init; } = "db";
+
+    /// <summary>The sidecar has another upstream on the port of db, and web has lost its named port or its link to the gateway.</summary>
+    public bool IsRearranged { get; init; }
+
+    /// <summary>The host name of another service. A new one makes a cluster wait for DNS.</summary>
+    public string Host { get; init; } = "one.test";
+
+    /// <summary>Equal if the gateway asks for the same tokens.</summary>
+    public string GatewayTokens() => s_filters[Rules] is Token or AdminToken ? s_filters[Rules] + Audience : s_filters[Rules] ?? "";
+
+    public MeshSettings Edited(Random random) => random.Next(10) switch
+    {
+        < 4 => this with { Rules = random.Next(s_intentions.Length) },
+        4 => this with { Audience = Audience == "old" ? "new" : "old" },
+        < 8 when Kind != ServiceKinds.TerminatingGateway => this with { Target = random.GetItems(["db", "blue", "green"], 1)[0] },
+        8 when Kind != ServiceKinds.ApiGateway => this with { IsRearranged = !IsRearranged },
+        _ => this with { Host = Host == "one.test" ? "two.test" : "one.test" },
+    };
+
+    public ProxySetup Setup()
+    {
+        Scene scene = (Kind == ServiceKinds.ConnectProxy ? Sidecar() : Kind == ServiceKinds.ApiGateway ? Api() : Terminating())
+            .Entry("jwt-provider", "p", $"'Issuer':'p','Audiences':['{Audience}'],{SidecarScenes.LocalKeys}")
+            .Entry("jwt-provider", "q", "'Issuer':'q','JSONWebKeySet':{'Remote':{'URI':'http://keys.test/k'}}");
+        if (Kind != ServiceKinds.ApiGateway)
+            scene.Intentions(s_intentions[Rules]);
+        ProxySetup setup = (AllowsByDefault ? scene.AllowsByDefault() : scene).Setup();
+        return setup with { Plan = setup.Plan with { Clusters = [.. setup.Plan.Clusters.Select(Found)] } };
+    }
+
+    private static string AddressOf(string service) => Instances.Single(each => each.Value == service).Key;
+
+    private PlanCluster Found(PlanCluster cluster) => cluster.Query.Length == 0 ? cluster : cluster with
+    {
+        Endpoints = [new(AddressOf(Target), 8080, true, 1)],
+        Tls = cluster.Tls! with { Identities = [$"spiffe://td.consul/ns/default/dc/dc1/svc/{Target}"] },
+    };
+
+    private Scene WithServices(Scene scene) => Instances.Where(each => each.Value != "web" && (each.Value != "db" || Target == "db"))
+        .Aggregate(scene.InMesh("ext", Host), static (made, each) => made.InMesh(each.Value, each.Key));
+
+    private Scene Sidecar()
+    {
+        Scene scene = WithServices(Scene.Gateway(ServiceKinds.ConnectProxy)).Speaks("http").Proxy(proxy => proxy with
+        {
+            DestinationServiceName = "web",
+            LocalServicePort = 8080,
+            LocalServicePorts = IsRearranged ? [new("http", 8080, true)] : [new("http", 8080, true), new("admin", 9090, false)],
+            Upstreams =
+            [
+                new() { DestinationName = IsRearranged ? "vault" : "db", LocalBindPort = 1 },
+                new() { DestinationType = "prepared_query", DestinationName = "near", LocalBindPort = 2 },
+                new() { DestinationName = "ext", LocalBindPort = 3 },
+            ],
+        });
+        return Target == "db" ? scene : scene.Resolver("db", $"'Failover':{{'*':{{'Targets':[{{'Service':'{Target}'}}]}}}}");
+    }
+
+    private Scene Terminating() => Scene.Gateway(Kind).Speaks("http").Outside("web", AddressOf("web")).Outside("ext", Host)
+        .Entry(Kind, Kind, $"'Services':[{{'Name':'ext'}}{(IsRearranged ? "" : ",{'Name':'web'}")}]");
+
+    private Scene Api()
+    {
+        static string Rule(string path, string service, string filters) =>
+            $"{{'Matches':[{{'Path':{{'Match':'prefix','Value':'{path}'}}}}],'Services':[{{'Name':'{service}'}}],'Filters':{{{filters}}}}}";
+
+        string vault = s_filters[Rules] is { } filters ? "," + Rule("/vault", "vault", filters) : "";
+        const string Tls = ",'TLS':{'Certificates':[{'Kind':'file-system-certificate','Name':'f'}]}";
+        return WithServices(GatewayScenes.Api("http", Tls, $"'Rules':[{Rule("/", Target, "")},{Rule("/ext", "ext", "")}{vault}]"));
+    }
+}

@@ -1,0 +1,174 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Xds;
+using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Xds;
+using Praetor.Core.State.Catalog;
+using Praetor.Tests.Grpc.Xds;
+using Praetor.Tests.Simulation.Xds;
+
+namespace Praetor.Tests.Grpc.Simulation;
+
+/// <summary>A call.</summary>
+/// <param name="Port">Of the listener.</param>
+/// <param name="ServerName">What its TLS asks for.</param>
+/// <param name="Caller">The service in its certificate.</param>
+/// <param name="Path">Its path.</param>
+/// <param name="Lines">Of its header x, separated by line breaks. Optional.</param>
+/// <param name="Token">The issuer, audience and role of its token, separated by spaces. Optional.</param>
+internal sealed record Probe(
+    int Port, string ServerName = "", string Caller = "a", string Path = "/", string? Lines = null, string? Token = null);
+
+/// <summary>The calls that are made through a proxy, and what the filters of a chain and its routes do with each: rule 20.</summary>
+internal sealed class Probes
+{
+    private const string Web = "web.default.dc1.internal.td.consul";
+    private const string JwtFilter = "envoy.filters.http.jwt_authn";
+
+    private static readonly ConcurrentDictionary<string, Probes> s_kinds = [];
+    private static readonly string?[] s_tokens = [null, "p old guest", "p new guest", "p old admin", "q any guest"];
+
+    private readonly ConcurrentDictionary<(JsonObject Chain, JsonObject? Routes, int Probe), string?> _clusters = [];
+    private readonly ConcurrentDictionary<JsonObject, Chain?[]> _chains = [];
+    private readonly ConcurrentDictionary<MeshSettings, Verdict[]> _verdicts = [];
+
+    private Probes(string kind)
+    {
+        Probe first = kind == ServiceKinds.ApiGateway ? new(8080) : new(8443, Web);
+        Probe[] requests =
+            [.. s_tokens.SelectMany(token => new[] { first with { Token = token }, first with { Token = token, Path = "/vault" } })];
+        Probe[] mesh = [.. requests, first with { Caller = "b" }, first with { Lines = "one" }, first with { Lines = "one\ntwo" },
+            first with { Lines = "two\none" }];
+        All = kind == ServiceKinds.ApiGateway ? requests
+            : kind == ServiceKinds.TerminatingGateway ? mesh
+            : [.. mesh, new(8443, AdminPort), new(8443, AdminPort, "b"), new(1), new(2)];
+    }
+
+    public Probe[] All { get; }
+
+    private static string AdminPort => MeshPorts.SniOf(new("web", "", "dc1", ""), "admin", "td.consul");
+
+    public static Probes Of(string kind) => s_kinds.GetOrAdd(kind, static each => new(each));
+
+    /// <summary>Returns the service at which a cluster arrives, or what it lacks after an exclamation mark.</summary>
+    /// <param name="name">The cluster.</param>
+    /// <param name="find">Gives a cluster and its endpoints.</param>
+    public static string Arrival(string name, Func<string, (ModelResource? Cluster, ModelResource? Endpoints)> find)
+    {
+        (ModelResource? cluster, ModelResource? endpoints) = find(name);
+        if (cluster is null)
+            return $"!missing cluster {name}";
+        if (cluster.Members.Length > 0)
+        {
+            return ModelResource.Split(cluster.Members).Select(member => Arrival(member, find))
+                .FirstOrDefault(static each => !each.StartsWith("!no endpoints", StringComparison.Ordinal)) ?? $"!no endpoints {name}";
+        }
+
+        return Destinations.Of(cluster.Content!, endpoints?.Content);
+    }
+
+    /// <summary>The chain of a listener that each call takes; null for those to other ports, and those that no chain takes.</summary>
+    public Chain?[] ChainsOf(ModelResource listener) =>
+        _chains.GetOrAdd(listener.Content!, content => Array.ConvertAll(All, probe => ChainOf(content, probe)));
+
+    /// <summary>Returns the cluster to which a call is sent; null if it is refused.</summary>
+    public string? ClusterOf(Chain chain, ModelResource? routes, int probe) =>
+        _clusters.GetOrAdd((chain.Filter, routes?.Content, probe), static (key, all) => Decide(key.Chain, key.Routes, all[key.Probe]), All);
+
+    /// <summary>What a fresh Envoy does with each call. <c>AccessTests</c> compares that with the built-in proxy.</summary>
+    public Verdict[] Verdicts(MeshSettings settings) => _verdicts.GetOrAdd(settings, key =>
+    {
+        Served served = RealForms.Of(key, Faults.None);
+        (ModelResource?, ModelResource?) Find(string name) => served.Find(XdsType.Cluster, name) is var cluster
+            ? (cluster, served.Find(XdsType.Endpoints, cluster?.Child ?? ""))
+            : default;
+
+        return [.. All.Select((_, at) =>
+        {
+            Chain? chain = served.All(XdsType.Listener).Select(listener => ChainsOf(listener)[at]).OfType<Chain>().SingleOrDefault();
+            ModelResource? routes = served.Find(XdsType.Route, chain?.Routes ?? "");
+            string? arrival = chain is not null && ClusterOf(chain, routes, at) is { } cluster ? Arrival(cluster, Find) : null;
+            string[] read =
+                [.. (routes?.Content).All("metadataMatcher").Select(static test => $"{test["filter"]} {test["path"]![0]!["key"]}")];
+            return new Verdict(arrival is ['!', ..] ? null : arrival, chain?.Entrance,
+                read.Distinct().ToDictionary(static each => each, each => chain!.Made[each]));
+        })];
+    });
+
+    private static Chain? ChainOf(JsonObject listener, Probe probe)
+    {
+        if (listener["address"].All("portValue").Texts()[0] != $"{probe.Port}")
+            return null;
+        JsonNode? Named(string? name) => listener.All("filterChains").FirstOrDefault(chain =>
+            chain["filterChainMatch"].All("serverNames").Texts() is var names && (name is null ? names.Length == 0 : names.Contains(name)));
+
+        JsonNode? found = Named(probe.ServerName) ?? Named("*." + probe.ServerName.Split('.', 2)[^1]) ?? Named(null);
+        if (found?["filters"]?.AsArray()[^1]!["typedConfig"] is not JsonObject filter)
+            return null;
+        Dictionary<string, string> made = [];
+        foreach (JsonNode rule in filter.All("onHeaderPresent"))
+            made[$"{rule["metadataNamespace"]} {rule["key"]}"] = rule.Parent!.ToJsonString();
+        foreach (JsonNode key in filter.All("payloadInMetadata"))
+            made[$"{JwtFilter} {key}"] = key.Parent!.ToJsonString();
+        return new($"{filter["statPrefix"]} {found["filterChainMatch"]}", filter, (string?)filter["rds"]?["routeConfigName"] ?? "", made);
+    }
+
+    private static string? Decide(JsonObject manager, JsonObject? routes, Probe probe)
+    {
+        if (manager["httpFilters"] is not JsonArray filters)
+            return (string?)manager["cluster"];
+        JsonObject tokens = [];
+        foreach (JsonNode key in filters.All("payloadInMetadata"))
+        {
+            if (probe.Token?.Split(' ') is [var issuer, var audience, var role] && (string?)key.Parent!["issuer"] == issuer
+                && key.Parent["audiences"]?.AsArray().Any(each => $"{each}" == audience) != false)
+            {
+                tokens[$"{key}"] = new JsonObject { ["iss"] = issuer, ["role"] = role };
+            }
+        }
+
+        Dictionary<string, string> headers = new() { [":method"] = "GET", [":path"] = probe.Path };
+        if (probe.Lines is not null)
+            headers["x"] = probe.Lines;
+        var envoy = new RbacModel($"spiffe://td.consul/ns/default/dc/dc1/svc/{probe.Caller}", probe.Path, headers, tokens)
+        {
+            Is140 = true,
+            Filters = filters,
+        };
+        JsonNode host = (manager["routeConfig"] ?? routes)!["virtualHosts"]![0]!, route = envoy.RouteIn(host);
+        // The rules of a route replace those of the filter, and mean nothing without it.
+        JsonNode? own = (route["typedPerFilterConfig"] ?? host["typedPerFilterConfig"])?[HttpFilters.Rbac]?["rbac"];
+        JsonNode? filter = filters.FirstOrDefault(static each => Strict.NameOf(each) == HttpFilters.Rbac)?["typedConfig"];
+        if (filter is not null && (own ?? filter)["rules"] is { } rules && !envoy.Passes(rules))
+            return null;
+        return route["route"] is { } action ? (string?)action["cluster"] ?? action["weightedClusters"].All("name").Texts()[0] : null;
+    }
+
+    private static class Destinations
+    {
+        private static readonly ConcurrentDictionary<(JsonObject Cluster, JsonObject? Endpoints), string> s_known = [];
+
+        public static string Of(JsonObject cluster, JsonObject? endpoints) => s_known.GetOrAdd((cluster, endpoints), static key =>
+        {
+            if ((key.Cluster["loadAssignment"] ?? key.Endpoints).All("socketAddress").FirstOrDefault() is not { } address)
+                return $"!no endpoints {key.Cluster["name"]}";
+            string service = MeshSettings.Instances.GetValueOrDefault($"{address["address"]}", $"port {address["portValue"]}");
+            string[] demanded = key.Cluster.All("matchTypedSubjectAltNames").SelectMany(static each => each.All("exact")).Texts();
+            return demanded.Length == 0 || demanded.Any(each => each.EndsWith($"/svc/{service}", StringComparison.Ordinal)) ? service
+                : $"!wrong identity {service} in {key.Cluster["name"]}";
+        });
+    }
+}
+
+/// <summary>A filter chain.</summary>
+/// <param name="Entrance">Equal for the versions of one chain.</param>
+/// <param name="Filter">The settings of its last filter.</param>
+/// <param name="Routes">The name of its discovered routes; empty for none.</param>
+/// <param name="Made">The keys that its filters leave in the metadata, each with the settings that make its value.</param>
+internal sealed record Chain(string Entrance, JsonObject Filter, string Routes, Dictionary<string, string> Made);
+
+/// <summary>What one configuration says about one call.</summary>
+/// <param name="Service">Where it arrives; null if it does not.</param>
+/// <param name="Entrance">That of the chain which takes it. Optional.</param>
+/// <param name="Needs">The part of <see cref="Chain.Made"/> that the rules read.</param>
+internal sealed record Verdict(string? Service, string? Entrance, Dictionary<string, string> Needs);

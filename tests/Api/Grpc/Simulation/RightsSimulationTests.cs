@@ -1,0 +1,49 @@
+using System.Text.RegularExpressions;
+using Praetor.Tests.Simulation;
+
+namespace Praetor.Tests.Grpc.Simulation;
+
+/// <summary>Who may call, and where calls arrive, while a mesh changes. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
+public sealed class RightsSimulationTests
+{
+    private const int UsualSeeds = 60;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_denied_call_never_passes_an_allowed_one_arrives_and_a_deny_holds_on_every_connection(bool startsOld)
+    {
+        Dictionary<string, int> counts = [];
+        int seeds = ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
+
+        foreach (int seed in Enumerable.Range(ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), seeds))
+            new RightsScenario(seed, Faults.None, counts) { StartsOld = startsOld }.Run();
+
+        TestContext.Current.TestOutputHelper?.WriteLine(string.Join(", ", counts));
+        string[] cases =
+        [
+            "reconnect while warming", "silent break", "quiet while DNS is silent", "open connection that must follow",
+            "open connection that may keep its rules",
+        ];
+        if (seeds >= UsualSeeds)
+            Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds / 10, $"too few cases of {each}"));
+    }
+
+    /// <summary>The first seed selects the kind of proxy: 0 a sidecar, 1 a terminating gateway, 2 an API gateway.</summary>
+    [Theory]
+    [InlineData(Faults.RulesNotInRoutes, 0, "late deny on an open connection")]
+    [InlineData(Faults.RulesNotInRoutes, 1, "late deny on an open connection")]
+    [InlineData(Faults.RulesNotInRoutes, 2, "(denied call passes|wrong service) on an open connection.*gives vault")]
+    [InlineData(Faults.EndpointsTimeOut, 0, "lost call.*no endpoints")]
+    [InlineData(Faults.EndpointsWithoutTarget, 0, "lost call.*wrong identity .* in failover-target")]
+    [InlineData(Faults.EndpointsWithoutTarget, 0, "lost call.*wrong identity .* in near")]
+    [InlineData(Faults.ConstantName, 0, "denied call passes.*Lines = two")]
+    [InlineData(Faults.NoStandIns, 0, "late deny on an open connection")]
+    [InlineData(Faults.RoutesBehindClusters, 2, "late deny on a new connection")]
+    [InlineData(Faults.ListenersFirst, 0, "denied call passes on a new connection")]
+    [InlineData(Faults.NoKeepAlive, 0, "late deny")]
+    [InlineData(Faults.WatchedFolder, 2, "abort")]
+    public void Every_fault_is_found(Faults fault, int first, string violation) =>
+        Assert.Contains(Enumerable.Range(0, 300).Select(round => first + (3 * round)), seed =>
+            Record.Exception(new RightsScenario(seed, fault, []).Run) is { } found && Regex.IsMatch(found.Message, violation));
+}
