@@ -31,7 +31,7 @@ internal sealed class AdsClient : IDisposable
     }
 
     /// <summary>The node of the first request, which always precedes the feed.</summary>
-    public XdsNode Node => _wire.Stream.Node!;
+    public XdsNode Node => _wire.Node!;
 
     /// <summary>The node that the client names in its metadata; empty for none.</summary>
     public string NodeName => _wire.NodeName;
@@ -120,6 +120,13 @@ internal sealed class AdsClient : IDisposable
     {
         lock (_gate)
             return _wire.Stream.EndpointsOf(cluster);
+    }
+
+    /// <inheritdoc cref="XdsStream.Held"/>
+    public string? Held(XdsType type, string name)
+    {
+        lock (_gate)
+            return _wire.Stream.Held(type, name);
     }
 
     /// <inheritdoc cref="XdsStream.Status"/>

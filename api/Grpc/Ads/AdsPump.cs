@@ -136,6 +136,9 @@ internal sealed class AdsPump(
         // In the state-of-the-world method, clients normally repeat old nonces.
         bool hasWrongNonce = request is DeltaRequest { Nonce.Length: > 0 } && type is { } known
             && !wire.Stream.Awaits(known, request.Nonce);
+        if (request.Node is { IsTooOld: true })
+            _feed = makeFeed(client);
+        _feed?.Expect(request);
         if (client.Receive(request) is { } refusal)
             log.Refused(client.Node.Id, request.TypeUrl, refusal);
         if (type is null)

@@ -14,6 +14,9 @@ internal abstract class AdsWire
 
     public abstract XdsStream Stream { get; }
 
+    /// <summary>The node of the first request, even if the stream refuses it.</summary>
+    public XdsNode? Node { get; private set; }
+
     /// <summary>The <c>node_name</c> in the metadata of the first request; empty for none.</summary>
     public string NodeName { get; private set; } = "";
 
@@ -47,7 +50,7 @@ internal abstract class AdsWire
         Version? version = node.UserAgentBuildVersion?.Version is { } numbers
             ? new Version(Part(numbers.MajorNumber), Part(numbers.MinorNumber), Part(numbers.Patch))
             : null;
-        return new XdsNode(node.Id, node.UserAgentName, version) { UserAgentVersion = node.UserAgentVersion };
+        return Node = new XdsNode(node.Id, node.UserAgentName, version) { UserAgentVersion = node.UserAgentVersion };
 
         string Metadata(string key) => node.Metadata?.Fields.LastOrDefault(field => field.Key == key)?.Value?.StringValue ?? "";
 

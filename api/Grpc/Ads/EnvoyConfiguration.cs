@@ -23,7 +23,7 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
     /// <exception cref="PatchException">An override or a required extension has failed.</exception>
     /// <exception cref="FormatException">A resource does not fit the schema.</exception>
     /// <exception cref="ArgumentException">A resource has no name.</exception>
-    public static EnvoyConfiguration Of(ProxySetup setup, string envoyVersion, AdsResources shared)
+    public static EnvoyConfiguration Of(ProxySetup setup, string envoyVersion, AdsResources shared, OverrideNaming? naming = null)
     {
         (ProxyPlan plan, PlanEnvoy envoy) = (setup.Plan, setup.Plan.Envoy!);
         bool isPatched = envoy.Extensions.Count > 0 || envoy.Called.Any(static called => called.Extensions.Count > 0)
@@ -38,7 +38,8 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
 
         EnvoyResources all = ProxyResources.Of(
             setup with { Plan = plan with { Clusters = [.. plan.Clusters.Select(WithoutEndpoints)] } }, envoyVersion);
-        Roles roles = EnvoyPatches.Apply(all, envoy, new PatchedProxy(plan.Kind, plan.Service, envoyVersion, ProductVersion.ConsulLevel));
+        var proxy = new PatchedProxy(plan.Kind, plan.Service, envoyVersion, ProductVersion.ConsulLevel, naming);
+        Roles roles = EnvoyPatches.Apply(all, envoy, proxy);
         var guarded = new GuardedRoutes(plan.Kind, shared);
         guarded.AddTo(all, roles);
         ChangingClusters.Prepare(all, plan);

@@ -25,6 +25,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private readonly EnvoyAdmission _admission = new(client, parts);
     private readonly Action _wake = client.Wake;
     private readonly BuildSchedule _schedule = new(parts.Pacing);
+    private readonly OverrideTrial _trial = new(client);
     private EnvoyInputs? _inputs;
 
     /// <summary>Of the last configuration, only the certificates and the far clusters: what must outlast a failure.</summary>
@@ -49,8 +50,17 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private volatile bool _haveOthersChanged;
     private volatile bool _isAskedToKeep;
 
+    public void Expect(XdsRequest request)
+    {
+        if (request.Node is { IsTooOld: true })
+            _admission.AdmitForReport();
+        else if (request is DeltaRequest { InitialVersions.Count: > 0 } first)
+            _trial.Review(first);
+    }
+
     public bool Receive(XdsRequest request)
     {
+        _trial.Review();
         _admission.HasReconnected |= request is DeltaRequest { InitialVersions.Count: > 0 };
         return false;
     }
@@ -267,8 +277,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         EnvoyConfiguration built;
         try
         {
-            built = EnvoyConfiguration.Of(setup, _admission.Envoy!.Version, parts.Resources);
-            client.Configure(built.Resources, built.StandIns);
+            built = _trial.Configure(naming => EnvoyConfiguration.Of(setup, _admission.Envoy!.Version, parts.Resources, naming));
         }
         catch (Exception wrong) when (wrong is PatchException or FormatException or ArgumentException)
         {

@@ -7,6 +7,11 @@ namespace Praetor.Api.Grpc.Ads;
 /// </summary>
 internal interface IAdsFeed : IAsyncDisposable
 {
+    /// <summary>Called before the stream processes a request. For the first one only if it is of an Envoy that is too old.</summary>
+    void Expect(XdsRequest request)
+    {
+    }
+
     /// <summary>Called after the stream has processed a request. True if <see cref="UpdateAsync"/> must run before sending.</summary>
     bool Receive(XdsRequest request);
 

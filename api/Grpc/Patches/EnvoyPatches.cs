@@ -1,5 +1,7 @@
 using Praetor.Api.Grpc.Xds;
+using Praetor.Api.Grpc.Xds.Accepted;
 using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Patches;
 
@@ -10,9 +12,10 @@ internal static class EnvoyPatches
     /// <exception cref="PatchException">An override or a required extension has failed. The resources must not be sent.</exception>
     public static Roles Apply(EnvoyResources resources, PlanEnvoy envoy, PatchedProxy proxy)
     {
-        Roles roles = Overrides.Apply(resources, envoy, proxy.Kind);
+        Roles roles = Overrides.Apply(resources, envoy, proxy);
         ExtensionRunner.Apply(resources, envoy, proxy, roles);
         UpgradeTwins.AddTo(resources);
+        Overrides.AskForSecretsEarly(resources, EnvoyRelease.Of(proxy.EnvoyVersion));
         return roles;
     }
 }
@@ -22,7 +25,11 @@ internal static class EnvoyPatches
 /// <param name="Service">The destination of a sidecar, or the name of a gateway.</param>
 /// <param name="EnvoyVersion">Such as 1.35.2; empty if the proxy has not told it.</param>
 /// <param name="ConsulVersion">The version of Consul that this agent stands for.</param>
-internal sealed record PatchedProxy(string Kind, string Service, string EnvoyVersion, string ConsulVersion);
+/// <param name="Naming">Null if overrides have their own names.</param>
+internal sealed record PatchedProxy(string Kind, string Service, string EnvoyVersion, string ConsulVersion, OverrideNaming? Naming = null);
+
+/// <summary>Returns the name under which an override is sent, given the generated name and its own.</summary>
+internal delegate string OverrideNaming(XdsType type, string generated, string own);
 
 /// <summary>A proxy cannot get resources. The message quotes no secret.</summary>
 /// <param name="message">What has failed, and why.</param>

@@ -4,6 +4,7 @@ using Praetor.Api.Grpc.Xds.Accepted;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Grpc.Patches;
@@ -25,16 +26,18 @@ internal sealed class Overrides
     }
 
     /// <exception cref="PatchException">An override of a listener or cluster is broken.</exception>
-    public static Roles Apply(EnvoyResources resources, PlanEnvoy envoy, string kind)
+    public static Roles Apply(EnvoyResources resources, PlanEnvoy envoy, PatchedProxy proxy)
     {
         var overrides = new Overrides(resources, envoy);
         OverrideConfig config = Try("the settings of the proxy", () => new OverrideConfig(envoy.ConfigJson));
         overrides.Trace(config);
-        if (kind == ServiceKinds.ConnectProxy)
+        if (proxy.Kind == ServiceKinds.ConnectProxy)
         {
             overrides.ReadInbound(config);
             foreach (PlanUpstream upstream in envoy.Upstreams)
                 overrides.ReadUpstream(upstream);
+            Rename(overrides._listeners, XdsType.Listener, proxy.Naming);
+            Rename(overrides._clusters, XdsType.Cluster, proxy.Naming);
             overrides.PutInPlace();
         }
 
@@ -61,6 +64,20 @@ internal sealed class Overrides
                 foreach (JsonObject check in cluster.Items("healthChecks").Where(static each => each["interval"] is not null))
                     check["noTrafficInterval"] ??= check["interval"]!.DeepClone();
             }
+        }
+    }
+
+    private static void Rename(Dictionary<string, (JsonObject Resource, string Source)> overrides, XdsType type, OverrideNaming? naming)
+    {
+        // The local cluster replaces several.
+        var seen = new HashSet<JsonObject>();
+        foreach ((string generated, (JsonObject resource, _)) in overrides)
+        {
+            string own = resource.Text("name"), name = naming is not null && seen.Add(resource) ? naming(type, generated, own) : own;
+            resource["name"] = name;
+            // Envoy refuses to change this in a listener that it has.
+            if (name != own && name == generated)
+                resource.Remove("enableReusePort");
         }
     }
 

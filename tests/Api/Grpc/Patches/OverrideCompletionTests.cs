@@ -66,6 +66,29 @@ public sealed class OverrideCompletionTests
         Assert.Equal(new TestProxy().Text, proxy.Text);
     }
 
+    [Theory]
+    [InlineData(Checks, true)]
+    [InlineData("'connect_timeout':'1s'", false)]
+    public void A_cluster_with_health_checks_has_its_secrets_asked_for_before_its_endpoints(string member, bool asks)
+    {
+        TestProxy proxy = WithSecrets().WithUpstream(Db, ClusterKey, $"{{'name':'own','type':'EDS',{member}}}").Patch();
+
+        string socket = Quoted(proxy.Cluster("own")["transportSocket"]);
+        AssertJson(asks ? $"{{'name':'early-secrets','type':'STATIC','transportSocket':{socket}}}" : "null",
+            proxy.Resources.Clusters.Find(static each => (string?)each["name"] == "early-secrets"));
+    }
+
+    [Theory]
+    [InlineData("1.36.4", "2s")]
+    [InlineData("1.40.2", null)]
+    public void A_check_that_may_run_before_the_secrets_is_repeated_in_its_usual_time(string version, string? interval)
+    {
+        TestProxy proxy = WithSecrets().WithUpstream(Db, ClusterKey, $"{{'name':'own','type':'STATIC',{Checks}}}");
+        proxy.Proxy = proxy.Proxy with { EnvoyVersion = version };
+
+        Assert.Equal(interval, (string?)proxy.Patch().Cluster("own")["healthChecks"]![0]!["noTrafficInterval"]);
+    }
+
     private static TestProxy WithSecrets()
     {
         var proxy = new TestProxy();

@@ -32,6 +32,21 @@ public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
         await MeshSteps.UntilTextAsync(async () => (await ExplainAsync(web, db)).Output, $"{web.Service} does not reach");
     }
 
+    [Theory]
+    [InlineData(Place.Client)]
+    [InlineData(Place.Catalog)]
+    public async Task An_Envoy_that_is_too_old_is_a_finding_until_its_proxy_is_deregistered(Place place)
+    {
+        (MeshedProxy web, MeshedProxy db) = await PairAsync(place);
+
+        await ConnectOldAsync(db, db.Token);
+
+        await UntilNamedAsync(db, "is not connected, so it learns of no change: its version 1.28.2 is too old");
+        await AssertOldIntentionsAsync(web, db);
+        await db.DeregisterAsync();
+        await UntilUnnamedAsync(db);
+    }
+
     [Fact]
     public async Task An_Envoy_that_has_lost_its_stream_is_a_finding_until_it_has_another()
     {
@@ -70,6 +85,23 @@ public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
         await envoy.EndAsync();
 
         await UntilNamedAsync(db, "is not connected, so it learns of no change: its token is refused");
+    }
+
+    [Fact]
+    public async Task A_caller_without_the_right_to_a_proxy_makes_no_finding()
+    {
+        (MeshedProxy web, MeshedProxy db) = await PairAsync(Place.Client);
+        foreach (string token in (string[])["", web.Token])
+        {
+            await ConnectOldAsync(db, token);
+            await using ScriptedEnvoy refused = db.Connect(token);
+            await refused.EndAsync();
+        }
+
+        await ConnectOldAsync(web, web.Token);
+
+        await UntilNamedAsync(web, "is not connected");
+        Assert.DoesNotContain(db.Id, (await mesh.Client.RunAsync("doctor")).Output, StringComparison.Ordinal);
     }
 
     [Fact]

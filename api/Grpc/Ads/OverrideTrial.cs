@@ -1,0 +1,70 @@
+using Praetor.Api.Grpc.Patches;
+using Praetor.Core.Mesh.Xds;
+
+namespace Praetor.Api.Grpc.Ads;
+
+/// <summary>
+/// Sends an override with a new name first under the name of what it replaces, and renames it once Envoy has accepted that. Only Envoy
+/// finds some faults, and by then it would have removed the listener or left the cluster that worked. For one caller at a time.
+/// </summary>
+internal sealed class OverrideTrial(AdsClient client)
+{
+    private List<Names> _all = [];
+    private State? _state;
+
+    /// <summary>Builds the configuration, and gives it to the stream.</summary>
+    public EnvoyConfiguration Configure(Func<OverrideNaming, EnvoyConfiguration> build)
+    {
+        List<Names> all = [];
+        EnvoyConfiguration built = build((type, generated, own) =>
+        {
+            Names? last = _all.Find(each => each.Type == type && each.Generated == generated);
+            string? before = Array.Find([last?.Own, last?.Before], name => name is not null && client.Held(type, name) is not null);
+            all.Add(new(type, generated, own, before ?? generated));
+            return own;
+        });
+        List<Names> tried = all.FindAll(each => each.Own != each.Before && client.Held(each.Type, each.Own) is null);
+        string TrialName(XdsType type, string generated, string own) =>
+            tried.Find(each => each.Type == type && each.Generated == generated)?.Before ?? own;
+        // An override may have taken the name that another one would be tried under.
+        tried.RemoveAll(each => all.Exists(other => other.Type == each.Type && other.Own == each.Before));
+        (_all, _state) = (all, tried.Count == 0 ? null : new(tried, built, build(TrialName)));
+        if (!Review())
+            client.Configure(built.Resources, built.StandIns);
+        // Endpoints that were sent alone would be missing in both lists.
+        return built with { IsPatched = built.IsPatched || _state is not null };
+    }
+
+    /// <summary>Begins or ends a trial if it is time. Returns true if it has.</summary>
+    /// <param name="next">A request that the stream is about to take. It may tell what Envoy has from an earlier stream.</param>
+    public bool Review(DeltaRequest? next = null)
+    {
+        if (_state is not { } state)
+            return false;
+        string? Held(XdsType type, string name) =>
+            (next?.TypeUrl == type.Url() ? next.InitialVersions.GetValueOrDefault(name) : null) ?? client.Held(type, name);
+        bool IsUnproven(Names names) => Held(names.Type, names.Own) is null && Held(names.Type, names.Before) is { } version
+            && !state.Trial.Resources.Any(each => each.Type == names.Type && each.Name == names.Before && each.Version == version);
+        state.IsRefused |= state.IsProven && client.Status().Any(status =>
+            state.Tried.Exists(each => each.Type == status.Type && status.Absent.Contains(each.Own)));
+        bool tries = state.IsRefused || (!state.IsProven && state.Tried.Exists(IsUnproven));
+        if (tries == state.IsTrying)
+            return false;
+        (state.IsTrying, state.IsProven) = (tries, !tries);
+        EnvoyConfiguration chosen = tries ? state.Trial : state.Final;
+        client.Configure(chosen.Resources, chosen.StandIns);
+        return true;
+    }
+
+    private sealed record Names(XdsType Type, string Generated, string Own, string Before);
+
+    private sealed record State(List<Names> Tried, EnvoyConfiguration Final, EnvoyConfiguration Trial)
+    {
+        public bool IsTrying { get; set; }
+
+        public bool IsProven { get; set; }
+
+        /// <summary>Envoy has taken the trial but not the renaming, so the old name stays.</summary>
+        public bool IsRefused { get; set; }
+    }
+}
