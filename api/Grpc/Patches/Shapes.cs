@@ -33,14 +33,20 @@ internal static class Shapes
     /// <summary>An object and all objects below it.</summary>
     public static IEnumerable<JsonObject> Objects(JsonNode? node)
     {
-        if (node is JsonArray list)
-            return list.SelectMany(Objects);
-        if (node is not JsonObject message)
-            return [];
-        var found = new List<JsonObject> { message };
-        foreach ((_, JsonNode? member) in message)
-            found.AddRange(Objects(member));
+        List<JsonObject> found = [];
+        Collect(node);
         return found;
+
+        void Collect(JsonNode? part)
+        {
+            for (int i = 0; part is JsonArray list && i < list.Count; i++)
+                Collect(list[i]);
+            if (part is not JsonObject message)
+                return;
+            found.Add(message);
+            for (int i = 0; i < message.Count; i++)
+                Collect(message.GetAt(i).Value);
+        }
     }
 
     /// <summary>All filter chains of a listener, the default one too.</summary>

@@ -1,5 +1,9 @@
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Praetor.Core.Mesh.Xds;
+using Praetor.Tests.Grpc.Xds;
 using Praetor.Tests.Simulation;
+using Praetor.Tests.Simulation.Xds;
 
 namespace Praetor.Tests.Grpc.Simulation;
 
@@ -27,6 +31,27 @@ public sealed class RightsSimulationTests
         ];
         if (seeds >= UsualSeeds)
             Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds / 10, $"too few cases of {each}"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void At_a_cold_start_the_first_health_check_has_its_secrets_only_if_another_cluster_asks_for_them(bool asksEarly)
+    {
+        string own = Scene.Json("{'name':'own','type':'EDS','edsClusterConfig':{'edsConfig':{'ads':{}}},'healthChecks':["
+            + "{'timeout':'1s','interval':'1s','unhealthyThreshold':1,'healthyThreshold':1,'tcpHealthCheck':{}}]}");
+        string config = new JsonObject { ["envoy_cluster_json"] = own }.ToJsonString();
+        Served served =
+            RealForms.Of(SidecarScenes.Calling([new() { DestinationName = "db", LocalBindPort = 1, ConfigJson = config }]).Setup());
+        (DeltaStream stream, ModelEnvoy envoy) = (new(), new());
+        Array.ForEach(served.Resources, static each => RealForms.Read(each));
+
+        stream.Configure([.. served.Resources.Where(each => asksEarly || each.Name != "early-secrets")]);
+        envoy.Connect();
+        while (envoy.Outbox.TryDequeue(out DeltaRequest? request))
+            stream.Receive(request).Responses.ToList().ForEach(envoy.Receive);
+
+        Assert.Equal(!asksEarly, envoy.Proxy.Active[(XdsType.Cluster, "own")].HasFailedCheck);
     }
 
     /// <summary>The first seed selects the kind of proxy: 0 a sidecar, 1 a terminating gateway, 2 an API gateway.</summary>
