@@ -18,10 +18,11 @@ public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
         (MeshedProxy web, MeshedProxy db) = await PairAsync(place);
         await IntendAsync(web, db, "allow");
         await using ScriptedEnvoy envoy = await db.StartAsync();
+        await envoy.UntilAsync(() => envoy.Text(XdsType.Listener).Contains(web.Service, StringComparison.Ordinal));
         envoy.Refuse = static response => response.TypeUrl == XdsType.Listener.Url() ? "bad script" : null;
 
         await IntendAsync(web, db, "deny");
-        await envoy.UntilAsync(() => envoy.Requests.Count(static each => each.ErrorDetail is not null) >= 2);
+        await envoy.UntilAsync(() => envoy.Requests.Exists(static each => each.ErrorDetail is not null));
 
         await UntilNamedAsync(db, "has refused a part of its configuration");
         await AssertOldIntentionsAsync(web, db);
