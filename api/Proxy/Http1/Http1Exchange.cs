@@ -101,7 +101,7 @@ internal sealed class Http1Exchange(Connection connection) : Exchange(connection
     /// of its own has no reason to ask for the server name of a cluster.
     /// </summary>
     private bool IsOfEnvoy() => _link.AgreedProtocol == SslApplicationProtocol.Http11
-        && Connection.ServerName?.Split('.') is [_, .., "internal" or "external", _, "consul"]
+        && Connection.ServerName?.Split('.') is [_, .., "internal" or "external" or "query", _, "consul"]
         && Request.Headers.Find("x-envoy-expected-rq-timeout-ms") is not null;
 
     /// <summary>The end of the connection is the end of such a body, so only a reset can show that it broke off.</summary>

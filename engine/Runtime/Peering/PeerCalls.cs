@@ -18,8 +18,10 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
 
     // A local gateway learns the way to a new peer with all that is exported to it, which can take an Envoy many seconds (datacenters 6.7).
     private static readonly TimeSpan s_onlyGateways = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_gatewayPatience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_betweenRounds = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Well below <c>rpc_client_timeout</c>. A stream needs no such patience, since it is opened again and again.</summary>
+    private static readonly TimeSpan s_exchangePatience = TimeSpan.FromSeconds(40);
 
     /// <summary>Trades the secret of a token for that of streams.</summary>
     /// <exception cref="PeeringException">No server did that.</exception>
@@ -79,7 +81,8 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
         for (long began = time.GetTimestamp(); ; await Task.Delay(s_betweenRounds, time, cancellation).ConfigureAwait(false))
         {
             string[] gateways = [.. PeerAddresses.OfLocalGateways(state())];
-            bool isLast = gateways.Length == 0 || time.GetElapsedTime(began) >= s_gatewayPatience;
+            bool isLast = gateways.Length == 0
+                || time.GetElapsedTime(began) >= (kind == PeeringMessage.Exchange ? s_exchangePatience : s_onlyGateways);
             foreach (string gateway in gateways)
             {
                 Greeted answer = await GreetAsync(gateway, peering, kind, secret, cancellation).ConfigureAwait(false);

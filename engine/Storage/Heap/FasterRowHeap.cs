@@ -41,7 +41,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     private int _sinceStep;
 
     /// <summary>Total size of all rows.</summary>
-    public long LiveBytes { get; private set; }
+    internal long LiveBytes { get; private set; }
 
     /// <inheritdoc/>
     public long MemoryBytes => _plainBytes + (_log?.Store.Log.MemorySizeBytes ?? 0);

@@ -15,6 +15,7 @@ public sealed class DrainTests : ProxyTest
     [Theory]
     [InlineData("praetor-proxy-http/1.1", "", "")]
     [InlineData("http/1.1", ClusterName, OfEnvoy)]
+    [InlineData("http/1.1", "near.default.dc1.query.1f.consul", OfEnvoy)]
     public async Task A_rested_connection_of_a_proxy_is_warned_and_serves_a_request_that_crosses_the_warning(
         string protocol, string serverName, string header)
     {

@@ -34,7 +34,7 @@ public sealed class PeerCallsTests
 
     [Theory]
     [InlineData(3)]
-    [InlineData(45)]
+    [InlineData(35)]
     public async Task In_a_closed_network_the_secret_is_exchanged_as_soon_as_the_gateway_knows_the_way(int seconds)
     {
         PeerCalls calls = Calls(address => address == Gateway && Seconds >= seconds ? PeeringMessage.Accepted : null);
