@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Praetor.Api.Client;
-using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
@@ -87,8 +86,7 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
                 Protocol = check.Protocol,
                 ConnectTimeoutNs = app.ConnectTimeoutNs,
                 SecondAddress = app.SecondAddress,
-                Endpoints = [.. app.Endpoints.Select(endpoint =>
-                    endpoint with { Address = endpoint.Port > 0 ? endpoint.Address : Hosts.Loopback4, Port = check.LocalPathPort })],
+                Endpoints = [.. app.Endpoints.Select(endpoint => endpoint.Port > 0 ? endpoint with { Port = check.LocalPathPort } : endpoint)],
             };
             // The cluster of the service must speak the protocol of the check.
             bool isAtApp = app.Endpoints is [{ } only] && only.Port == check.LocalPathPort

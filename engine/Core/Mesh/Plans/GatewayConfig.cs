@@ -70,14 +70,15 @@ internal sealed partial class GatewayConfig : IDocument
         }
 
         var all = new SortedList<string, ServiceAddress>(StringComparer.Ordinal);
-        if (!HasNoDefault)
-            all["default"] = new ServiceAddress(builder.OwnAddress, gateway.Port);
         // The virtual addresses of linked services belong to no machine.
         foreach (string name in (BindsTagged ? gateway.TaggedAddresses?.Keys : null)
             ?.Where(static name => !name.StartsWith("consul-virtual", StringComparison.Ordinal)) ?? [])
             all[name] = gateway.TaggedAddresses![name];
         foreach (string name in Binds?.Keys.Where(name => Binds[name] is { Port: > 0 and <= ushort.MaxValue }) ?? [])
             all[name] = new ServiceAddress(Binds![name].Address, (int)Binds[name].Port);
+        // A host name stands for all addresses, unless some were chosen.
+        if (!HasNoDefault && (all.Count == 0 || builder.OwnAddress == gateway.Address))
+            all.TryAdd("default", new ServiceAddress(builder.OwnAddress, gateway.Port));
         var taken = new HashSet<ServiceAddress>();
         foreach ((string name, ServiceAddress given) in all)
         {

@@ -74,7 +74,7 @@ public static class ProxyPlanner
             case ServiceKinds.TerminatingGateway:
                 // A short time in proxy-defaults is meant for the way from a sidecar to its own service.
                 long idleNs = ProxyConfig.TimeoutNs(config.LocalIdleTimeoutMs);
-                idleNs = hasOwnIdle || idleNs is < 0 or > RouteTimeout.DefaultIdleNs ? idleNs : 0;
+                idleNs = hasOwnIdle || (!hasIdle && idleNs is < 0 or > RouteTimeout.DefaultIdleNs) ? idleNs : 0;
                 new TerminatingPlanner(builder, proxy, GatewayConfig.Of(central.Config), idleNs).AddParts();
                 break;
             case ServiceKinds.MeshGateway:

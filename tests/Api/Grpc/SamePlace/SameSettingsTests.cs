@@ -90,6 +90,7 @@ public sealed class SameSettingsTests
     [InlineData("{}", ",'local_idle_timeout_ms':3600000", "3600s")]
     [InlineData("{}", ",'local_idle_timeout_ms':0", "0s")]
     [InlineData("{}", ",'local_idle_timeout_ms':3000", null)]
+    [InlineData("{'idle_timeout_ms':0}", ",'local_idle_timeout_ms':600000", "0s")]
     public void A_terminating_gateway_takes_its_own_idle_time_or_a_longer_one_of_all_proxies(string own, string ofAll, string? limit) =>
         Assert.Equal(limit, (string?)Terminating(own).Entry("proxy-defaults", "global", $"'Config':{{'protocol':'http'{ofAll}}}")
             .Resources().Routes.All("route").Single()["idleTimeout"]);
@@ -117,7 +118,7 @@ public sealed class SameSettingsTests
     }
 
     [Fact]
-    public void Beside_a_socket_an_exposed_path_or_check_goes_to_the_port_that_it_names()
+    public void Beside_a_socket_an_exposed_path_goes_to_its_port_and_a_check_to_the_socket()
     {
         ProxyPlan plan = Scene.Sidecar()
             .Proxy(static proxy => proxy with
@@ -128,9 +129,9 @@ public sealed class SameSettingsTests
             })
             .Completed(new NodeFacts("192.0.2.1", [], [new(21501, "/up", 8082, "http", true)]).Expose).Setup().Plan;
         Assert.Equal(
-            ("/run/web.sock:0*1", "127.0.0.1:8081*1", "127.0.0.1:8082*1"),
+            ("/run/web.sock:0*1", "127.0.0.1:8081*1", "/run/web.sock:0*1"),
             (MeshState.Endpoints(plan, "local_app"), MeshState.Endpoints(plan, "exposed_cluster_8081"),
-                MeshState.Endpoints(plan, "exposed_cluster_check_21501")));
+                MeshState.Endpoints(plan, plan.Listeners[^1].Entrances[0].Hosts![0].Routes[0].Shares[0].Cluster)));
     }
 
     [Theory]
@@ -142,6 +143,14 @@ public sealed class SameSettingsTests
         [Scene.Sidecar().Proxy(static proxy => proxy with { Upstreams = null }), Scene.Gateway(ServiceKinds.MeshGateway)],
         scene => Assert.Equal(bound, (string?)scene.Registered(proxy => proxy with { Address = address }).Resources().Listeners
             .Single()["address"]!["socketAddress"]!["address"]));
+
+    [Fact]
+    public void A_gateway_with_a_host_name_and_an_address_to_bind_opens_only_that()
+    {
+        Scene scene = Scene.Gateway(ServiceKinds.MeshGateway, "{'envoy_gateway_bind_addresses':{'lan':{'Address':'10.0.0.1','Port':84}}}")
+            .Registered(static proxy => proxy with { Address = "gate.example" });
+        Assert.Equal("10.0.0.1", Assert.Single(scene.Setup().Plan.Listeners).Address);
+    }
 
     [Fact]
     public void A_host_name_as_the_address_to_bind_opens_no_other_address() => Assert.DoesNotContain(
