@@ -51,8 +51,8 @@ internal static class OverrideCompletion
         int router = Array.FindIndex(all, static filter => ConfigOf(filter, Router) is not null);
         // A filter that is not known here may end the list, as the router does.
         string last = (all.LastOrDefault()?["typedConfig"] as JsonObject).Text("@type");
-        if (router < 0 && (all.Length == 0 || EnvoySchema.FindByUrl(last) is not null
-            || Array.Exists(s_plain, each => last == Prefix + each)))
+        if (router < 0 && (all.Length == 0 || Array.Exists(s_plain, each => last == Prefix + each)
+            || (last.StartsWith(Prefix + "filters.http.", StringComparison.Ordinal) && EnvoySchema.FindByUrl(last) is not null)))
         {
             filters.Add((JsonNode)Named("envoy.filters.http.router", Router, []));
         }

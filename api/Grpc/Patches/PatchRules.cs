@@ -27,7 +27,9 @@ internal static class PatchRules
             foreach (OverrideKey key in OverrideKey.All)
             {
                 prefix = key.ErrorPrefix;
-                if (config.Read(key) is { } message && OverrideCompletion.Complete(key.Type, message) is { } fault)
+                // Only listeners of HTTP get the tracing, so a proxy without any may have run with a wrong one.
+                if (config.Read(key) is { } message && key != OverrideKey.Tracing
+                    && OverrideCompletion.Complete(key.Type, message) is { } fault)
                     throw new FormatException(fault);
             }
 

@@ -71,8 +71,11 @@ internal sealed class HttpFilters(Translation work, PlanEntrance entrance, Entra
             ("serverHeaderTransformation", HidesServer ? "PASS_THROUGH" : null),
             ("stripTrailingHostDot", Flag(_ofRoutes.Length > 0)),
             ("accessLog", AccessLoggers.OfFilter(work, work.Formats)));
-        // Otherwise Envoy takes the client's address from X-Forwarded-For, before a route drops that header.
-        if (entrance.TrustedProxies is not null)
+        // Otherwise Envoy takes the client's address from X-Forwarded-For, before a route drops that header. But it then also
+        // replaces X-Forwarded-Proto, for which a route may ask a trusted proxy.
+        bool testsScheme = (entrance.Hosts ?? []).SelectMany(static host => host.Routes).SelectMany(static each => each.Match?.Header ?? [])
+            .Any(static test => test.Name.Equals("x-forwarded-proto", StringComparison.OrdinalIgnoreCase));
+        if (entrance.TrustedProxies is [] || (entrance.TrustedProxies is not null && !testsScheme))
             manager.With(("useRemoteAddress", true), ("skipXffAppend", true), ("preserveExternalRequestId", true));
         AddCaller(manager);
         if (entrance.Access is not null || work.Plan.Kind == ServiceKinds.ApiGateway)

@@ -11,6 +11,7 @@ using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
+using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Mesh;
@@ -50,7 +51,10 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     /// <summary>Selects reports about Envoys. Those of an earlier term may have been overtaken by reports to another leader.</summary>
     private Func<ProxyReport, bool> Counts(StateRoot root, long? term, Moment now) => envoy => Find(root, envoy.Node, envoy.Id) is not null
         && (envoy.Term == term || EnvoyReportRules.IsRecent(envoy, now))
-        && (now - envoy.Arrived <= EnvoyReportRules.Afterlife || !IsTakenOver(envoy, now));
+        && (now - envoy.Arrived <= EnvoyReportRules.Afterlife || !(IsTakenOver(envoy, now) || HasFailed(root, envoy.Node)));
+
+    private static bool HasFailed(StateRoot root, string node) =>
+        root.Catalog.FindCheck(node, MemberReconciliation.SerfCheckId) is { Status: CheckStatus.Critical };
 
     private bool IsTakenOver(ProxyReport envoy, Moment now) =>
         _reports.Before(envoy) is { Facts.LacksPort: false } own && now - own.Arrived <= ProxyReports.Lifetime;
@@ -80,7 +84,11 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         if (!hasEnded)
             _lives.Note(root.Catalog, proxy, content.GetValueOrDefault("InAgent") is true, root.Acl.FindToken(report.Sender)?.AccessorId);
         if (!report.IsOfEnvoy)
+        {
+            _envoys.SweepIfDue(report.Arrived, Counts(root, report.Term, report.Arrived));
             return _reports.TryPut(report) ? 200 : 429;
+        }
+
         if (!EnvoyReportRules.Replaces(report, _envoys.Before(report))
             || (content.GetValueOrDefault("Repeated") is true && IsTakenOver(report, report.Arrived)))
         {

@@ -112,9 +112,11 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
         await request.RespondFilteredAsync(json =>
         {
             var example = new ExampleRequest(call, headers, visible, plans, FilterTime.Regexes) { IsOpen = isOpen };
-            CallExplanation explained = CallExplainer.Explain(visible, call with { Send = example.Send }, FilterTime.Regexes);
+            VisibleReports reports = Live.VisibleTo(request);
+            CallQuestion asked = call with { Send = example.Send, HasEnvoy = reports.HasEnvoy };
+            CallExplanation explained = CallExplainer.Explain(visible, asked, FilterTime.Regexes);
             json.BeginObject();
-            new CallVerdict(explained, example, Live.VisibleTo(request)).WriteMembers(json, visible.Viewer is { HasHidden: true });
+            new CallVerdict(explained, example, reports).WriteMembers(json, visible.Viewer is { HasHidden: true });
             CallWay.WriteMembers(json, explained, example.Entry, visible, plans);
             json.EndObject();
         }).ConfigureAwait(false);

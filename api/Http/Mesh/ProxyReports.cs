@@ -73,8 +73,7 @@ internal sealed class ProxyReports(TimeSpan lifetime)
     {
         lock (_gate)
         {
-            if (_swept is null || report.Arrived - _swept > Lifetime)
-                Sweep(report.Arrived, counts);
+            SweepIfDue(report.Arrived, counts);
             string key = KeyOf(report);
             ProxyReport? old = _reports.GetValueOrDefault(key);
             long growthBytes = report.SizeBytes - (old?.Sender == report.Sender ? old.SizeBytes : 0);
@@ -85,6 +84,22 @@ internal sealed class ProxyReports(TimeSpan lifetime)
             Count(report.Sender, report.SizeBytes);
             _reports[key] = report;
             return true;
+        }
+    }
+
+    /// <summary>Now and then drops the reports that are too old, or do not count.</summary>
+    public void SweepIfDue(Moment now, Func<ProxyReport, bool>? counts)
+    {
+        lock (_gate)
+        {
+            if (_swept is not null && now - _swept <= Lifetime)
+                return;
+            _swept = now;
+            foreach ((string key, ProxyReport report) in _reports)
+            {
+                if ((now - report.Arrived > lifetime || counts?.Invoke(report) == false) && _reports.Remove(key))
+                    Count(report.Sender, -report.SizeBytes);
+            }
         }
     }
 
@@ -113,15 +128,5 @@ internal sealed class ProxyReports(TimeSpan lifetime)
         _sizeBytes += bytes;
         if ((_bytesBySender[sender] = _bytesBySender.GetValueOrDefault(sender) + bytes) == 0)
             _bytesBySender.Remove(sender);
-    }
-
-    private void Sweep(Moment now, Func<ProxyReport, bool>? counts)
-    {
-        _swept = now;
-        foreach ((string key, ProxyReport report) in _reports)
-        {
-            if ((now - report.Arrived > lifetime || counts?.Invoke(report) == false) && _reports.Remove(key))
-                Count(report.Sender, -report.SizeBytes);
-        }
     }
 }

@@ -124,7 +124,7 @@ internal sealed class ProxyFacts
         // An agent of an older release does not tell what is kept.
         string kept = hasRefused ? TextOf(content, "KeepsOld") : "nothing";
         (HasOldRules, HasOldWays) = (lacksPlan || kept is not ("nothing" or "others"), lacksPlan || kept != "nothing");
-        AwaitsListeners = Count("Pending", "listeners") > 0;
+        AwaitsListeners = Count("Pending", "listeners") + Count("Pending", "routes") > 0;
         Lag = hasRefused ? "has refused a part of its configuration" : lacksPlan ? "gets no new configuration" : "";
         if (hasRefused || problems.Count > 0)
             _faults.Add(new(TroubleCause.Configuration, Lag.Length > 0 ? Lag : "lacks a part of its configuration", Harm.Risk));

@@ -74,6 +74,8 @@ internal sealed class VisibleReports(
                    select new Trouble(envoy, new ProxyFault(cause, text, Harm.Risk), Harm.Risk, 1, 1)];
     }
 
+    public bool HasEnvoy(string service) => Of(service).Exists(static each => each.IsOfEnvoy) || Disconnected(service).Count > 0;
+
     /// <summary>Returns the readable services that have Envoys.</summary>
     public List<string> ServicesWithEnvoys() => ServicesWith(static all => all.Any(static each => each.IsOfEnvoy));
 

@@ -34,6 +34,9 @@ public sealed record CallQuestion(string Source, string Destination, string Path
     /// <summary>Takes the request through a caller's proxy, given the routes of the chain. Without it, it meets no condition.</summary>
     public Func<ServiceRecord?, IReadOnlyList<PlanRoute>, RoutedRequest>? Send { get; init; }
 
+    /// <summary>True for a service with an Envoy among its proxies. Unlike the built-in proxy, that applies extensions.</summary>
+    public Func<string, bool> HasEnvoy { get; init; } = static _ => false;
+
     /// <summary>The calling service, with its peer.</summary>
     public string FullSource => NameOf(SourcePeer, Source);
 
@@ -96,7 +99,7 @@ public sealed class CallExplainer
         }
 
         List<ProxyProblem> problems = [];
-        if (UnsupportedExtensions.CloseCalls(chain.Service, chain.EnvoyExtensions, problems.Add))
+        if (!_call.HasEnvoy(_call.Source) && UnsupportedExtensions.CloseCalls(chain.Service, chain.EnvoyExtensions, problems.Add))
         {
             problems.ForEach(problem => Hinder(problem.Text));
             _canCall = false;
@@ -160,7 +163,7 @@ public sealed class CallExplainer
         List<ProxyProblem> problems = [];
         ServiceInstance[] proxies = [.. _root.Catalog.EndpointsOf(service).Instances,
             .. _root.Catalog.Service(service).Instances.Where(static instance => ServiceKinds.IsGateway(instance.Service.Kind))];
-        bool isClosed = proxies.Length > 0 && Array.TrueForAll(proxies, proxy =>
+        bool isClosed = proxies.Length > 0 && !_call.HasEnvoy(service) && Array.TrueForAll(proxies, proxy =>
             UnsupportedExtensions.CloseProxy(new CentralConfig(proxy.Service, _root.ConfigEntries), proxy.Service.Kind, problems.Add));
         foreach (ProxyProblem problem in isClosed ? problems : [])
             Hinder($"proxies of {service}: {problem.Text}");

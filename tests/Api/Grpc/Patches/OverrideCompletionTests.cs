@@ -42,6 +42,15 @@ public sealed class OverrideCompletionTests
     }
 
     [Fact]
+    public void A_router_in_a_typed_struct_gets_no_second_one()
+    {
+        string router = "{'name':'r','typed_config':{'@type':'type.googleapis.com/xds.type.v3.TypedStruct',"
+            + $"'type_url':'{Types}filters.http.router.v3.Router'}}}}";
+        TestProxy proxy = new TestProxy().WithUpstream(Pay, ListenerKey, Http(router)).Patch(allowTypedStruct: true);
+        Assert.Single(proxy.Last("own")["httpFilters"]!.AsArray());
+    }
+
+    [Fact]
     public void A_listener_gets_the_address_the_prefix_of_statistics_and_the_types_that_it_lacks()
     {
         string tcp = Filter("network.tcp_proxy", "TcpProxy", "'cluster':'db.dc1'");

@@ -26,6 +26,19 @@ public sealed class ExplainedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMes
     }
 
     [Fact]
+    public async Task A_required_extension_is_no_obstacle_where_an_Envoy_applies_it()
+    {
+        MeshedProxy web = await mesh.ProxyAsync(Place.Client);
+        const string Lua =
+            "{'Name':'builtin/lua','Required':true,'Arguments':{'ProxyType':'connect-proxy','Listener':'inbound','Script':'-- hi'}}";
+        await mesh.Server.EntryAsync("service-defaults", web.Service, $"'Protocol':'http','EnvoyExtensions':[{Lua}]");
+        await web.RegisterAsync(MeshedProxy.Upstreams("pay"));
+        await UntilExplainedAsync(web, "cannot apply the required extension");
+        await using ScriptedEnvoy envoy = await web.StartAsync();
+        Assert.DoesNotContain("cannot apply", await UntilExplainedAsync(web, "listeners: 2 accepted"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_refusal_is_shown_without_secrets_and_only_to_readers_of_the_upstreams()
     {
         MeshedProxy web = await mesh.ProxyAsync(Place.Client);

@@ -129,6 +129,17 @@ public sealed class TrafficTests
         Assert.Equal([cluster], scene.Resources().Listeners.All("routeConfig").SelectMany(static each => each.All("cluster")).Texts());
     }
 
+    [Theory]
+    [InlineData("X-Forwarded-Proto", 0)]
+    [InlineData("X-Other", 1)]
+    public void Envoy_keeps_the_scheme_of_a_trusted_proxy_for_a_route_that_tests_it(string header, int replacing)
+    {
+        Scene scene = Scene.Gateway(ServiceKinds.IngressGateway, "{'trusted_proxies':['10.0.0.0/8']}").Speaks("http")
+            .Entry("service-router", "db", $"'Routes':[{{'Match':{{'HTTP':{{'Header':[{{'Name':'{header}','Exact':'https'}}]}}}}}}]")
+            .Entry("ingress-gateway", "ingress-gateway", "'Listeners':[{'Port':80,'Protocol':'http','Services':[{'Name':'db'}]}]");
+        Assert.Equal(replacing, ProxyResources.Of(scene.Setup()).Listeners.All("useRemoteAddress").Count());
+    }
+
     [Fact]
     public void It_is_reported_that_Envoy_trusts_no_proxy()
     {
