@@ -17,8 +17,9 @@ namespace Praetor.Api.Grpc.Ads;
 /// </summary>
 internal sealed class GuardedRoutes(string kind, AdsResources shared)
 {
-    private const string Mark = "~with-";
-    private const string OfPort = EntranceName.Public + "~";
+    // Envoy finds the name of routes in its metrics only if that has no other signs than these.
+    private const string Mark = "/with-";
+    private const string OfPort = EntranceName.Public + "/";
 
     /// <summary>In a name: the chain has the filter without which Envoy ignores the rules of routes. Older ones may lack it.</summary>
     private const string Enforcer = "rbac";
@@ -60,9 +61,9 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
             JsonObject routes = manager["routeConfig"] as JsonObject ?? discovered[family].First();
             if (manager.Remove("routeConfig"))
                 family = AdsResources.ClustersOf(routes) is [.., string last] && IsOfPort(last) ? OfPort + last : EntranceName.Public;
-            string[] made = [.. MadeBy(manager)];
+            string[] made = [.. MadeBy(manager)], guards = kind == ServiceKinds.ConnectProxy ? [.. GuardsOf(manager)] : [];
             // The chains of a terminating gateway have always had the filter.
-            string[] listed = kind == ServiceKinds.TerminatingGateway ? made : [Enforcer, .. made];
+            string[] listed = kind == ServiceKinds.TerminatingGateway ? made : [Enforcer, .. made, .. guards];
             string name = listed.Length == 0 ? family : family + Mark + string.Join('-', listed);
             manager["rds"] = Message(("routeConfigName", name), ("configSource", OwnStream()));
             if (_present.Exists(each => each.Name == name))
@@ -76,13 +77,16 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
                 host["typedPerFilterConfig"] = Message((HttpFilters.Rbac, Typed("filters.http.rbac.v3.RBACPerRoute", ("rbac", rules))));
             }
 
-            _present.Add(new(family, name, made.Length == 0 ? [] : NeededBy(routes, made)));
+            // Rules do not wait for clusters, and a listener whose routes are refused goes to work without any.
+            if (routes["validateClusters"]?.ToJsonString() == "true" && RulesOf(routes) != 0)
+                routes.Remove("validateClusters");
+            _present.Add(new(family, name, [.. made.Length == 0 ? [] : NeededBy(routes, made), .. guards]));
         }
     }
 
     /// <inheritdoc cref="EnvoyConfiguration.StandIns"/>
     public Func<string, XdsResource?>? StandInsAmong(XdsResource[] resources) =>
-        _present.Count > 0 || kind is ServiceKinds.TerminatingGateway or ServiceKinds.MeshGateway ? name => StandIn(name, resources) : null;
+        _present.Count > 0 || kind != ServiceKinds.ConnectProxy ? name => StandIn(name, resources) : null;
 
     private static bool IsOfPort(string cluster) => cluster.StartsWith(MeshPorts.LocalPrefix, StringComparison.Ordinal);
 
@@ -101,6 +105,12 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
                 yield return KeyOf(JwtProviders.FilterName, (string)key!) + Digest(provider.ToJsonString());
         }
     }
+
+    /// <summary>An intention may allow a caller only because a filter of an extension judges it, too.</summary>
+    private static IEnumerable<string> GuardsOf(JsonObject manager) =>
+        from filter in manager.Items("httpFilters").Concat(manager.Parent!.Parent!.AsArray().OfType<JsonObject>())
+        where filter.Text("name").Split('.')[^1] is "ext_authz" or "lua" or "wasm"
+        select Digest(filter.ToJsonString());
 
     private static string[] NeededBy(JsonObject routes, string[] made)
     {
@@ -125,15 +135,21 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
             return isEnforced && present.Needs.All(need => listed.Contains(need) || Refuses(need)) ? shared.Renamed(routes, name) : null;
         }
 
-        // An export, a linked service or a named port is gone. No later deny would reach its connections, and its cluster would stay.
-        string? cluster = kind == ServiceKinds.TerminatingGateway ? family : family.Split(OfPort) is ["", string port] ? port : null;
-        if (kind != ServiceKinds.MeshGateway && (cluster is null || Find(XdsType.Cluster, cluster) is not null))
+        // No later deny would reach the connections of an entrance that is gone, and its clusters would stay.
+        bool isGone = kind switch
+        {
+            ServiceKinds.MeshGateway => true,
+            ServiceKinds.TerminatingGateway => Find(XdsType.Cluster, family) is null,
+            ServiceKinds.ConnectProxy => family.Split(OfPort) is ["", string port] && Find(XdsType.Cluster, port) is null,
+            _ => !resources.Any(each => each.Type == XdsType.Listener && each.Name.Split(':')[^1] == family.Split('_')[0]),
+        };
+        if (!isGone)
             return null;
         JsonObject refusal = Message(("match", Message(("prefix", "/"))), ("directResponse", Message(("status", 503))));
         JsonObject host = Message(("name", "closed"), ("domains", Strings(["*"])), ("routes", Repeated(refusal)));
         return shared.Share(XdsType.Route, Message(("name", name), ("virtualHosts", Repeated(host))));
     }
 
-    /// <summary>Routes of this configuration: their name without its list and with it, and the items that their rules read.</summary>
+    /// <summary>Routes of this configuration: their name without its list and with it, and the items that their rules rely on.</summary>
     private sealed record Present(string Family, string Name, string[] Needs);
 }

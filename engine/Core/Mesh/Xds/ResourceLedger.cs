@@ -228,7 +228,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
         return new(type, accepted, pending, refused, missing)
         {
             Absent = [.. refused.Select(static each => each.Name).Where(name => !_entries[name].IsAtWork)],
-            // A listener whose new routes are refused never replaces the old one.
+            // Refused routes leave the older ones at work, with their rules.
             KeepsOldRules = refused.Exists(each => type == XdsType.Route || _entries[each.Name] is { IsAtWork: true, Wanted.Rules: not 0 }),
         };
     }

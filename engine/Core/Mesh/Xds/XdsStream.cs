@@ -9,6 +9,9 @@ public abstract class XdsStream
     /// <summary>Of each type, how many retired resources may outlast a further configuration.</summary>
     internal const int MaxRetired = 1024;
 
+    /// <summary>Each retired name gets a copy of the routes, and a client chooses how many it lists.</summary>
+    private const int MaxStandInBytes = 8 << 20;
+
     private protected const string Wildcard = "*";
 
     private readonly TypeSender _secrets;
@@ -139,11 +142,14 @@ public abstract class XdsStream
     {
         if (_standIns is null)
             return;
+        long bytes = 0;
         foreach (TrackedResource route in _routes.Ledger.Entries
             .Where(static each => each is { IsRetired: true } or { Wanted: null, IsInherited: true }).Take(MaxRetired).ToArray())
         {
-            if (_standIns(route.Name) is { } standIn)
-                _routes.Ledger.Put(standIn, isRetired: true);
+            if (bytes > MaxStandInBytes || _standIns(route.Name) is not { } standIn)
+                continue;
+            bytes += standIn.Bytes.Length;
+            _routes.Ledger.Put(standIn, isRetired: true);
         }
     }
 

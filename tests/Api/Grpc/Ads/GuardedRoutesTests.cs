@@ -73,6 +73,27 @@ public sealed class GuardedRoutesTests
     }
 
     [Fact]
+    public void A_chain_that_lacks_the_filter_of_an_extension_gets_no_allow_that_may_rely_on_it()
+    {
+        Served plain = Web(Denied), guarded = ServedBy(Scene.Sidecar().Intentions(Allowed).Entry("service-defaults", "web", """
+            'Protocol':'http','EnvoyExtensions':[{'Name':'builtin/lua','Arguments':{'Listener':'inbound','Script':'-- guard'}}]
+            """));
+
+        Assert.Null(guarded.StandIns!(NameOf(plain)));
+        Assert.NotNull(plain.StandIns!(NameOf(guarded)));
+    }
+
+    [Theory]
+    [MemberData(nameof(Guarded))]
+    public void The_names_of_routes_have_only_signs_that_Envoy_finds_in_its_metrics(string scene) => Assert.All(
+        ServedBy(SceneOf(scene).Speaks("http")).All(XdsType.Route).Where(static each => each.Rules != 0),
+        static each => Assert.Matches(@"^[\w./-]+$", each.Name));
+
+    [Fact]
+    public void Routes_with_rules_are_never_refused_for_a_cluster_that_is_not_there_yet() => Assert.Empty(
+        Contents(ServedBy(SceneOf("Api/tokens").Entry("mesh", "mesh", "'ValidateClusters':true")), XdsType.Route).All("validateClusters"));
+
+    [Fact]
     public void A_changed_provider_is_another_one()
     {
         static Served With(string issuer) => ServedBy(SidecarScenes.WithToken($"'Issuer':'{issuer}',{SidecarScenes.LocalKeys}"));
@@ -87,7 +108,9 @@ public sealed class GuardedRoutesTests
     [Theory]
     [InlineData("Mesh/exports-http", "gone")]
     [InlineData("Terminating/no-services", "gone.default.dc1.internal.td.consul")]
-    [InlineData("Inbound/http", "public_listener~local_app_port_gone~with-rbac")]
+    [InlineData("Inbound/http", "public_listener/local_app_port_gone/with-rbac")]
+    [InlineData("Api/filters", "9/with-rbac")]
+    [InlineData("Ingress/defaults", "9")]
     public void The_routes_of_an_entrance_that_is_gone_lead_nowhere(string scene, string name)
     {
         XdsResource closed = ServedBy(SceneOf(scene)).StandIns!(name)!;
@@ -124,7 +147,7 @@ public sealed class GuardedRoutesTests
         Assert.Equal(["false"], Contents(ServedBy(SceneOf("Access/remote-keys")), XdsType.Cluster).All("waitForWarmOnInit").Texts());
 
     [Theory]
-    [InlineData("inbound", "public_listener~with-rbac")]
+    [InlineData("inbound", "public_listener/with-rbac")]
     [InlineData("outbound", "db")]
     public void A_patch_of_routes_reaches_those_of_its_direction(string direction, string patched)
     {

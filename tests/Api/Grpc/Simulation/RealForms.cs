@@ -117,7 +117,7 @@ internal static class RealForms
             files.AsObject().With(("watchedDirectory", files.All("filename").Any() ? new JsonObject { ["path"] = "/" } : null));
         JsonNode[] names = [.. all.Listeners.All("routeConfigName"), .. all.Routes.Select(static routes => routes["name"]!)];
         foreach (JsonNode name in faults.HasFlag(Faults.ConstantName) ? names : [])
-            name.ReplaceWith($"{name}".Split("~with-")[0]);
+            name.ReplaceWith($"{name}".Split("/with-")[0]);
 
         XdsResource[] resources = [.. Strict.KindsOf(all).SelectMany(kind => kind.Items.Select(item =>
             s_shared.Share(XdsTypes.Of("type.googleapis.com/" + kind.Type)!.Value, item)))];
