@@ -13,7 +13,11 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
     /// <summary>The service of each instance.</summary>
     public static readonly Dictionary<string, string> Instances = new()
     {
-        ["10.0.0.1"] = "db", ["10.0.0.2"] = "blue", ["10.0.0.3"] = "green", ["10.0.0.4"] = "vault", ["10.0.0.5"] = "web",
+        ["10.0.0.1"] = "db",
+        ["10.0.0.2"] = "blue",
+        ["10.0.0.3"] = "green",
+        ["10.0.0.4"] = "vault",
+        ["10.0.0.5"] = "web",
     };
 
     private const string Token = "'JWT':{'Providers':[{'Name':'p'}]}";
