@@ -42,15 +42,10 @@ internal static class ChangingClusters
             if (cluster is { Protocol: "tcp", Members.Count: 0, IsOriginalDestination: false } && plan.Kind != ServiceKinds.MeshGateway
                 && !routed.Contains(cluster.Name) && !((IDictionary<string, JsonNode?>)made).Keys.Any(IsAboutProtocols))
             {
-                made["typedExtensionProtocolOptions"] = ProtocolOfCaller();
+                made["typedExtensionProtocolOptions"] = ClusterResources.Http2Options(followsCaller: true);
             }
         }
     }
 
     private static bool IsAboutProtocols(string field) => field.Contains("protocol", StringComparison.OrdinalIgnoreCase);
-
-    private static JsonObject ProtocolOfCaller() => Messages.Message(($"envoy.extensions.{ClusterResources.HttpOptions}", Messages.Typed(
-        ClusterResources.HttpOptions,
-        ("useDownstreamProtocolConfig",
-            Messages.Message(("httpProtocolOptions", Messages.Message()), ("http2ProtocolOptions", Messages.Message()))))));
 }

@@ -8,8 +8,6 @@ namespace Praetor.Api.Grpc.Patches;
 /// <summary>What the filter of an extension calls: an upstream, or a port on the host of the proxy.</summary>
 internal sealed class CallTarget
 {
-    private const string HttpOptions = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions";
-
     private readonly string _host = "";
     private readonly int _port;
 
@@ -58,17 +56,13 @@ internal sealed class CallTarget
         }
     }
 
-    private JsonObject LocalCluster(string name, bool isGrpc)
-    {
-        JsonObject http2 = Any(HttpOptions, Message(("explicitHttpConfig", Message(("http2ProtocolOptions", new JsonObject())))));
-        return Message(
-            ("name", name),
-            ("type", _host == "localhost" ? "STRICT_DNS" : "STATIC"),
-            // By default Envoy would try only ::1.
-            ("dnsLookupFamily", _host == "localhost" ? "V4_PREFERRED" : null),
-            ("loadAssignment", OneEndpoint(name, _host, _port)),
-            ("typedExtensionProtocolOptions", isGrpc ? Message((HttpOptions, http2)) : null));
-    }
+    private JsonObject LocalCluster(string name, bool isGrpc) => Message(
+        ("name", name),
+        ("type", _host == "localhost" ? "STRICT_DNS" : "STATIC"),
+        // By default Envoy would try only ::1.
+        ("dnsLookupFamily", _host == "localhost" ? "V4_PREFERRED" : null),
+        ("loadAssignment", OneEndpoint(name, _host, _port)),
+        ("typedExtensionProtocolOptions", isGrpc ? ClusterResources.Http2Options(followsCaller: false) : null));
 }
 
 /// <summary>The argument GrpcService.</summary>

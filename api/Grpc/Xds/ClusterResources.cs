@@ -12,8 +12,8 @@ namespace Praetor.Api.Grpc.Xds;
 internal sealed class ClusterResources(Translation work)
 {
     public const long DefaultTimeoutNs = 5 * NanosecondsPerSecond;
-    public const string HttpOptions = "upstreams.http.v3.HttpProtocolOptions";
 
+    private const string HttpOptions = "upstreams.http.v3.HttpProtocolOptions";
     private const long MinRingSize = 1024;
     private const long MaxRingSize = 8 * 1024 * 1024;
 
@@ -42,8 +42,15 @@ internal sealed class ClusterResources(Translation work)
             made.With(("type", "ORIGINAL_DST"), ("lbPolicy", "CLUSTER_PROVIDED"));
         else
             AddInstances(made, cluster);
-        made.With(("typedExtensionProtocolOptions", ProtocolOptions(cluster)), ("transportSocket", socket));
+        bool followsCaller = cluster.Protocol == "http2" && MeshPorts.IsApplication(cluster.Name);
+        JsonObject? options = cluster.Protocol is "http2" or "grpc" ? Http2Options(followsCaller) : null;
+        made.With(("typedExtensionProtocolOptions", options), ("transportSocket", socket));
     }
+
+    /// <summary>Returns the options of a cluster that speaks HTTP/2: always, or only for callers that do.</summary>
+    public static JsonObject Http2Options(bool followsCaller) => Message(($"envoy.extensions.{HttpOptions}", Typed(HttpOptions,
+        (followsCaller ? "useDownstreamProtocolConfig" : "explicitHttpConfig",
+            Message(("http2ProtocolOptions", Message()), ("httpProtocolOptions", followsCaller ? Message() : null))))));
 
     private void AddInstances(JsonObject made, PlanCluster cluster)
     {
@@ -142,15 +149,4 @@ internal sealed class ClusterResources(Translation work)
 
     private bool LeadsOutside(PlanCluster cluster) => work.Plan.Kind == ServiceKinds.TerminatingGateway
         || (work.Plan.Kind == ServiceKinds.MeshGateway && !cluster.Name.Contains($".{work.Plan.Datacenter}.", StringComparison.Ordinal));
-
-    private static JsonObject? ProtocolOptions(PlanCluster cluster)
-    {
-        if (cluster.Protocol is not ("http2" or "grpc"))
-            return null;
-        JsonObject http2 = Message(("http2ProtocolOptions", Message()));
-        JsonObject options = cluster.Protocol == "http2" && MeshPorts.IsApplication(cluster.Name)
-            ? Typed(HttpOptions, ("useDownstreamProtocolConfig", http2.With(("httpProtocolOptions", Message()))))
-            : Typed(HttpOptions, ("explicitHttpConfig", http2));
-        return Message(($"envoy.extensions.{HttpOptions}", options));
-    }
 }
