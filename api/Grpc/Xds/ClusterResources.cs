@@ -54,10 +54,10 @@ internal sealed class ClusterResources(Translation work)
 
     private void AddInstances(JsonObject made, PlanCluster cluster)
     {
-        if (EndpointResources.Of(cluster) is { } assignment)
+        if (EndpointResources.AreDiscovered(cluster.Name, cluster.Endpoints))
         {
             made.With(("type", "EDS"), ("edsClusterConfig", Message(("edsConfig", work.Ads()))));
-            work.Resources.Endpoints.Add(assignment);
+            work.Resources.Endpoints.Add(EndpointResources.Assignment(cluster.Name, cluster.Endpoints));
         }
         else if (cluster.Endpoints.Any(EndpointResources.HasHostName))
         {
@@ -69,7 +69,7 @@ internal sealed class ClusterResources(Translation work)
             made.With(("type", "STATIC"), ("loadAssignment", endpoints));
         }
 
-        if (EndpointResources.IsLocal(cluster))
+        if (EndpointResources.IsLocal(cluster.Name))
         {
             long? limit = work.Plan.Listeners.FirstOrDefault(static each => each.Id == EntranceName.Public)?.MaxConnections;
             made.With(("circuitBreakers", MeshPorts.IsApplication(cluster.Name) ? Breakers(limit > 0 ? limit : null) : null));

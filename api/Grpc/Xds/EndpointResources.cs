@@ -11,22 +11,14 @@ internal static class EndpointResources
     private static readonly Func<PlanEndpoint, bool> s_hasHostName = HasHostName;
 
     /// <summary>
-    /// Returns the resource with the endpoints. Null if they are a part of the cluster's own resource, as host names are:
-    /// if this is so before or after a change, the whole setup must be translated again.
+    /// True if the endpoints of a cluster with instances are a resource of their own. Others are a part of the cluster, as host names
+    /// are: if this is so before or after a change, the whole setup must be translated again.
     /// </summary>
-    public static JsonObject? Of(PlanCluster cluster) =>
-        cluster.Members.Count > 0 || cluster.IsOriginalDestination || !AreDiscovered(cluster.Name, cluster.Endpoints)
-            ? null
-            : Assignment(cluster.Name, cluster.Endpoints);
-
-    /// <summary>True if the endpoints of a cluster with instances are a resource of their own.</summary>
     public static bool AreDiscovered(string cluster, IReadOnlyList<PlanEndpoint> endpoints) =>
         !IsLocal(cluster) && !(endpoints is EndpointSet shared ? shared.Has(s_hasHostName) : endpoints.Any(HasHostName));
 
     /// <summary>True for the clusters that lead to a sidecar's own service. The names of all others have dots.</summary>
-    public static bool IsLocal(PlanCluster cluster) => IsLocal(cluster.Name);
-
-    private static bool IsLocal(string cluster) => !cluster.Contains('.', StringComparison.Ordinal);
+    public static bool IsLocal(string cluster) => !cluster.Contains('.', StringComparison.Ordinal);
 
     public static bool HasHostName(PlanEndpoint endpoint) =>
         endpoint is { Port: > 0, Address.Length: > 0 } && Addresses.Ip(endpoint.Address) is null;

@@ -47,7 +47,9 @@ public sealed class GoldenTests
     [Fact]
     public void The_endpoints_of_a_cluster_follow_from_it_alone() => Assert.All(s_scenes.Keys, static name => Assert.Equal(
         Resources(name).Endpoints.Texts(),
-        SetupOf(name).Plan.Clusters.Select(EndpointResources.Of).OfType<JsonObject>().Texts()));
+        SetupOf(name).Plan.Clusters.Where(static each => each is { Members.Count: 0, IsOriginalDestination: false })
+            .Where(static each => EndpointResources.AreDiscovered(each.Name, each.Endpoints))
+            .Select(static each => EndpointResources.Assignment(each.Name, each.Endpoints)).Texts()));
 
     [Fact]
     public void Each_golden_file_has_its_situation() => Assert.Empty(Directory.EnumerateFiles(Folder(), "*", SearchOption.AllDirectories)
