@@ -21,7 +21,6 @@ internal sealed class AdsPump(
     public static readonly TimeSpan WriteLimit = TimeSpan.FromMinutes(1);
 
     private IAdsFeed? _feed;
-    private string? _proxyId;
     private long _anonymousBytes;
     private volatile bool _isCheckDue;
 
@@ -38,7 +37,7 @@ internal sealed class AdsPump(
         {
             client.EndCode = status.StatusCode;
             client.EndCause = status.DebugException is { } cause ? $"{status.Detail}: {cause.Message}" : status.Detail;
-            log.Ended(_proxyId is { Length: > 0 } ? _proxyId : call.Peer, client.EndCause);
+            log.Ended(wire.Node?.Id is { Length: > 0 } id ? id : call.Peer, client.EndCause);
             throw new RpcException(new Status(status.StatusCode, status.Detail));
         }
         catch (Exception gone) when (gone is IOException || call.CancellationToken.IsCancellationRequested || client.EndCause.Length > 0)
@@ -127,8 +126,6 @@ internal sealed class AdsPump(
     private bool Receive(AdsClient client)
     {
         XdsRequest request = wire.Request();
-        // For the log: a stream that refuses its first request keeps no node.
-        _proxyId ??= request.Node?.Id;
         // A client has the token in its bootstrap, and can quote it.
         if (request.Error is { } words && client.Token is { Length: > 0 } token)
             request = request with { Error = words.Replace(token, "<hidden>", StringComparison.OrdinalIgnoreCase) };

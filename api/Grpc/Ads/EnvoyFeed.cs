@@ -197,7 +197,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         _admission.ActFor(complete.Plan.Service);
         Authorizer rights = _keptFor ?? client.Caller.Authorizer;
         bool isLastKnown = _keptFor is not null || (_inUse is null && _admission.MayBeBehind);
-        Configure(complete, rights);
+        Configure(complete with { TcpIdleTimeoutNs = parts.TcpIdleTimeoutNs }, rights);
         if (isLastKnown)
             parts.Log.Kept(client.Node.Id);
         if (_keptFor is null)

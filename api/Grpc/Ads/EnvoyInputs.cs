@@ -16,7 +16,6 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     private readonly Caller _reader;
     private readonly FollowedInputs _inputs;
     private readonly SetupComposer _composer;
-    private readonly long _tcpIdleTimeoutNs;
     private ProxyProblem? _planFailure;
     private volatile Action _planChanged;
     private volatile Action? _othersChanged;
@@ -30,7 +29,6 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     public EnvoyInputs(EnvoyParts parts, PlanRequest request, string token, Caller reader, Action planChanged, Action othersChanged)
     {
         (_token, _reader, _planChanged, _othersChanged) = (token, reader, planChanged, othersChanged);
-        _tcpIdleTimeoutNs = parts.TcpIdleTimeoutNs;
         _inputs = new FollowedInputs(parts.Time, () => _othersChanged?.Invoke());
         string localId = request.Node == parts.Request.Node ? request.Id : "";
         var agent = new FeedingAgent(parts.Followers, token, request.Node, () => NodeFacts.Of(parts.Agent, parts.Domains, localId));
@@ -92,7 +90,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
         _inputs.BeginRound();
         ProxySetup? setup = _composer.Complete(PlanOf(plan), inUse);
         await _inputs.EndRoundAsync().ConfigureAwait(false);
-        return setup is null ? null : setup with { TcpIdleTimeoutNs = _tcpIdleTimeoutNs };
+        return setup;
     }
 
     public async ValueTask DisposeAsync()

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Praetor.Api.Grpc.Xds;
 using Praetor.Api.Grpc.Xds.Accepted;
 using Praetor.Core.Codec;
 

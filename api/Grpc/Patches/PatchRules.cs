@@ -1,4 +1,3 @@
-using Praetor.Api.Grpc.Xds;
 using Praetor.Api.Grpc.Xds.Accepted;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;

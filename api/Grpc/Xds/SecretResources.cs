@@ -7,7 +7,6 @@ using Praetor.Api.Proxy;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
-using Praetor.Core.Mesh.Plans.Envoy;
 using static Praetor.Api.Grpc.Xds.Messages;
 
 namespace Praetor.Api.Grpc.Xds;
