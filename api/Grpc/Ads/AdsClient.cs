@@ -31,7 +31,7 @@ internal sealed class AdsClient : IDisposable
     }
 
     /// <summary>The node of the first request, which always precedes the feed.</summary>
-    public XdsNode Node => _wire.Node!;
+    public XdsNode Node => _wire.Stream.Node ?? _wire.Node!;
 
     /// <summary>The node that the client names in its metadata; empty for none.</summary>
     public string NodeName => _wire.NodeName;
