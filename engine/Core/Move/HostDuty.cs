@@ -14,6 +14,19 @@ public readonly record struct HostDuty(bool RunsConsul, bool Holds, bool IsSwitc
     /// <summary>A host that hears no more of an attempt ends its hold after this time. No safety rests on a hold.</summary>
     public const long HoldLimitMs = Switcher.DeadlineMs + 15_000;
 
+    /// <summary>The holder of a lock learns of its loss only by a read. So that fails when it has had no news for this time.</summary>
+    public const long RequestLimitMs = 5_000;
+
+    /// <summary>A held blocking read of a lock is put to the survivor at this interval.</summary>
+    public const long RecheckMs = 2_000;
+
+    /// <summary>Returns how much longer a held request may wait.</summary>
+    /// <param name="watchesLock">True if its caller may rely on a lock until it is answered.</param>
+    /// <param name="uncheckedMs">The time since it was held, or since a question that the survivor has answered was sent.</param>
+    /// <param name="silentMs">The time since the leader of the attempt was heard.</param>
+    public static long PatienceMs(bool watchesLock, long uncheckedMs, long silentMs) =>
+        RequestLimitMs - (watchesLock ? uncheckedMs : Math.Min(uncheckedMs, silentMs));
+
     /// <summary>Returns the duty of a host.</summary>
     /// <param name="known">The highest revision that it has stored; null before the first.</param>
     /// <param name="id">Its node id.</param>

@@ -11,8 +11,14 @@ public enum SwitchAction
     /// <summary>Writes the next revision.</summary>
     Write,
 
+    /// <summary>Fetches what only a Consul with a leader tells, for <see cref="SwitchAttempt.IsPrepared"/>.</summary>
+    Prepare,
+
     /// <summary>Makes a consistent read at the survivor, and then asks it for <see cref="SwitchAttempt.Confirmed"/>.</summary>
     Confirm,
+
+    /// <summary>Asks the survivor for <see cref="SwitchAttempt.Frozen"/>.</summary>
+    Look,
 
     /// <summary>Stages a stale snapshot of the survivor, and then asks it for <see cref="SwitchAttempt.Copied"/>.</summary>
     Copy,
@@ -29,8 +35,14 @@ public readonly record struct SwitchStep(SwitchAction Action, MoveState? Next = 
 /// <param name="Before">The survivor's Raft before the attempt.</param>
 public sealed record SwitchAttempt(long Number, ConsulRaft Before)
 {
+    /// <summary>True when the lock-delays are known.</summary>
+    public bool IsPrepared { get; init; }
+
     /// <summary>The survivor's Raft after a consistent read at a bare majority.</summary>
     public ConsulRaft? Confirmed { get; init; }
+
+    /// <summary>The survivor's Raft after all other servers are fenced.</summary>
+    public ConsulRaft? Frozen { get; init; }
 
     /// <summary>The survivor's Raft after its last snapshot.</summary>
     public ConsulRaft? Copied { get; init; }
@@ -51,6 +63,15 @@ public readonly record struct SwitchFacts(long AttemptMs, long RevisionMs, strin
 {
     /// <summary>True if every other datacenter of the attempt has completed the present phase. Each waits for the slowest.</summary>
     public bool AreOthersLevel { get; init; } = true;
+
+    /// <summary>Why a host or another datacenter stands against the attempt; null if none does.</summary>
+    public string? Objection { get; init; }
+
+    /// <summary>A server that has not reported for <see cref="Switcher.ServerPatienceMs"/>; null if all have.</summary>
+    public string? LostServer { get; init; }
+
+    /// <summary>True if a client goes on reporting, but has not confirmed the present revision.</summary>
+    public bool HasBusyClient { get; init; }
 }
 
 /// <summary>The leader's side of the switch: Consul loses its quorum, and only then gives its last snapshot (README.md). Pure.</summary>
@@ -64,6 +85,9 @@ public static class Switcher
 
     /// <summary>Time for the clients to confirm the hold. The attempt then goes on without them.</summary>
     public const long ClientPatienceMs = 1_000;
+
+    /// <summary>Time for a host to check whether it could take over. It objects if that takes longer.</summary>
+    public const long CheckMs = 30_000;
 
     /// <summary>Returns why no attempt can begin, or null.</summary>
     /// <param name="consul">The Raft of the Consul beside this leader.</param>
@@ -102,6 +126,7 @@ public static class Switcher
         return move.Phase switch
         {
             MovePhase.Saving => Write(move.Next(MovePhase.Holding)),
+            MovePhase.Holding when !attempt.IsPrepared => new SwitchStep(SwitchAction.Prepare),
             MovePhase.Holding => Write(move.Next(MovePhase.Fencing) with { Fenced = FirstToFence(move.Survivor, attempt.Before) }),
             MovePhase.Fencing => Fence(move, attempt),
             _ => Write(Commit(move)),
@@ -110,14 +135,24 @@ public static class Switcher
 
     /// <summary>True if the hosts of this datacenter have carried the present revision out, as far as the attempt waits.</summary>
     public static bool IsComplete(MoveState move, SwitchFacts facts) => move.Phase == MovePhase.Ready
-        || (facts.SilentServer is null
-            && !(move.Phase == MovePhase.Holding && facts.HasSilentClient && facts.RevisionMs < ClientPatienceMs));
+        || (facts is { SilentServer: null, Objection: null }
+            && !(move.Phase <= MovePhase.Holding && facts.HasSilentClient && facts.RevisionMs < ClientPatienceMs)
+            && !(move.Phase == MovePhase.Saving && facts.HasBusyClient && facts.RevisionMs < CheckMs + ServerPatienceMs));
+
+    /// <summary>
+    /// True if the survivor has every acknowledged write, and no other server can take one. An answer of the survivor counts if this
+    /// holds before it is asked, and afterwards for the move of a consistent read.
+    /// </summary>
+    public static bool IsFrozen(MoveState move, SwitchAttempt? attempt) =>
+        move.IsSwitching && attempt?.Number == move.Attempt && attempt.Frozen is { } frozen && frozen.ChangeSince(attempt.Before) is null;
 
     private static SwitchStep Fence(MoveState move, SwitchAttempt attempt)
     {
         string[] all = AllToFence(move.Survivor, attempt.Before);
         if (move.Fenced.Length < all.Length)
             return attempt.Confirmed is null ? new SwitchStep(SwitchAction.Confirm) : Write(move.Next(move.Phase) with { Fenced = all });
+        if (attempt.Frozen is null && !all.Contains(move.Survivor))
+            return new SwitchStep(SwitchAction.Look);
         return attempt.Copied is null || MayCommitMore(attempt.Copied, attempt.CopyIndex)
             ? new SwitchStep(SwitchAction.Copy)
             : new SwitchStep(SwitchAction.WriteWithCopy, move.Next(MovePhase.Ready));
@@ -132,7 +167,11 @@ public static class Switcher
 
     private static string? ReasonToAbort(MoveState move, SwitchAttempt attempt, SwitchFacts facts)
     {
-        // Saving a large state takes as long as it takes, and holds nothing.
+        if (facts.Objection is { } objection)
+            return objection;
+        // Saving a large state takes as long as it takes, and holds nothing. But a server goes on reporting meanwhile.
+        if (facts.LostServer is { } lost && move.Phase == MovePhase.Saving && facts.RevisionMs > ServerPatienceMs)
+            return $"the server {lost} does not report";
         if (facts.SilentServer is { } silent && move.Phase is MovePhase.Holding or MovePhase.Fencing && facts.RevisionMs > ServerPatienceMs)
             return $"the server {silent} did not confirm within {ServerPatienceMs / 1000} s";
         if (facts.AttemptMs > DeadlineMs)

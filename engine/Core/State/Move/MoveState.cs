@@ -8,7 +8,7 @@ public enum MovePhase : byte
     /// <summary>Consul is the authority, and the state is a copy. Every attempt to switch begins here, and an abort returns here.</summary>
     Copying = 1,
 
-    /// <summary>Each Consul server saves its state, so that it comes back with a current one after an abort.</summary>
+    /// <summary>Each host checks that it could take over. Consul's servers save their state, to return with it after an abort.</summary>
     Saving = 2,
 
     /// <summary>Fronts hold what needs Consul's leader.</summary>
@@ -38,6 +38,9 @@ public sealed record MoveServer(string Datacenter, string Id, string Name, strin
 /// <summary>A move from Consul, as the log has it. No import replaces it, and no archive has it. Immutable.</summary>
 public sealed record MoveState
 {
+    /// <summary>A copy that is formed anew begins after the next multiple of this revision, above all that any host has stored.</summary>
+    public const long Formation = 1L << 32;
+
     /// <summary>Rises by one with each change. A host follows the highest that it has seen.</summary>
     public long Revision { get; init; }
 
@@ -47,7 +50,7 @@ public sealed record MoveState
     /// <summary>Number of the running or last attempt to switch.</summary>
     public long Attempt { get; init; }
 
-    /// <summary>The servers of all datacenters at the last import. Agents find them here until they gossip.</summary>
+    /// <summary>The servers of all datacenters. Agents find them here until they gossip.</summary>
     public MoveServer[] Servers { get; init; } = [];
 
     /// <summary>Id of the server whose Consul leads in this attempt, and gives the last snapshot.</summary>

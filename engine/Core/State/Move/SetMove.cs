@@ -31,7 +31,7 @@ public sealed record SetMove(MoveState Next, CommitRestore? Import = null) : ICo
 
     public CommandResult Apply(long index, StateBatch state)
     {
-        if (Next.Revision != (state.Root.Move?.Revision ?? 0) + 1)
+        if (state.Root.Move is { } before ? Next.Revision != before.Revision + 1 : Next.Revision % MoveState.Formation != 1)
             return new CommandResult(index, CommandOutcome.NotApplied);
         if (Import?.Apply(index, state) is { IsApplied: false } failed)
             return failed;

@@ -10,6 +10,8 @@ internal sealed class ModelClients(MoveScenario world, ModelDatacenter datacente
     private ModelEntry _acknowledged = first;
     private int _believer;
 
+    public ModelEntry Acknowledged => _acknowledged;
+
     public bool HasWrittenToPraetor { get; private set; }
 
     public void Tick()

@@ -26,6 +26,9 @@ internal sealed class ModelConsul(MoveScenario world, ModelDatacenter datacenter
 
     public ModelEntry Applied { get; private set; } = first;
 
+    /// <summary>When it has last given the session of <see cref="ModelHolders"/> its whole time: at its election, or a renewal.</summary>
+    public long RenewedMs { get; set; }
+
     /// <summary>Until then it takes heartbeats, but stores and applies nothing.</summary>
     public long StalledUntilMs { get; set; }
 
@@ -89,6 +92,7 @@ internal sealed class ModelConsul(MoveScenario world, ModelDatacenter datacenter
         }
 
         (_leader, Last) = (this, Last.Then(term, client: 0, Last.Holder));
+        RenewedMs = world.NowMs;
         Array.Clear(_matched);
         Array.Fill(_answeredMs, world.NowMs);
         world.Count("Consul elects");

@@ -30,6 +30,7 @@ internal sealed class ModelDatacenter
     private readonly MoveScenario _world;
     private readonly StateHarness _log = new();
     private readonly List<MoveWrite> _writes = [];
+    private readonly ModelHolders _holders;
 
     public ModelDatacenter(MoveScenario world, int number, MoveLayout layout)
     {
@@ -39,6 +40,7 @@ internal sealed class ModelDatacenter
         Servers = Hosts[..^layout.Clients];
         State = new ModelEntry(Servers[..layout.Voters], Servers[layout.Voters..]);
         Clients = new ModelClients(world, this, State);
+        _holders = new ModelHolders(world, this);
         foreach (ModelHost server in Servers)
             server.Consul = new ModelConsul(world, this, server, State);
         _log.Apply(new SetMove(new MoveState { Revision = 1 }).Encode());
@@ -104,6 +106,7 @@ internal sealed class ModelDatacenter
         foreach (ModelHost host in Hosts)
             host.Tick();
         Clients.Tick();
+        _holders.Tick();
     }
 
     /// <summary>Gives the leadership to a server whose Consul holds itself for the leader, and the request to that server.</summary>

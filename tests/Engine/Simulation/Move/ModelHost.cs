@@ -35,6 +35,9 @@ internal sealed class ModelHost(MoveScenario world, ModelDatacenter datacenter, 
 
     public long CutUntilMs { get; set; }
 
+    /// <summary>True if its check takes some seconds, and finds a difference.</summary>
+    public bool Objects { get; set; }
+
     public bool IsUp => world.NowMs >= DownUntilMs;
 
     /// <summary>Hosts that are cut off reach each other. Consul's ports and Praetor's fail apart.</summary>
@@ -74,7 +77,8 @@ internal sealed class ModelHost(MoveScenario world, ModelDatacenter datacenter, 
         if (!leader.Hear(this, _done) || leader.Move.Revision <= _stored?.Revision || !leader.Serve())
             return;
         (_stored, _storedMs) = (leader.Move, world.NowMs);
-        _doneMs = world.NowMs + 1 + (Consul is not null && _stored.Phase == MovePhase.Saving ? world.Random.Next(1_000) : 0);
+        _doneMs = world.NowMs + 1 + (Consul is not null && _stored.Phase == MovePhase.Saving ? world.Random.Next(1_000) : 0)
+            + (Objects && _stored.Phase == MovePhase.Saving ? 5_000 : 0);
     }
 
     private void CarryOut()

@@ -21,7 +21,7 @@ internal sealed class ModelLeader
     private readonly IEnumerator<long> _work;
     private readonly (long Revision, long HeardMs)[] _reports;
     private readonly (MoveState? Move, bool IsComplete)[] _seen = new (MoveState?, bool)[3];
-    private readonly List<SwitchRequest> _joins = [];
+    private readonly Dictionary<string, SwitchRequest> _joins = [];
     private SwitchAttempt? _attempt;
     private ModelEntry? _staged;
     private long _begunMs;
@@ -57,6 +57,14 @@ internal sealed class ModelLeader
         _reports[host.Number] = (revision, _world.NowMs);
         return true;
     }
+
+    /// <summary>Returns the survivor if it may answer a held request. A deposed leader fails in its consistent read.</summary>
+    public ModelConsul? Survivor() => Consul.IsRunning && _world.Sabotage switch
+    {
+        MoveSabotage.ReadsBeforeFreeze => Move.IsSwitching && this == _datacenter.Leader,
+        MoveSabotage.DeposedLeaderReads => Switcher.IsFrozen(Move, _attempt),
+        _ => Switcher.IsFrozen(Move, _attempt) && this == _datacenter.Leader,
+    } ? Consul : null;
 
     public bool Serve() => _calls-- > 0;
 
@@ -107,51 +115,32 @@ internal sealed class ModelLeader
         _joins.Clear();
         foreach (ModelDatacenter other in _world.Datacenters.Where(other => decides && other != _datacenter))
         {
-            _joins.Add(new SwitchRequest(_datacenter.Name, first.Attempt));
-            _world.Send(_datacenter, other, _joins[^1]);
+            _joins[other.Name] = new SwitchRequest(_datacenter.Name, first.Attempt);
+            _world.Send(_datacenter, other, _joins[other.Name]);
         }
     }
 
     private SwitchStep Step()
     {
         SwitchFacts facts = Facts();
-        if (Move.Decider.Length > 0)
-        {
-            MoveState? decider = _seen[Array.Find(_world.Datacenters, other => other.Name == Move.Decider)!.Number].Move;
-            if (decider is not null && Federated.Outcome(Move, decider) is { } outcome)
-                return new SwitchStep(SwitchAction.Write, outcome);
-            facts = facts with { AreOthersLevel = decider is not null && Federated.MayGoOn(Move, decider) };
-        }
-        else
-        {
-            facts = facts with { AreOthersLevel = FollowOthers() };
-        }
-
+        OtherMove[] others = [.. _world.Datacenters.Where(other => other != _datacenter).Select(Seen)];
+        SwitchStep step = Federated.Step(Move, _attempt, facts, _datacenter.Name, others);
         bool isOwn = _attempt?.Number == Move.Attempt;
         return _world.Sabotage switch
         {
             MoveSabotage.AttemptOrphaned when !isOwn => default,
-            MoveSabotage.ReadyAbortsByItself when Move.Phase == MovePhase.Ready && (!isOwn || facts.AttemptMs > Switcher.DeadlineMs) =>
+            MoveSabotage.ReadyAbortsByItself when Move.Phase == MovePhase.Ready && step.Next is null
+                && (!isOwn || facts.AttemptMs > Switcher.DeadlineMs) =>
                 new SwitchStep(SwitchAction.Write, Switcher.Abort(Move, "it waits no longer")),
-            _ => Switcher.Step(Move, _attempt, facts),
+            _ => step,
         };
     }
 
-    /// <summary>Notes a failure of another datacenter. True if all of them are level.</summary>
-    private bool FollowOthers()
+    private OtherMove Seen(ModelDatacenter other)
     {
-        bool areLevel = true;
-        bool hasFailed = _joins.Exists(join => join.IsTaken == false || (join.IsTaken is null && _world.NowMs - _begunMs > AnswerLimitMs));
-        foreach (ModelDatacenter other in _world.Datacenters.Where(other => other != _datacenter))
-        {
-            (MoveState? move, bool isComplete) = _seen[other.Number];
-            areLevel &= move is not null && Federated.IsLevel(Move, _datacenter.Name, move, isComplete);
-            hasFailed |= move is not null && Federated.HasAborted(Move, _datacenter.Name, move);
-        }
-
-        if (hasFailed && _attempt is not null)
-            _attempt = _attempt with { Failure = "another datacenter takes no part" };
-        return areLevel;
+        bool hasFailed = _joins.TryGetValue(other.Name, out SwitchRequest? join)
+            && (join.IsTaken == false || (join.IsTaken is null && _world.NowMs - _begunMs > AnswerLimitMs));
+        return new OtherMove(other.Name, _seen[other.Number].Move, _seen[other.Number].IsComplete, hasFailed ? "it takes no part" : null);
     }
 
     private IEnumerable<long> CarryOut(SwitchStep step)
@@ -163,6 +152,14 @@ internal sealed class ModelLeader
             MoveWrite write = Propose(next, step.Action == SwitchAction.WriteWithCopy ? _staged : null);
             while (write.IsApplied is null)
                 yield return 0;
+        }
+        else if (step.Action == SwitchAction.Prepare)
+        {
+            _attempt = Consul.IsRunning ? _attempt! with { IsPrepared = true } : _attempt! with { Failure = "no lock-delays" };
+        }
+        else if (step.Action == SwitchAction.Look)
+        {
+            _attempt = Consul.IsRunning ? _attempt! with { Frozen = Look() } : _attempt! with { Failure = "no answer" };
         }
         else if (step.Action == SwitchAction.Confirm && _world.Sabotage == MoveSabotage.NoConfirmingRead)
         {
@@ -215,16 +212,25 @@ internal sealed class ModelLeader
 
     private SwitchFacts Facts()
     {
-        (string? server, bool hasClient) = (null, false);
+        (string? server, string? lost, string? objection, bool hasClient, bool isBusy) = (null, null, null, false, false);
         foreach (ModelHost host in _datacenter.Hosts)
         {
             (long revision, long heardMs) = _reports[host.Number];
+            bool isHeard = _world.NowMs - heardMs < Switcher.ServerPatienceMs;
+            lost = host.Consul is null || isHeard ? lost : host.Id;
+            isBusy |= host.Consul is null && isHeard && revision != Move.Revision;
+            objection = Move.Phase == MovePhase.Saving && revision == Move.Revision && host.Objects ? host.Id : objection;
             if (revision != Move.Revision && host.Consul is not null)
                 server = host.Id;
             else if (revision != Move.Revision)
                 hasClient |= _world.NowMs - heardMs < 60_000;
         }
 
-        return new SwitchFacts(_world.NowMs - _begunMs, _world.NowMs - _revisionMs, server, hasClient);
+        return new SwitchFacts(_world.NowMs - _begunMs, _world.NowMs - _revisionMs, server, hasClient)
+        {
+            LostServer = lost,
+            HasBusyClient = isBusy,
+            Objection = objection,
+        };
     }
 }

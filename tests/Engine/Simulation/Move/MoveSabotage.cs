@@ -34,4 +34,16 @@ public enum MoveSabotage
 
     /// <summary>A new leader leaves the attempt of the former one alone.</summary>
     AttemptOrphaned,
+
+    /// <summary>The survivor answers held reads while other servers of Consul run.</summary>
+    ReadsBeforeFreeze,
+
+    /// <summary>A leader passes on the survivor's answer without a consistent read of the move.</summary>
+    DeposedLeaderReads,
+
+    /// <summary>A survivor that still leads confirms a renewal from its state, while the session's timer runs on.</summary>
+    RenewsWithoutTimer,
+
+    /// <summary>A blocking read that the survivor has confirmed once waits until the hold ends.</summary>
+    WatchOutlastsContact,
 }

@@ -13,6 +13,7 @@ public sealed class MoveSimulationTests
         string[] steps = ["Copying", "Saving", "Holding", "Fencing", "Confirm", "Copy", "Ready", "Switched"];
         HashSet<string> missing = [.. Enum.GetNames<MoveFault>().SelectMany(fault => steps.Select(step => $"{fault} at {step}"))];
         missing.UnionWith(["Consul elects", "Consul removes a voter", "Consul changes a non-voter"]);
+        missing.UnionWith(["the survivor renews", "the survivor confirms a session", "a holder gives up"]);
 
         foreach (int seed in Enumerable.Range(ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), seeds))
             missing.ExceptWith(new MoveScenario(seed).Run().Events);
@@ -25,14 +26,18 @@ public sealed class MoveSimulationTests
 
     [Theory]
     [InlineData(MoveSabotage.SnapshotBeforeFence, Unsafe, 1)]
-    [InlineData(MoveSabotage.NoConfirmingRead, Unsafe, 55)]
-    [InlineData(MoveSabotage.NoCheckOfTermOrVoters, Unsafe, 33)]
-    [InlineData(MoveSabotage.SnapshotBehindCommit, Unsafe, 211)]
-    [InlineData(MoveSabotage.QuorumShrinksAfterSnapshot, Unsafe, 3924)]
-    [InlineData(MoveSabotage.FenceNotStored, Unsafe, 245)]
-    [InlineData(MoveSabotage.FenceTimesOut, Unsafe, 35)]
-    [InlineData(MoveSabotage.ReadyAbortsByItself, "^two outcomes", 287)]
-    [InlineData(MoveSabotage.AttemptOrphaned, "^endless hold", 2)]
+    [InlineData(MoveSabotage.NoConfirmingRead, Unsafe, 609)]
+    [InlineData(MoveSabotage.NoCheckOfTermOrVoters, Unsafe, 1296)]
+    [InlineData(MoveSabotage.SnapshotBehindCommit, Unsafe, 634)]
+    [InlineData(MoveSabotage.QuorumShrinksAfterSnapshot, Unsafe, 5622)]
+    [InlineData(MoveSabotage.FenceNotStored, Unsafe, 127)]
+    [InlineData(MoveSabotage.FenceTimesOut, Unsafe, 1)]
+    [InlineData(MoveSabotage.ReadyAbortsByItself, "^two outcomes", 323)]
+    [InlineData(MoveSabotage.AttemptOrphaned, "^endless hold", 3)]
+    [InlineData(MoveSabotage.ReadsBeforeFreeze, "^two holders", 3)]
+    [InlineData(MoveSabotage.DeposedLeaderReads, "^two holders", 2634)]
+    [InlineData(MoveSabotage.RenewsWithoutTimer, "^two holders", 3)]
+    [InlineData(MoveSabotage.WatchOutlastsContact, "^two holders", 391)]
     public void Every_sabotage_is_found(MoveSabotage sabotage, string violation, int knownSeed)
     {
         // Some sabotages also keep switches from succeeding, which is not what is looked for.
@@ -46,13 +51,56 @@ public sealed class MoveSimulationTests
     }
 
     [Fact]
+    public void A_holder_in_contact_keeps_its_lock_through_a_long_hold()
+    {
+        var world = new MoveScenario(1, layout: new MoveLayout(3, 0, 1, LeaseMs: 2_500, CopyMs: 20_000));
+        world.Settle();
+
+        world.Switch();
+
+        Assert.DoesNotContain("a holder gives up", world.Events);
+    }
+
+    [Fact]
+    public void A_holder_that_is_cut_off_through_an_abort_gives_up_before_its_lock_is_free()
+    {
+        var world = new MoveScenario(1, layout: new MoveLayout(3, 0, 1, LeaseMs: 2_500, CopyMs: 20_000));
+        ModelDatacenter datacenter = world.Datacenters[0];
+        world.Settle();
+        datacenter.Ask(new SwitchRequest());
+        world.RunUntil(() => world.Events.Contains("the survivor confirms a session"), "no renewal");
+
+        datacenter.Hosts[^1].CutUntilMs = world.NowMs + 60_000;
+        datacenter.Elect(datacenter.Servers[0]);
+        world.Settle();
+
+        Assert.Equal((true, true), (datacenter.Move.IsCopy, world.Events.Contains("a holder gives up")));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public void A_slow_objection_of_any_host_ends_the_attempt_before_its_hold(int host)
+    {
+        var world = new MoveScenario(1, layout: new MoveLayout(3, 0, 1, LeaseMs: 2_500, CopyMs: 0));
+        ModelDatacenter datacenter = world.Datacenters[0];
+        world.Settle();
+        datacenter.Hosts[host].Objects = true;
+
+        datacenter.Ask(new SwitchRequest());
+        world.Settle();
+
+        Assert.Equal(($"dc0-{host}", false), (datacenter.Move.Abort, world.Events.Contains("Holding")));
+    }
+
+    [Fact]
     public void Voters_that_are_not_committed_abort_the_attempt() =>
         Assert.Equal("Consul does not commit its log", LetFormerVotersElect(MoveSabotage.None));
 
     [Fact]
-    public void A_fence_for_voters_that_are_not_committed_loses_writes() =>
-        Assert.StartsWith("lost write", Assert.Throws<InvalidOperationException>(
-            static () => LetFormerVotersElect(MoveSabotage.VotersNotCommitted)).Message, StringComparison.Ordinal);
+    public void A_fence_for_voters_that_are_not_committed_is_unsafe() =>
+        Assert.Matches(Unsafe, Assert.Throws<InvalidOperationException>(
+            static () => LetFormerVotersElect(MoveSabotage.VotersNotCommitted)).Message);
 
     /// <summary>
     /// Assumed: five servers; a message, a sync or a kill takes 5 ms, and a quarter of the reports wait for another turn; the leader
@@ -64,7 +112,7 @@ public sealed class MoveSimulationTests
         var world = new MoveScenario(1, layout: new MoveLayout(5, 0, 5_000, LeaseMs: 2_500, CopyMs: 1_000)) { TickMs = 5 };
         ModelHost[] hosts = world.Datacenters[0].Hosts;
         world.Settle();
-        hosts[^1].CutUntilMs = world.NowMs + 6_000;
+        hosts[^1].CutUntilMs = world.NowMs + 9_000;
 
         world.Switch();
 
