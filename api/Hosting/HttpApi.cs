@@ -49,7 +49,7 @@ internal sealed class HttpApi
     /// <summary>Maps all routes, binds the addresses and starts to answer.</summary>
     /// <exception cref="AgentStartException">An address cannot be bound.</exception>
     public static HttpApi Start(AgentContext context, AgentCertificates certificates, IDatacenter datacenter, AgentDependencies agent,
-        UserEvents events, DoctorEndpoint doctor, AgentProxies? proxies)
+        UserEvents events, DoctorEndpoint doctor, AgentProxies? proxies, AgentListeners listeners)
     {
         AgentConfig config = context.Config;
         var routes = new RouteTable();
@@ -73,10 +73,7 @@ internal sealed class HttpApi
         services.Audit = OpenAudit(context);
         OpenApi.Map(routes);
         var server = new HttpServer(services, routes);
-        if (context.Setup.Move?.Front is { } front)
-            Listen(context, server, [], front.HttpsOfConsul, certificates.Https);
-        else
-            Listen(context, server, config.Addresses.Http, config.Addresses.Https, certificates.Https);
+        Listen(context, server, listeners.Http, listeners.Https, certificates.Https);
         return new HttpApi(context, server, services, routes);
     }
 

@@ -11,6 +11,7 @@ using Praetor.Core.Gossip;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Core.Move;
 using Praetor.Runtime.Datacenters;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Move;
 
@@ -23,13 +24,42 @@ internal sealed record ConsulServer(string Id, string Node, string Address, bool
 /// </summary>
 internal sealed class ConsulApi(ChildConnections connections)
 {
+    /// <summary>Returns the first two numbers of a version such as v1.15.0-dev; null if it has another form.</summary>
+    public static Version? ReleaseOf(string version) =>
+        Version.TryParse(string.Join('.', version.TrimStart('v').Split('.').Take(2)), out Version? release) ? release : null;
+
     /// <summary>Sends a request, and returns any answer: a <see cref="DatacenterCall"/>.</summary>
     public async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
     {
         var body = new ArrayBufferWriter<byte>();
-        (int status, long index) = await SendAsync(request, _ => body, cancellation).ConfigureAwait(false);
+        (int status, HeaderList headers) = await SendAsync(request, _ => body, cancellation).ConfigureAwait(false);
+        _ = long.TryParse(headers.First(HeaderNames.Index), CultureInfo.InvariantCulture, out long index);
         return new DatacenterAnswer(status, index, body.WrittenMemory);
     }
+
+    /// <summary>Returns any answer with its headers, for a client.</summary>
+    public async Task<HeldAnswer> FetchAsync(string method, string target, string token, CancellationToken cancellation)
+    {
+        using var body = new PooledBuffer();
+        var request = new DatacenterRequest(method, target) { Token = token };
+        (int status, HeaderList headers) = await SendAsync(request, _ => body, cancellation).ConfigureAwait(false);
+        return body.Length <= HeldAnswer.MaxBytes ? new(status, headers, body.Span.ToArray()) : throw new IOException("it is too long");
+    }
+
+    /// <summary>Demands a management token: only that sees the secrets of tokens. In doubt, a snapshot decides.</summary>
+    public async Task JudgeAsync(string token, CancellationToken cancellation)
+    {
+        var request = new DatacenterRequest("GET", $"/v1/acl/token/{AclBuiltIn.AnonymousAccessor}") { Token = token };
+        DatacenterAnswer answer = await AskAsync(request, cancellation).ConfigureAwait(false);
+        bool isClear = answer.Status == 200 ? answer.Text.Contains("\"SecretID\":\"anonymous\"", StringComparison.Ordinal)
+            : answer.Status == 401 && answer.Text.Contains("ACL support disabled", StringComparison.Ordinal);
+        if (!isClear)
+            await SaveAsync(token, isStale: true, Stream.Null, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>True if the server beside this one knows a leader, which may be itself.</summary>
+    public Task<bool> HasLeaderAsync(CancellationToken cancellation) =>
+        ReadAsync("/v1/status/leader", "", static json => json.GetString() is [_, ..], cancellation);
 
     /// <summary>Writes a snapshot. A stale one needs no leader.</summary>
     public async Task SaveAsync(string token, bool isStale, Stream archive, CancellationToken cancellation)
@@ -82,8 +112,7 @@ internal sealed class ConsulApi(ChildConnections connections)
     /// <summary>Returns true if this Consul supports Envoys that Praetor refuses. Without a gRPC port it lists none.</summary>
     public Task<bool> TakesOldEnvoysAsync(string token, CancellationToken cancellation) => ReadAsync("/v1/agent/self", token, static json =>
     {
-        static bool IsBelow(string version, Version least) =>
-            !Version.TryParse(string.Join('.', version.Split('.').Take(2)), out Version? known) || known < least;
+        static bool IsBelow(string version, Version least) => !(ReleaseOf(version) >= least);
         return Items(json.Field("xDS").Field("SupportedProxies").Field("envoy")) is { Count: > 0 } envoys
             ? envoys.Exists(static each => IsBelow(each.Json.AsText(), XdsNode.OldestEnvoy))
             : IsBelow(json.Field("Config").Text("Version"), new Version(1, 23));
@@ -153,7 +182,7 @@ internal sealed class ConsulApi(ChildConnections connections)
         }
     }
 
-    private async Task<(int Status, long Index)> SendAsync(
+    private async Task<(int Status, HeaderList Headers)> SendAsync(
         DatacenterRequest request, Func<int, IBufferWriter<byte>> bodyOf, CancellationToken cancellation)
     {
         if (request.Token.Any(char.IsControl))
@@ -167,9 +196,8 @@ internal sealed class ConsulApi(ChildConnections connections)
             if (!await child.Socket.SendAsync(sent).ConfigureAwait(false)
                 || !await child.ReadHeadAsync(request.Method).ConfigureAwait(false))
                 throw new IOException($"Consul did not answer {request}");
-            await child.CopyBodyAsync(bodyOf(child.Head.Status)).ConfigureAwait(false);
-            _ = long.TryParse(child.Head.Headers.First(HeaderNames.Index), CultureInfo.InvariantCulture, out long index);
-            return (child.Head.Status, index);
+            await child.CopyBodyAsync(bodyOf(child.Head.Status), HeldAnswer.MaxBytes).ConfigureAwait(false);
+            return (child.Head.Status, child.Head.Headers);
         }
         finally
         {

@@ -1,5 +1,7 @@
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Move.Servers;
+using Praetor.Core.Move;
 
 namespace Praetor.Api.Move;
 
@@ -15,13 +17,12 @@ internal enum HoldKind
     All,
 }
 
-/// <summary>Passes a request to Consul, holds it, or gives it to Praetor (move 4). Thread-safe.</summary>
+/// <summary>Passes a request to Consul, holds it, answers it from the survivor, or gives it to Praetor (move 4). Thread-safe.</summary>
 /// <param name="consul">Passes a request on. False if the token has interrupted it, and it can be sent again.</param>
 /// <param name="time">Clock.</param>
 internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> consul, TimeProvider time)
 {
-    /// <summary>The holder of a lock learns of its loss only by a failed read, so no request waits longer.</summary>
-    private static readonly TimeSpan s_requestLimit = TimeSpan.FromSeconds(5);
+    private const long RetryMs = 100;
 
     private static readonly TimeSpan s_drainLimit = TimeSpan.FromSeconds(1);
 
@@ -29,16 +30,26 @@ internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> 
     private volatile Period _now = new(HoldKind.None, null);
     private int _writes;
     private int _ttlUpdates;
+    private long _heardAt = time.GetTimestamp();
 
     /// <summary>True while any request waits.</summary>
     public bool IsHolding => _now.Kind != HoldKind.None;
+
+    /// <summary>Takes a <see cref="HeldRead"/> to the leader. Optional.</summary>
+    public Func<MoveRequest, CancellationToken, Task<MoveAnswer>>? Survivor { get; set; }
+
+    /// <summary>True while Consul starts after an abort. It may ask this front about itself, and must not wait for that.</summary>
+    public bool IsRestarting { get; set; }
+
+    /// <summary>Call it when the leader of a running attempt has answered. Requests that watch no lock then wait on.</summary>
+    public void NoteContact() => Volatile.Write(ref _heardAt, time.GetTimestamp());
 
     /// <summary>Answers a request.</summary>
     /// <exception cref="IOException">It has waited too long, or Consul has failed.</exception>
     public async ValueTask AnswerAsync(ApiRequest request)
     {
         (bool isTtl, bool isWrite) = (IsTtlUpdate(request), request.Method is not ("GET" or "HEAD"));
-        for (long? heldSince = null; ;)
+        for (Held? held = null; ;)
         {
             Period now = _now;
             if (now.Praetor is { } praetor)
@@ -47,9 +58,11 @@ internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> 
                 return;
             }
 
-            if (now.Kind == HoldKind.All || (now.Kind == HoldKind.Most && !isTtl))
+            if ((now.Kind == HoldKind.All || (now.Kind == HoldKind.Most && !isTtl))
+                && !(IsRestarting && request.EncodedPath is "/v1/agent/self"))
             {
-                await WaitAsync(now, heldSince ??= time.GetTimestamp()).ConfigureAwait(false);
+                if (await WaitAsync(request, held ??= new Held(time.GetTimestamp()), now.Ended.Token).ConfigureAwait(false))
+                    return;
                 continue;
             }
 
@@ -89,13 +102,53 @@ internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> 
         && path["/v1/agent/check/".Length..] is var rest && rest.IndexOf('/') is > 0 and int slash
         && rest[..slash] is "pass" or "warn" or "fail" or "update";
 
-    private async Task WaitAsync(Period period, long since)
+    /// <summary>Returns true if the survivor has answered, and false at the end of the period.</summary>
+    private async Task<bool> WaitAsync(ApiRequest request, Held held, CancellationToken ended)
     {
-        TimeSpan left = s_requestLimit - time.GetElapsedTime(since);
-        if (left > TimeSpan.Zero)
-            await Task.Delay(left, time, period.Ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!period.Ended.IsCancellationRequested)
-            throw new IOException("No cluster leader: the switch from Consul to Praetor is under way. The request was not carried out");
+        long MsSince(long timestamp) => (long)time.GetElapsedTime(timestamp).TotalMilliseconds;
+        (HeldRead? read, bool watchesLock) = (Survivor is null ? null : HeldRead.Of(request), HeldRead.WatchesLock(request));
+        while (!ended.IsCancellationRequested)
+        {
+            long leftMs = HostDuty.PatienceMs(watchesLock, MsSince(held.CheckedAt), MsSince(Volatile.Read(ref _heardAt)));
+            if (leftMs <= 0 || (MsSince(held.Since) >= HostDuty.RequestLimitMs && request.ClientGone.IsCancellationRequested))
+                throw new IOException("No cluster leader: the switch from Consul to Praetor is under way. The request was not carried out");
+            // Most holds end before the thousands of blocking reads are due.
+            long waitMs = read is null ? leftMs : read.WaitMs - MsSince(held.Since);
+            long dueMs = read is not null && watchesLock ? Math.Min(waitMs, HostDuty.RecheckMs - MsSince(held.CheckedAt)) : waitMs;
+            long askedAt = time.GetTimestamp();
+            if (dueMs > 0 || await AskAsync(read!, leftMs, ended).ConfigureAwait(false) is not { } answer)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(dueMs > 0 ? dueMs : RetryMs, leftMs)), time, ended)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            else if (waitMs > 0 && answer.Headers.First(HeaderNames.Index) == read!.Index)
+            {
+                held.CheckedAt = askedAt;
+            }
+            else
+            {
+                request.Answer.Take(answer.Headers);
+                await request.SendAsync(answer.Status, null, answer.Body).ConfigureAwait(false);
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private async Task<HeldAnswer?> AskAsync(HeldRead read, long limitMs, CancellationToken ended)
+    {
+        using var timer = new CancellationTokenSource(TimeSpan.FromMilliseconds(limitMs), time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, ended);
+        try
+        {
+            MoveAnswer answer = await Survivor!(read.Question, limit.Token).ConfigureAwait(false);
+            return answer.Status == 200 ? HeldAnswer.Decode(answer.Body) : null;
+        }
+        catch (Exception silent) when (MoveControl.IsExpected(silent))
+        {
+            return null;
+        }
     }
 
     private void Begin(Period next)
@@ -110,6 +163,11 @@ internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> 
         }
 
         before.Ended.Cancel();
+    }
+
+    private sealed record Held(long Since)
+    {
+        public long CheckedAt { get; set; } = Since;
     }
 
     private sealed class Period(HoldKind kind, ApiHandler? praetor)

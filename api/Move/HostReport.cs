@@ -13,13 +13,30 @@ namespace Praetor.Api.Move;
 /// <param name="Counts">Its counts of the last rehearsal, once; otherwise empty.</param>
 internal sealed record HostReport(string Node, string Id, string Token, long Known, long Done, byte[] Counts)
 {
+    /// <summary>The revision in a server's own copy; 0 on a client. Null from release 0.3.0.</summary>
+    public long? Applied { get; init; }
+
+    /// <summary>What its last check has found.</summary>
+    public Objection[] Objections { get; init; } = [];
+
+    /// <summary>Returns a few short objections, those first that cannot be given up.</summary>
+    public static Objection[] Bounded(IReadOnlyList<Objection> all) =>
+    [
+        .. all.Where(static each => !each.CanGiveUp).Union(all).Take(5).Select(static each =>
+            each with { Text = each.Text[..Math.Min(each.Text.Length, 500)], Remedy = each.Remedy[..Math.Min(each.Remedy.Length, 300)] }),
+    ];
+
     /// <summary>The longest wait of an answer. During an attempt it is short, so that a host soon leaves a leader that has hung.</summary>
     public static TimeSpan WaitIn(MoveState? move) => TimeSpan.FromSeconds(move is { IsSwitching: true } ? 1 : 10);
 
     public static HostReport Decode(ReadOnlySpan<byte> bytes)
     {
         var from = new FieldReader(bytes);
-        return new HostReport(from.Text(), from.Text(), from.Text(), from.Int(), from.Int(), from.Bytes().ToArray());
+        return new HostReport(from.Text(), from.Text(), from.Text(), from.Int(), from.Int(), from.Bytes().ToArray())
+        {
+            Applied = from.AtEnd ? null : from.OptionalInt(),
+            Objections = from.AtEnd ? [] : from.List(3, static (ref each) => new Objection(each.Text(), each.Text(), each.Bool())) ?? [],
+        };
     }
 
     public byte[] Encode() => FieldWriter.ToBytes(to =>
@@ -30,6 +47,13 @@ internal sealed record HostReport(string Node, string Id, string Token, long Kno
         to.Int(Known);
         to.Int(Done);
         to.Bytes(Counts);
+        to.OptionalInt(Applied);
+        to.List(Objections, static (writer, objection) =>
+        {
+            writer.Text(objection.Text);
+            writer.Text(objection.Remedy);
+            writer.Bool(objection.CanGiveUp);
+        });
     });
 
     public override string ToString() => Node;

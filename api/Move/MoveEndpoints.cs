@@ -1,7 +1,9 @@
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Move.Servers;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Move;
 
@@ -39,9 +41,18 @@ internal sealed class MoveEndpoints(Func<MoveRequest, CancellationToken, Task<Mo
             return;
         }
 
+        Version? envoy = null;
+        if (request.Query.TryGet("envoy-version", out given) && !((envoy = ConsulApi.ReleaseOf(given)) >= XdsNode.OldestEnvoy))
+        {
+            string text = envoy is null ? "envoy-version must be a version such as 1.36.4"
+                : $"Envoy {envoy} would miss every new deny after the switch. Upgrade each Envoy to {XdsNode.OldestEnvoy} or later";
+            await request.RespondErrorAsync(envoy is null ? 400 : 409, text).ConfigureAwait(false);
+            return;
+        }
+
         var asked = new MoveRequest(verb, request.Token)
         {
-            GivenUp = [.. request.Query.All("give-up")],
+            GivenUp = [.. request.Query.All("give-up"), .. envoy is null ? [] : new[] { MoveStatus.OldEnvoys }],
             AcceptsLosses = request.Query.Has("accept-losses") && request.Query.Get("accept-losses") != "false",
             Duration = verb == MoveVerb.Rehearse ? GoDuration.ToTimeSpan(duration) : TimeSpan.Zero,
         };

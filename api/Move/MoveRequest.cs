@@ -17,6 +17,12 @@ internal enum MoveVerb : byte
 
     /// <summary>Another datacenter asks for the move without its token, and whether its phase is complete.</summary>
     Progress = 7,
+
+    /// <summary>A host asks the frozen survivor for the answer to a held request.</summary>
+    Read = 8,
+
+    /// <summary>A server asks another, and not the leader, whether it has a log. Status 200 says so.</summary>
+    HasLog = 9,
 }
 
 /// <summary>A request about the move, on its way to the leader (move 1).</summary>
@@ -44,10 +50,14 @@ internal sealed record MoveRequest(MoveVerb Verb, string Token = "")
     /// <summary>How often a server has passed it on.</summary>
     public byte Hops { get; init; }
 
-    public bool IsRead => Verb is MoveVerb.Status or MoveVerb.Progress;
+    /// <summary>For <see cref="MoveVerb.Read"/>: the path and query.</summary>
+    public string Target { get; init; } = "";
+
+    public bool IsRead => Verb is MoveVerb.Status or MoveVerb.Progress or MoveVerb.Read;
 
     /// <summary>Time for the answer.</summary>
-    public TimeSpan Limit => Verb == MoveVerb.Progress ? TimeSpan.FromSeconds(1) : Duration + TimeSpan.FromSeconds(IsRead ? 15 : 1200);
+    public TimeSpan Limit =>
+        Verb is MoveVerb.Progress or MoveVerb.HasLog ? TimeSpan.FromSeconds(1) : Duration + TimeSpan.FromSeconds(IsRead ? 15 : 1200);
 
     public bool GivesUp(string name) => GivenUp.Contains(name, StringComparer.OrdinalIgnoreCase);
 
@@ -63,6 +73,7 @@ internal sealed record MoveRequest(MoveVerb Verb, string Token = "")
             Attempt = from.Int(),
             AreClientsChecked = from.Bool(),
             Hops = from.Byte(),
+            Target = from.AtEnd ? "" : from.Text(),
         };
     }
 
@@ -77,6 +88,7 @@ internal sealed record MoveRequest(MoveVerb Verb, string Token = "")
         to.Int(Attempt);
         to.Bool(AreClientsChecked);
         to.Byte(Hops);
+        to.Text(Target);
     });
 
     public override string ToString() => Verb.ToString();

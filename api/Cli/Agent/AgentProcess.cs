@@ -124,12 +124,13 @@ internal sealed class AgentProcess
             Joined = _systemd.Ready,
             StartAdvanced = _systemd.ExtendStart,
             Systemd = _ownsProcess ? _systemd : null,
-            Move = new MoveFiles(_start.Config.Keys.Text("data_dir")) is { IsUnfinished: true } files
-                ? new MovingHost(files, front: null, TimeProvider.System, _log)
-                : null,
         };
+        Func<AgentSetup, CancellationToken, Task<AgentHost>> start =
+            new MoveFiles(_start.Config.Keys.Text("data_dir")) is { IsUnfinished: true } files
+                ? new MovingHost(files, front: null, TimeProvider.System, _log).StartAgentAsync
+                : AgentHost.StartAsync;
         // On the pool: opening stores may take a while, and a signal must be heard meanwhile.
-        var starting = Task.Run(() => AgentHost.StartAsync(setup, abandoned.Token), CancellationToken.None);
+        var starting = Task.Run(() => start(setup, abandoned.Token), CancellationToken.None);
         while (!starting.IsCompleted)
         {
             await Task.WhenAny(starting, _signals.Arrived.WaitToReadAsync(abandoned.Token).AsTask()).ConfigureAwait(false);

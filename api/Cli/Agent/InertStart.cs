@@ -4,6 +4,8 @@ using Praetor.Api.Config.Sources;
 using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Move;
 using Praetor.Api.Logging;
+using Praetor.Api.Move.Servers;
+using Praetor.Core.State.Move;
 
 namespace Praetor.Api.Cli.Agent;
 
@@ -25,24 +27,26 @@ internal sealed class InertStart(
     public async Task<(AgentHost Host, AgentStart Start)> RunAsync(CancellationToken cancellation)
     {
         move.Front!.Agent.Refusal = static config => StartRehearsal.RunAsync(config, []);
-        while (true)
+        for (bool isLost = false; ;)
         {
             try
             {
+                if (isLost && !(move.Known?.Phase >= MovePhase.Fencing))
+                    files.DiscardCopy();
                 AgentStart start = await PrepareAsync(cancellation).ConfigureAwait(false);
                 var setup = new AgentSetup(start.Config, log, time, Load, SetLevel, (level, json) => log.Target.Monitor(level, json))
                 {
                     ConfigPaths = input.Paths,
-                    Move = move,
                 };
-                return (await AgentHost.StartAsync(setup, cancellation).ConfigureAwait(false), start);
+                return (await move.StartAgentAsync(setup, cancellation).ConfigureAwait(false), start);
             }
             catch (Exception cause) when (!move.IsSwitched && !cancellation.IsCancellationRequested)
             {
                 // No fault of this agent may end Consul.
                 move.Front.Agent.Detach(hasFailed: true);
                 move.Note("Praetor's own agent does not run", cause);
-                await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false);
+                isLost = cause.InnerException is LostCopyException;
+                await Task.Delay(isLost ? TimeSpan.Zero : s_pause, time, cancellation).ConfigureAwait(false);
             }
         }
     }

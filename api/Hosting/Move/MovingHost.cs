@@ -21,6 +21,9 @@ namespace Praetor.Api.Hosting.Move;
 /// <param name="log">Log.</param>
 internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider time, ILogger log)
 {
+    /// <summary>A host checks itself so long after an import, and again while it objects.</summary>
+    private const long CheckPauseMs = 10_000;
+
     private readonly ChangeSignal _learned = new();
     private readonly ChangeSignal _confirmed = new();
     private readonly TaskCompletionSource _consulIsGone = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -29,6 +32,8 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     private volatile HostOrder _order = new(files.Load(), null);
     private volatile string _note = "";
     private volatile byte[] _counts = [];
+    private volatile Objection[] _objections = [];
+    private long _checked;
     private long _done;
     private long _rehearsal;
 
@@ -73,19 +78,28 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     /// <summary>Returns the next report to the leader.</summary>
     public HostReport Report(AgentContext context) => new(
         context.Config.NodeName, NodeId, context.Config.Server ? "" : context.Tokens.OfAgent,
-        Known?.Revision ?? 0, Volatile.Read(ref _done), _counts);
+        Known?.Revision ?? 0, Volatile.Read(ref _done), _counts)
+    {
+        Applied = OwnServer?.Applied ?? 0,
+        Objections = _objections,
+    };
 
     /// <summary>Takes a server's answer to a report. Only the reporter calls it.</summary>
     /// <exception cref="IOException">The revision cannot be stored.</exception>
     public void Learn(HostReport report, HostOrder order)
     {
         front?.HeardAt = time.GetTimestamp();
+        if (order is { IsNoted: true, Move.IsSwitching: true })
+            front?.Hold.NoteContact();
         if (order.Refusal.Length > 0)
             Note(order.Refusal);
         else if (order.IsNoted && Interlocked.Exchange(ref _note, "").Length > 0)
             MoveLog.TakesPart(log);
         if (order.IsNoted && report.Counts.Length > 0)
             Interlocked.CompareExchange(ref _counts, [], report.Counts);
+        // The stored revision lacks the token.
+        if (order.Move is { IsCopy: true, Token.Length: > 0 } told && told.Revision == Known?.Revision)
+            _order = _order with { Move = told };
         if (order.Move is not { } move || move.Revision <= (Known?.Revision ?? 0))
             return;
         files.Store(move);
@@ -110,36 +124,40 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
             _confirmed.Raise();
             if (order.Move?.Phase == MovePhase.Finished)
                 return;
-            long limitMs = duty is { Holds: true, RunsConsul: true } ? HostDuty.HoldLimitMs - silentMs : Timeout.Infinite;
+            bool isDue = order.Move?.Phase == MovePhase.Copying && (_checked != order.Move.Revision || _objections.Length > 0);
+            long limitMs = duty is { Holds: true, RunsConsul: true } ? HostDuty.HoldLimitMs - silentMs
+                : isDue ? CheckPauseMs
+                : Timeout.Infinite;
             await learned.WaitAsync(TimeSpan.FromMilliseconds(limitMs), time, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
+            if (isDue && !learned.IsCompleted)
+                await CheckAsync(Known!, learned).ConfigureAwait(false);
             since = learned.IsCompleted ? time.GetTimestamp() : since;
         }
     }
 
-    /// <summary>
-    /// Lets an agent follow the move, before it binds its ports. Behind a front it returns when Consul is gone, with the agent's DNS.
-    /// </summary>
-    /// <exception cref="AgentStartException">The agent has failed meanwhile.</exception>
-    public async Task<IDnsListener?> FollowAsync(
-        AgentContext context, AgentCertificates certificates, IDatacenter datacenter, CancellationToken cancellation)
+    /// <summary>Starts an agent that follows the move. Behind a front it binds its ports, and returns, when Consul is gone.</summary>
+    /// <exception cref="AgentStartException">The agent has failed. The cause may be a <see cref="LostCopyException"/>.</exception>
+    public async Task<AgentHost> StartAgentAsync(AgentSetup setup, CancellationToken cancellation)
     {
-        IDnsListener? dns = front?.Agent.Attach(context, certificates, datacenter);
-        context.RunInBackground("report of the move", new Reporter(this, context, datacenter.Calls).RunAsync);
+        var context = new AgentContext(setup with { Move = this });
+        await using var starter = new AgentStarter(context);
+        await starter.PrepareAsync(isAlone: front is null, cancellation).ConfigureAwait(false);
+        starter.RenewCertificate();
+        IDnsListener? dns = front?.Agent.Attach(context, starter.Certificates, starter.Datacenter);
+        front?.Hold.Survivor = front.Agent.AskAsync;
+        context.RunInBackground("report of the move", new Reporter(this, context, starter.Datacenter.Calls).RunAsync);
         if (front is null)
-        {
             context.RunInBackground("move", RunAsync);
-            return null;
-        }
-
-        if (await Task.WhenAny(_consulIsGone.Task, context.Died).WaitAsync(cancellation).ConfigureAwait(false) != _consulIsGone.Task)
-            throw new AgentStartException((await context.Died.ConfigureAwait(false)).Message);
-        return dns;
+        else if (await Task.WhenAny(_consulIsGone.Task, context.Died).WaitAsync(cancellation).ConfigureAwait(false) == context.Died)
+            throw new AgentStartException(context.Died.Result.Message, context.Died.Result);
+        AgentListeners listeners = front is null ? AgentListeners.Of(context.Config) : new([], front.HttpsOfConsul, dns);
+        return await starter.ServeAsync(listeners, http => TakeOver(context, starter.Datacenter, http), cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Call it when the agent is whole. It joins the servers, and gets the held requests.</summary>
-    public void TakeOver(AgentContext context, IDatacenter datacenter, HttpServer http)
+    /// <summary>When the agent is whole, it joins the servers, and gets the held requests.</summary>
+    private void TakeOver(AgentContext context, IDatacenter datacenter, HttpServer http)
     {
         var lan = new MoveMembers(() => Known, () => datacenter.Pools.Lan.Loop.Servers, isWan: false);
         context.RunInBackground("join of the move", stopping => lan.JoinAsync(datacenter.Pools.Lan.Loop, time, stopping));
@@ -163,10 +181,30 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
         }
     }
 
+    /// <summary>Finds what stands against a takeover. The next revision does not wait for that.</summary>
+    private async Task CheckAsync(MoveState move, Task learned)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromMilliseconds(Switcher.CheckMs), time);
+        Task<List<Objection>> check = Task.Run(() => front!.CheckAsync(move.Token, limit.Token));
+        bool isOutdated = await Task.WhenAny(check, learned).ConfigureAwait(false) != check;
+        await limit.CancelAsync().ConfigureAwait(false);
+        // No fault of a check may end Consul.
+        await ((Task)check).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        List<Objection> found = isOutdated ? []
+            : check.IsCompletedSuccessfully ? await check.ConfigureAwait(false)
+            : [new($"its check has failed: {check.Exception?.GetBaseException().Message ?? "no answer"}", "Look at its log", true)];
+        (_objections, _checked) = (HostReport.Bounded(found), move.Revision);
+    }
+
     private async Task CarryOutAsync(HostOrder order, HostDuty duty, Task learned, CancellationToken cancellation)
     {
         if (duty.RunsConsul && !front!.Child.IsRunning && order.Move is { } aborted)
+        {
+            front.Hold.IsRestarting = true;
             await front.Restart.RunAsync(aborted.Token, cancellation).ConfigureAwait(false);
+            front.Hold.IsRestarting = false;
+        }
+
         front!.Hold.Set(!duty.RunsConsul ? HoldKind.All : duty.Holds ? HoldKind.Most : HoldKind.None);
         if (order.Move?.Phase == MovePhase.Holding || !duty.RunsConsul)
             await front.Hold.DrainAsync().ConfigureAwait(false);
@@ -179,6 +217,8 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
             await front.Restart.PrepareAsync(move.Token).ConfigureAwait(false);
         if (move.Phase == MovePhase.Saving && isServer && move.Survivor != NodeId)
             await Task.WhenAny(SaveAsync(move.Token, cancellation), learned).ConfigureAwait(false);
+        if (move.Phase == MovePhase.Saving || (_rehearsal != 0 && move.Rehearsal == 0))
+            await CheckAsync(move, learned).ConfigureAwait(false);
         if (_rehearsal != 0 && move.Rehearsal != _rehearsal)
             _counts = await front.Agent.EndRehearsalAsync().ConfigureAwait(false);
         if (move.Rehearsal != 0 && move.Rehearsal != _rehearsal)

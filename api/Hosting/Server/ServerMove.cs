@@ -21,14 +21,25 @@ internal static class ServerMove
     {
         (TimeProvider time, MovingHost? move) = (context.Time, context.Setup.Move);
         var hosts = new HostTable(server, callers, time);
-        MoveLeader? leader = null;
+        var control = new MoveControl(server, callers, calls, hosts, time, context.Stopping);
         if (move?.Front is { } front)
         {
             var copies = new Copies(server, front.Consul, new ArchiveJobs(time, context.Log), context.Config, time);
-            leader = new MoveLeader(new LeaderParts(
-                server, context.Config, front.Consul, front.Program, copies, hosts, new OtherMoves(others, time),
-                time, move.Log, context.Stopping));
-            context.RunInBackground("move", leader.RunAsync);
+            var parts = new LeaderParts(server, context.Config, front.Consul, front.Program, copies, hosts, new OtherMoves(others, time),
+                time, move.Log, context.Stopping);
+            control = new MoveControl(server, callers, calls, hosts, time, context.Stopping)
+            {
+                Leader = new MoveLeader(parts),
+                Consul = front.Consul,
+                Formation = new Formation(parts, calls),
+                Survivor = new SurvivorReads(server, front.Consul, callers, context.Config.Http.BlockEndpoints, time),
+            };
+            context.RunInBackground("move", control.Leader.RunAsync);
+            context.RunInBackground("formation", async stopping =>
+            {
+                if (await control.Formation.WatchAsync(() => move.Known, control, stopping).ConfigureAwait(false))
+                    context.Fail(new LostCopyException());
+            });
         }
 
         if (move is not null)
@@ -37,14 +48,6 @@ internal static class ServerMove
             context.RunInBackground("hosts of the move", hosts.RunAsync);
         }
 
-        var control = new MoveControl(server, callers, calls, hosts, time)
-        {
-            Leader = leader,
-            Consul = move?.Front?.Consul,
-            Form = (members, cancelled) =>
-                new ClusterBootstrap(server, new(static () => []), context.Config.NodeId, members.Count, calls, time, context.Log)
-                    .FormAsync(members, cancelled),
-        };
         callee.Serve(ServerMethod.MoveReport, (report, cancelled) => hosts.AnswerAsync(report, isServer: false, cancelled));
         callee.Serve(ServerMethod.MoveServerReport, (report, cancelled) => hosts.AnswerAsync(report, isServer: true, cancelled));
         callee.Serve(ServerMethod.MoveControl, async (request, cancelled) =>

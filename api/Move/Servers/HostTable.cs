@@ -32,6 +32,12 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
     /// <summary>Completes when this server has another leader.</summary>
     public Task NextLeader => server.NextLeadershipChange;
 
+    /// <summary>The revision in this server's copy.</summary>
+    public long Applied => server.Root.Move?.Revision ?? 0;
+
+    /// <summary>The highest revision that a server has stored.</summary>
+    public long HighestKnown => _servers.Values.Max(static each => (long?)each.Report.Known) ?? 0;
+
     /// <summary>Gets the counts of a rehearsal; null unless one is being collected.</summary>
     public Action<string, byte[]>? OnCounts { get; set; }
 
@@ -64,6 +70,18 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
     /// <summary>True if a server has reported lately.</summary>
     public bool HasServer(string id) => _servers.TryGetValue(id, out Row? row) && IsFresh(row);
 
+    /// <summary>True if a server has a revision in its own copy, or is of a release that does not tell.</summary>
+    public bool HasCaughtUp(string id, long revision) => HasServer(id) && !(_servers[id].Report.Applied < revision);
+
+    /// <summary>Returns the objections of the hosts that have carried a revision out.</summary>
+    public List<Obstacle> Objections(long revision) =>
+    [
+        .. from row in _servers.Values.Concat(_clients.Values)
+           where row.Report.Objections.Length > 0 && row.Done >= revision && IsFresh(row)
+           from each in row.Report.Objections
+           select new Obstacle(row.Report.Node, each.Text, each.Remedy, each.CanGiveUp) { IsOfNode = true, IsObjection = true },
+    ];
+
     /// <summary>Returns a server that has not confirmed the revision; null if all have.</summary>
     public MoveServer? SilentServer(MoveState move) =>
         Array.Find(move.OwnServers, each => !(_servers.GetValueOrDefault(each.Id)?.Done >= move.Revision));
@@ -72,12 +90,12 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
     public MoveServer? LostServer(MoveState move, TimeSpan silence) =>
         Array.Find(move.OwnServers, each => !(_servers.TryGetValue(each.Id, out Row? row) && time.GetElapsedTime(row.HeardAt) < silence));
 
-    /// <summary>True if a client that has reported lately has not confirmed the revision.</summary>
-    public bool HasSilentClient(MoveState move)
+    /// <summary>True if a client that has reported lately, or within a time, has not confirmed the revision.</summary>
+    public bool HasSilentClient(MoveState move, TimeSpan? within = null)
     {
         foreach (KeyValuePair<string, Row> client in _clients)
         {
-            if (client.Value.Done < move.Revision && IsFresh(client.Value))
+            if (client.Value.Done < move.Revision && time.GetElapsedTime(client.Value.HeardAt) < (within ?? s_freshTime))
                 return true;
         }
 
@@ -101,16 +119,20 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
         HostReport report = HostReport.Decode(request.Span);
         Task revised = _revised.Next;
         MoveState? move = server.Root.Move;
-        (Authorizer? rights, string refusal) = server.IsReadyLeader && report.Known > (server.Root.Move?.Revision ?? 0)
+        (Authorizer? rights, string refusal) = server.IsReadyLeader && report.Known > server.Root.Move?.Revision
             ? (null, $"it has the revision of an earlier move: stop the agent, and delete the file {OwnDirectory.OfMove}/revision")
+            : isServer && report.Applied is null && move?.Revision > MoveState.Formation
+                ? (null, "its release cannot read a copy that was formed anew: upgrade Praetor")
             : isServer ? (Authorizer.Everything, "")
             : move is null ? (null, "")
             : await RightsAsync(report, cancellation).ConfigureAwait(false);
         bool isNoted = server.IsReadyLeader && rights is not null && Note(report, isServer);
         if ((move?.Revision ?? 0) <= report.Known && move?.Phase != MovePhase.Finished && OtherLeader() is null)
         {
-            // Before the start, thousands of hosts wait here. Later, another server may know the leader.
-            TimeSpan wait = server.IsReadyLeader || !server.HasPeers ? HostReport.WaitIn(move) : TimeSpan.FromMilliseconds(200);
+            // Before the start, thousands of hosts wait here. Later, another server may know the leader, or the caller catch up.
+            TimeSpan wait = (server.IsReadyLeader || !server.HasPeers) && !(isServer && report.Applied < report.Known)
+                ? HostReport.WaitIn(move)
+                : TimeSpan.FromMilliseconds(200);
             await revised.WaitAsync(wait, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -154,15 +176,21 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
     private bool Note(HostReport report, bool isServer)
     {
         (ConcurrentDictionary<string, Row> rows, string key) = isServer ? (_servers, report.Id) : (_clients, report.Node);
-        if (key.Length > 256 || (!rows.ContainsKey(key) && rows.Count >= MaxClients))
+        if (report.Node.Length > 256 || report.Id.Length > 256 || (!rows.ContainsKey(key) && rows.Count >= MaxClients))
             return false;
         if (report.Counts.Length > 0)
             OnCounts?.Invoke(report.Node, report.Counts);
         // A report that was given up may arrive after the next one.
-        rows[key] = new Row(Math.Max(report.Done, rows.GetValueOrDefault(key)?.Done ?? 0), time.GetTimestamp());
+        HostReport last = rows.GetValueOrDefault(key)?.Report is { } before && before.Done > report.Done
+            ? before
+            : report with { Token = "", Counts = [], Objections = HostReport.Bounded(report.Objections) };
+        rows[key] = new Row(last, time.GetTimestamp());
         Reported.Raise();
         return true;
     }
 
-    private sealed record Row(long Done, long HeardAt);
+    private sealed record Row(HostReport Report, long HeardAt)
+    {
+        public long Done => Report.Done;
+    }
 }

@@ -1,5 +1,4 @@
 using Praetor.Core.Acl;
-using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Move;
@@ -11,7 +10,8 @@ using Praetor.Runtime.Server;
 namespace Praetor.Api.Move.Servers;
 
 /// <summary>Takes requests about the move to the leader, where it judges their tokens and phases (move 1). Thread-safe.</summary>
-internal sealed class MoveControl(ServerRuntime server, ICallerResolver? callers, IRpcClient calls, HostTable hosts, TimeProvider time)
+internal sealed class MoveControl(
+    ServerRuntime server, ICallerResolver? callers, IRpcClient calls, HostTable hosts, TimeProvider time, CancellationToken stopping)
 {
     private const int MaxHops = 4;
 
@@ -24,8 +24,11 @@ internal sealed class MoveControl(ServerRuntime server, ICallerResolver? callers
     /// <summary>The Consul beside this server; null without one.</summary>
     public ConsulApi? Consul { get; init; }
 
-    /// <summary>Forms a cluster of empty servers. Returns null or a refusal.</summary>
-    public Func<IReadOnlyList<ServerMember>, CancellationToken, Task<string?>>? Form { get; init; }
+    /// <inheritdoc cref="Leader"/>
+    public Formation? Formation { get; init; }
+
+    /// <inheritdoc cref="Leader"/>
+    public SurvivorReads? Survivor { get; init; }
 
     /// <summary>True for the failures of a step that are no fault of this program.</summary>
     public static bool IsExpected(Exception failure) => failure is IOException or MoveRefusedException or PermissionDeniedException
@@ -37,10 +40,14 @@ internal sealed class MoveControl(ServerRuntime server, ICallerResolver? callers
     {
         try
         {
+            if (request.Verb == MoveVerb.HasLog)
+                return new MoveAnswer(Formation?.HasLog == false ? 404 : 200, []);
             if (Consul is not null && server.Root.Move is null && request.Verb != MoveVerb.Start && (request.IsRead || !server.HasPeers))
                 return request.Verb == MoveVerb.Status ? MoveStatus.None.AnswerFor(Authorizer.Everything) : throw Refused();
-            if (Consul is not null && !server.HasPeers && request.Verb == MoveVerb.Start)
+            if (Formation is not null && server.LeaderId is null && request.Verb == MoveVerb.Start && server.Root.Move?.IsCopy != false)
                 await FormAsync(request.Token, cancellation).ConfigureAwait(false);
+            if (stopping.IsCancellationRequested)
+                return MoveAnswer.Error(503, "Praetor's agent starts again on this server. Repeat the command");
             for (long begun = time.GetTimestamp(); ; await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false))
             {
                 if (server.IsReadyLeader)
@@ -55,7 +62,8 @@ internal sealed class MoveControl(ServerRuntime server, ICallerResolver? callers
                 }
                 else if (time.GetElapsedTime(begun) > s_leaderLimit)
                 {
-                    throw new IOException("Praetor's servers have no leader. Look at their logs, and whether they reach the extra port");
+                    throw new IOException("Praetor's servers have no leader. Look at their logs, and whether they reach the extra port."
+                        + (server.Root.Move is { Phase: >= MovePhase.Fencing } ? "" : " `praetor move start` at one forms them anew"));
                 }
             }
         }
@@ -82,14 +90,25 @@ internal sealed class MoveControl(ServerRuntime server, ICallerResolver? callers
         }
     }
 
-    /// <summary>Consul judges the token, by a snapshot. Praetor's servers know none yet.</summary>
+    /// <summary>Consul judges the token. Servers with a log find a leader meanwhile, or discard it and start again.</summary>
     private async Task FormAsync(string token, CancellationToken cancellation)
     {
-        await Consul!.SaveAsync(token, isStale: false, Stream.Null, cancellation).ConfigureAwait(false);
-        ServerMember[] servers = Array.ConvertAll(await Consul.ServersAsync(token, cancellation).ConfigureAwait(false),
-            static each => new ServerMember(each.Id, ExtraPort.Beside(each.Address), IsVoter: true));
-        if (await Form!(servers, cancellation).ConfigureAwait(false) is { } refusal && !server.HasPeers)
-            throw new MoveRefusedException($"{refusal}. Praetor must run in front of every server of Consul, and be reached at that port");
+        await Consul!.JudgeAsync(token, cancellation).ConfigureAwait(false);
+        for (int round = 0, refusals = 0; round < 2 * Formation.LeaderlessSeconds; round++)
+        {
+            try
+            {
+                if (server.LeaderId is not null || stopping.IsCancellationRequested
+                    || await Formation!.TryFormAsync(token, cancellation).ConfigureAwait(false))
+                    return;
+            }
+            catch (MoveRefusedException) when (++refusals < 3 || refusals <= round)
+            {
+                // A server may be starting again.
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(1), time, cancellation).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Returns null if another server has become the leader for this request.</summary>
@@ -98,6 +117,8 @@ internal sealed class MoveControl(ServerRuntime server, ICallerResolver? callers
         MoveState? move = server.Root.Move;
         if (request.Verb == MoveVerb.Progress)
             return new MoveAnswer(200, (Leader?.Progress ?? new Progress(move ?? throw Refused(), IsComplete: false)).Encode());
+        if (request.Verb == MoveVerb.Read)
+            return await (Survivor ?? throw Refused()).AnswerAsync(request, Leader!.Attempt, cancellation).ConfigureAwait(false);
         bool isCopy = Leader is not null && move is null or { IsCopy: true };
         // Consul judges a start, because the token may be newer than the copy.
         Authorizer rights = request.Verb == MoveVerb.Start && isCopy || (isCopy && move is null)
@@ -125,7 +146,8 @@ internal sealed class MoveControl(ServerRuntime server, ICallerResolver? callers
                 throw Refused();
         }
 
-        return (await StatusAsync(cancellation).ConfigureAwait(false)).AnswerFor(rights);
+        MoveStatus status = await StatusAsync(cancellation).ConfigureAwait(false);
+        return (request.Verb is MoveVerb.Switch or MoveVerb.Finish ? status.WithDrain(server.Root) : status).AnswerFor(rights);
     }
 
     private async Task<Authorizer> RightsAsync(MoveRequest request, CancellationToken cancellation)

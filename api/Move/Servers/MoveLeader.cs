@@ -7,6 +7,7 @@ using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Gossip;
 using Praetor.Core.Move;
+using Praetor.Core.State;
 using Praetor.Core.State.Move;
 using Praetor.Runtime.Archives;
 using Praetor.Runtime.Server;
@@ -31,6 +32,7 @@ internal sealed class MoveLeader(LeaderParts parts)
     /// <summary>Time for the hosts to find a new leader, or to confirm.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(3);
 
+    private readonly CopyServers _servers = new(parts);
     private int _isBusy;
     private volatile bool _isOperated;
     private volatile SwitchRun? _run;
@@ -42,6 +44,9 @@ internal sealed class MoveLeader(LeaderParts parts)
 
     /// <summary>The progress of the attempt that this server runs; null without one.</summary>
     public Progress? Progress => _run?.Progress;
+
+    /// <summary>What this server knows of that attempt.</summary>
+    public SwitchAttempt? Attempt => _run?.Attempt;
 
     private ServerRuntime Server => parts.Server;
 
@@ -79,7 +84,7 @@ internal sealed class MoveLeader(LeaderParts parts)
     {
         if (Server.Root.Move is not { Phase: MovePhase.Copying } move)
             return MoveStatus.None with { Move = Server.Root.Move };
-        List<Obstacle> general = [];
+        List<Obstacle> general = parts.Hosts.Objections(revision: 0);
         Member[] members = [];
         try
         {
@@ -112,14 +117,15 @@ internal sealed class MoveLeader(LeaderParts parts)
     public async Task StartAsync(MoveRequest request, CancellationToken cancellation)
     {
         // Consul judges the token first, or a caller without rights could keep operators out.
-        await parts.Consul.SaveAsync(request.Token, isStale: true, Stream.Null, cancellation).ConfigureAwait(false);
+        await parts.Consul.JudgeAsync(request.Token, cancellation).ConfigureAwait(false);
         await EnterAsync(cancellation).ConfigureAwait(false);
+        _isOperated = false;
         try
         {
             await RefreshAsync(request.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
             if (parts.Copies.IsUntried)
                 await TryMemoryAsync(request.Token, cancellation).ConfigureAwait(false);
-            await SettledStatusAsync(request, cancellation).ConfigureAwait(false);
+            await SettledStatusAsync(request, s_patience, cancellation).ConfigureAwait(false);
         }
         finally
         {
@@ -139,7 +145,6 @@ internal sealed class MoveLeader(LeaderParts parts)
             // The switch will rely on these answers.
             await parts.Consul.ConfirmLeaderAsync(request.Token, cancellation).ConfigureAwait(false);
             await parts.Consul.RaftAsync(request.Token, cancellation).ConfigureAwait(false);
-            await parts.Consul.SaveAsync(request.Token, isStale: true, Stream.Null, cancellation).ConfigureAwait(false);
             MoveState move = await RefreshAsync(request.Token, Server.Root.Move!.Revision + 1, cancellation).ConfigureAwait(false);
             await Task.Delay(request.Duration, parts.Time, cancellation).ConfigureAwait(false);
             parts.Hosts.OnCounts = (node, bytes) => counts[node] = bytes;
@@ -183,15 +188,24 @@ internal sealed class MoveLeader(LeaderParts parts)
         if (run is null)
             return false;
         if (request.Verb == MoveVerb.Join)
-            CompleteAsync(run, request).Detach("switch");
-        else if (await CompleteAsync(run, request).ConfigureAwait(false) is { } failure)
+            CompleteAsync(run).Detach("switch");
+        else if (await CompleteAsync(run).ConfigureAwait(false) is { } failure)
             throw failure;
         return true;
     }
 
     private async Task<SwitchRun?> BeginAsync(MoveRequest request, CancellationToken cancellation)
     {
-        (await SettledStatusAsync(request, cancellation).ConfigureAwait(false)).Refuse(request);
+        // A new leader waits for the clients, too, since it needs their checks.
+        MoveRequest asked = request with { AreClientsChecked = false };
+        MoveStatus status = await SettledStatusAsync(asked, s_patience, cancellation).ConfigureAwait(false);
+        if (status.Remaining(request).Count > 0)
+        {
+            // The obstacles may be those of an old copy, which lacks the token of a new host.
+            await RefreshAsync(request.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
+            (await SettledStatusAsync(request, s_patience * 3, cancellation).ConfigureAwait(false)).Refuse(request);
+        }
+
         if (await PassLeadershipAsync(request.Token, cancellation).ConfigureAwait(false))
             return null;
         request = request with { AreClientsChecked = true };
@@ -202,8 +216,9 @@ internal sealed class MoveLeader(LeaderParts parts)
         string? untold = await DelayRefusalAsync(request.Token, cancellation).ConfigureAwait(false);
         if (!request.AcceptsLosses && untold is not null)
             throw new MoveRefusedException(untold);
-        MoveState move = await parts.Copies.MakeRoomAsync(cancellation).ConfigureAwait(false);
-        (await SettledStatusAsync(request, cancellation).ConfigureAwait(false)).Refuse(request);
+        await parts.Copies.MakeRoomAsync(cancellation).ConfigureAwait(false);
+        (await SettledStatusAsync(request, s_patience, cancellation).ConfigureAwait(false)).Refuse(request);
+        MoveState move = Server.Root.Move!;
         ConsulRaft consul = await parts.Consul.RaftAsync(request.Token, cancellation).ConfigureAwait(false);
         if (Switcher.Refusal(consul, [.. move.OwnServers.Select(static each => each.Id)]) is { } reason)
             throw new MoveRefusedException($"{reason}. Try again");
@@ -212,7 +227,7 @@ internal sealed class MoveLeader(LeaderParts parts)
         move = await parts.Copies.WriteAsync(request.Verb == MoveVerb.Join
             ? Federated.Join(move, parts.Config.NodeId, request.Decider, request.Attempt)
             : Switcher.Begin(move, parts.Config.NodeId)).ConfigureAwait(false);
-        return _run = new SwitchRun(parts, new SwitchAttempt(move.Attempt, consul)) { KeepsDelays = untold is null };
+        return _run = new SwitchRun(parts, new SwitchAttempt(move.Attempt, consul), asked) { KeepsDelays = untold is null };
     }
 
     /// <summary>Asks what the switch will ask during its hold. Returns null if Consul answers.</summary>
@@ -244,27 +259,19 @@ internal sealed class MoveLeader(LeaderParts parts)
     }
 
     /// <summary>Returns why there was no switch, or null.</summary>
-    private async Task<Exception?> CompleteAsync(SwitchRun run, MoveRequest request)
+    private async Task<Exception?> CompleteAsync(SwitchRun run)
     {
         try
         {
-            MoveRequest? join = request.Verb == MoveVerb.Join
-                ? null
-                : new MoveRequest(MoveVerb.Join, request.Token)
-                {
-                    GivenUp = request.GivenUp,
-                    AcceptsLosses = request.AcceptsLosses,
-                    Decider = parts.Config.Datacenter,
-                    Attempt = run.Progress.Move.Attempt,
-                };
-            MoveState outcome = await run.RunAsync(join, parts.Stopping).ConfigureAwait(false);
+            MoveState outcome = await run.RunAsync(parts.Stopping).ConfigureAwait(false);
             await parts.Hosts.WaitForAsync(outcome, withClients: false, s_patience).ConfigureAwait(false);
             HoldMs = run.HeldAt is { } since ? (long)parts.Time.GetElapsedTime(since).TotalMilliseconds : 0;
             if (outcome.IsCopy)
             {
-                return run.Refusal is { } refusal
+                string late = parts.Hosts.SilentServer(outcome) is { } slow ? $". But {slow.Name} has not resumed yet: see its log" : "";
+                return run.HeldAt is null && run.Refusal is { } refusal
                     ? new MoveRefusedException(refusal)
-                    : new IOException($"the switch was aborted, and Consul goes on: {outcome.Abort}");
+                    : new IOException($"the switch was aborted, and Consul goes on: {outcome.Abort}{late}");
             }
 
             await parts.Hosts.WaitForAsync(outcome, withClients: true, s_patience).ConfigureAwait(false);
@@ -281,12 +288,16 @@ internal sealed class MoveLeader(LeaderParts parts)
         }
     }
 
-    private async Task<MoveStatus> SettledStatusAsync(MoveRequest request, CancellationToken cancellation)
+    /// <summary>Waits for the obstacles of hosts to pass. What hosts have objected does not count: an attempt asks them again.</summary>
+    private async Task<MoveStatus> SettledStatusAsync(MoveRequest request, TimeSpan limit, CancellationToken cancellation)
     {
         for (long begun = parts.Time.GetTimestamp(); ; await Task.Delay(s_patience / 10, parts.Time, cancellation).ConfigureAwait(false))
         {
+            await _servers.FollowAsync(request.Token, cancellation).ConfigureAwait(false);
             MoveStatus status = await StatusAsync(cancellation).ConfigureAwait(false);
-            if (status.Remaining(request).Count == 0 || parts.Time.GetElapsedTime(begun) > s_patience)
+            status.Obstacles.RemoveAll(static each => each.IsObjection);
+            List<Obstacle> left = status.Remaining(request);
+            if (left.Count == 0 || parts.Time.GetElapsedTime(begun) > (left.Exists(static each => each.IsOfNode) ? limit : s_patience))
                 return status;
         }
     }
@@ -295,13 +306,15 @@ internal sealed class MoveLeader(LeaderParts parts)
     {
         if (move.IsSwitching)
         {
-            await new SwitchRun(parts, attempt: null).RunAsync(join: null, cancellation).ConfigureAwait(false);
+            await new SwitchRun(parts, attempt: null, new MoveRequest(MoveVerb.Switch)).RunAsync(cancellation).ConfigureAwait(false);
             return;
         }
 
         if (move.Rehearsal != 0)
             await parts.Copies.WriteAsync(move.Next(MovePhase.Copying) with { Rehearsal = 0 }).ConfigureAwait(false);
-        await parts.Copies.FollowServersAsync(move, parts.Hosts).ConfigureAwait(false);
+        // If Consul refuses this, the next import says so.
+        using (var limit = new CancellationTokenSource(s_patience, parts.Time))
+            await _servers.FollowAsync(move.Token, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // The time may be that of another leader. A copy of the future means that a clock was set, and its age is unknown.
         bool isOld = (parts.Time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds(move.CopiedAtMs)).Duration() > s_refreshPeriod;
         if ((isOld || parts.Copies.IsUntried) && !(_failedAt is { } failed && parts.Time.GetElapsedTime(failed) < s_refreshPeriod / 10))
@@ -321,16 +334,26 @@ internal sealed class MoveLeader(LeaderParts parts)
         }
     }
 
+    /// <summary>Replaces the copy. A rehearsal tries a stale snapshot, on which the switch relies.</summary>
     private async Task<MoveState> RefreshAsync(string token, long rehearsal, CancellationToken cancellation)
     {
         using var timer = new CancellationTokenSource(s_refreshLimit, parts.Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
-        MoveState move = await parts.Copies.RefreshAsync(token, rehearsal, limit.Token).ConfigureAwait(false);
+        if (Server.Root.Move is { Phase: not MovePhase.Copying } busy)
+            throw new MoveRefusedException(MoveStatus.NextOf(busy));
+        if (Server.Root.FeatureLevel < FeatureLevel.Move)
+            await Server.ProposeAsLeaderAsync(new SetFeatureLevel(FeatureLevel.Move).Encode()).ConfigureAwait(false);
+        MoveServer[] servers = await _servers.ListAsync(token, limit.Token).ConfigureAwait(false);
+        long skipped = Server.Root.Move is null ? await _servers.UsedRevisionsAsync(servers).ConfigureAwait(false) : 0;
+        MoveState move = await parts.Copies.ReplaceAsync(
+            archive => parts.Consul.SaveAsync(token, isStale: rehearsal != 0, archive, limit.Token),
+            next => next with { Revision = skipped + next.Revision, Token = token, Servers = servers, Rehearsal = rehearsal },
+            limit.Token).ConfigureAwait(false);
         _refreshError = null;
         return move;
     }
 
-    /// <summary>An operator waits for a refresh, but not for another operator.</summary>
+    /// <summary>An operator waits for an import, but not for a rehearsal or a switch.</summary>
     private async Task EnterAsync(CancellationToken cancellation)
     {
         for (; !TryEnter(); await Task.Delay(TimeSpan.FromMilliseconds(50), parts.Time, cancellation).ConfigureAwait(false))

@@ -10,20 +10,20 @@ namespace Praetor.Api.Move.Servers;
 /// <summary>One attempt at one leader: the shell around <see cref="Switcher"/> and <see cref="Federated"/>. Run it once.</summary>
 /// <param name="parts">The server.</param>
 /// <param name="attempt">What this leader knows of the attempt; null if another one began it.</param>
-internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt)
+/// <param name="request">What was asked.</param>
+internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt, MoveRequest request)
 {
     private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_askLimit = TimeSpan.FromSeconds(3);
 
-    private readonly ConcurrentDictionary<string, Progress> _others = new();
+    private readonly ConcurrentDictionary<string, OtherMove> _others = new();
     private readonly long _begunAt = parts.Time.GetTimestamp();
     private readonly long? _term = parts.Server.ReadyTerm;
-    private volatile string? _refusal;
+    private readonly long _first = parts.Server.Root.Move!.Revision;
     private volatile Written _written = new(parts.Server.Root.Move!, parts.Time.GetTimestamp());
     private Task<SwitchAttempt>? _action;
     private StagedArchive? _staged;
     private IReadOnlyList<byte[]> _delayed = [];
-    private string[] _joined = [];
 
     /// <summary>False if the operator has given up the lock-delays, which Consul does not tell.</summary>
     public bool KeepsDelays { get; init; } = true;
@@ -31,24 +31,28 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt)
     /// <summary>When the hold began; null if it has not.</summary>
     public long? HeldAt { get; private set; }
 
-    /// <summary>The answer of a datacenter that would not join; null if there was none.</summary>
-    public string? Refusal => _refusal;
+    /// <summary>What this leader knows of the attempt by now.</summary>
+    public SwitchAttempt? Attempt => Volatile.Read(ref attempt);
+
+    /// <summary>What hosts have found in this attempt, or why a datacenter would not join; null if there was nothing.</summary>
+    public string? Refusal => ObjectionsOfHosts
+        ?? _others.Values.Where(static each => each.Refusal is not null).Select(static each => $"{each.Name}: {each.Refusal}")
+            .FirstOrDefault();
 
     /// <summary>The present revision, and whether the hosts have carried it out.</summary>
     public Progress Progress => ProgressOf(_written);
 
+    private string? ObjectionsOfHosts => new MoveStatus(null, [], parts.Hosts.Objections(_first)).Refusal(request);
+
     /// <summary>Runs until the attempt has an outcome, and returns that.</summary>
-    /// <param name="join">For the decider: the request for the other datacenters.</param>
     /// <param name="stopping">Ends with the agent.</param>
     /// <exception cref="IOException">This server no longer leads.</exception>
-    public async Task<MoveState> RunAsync(MoveRequest? join, CancellationToken stopping)
+    public async Task<MoveState> RunAsync(CancellationToken stopping)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         MoveState move = _written.Move;
-        _joined = join is null ? [] : OtherMoves.NamesIn(move);
-        Task[] watches = move.Decider.Length > 0
-            ? [WatchAsync(move.Decider, ended.Token)]
-            : Array.ConvertAll(_joined, name => InviteAsync(name, join!, ended.Token));
+        string[] others = move.Decider.Length > 0 ? [move.Decider] : attempt is null ? [] : OtherMoves.NamesIn(move);
+        Task[] watches = Array.ConvertAll(others, name => WatchAsync(name, move, ended.Token));
         try
         {
             while (_written.Move.IsSwitching)
@@ -83,16 +87,9 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt)
         MoveState move = _written.Move;
         if (_action is { IsCompleted: true })
             (attempt, _action) = (await _action.ConfigureAwait(false), null);
-        if (attempt is { Failure: null } && FailureElsewhere(move) is { } failure)
-            attempt = attempt with { Failure = failure };
-        SwitchStep step = _others.TryGetValue(move.Decider, out Progress? decider) && Federated.Outcome(move, decider.Move) is { } outcome
-            ? new SwitchStep(SwitchAction.Write, outcome)
-            : Switcher.Step(move, attempt, FactsOf(_written));
+        SwitchStep step = Federated.Step(move, attempt, FactsOf(_written), parts.Config.Datacenter, [.. _others.Values]);
         if (step.Next is { } next)
         {
-            if (move.Phase == MovePhase.Holding && next.Phase == MovePhase.Fencing && KeepsDelays
-                && !await FindDelaysAsync(move, ended).ConfigureAwait(false))
-                return true;
             HeldAt ??= next.Phase == MovePhase.Holding ? parts.Time.GetTimestamp() : null;
             next = await parts.Copies.WriteAsync(next, step.Action == SwitchAction.WriteWithCopy ? _staged : null).ConfigureAwait(false);
             _written = new Written(next, parts.Time.GetTimestamp());
@@ -105,67 +102,70 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt)
         return step.Next is not null;
     }
 
-    private string? FailureElsewhere(MoveState move)
-    {
-        string? aborted = Array.Find(_joined, name => _others.TryGetValue(name, out Progress? other)
-            && Federated.HasAborted(move, parts.Config.Datacenter, other.Move));
-        // Saving may take long, but a server goes on reporting meanwhile.
-        bool isLate = move.Phase == MovePhase.Saving && parts.Time.GetElapsedTime(_written.At) > s_askLimit;
-        return aborted is not null ? $"{aborted}: {_others[aborted].Move.Abort}"
-            : isLate && parts.Hosts.LostServer(move, s_askLimit) is { } lost ? $"the server {lost.Name} does not report"
-            : _refusal;
-    }
-
     private Progress ProgressOf(Written written) => new(written.Move, Switcher.IsComplete(written.Move, FactsOf(written)));
 
     private SwitchFacts FactsOf(Written written)
     {
         MoveState move = written.Move;
         long Since(long timestamp) => (long)parts.Time.GetElapsedTime(timestamp).TotalMilliseconds;
-        bool IsLevel(string name) => _others.TryGetValue(name, out Progress? other)
-            && Federated.IsLevel(move, parts.Config.Datacenter, other.Move, other.IsComplete);
+        TimeSpan patience = TimeSpan.FromMilliseconds(Switcher.ServerPatienceMs);
+        bool isSaving = move.Phase == MovePhase.Saving;
+        // The objections are read last: each comes with a confirmation.
         return new SwitchFacts(Since(_begunAt), Since(written.At), parts.Hosts.SilentServer(move)?.Name, parts.Hosts.HasSilentClient(move))
         {
-            AreOthersLevel = move.Decider.Length == 0
-                ? Array.TrueForAll(_joined, IsLevel)
-                : _others.TryGetValue(move.Decider, out Progress? decider) && Federated.MayGoOn(move, decider.Move),
+            LostServer = parts.Hosts.LostServer(move, patience)?.Name,
+            HasBusyClient = isSaving && parts.Hosts.HasSilentClient(move, patience),
+            Objection = isSaving && ObjectionsOfHosts is not null ? "a host could not take over as it is" : null,
         };
     }
 
-    private Task WatchAsync(string datacenter, CancellationToken ended) => parts.Others.WatchAsync(datacenter, progress =>
+    private async Task WatchAsync(string datacenter, MoveState move, CancellationToken ended)
     {
-        _others[datacenter] = progress;
-        parts.Hosts.Reported.Raise();
-    }, ended);
-
-    private async Task InviteAsync(string datacenter, MoveRequest join, CancellationToken ended)
-    {
-        MoveAnswer answer = await parts.Others.AskAsync(datacenter, join, ended).ConfigureAwait(false);
-        if (answer.Status == 200)
-            await WatchAsync(datacenter, ended).ConfigureAwait(false);
-        else
-            _refusal = $"{datacenter}: {answer.Text}";
-    }
-
-    /// <summary>No snapshot has the lock delays, and only a Consul with a leader tells them.</summary>
-    private async Task<bool> FindDelaysAsync(MoveState move, CancellationToken ended)
-    {
-        attempt = await TryAsync(attempt!, s_askLimit, async limit =>
+        _others[datacenter] = new OtherMove(datacenter);
+        MoveRequest join = request with { Verb = MoveVerb.Join, Decider = parts.Config.Datacenter, Attempt = move.Attempt, Hops = 0 };
+        if (move.Decider.Length == 0
+            && await parts.Others.AskAsync(datacenter, join, ended).ConfigureAwait(false) is { Status: not 200 } refused)
         {
-            _delayed = await LockDelays.FindAsync(parts.Consul.AskAsync, move.Token, parts.Server.Root, limit).ConfigureAwait(false);
-            return attempt!;
+            _others[datacenter] = new OtherMove(datacenter, Refusal: refused.Text);
+            return;
+        }
+
+        await parts.Others.WatchAsync(datacenter, progress =>
+        {
+            _others[datacenter] = new OtherMove(datacenter, progress.Move, progress.IsComplete);
+            parts.Hosts.Reported.Raise();
         }, ended).ConfigureAwait(false);
-        return attempt.Failure is null;
     }
 
-    private Task<SwitchAttempt> ActAsync(SwitchAction action, MoveState move, SwitchAttempt before, CancellationToken ended) =>
-        action == SwitchAction.Confirm
-            ? TryAsync(before, s_askLimit, async limit =>
+    private async Task<SwitchAttempt> ActAsync(SwitchAction action, MoveState move, SwitchAttempt before, CancellationToken ended)
+    {
+        using var timer = new CancellationTokenSource(s_askLimit, parts.Time);
+        using var brief = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, ended);
+        try
+        {
+            switch (action)
             {
-                await parts.Consul.ConfirmLeaderAsync(move.Token, limit).ConfigureAwait(false);
-                return before with { Confirmed = await parts.Consul.RaftAsync(move.Token, limit).ConfigureAwait(false) };
-            }, ended)
-            : TryAsync(before, Timeout.InfiniteTimeSpan, limit => CopyAsync(move, before, limit), ended);
+                case SwitchAction.Prepare:
+                    if (KeepsDelays)
+                        _delayed = await LockDelays.FindAsync(parts.Consul.AskAsync, move.Token, parts.Server.Root, brief.Token);
+                    return before with { IsPrepared = true };
+                case SwitchAction.Confirm:
+                    await parts.Consul.ConfirmLeaderAsync(move.Token, brief.Token).ConfigureAwait(false);
+                    return before with { Confirmed = await parts.Consul.RaftAsync(move.Token, brief.Token).ConfigureAwait(false) };
+                case SwitchAction.Look:
+                    return before with { Frozen = await parts.Consul.RaftAsync(move.Token, brief.Token).ConfigureAwait(false) };
+                default:
+                    timer.CancelAfter(Timeout.InfiniteTimeSpan);
+                    return await CopyAsync(move, before, ended).ConfigureAwait(false);
+            }
+        }
+#pragma warning disable CA1031 // Whatever has gone wrong, Consul must run again.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            return before with { Failure = timer.IsCancellationRequested ? "Consul's leader did not answer in time" : failure.Message };
+        }
+    }
 
     private async Task<SwitchAttempt> CopyAsync(MoveState move, SwitchAttempt before, CancellationToken limit)
     {
@@ -179,23 +179,6 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt)
         _staged = await parts.Copies.StageAsync(SaveAsync, options, limit).ConfigureAwait(false);
         ConsulRaft after = isSingle ? before.Before : await parts.Consul.RaftAsync(move.Token, limit).ConfigureAwait(false);
         return before with { Copied = after, CopyIndex = _staged.Index };
-    }
-
-    private async Task<SwitchAttempt> TryAsync(
-        SwitchAttempt before, TimeSpan patience, Func<CancellationToken, Task<SwitchAttempt>> action, CancellationToken ended)
-    {
-        using var timer = new CancellationTokenSource(patience, parts.Time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, ended);
-        try
-        {
-            return await action(limit.Token).ConfigureAwait(false);
-        }
-#pragma warning disable CA1031 // Whatever has gone wrong, Consul must run again.
-        catch (Exception failure)
-#pragma warning restore CA1031
-        {
-            return before with { Failure = timer.IsCancellationRequested ? "Consul's leader did not answer in time" : failure.Message };
-        }
     }
 
     private sealed record Written(MoveState Move, long At);

@@ -4,6 +4,7 @@ using System.Text;
 using Praetor.Api.Move;
 using Praetor.Tests.Agent;
 using Praetor.Tests.Support;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Tests.Move;
 
@@ -191,6 +192,99 @@ public sealed class HoldTests : IAsyncDisposable
         _child.Hold.Set(HoldKind.All);
 
         Assert.Equal((HttpStatusCode.OK, "praetor"), await ReadAsync(PutAsync("/v1/kv/a")));
+    }
+
+    [Theory]
+    [InlineData("PUT", "/v1/kv/a", HttpStatusCode.OK)]
+    [InlineData("GET", "/v1/agent/services", HttpStatusCode.OK)]
+    [InlineData("GET", "/v1/kv/a?index=7", HttpStatusCode.InternalServerError)]
+    public async Task Contact_with_the_leader_lets_all_wait_on_but_the_watch_of_a_lock(string method, string target, HttpStatusCode status)
+    {
+        _child.Hold.Set(HoldKind.Most);
+        using var request = new HttpRequestMessage(new HttpMethod(method), target);
+        Task<HttpResponseMessage> asked = _child.Client.SendAsync(request);
+        await HeldAsync(s_limit);
+        _time.Advance(TimeSpan.FromSeconds(4));
+        _child.Hold.NoteContact();
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await (status == HttpStatusCode.OK ? HeldAsync(TimeSpan.FromSeconds(4)) : asked);
+        Release();
+        Assert.Equal(status, (await ReadAsync(asked)).Item1);
+    }
+
+    [Theory]
+    [InlineData("GET", "/v1/kv/a?consistent&raw&token=t", "t /v1/kv/a?raw&stale")]
+    [InlineData("GET", "/v1/health/service/web?index=0&cached", " /v1/health/service/web?stale")]
+    [InlineData("PUT", "/v1/session/renew/1", " /v1/session/renew/1?stale")]
+    public async Task The_survivor_answers_reads_and_renewals(string method, string target, string question)
+    {
+        Freeze(index: "7");
+        using var request = new HttpRequestMessage(new HttpMethod(method), target);
+
+        Assert.Equal((HttpStatusCode.OK, question), await ReadAsync(_child.Client.SendAsync(request)));
+    }
+
+    [Theory]
+    [InlineData("DELETE", "/v1/kv/a")]
+    [InlineData("GET", "/v1/kv/a?dc=other")]
+    [InlineData("GET", "/v1/agent/self")]
+    [InlineData("GET", "/v1/session/renew/1")]
+    public async Task The_survivor_gets_no_write_and_nothing_of_another_agent_or_datacenter(string method, string target)
+    {
+        Freeze(index: "7");
+        using var request = new HttpRequestMessage(new HttpMethod(method), target);
+        Task<HttpResponseMessage> asked = _child.Client.SendAsync(request);
+        await HeldAsync(s_limit);
+
+        Release();
+
+        Assert.Equal((HttpStatusCode.OK, "praetor"), await ReadAsync(asked));
+    }
+
+    [Theory]
+    [InlineData("8", HttpStatusCode.OK)]
+    [InlineData(null, HttpStatusCode.InternalServerError)]
+    public async Task The_watch_of_a_lock_lasts_until_the_survivor_has_news_or_is_silent(string? index, HttpStatusCode status)
+    {
+        Freeze(index: "7");
+        Task<HttpResponseMessage> asked = _child.Client.GetAsync("/v1/kv/a?index=7");
+        for (int round = 0; round < 10; round++)
+        {
+            await HeldAsync(TimeSpan.FromSeconds(2));
+            _time.Advance(TimeSpan.FromSeconds(2));
+        }
+
+        await HeldAsync(TimeSpan.FromSeconds(2));
+        Freeze(index);
+        _time.Advance(index is null ? s_limit : TimeSpan.FromSeconds(2));
+
+        Assert.Equal(status, (await ReadAsync(asked)).Item1);
+    }
+
+    [Fact]
+    public async Task A_Consul_that_starts_again_is_not_held_when_it_asks_about_itself()
+    {
+        _child.Hold.Set(HoldKind.All);
+        _child.Hold.IsRestarting = true;
+
+        Task<HttpResponseMessage> asked = _child.Client.GetAsync("/v1/agent/self");
+
+        using ScriptedChild.Call call = await _child.AcceptAsync();
+        await call.ReadAsync();
+        await call.AnswerAsync("{}");
+        Assert.Equal((HttpStatusCode.OK, "{}"), await ReadAsync(asked));
+    }
+
+    /// <summary>The survivor answers with the question; without an index it is silent.</summary>
+    private void Freeze(string? index)
+    {
+        var headers = new HeaderList();
+        headers.Set("X-Consul-Index", index);
+        _child.Hold.Survivor = (read, _) => Task.FromResult(new MoveAnswer(
+            index is null ? 500 : 200, new HeldAnswer(200, headers, Encoding.UTF8.GetBytes($"{read.Token} {read.Target}")).Encode()));
+        _child.Hold.Set(HoldKind.Most);
     }
 
     private static async Task<(HttpStatusCode, string)> ReadAsync(Task<HttpResponseMessage> asked)

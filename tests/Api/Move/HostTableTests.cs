@@ -1,4 +1,6 @@
 using Praetor.Api.Move;
+using Praetor.Api.Move.Servers;
+using Praetor.Core.Consensus;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Move;
@@ -80,6 +82,54 @@ public sealed class HostTableTests : IAsyncLifetime
 
         Assert.Contains("an earlier move", (await asked).Refusal, StringComparison.Ordinal);
         Assert.NotNull(_move.Hosts.SilentServer(s_first));
+    }
+
+    [Fact]
+    public async Task An_objection_counts_for_an_attempt_only_if_the_host_has_looked_again()
+    {
+        await _move.WriteAsync(s_first);
+
+        await _move.ReportAsync("c1", done: 1, found: new("web would be lost", "Reload", CanGiveUp: true));
+
+        Assert.Equal("c1: web would be lost. Reload", $"{Assert.Single(_move.Hosts.Objections(revision: 1))}");
+        Assert.Empty(_move.Hosts.Objections(revision: 2));
+    }
+
+    [Fact]
+    public void A_report_of_the_last_release_is_read()
+    {
+        HostReport report = HostReport.Decode([1, (byte)'n', 0, 0, 0, 0, 0]);
+
+        Assert.Equal(("n", null, 0), (report.Node, report.Applied, report.Objections.Length));
+    }
+
+    [Fact]
+    public async Task A_server_of_the_last_release_takes_no_part_in_a_copy_that_was_formed_anew()
+    {
+        await _move.WriteAsync(s_first with { Revision = MoveState.Formation + 1 });
+
+        HostOrder order = await _move.ReportAsync("s1", isServer: true, applied: null);
+
+        Assert.Contains("upgrade Praetor", order.Refusal, StringComparison.Ordinal);
+        Assert.False(_move.Hosts.HasServer("id-s1"));
+    }
+
+    /// <summary>The move wants s1. A capital is a voter.</summary>
+    [Theory]
+    [InlineData("OWN LEFT", 1, "OWN")]
+    [InlineData("OWN", 0, "OWN s1")]
+    [InlineData("OWN s1", 0, "OWN s1")]
+    [InlineData("OWN s1", 1, "OWN S1")]
+    public async Task A_server_that_has_left_goes_first_and_a_new_one_votes_when_it_has_the_copy(string before, long applied, string after)
+    {
+        await _move.WriteAsync(s_first);
+        await _move.ReportAsync("s1", isServer: true, applied: applied);
+        var now = new ClusterConfiguration(
+            [.. before.Split(' ').Select(each => new ServerMember($"id-{each.ToLowerInvariant()}", "", char.IsUpper(each[0])))]);
+
+        ClusterConfiguration next = CopyServers.Step(now, s_first, _move.Hosts, "id-own") ?? now;
+
+        Assert.Equal(after, string.Join(' ', next.Servers.Select(each => each.IsVoter ? each.Id[3..].ToUpperInvariant() : each.Id[3..])));
     }
 
     [Fact]

@@ -34,13 +34,13 @@ public sealed class MoveStatusTests
         bool isServer = node[0] == 's';
         if (reports)
             await move.ReportAsync(node, isServer);
-        var tags = new Dictionary<string, string> { ["id"] = $"id-{node}", ["role"] = isServer ? "consul" : "node" };
+        var tags = new Dictionary<string, string> { ["id"] = $"id-{node}", ["role"] = isServer ? "consul" : "node", ["build"] = "1.7.3:" };
         MemberStatus seen = isAlive ? MemberStatus.Alive : MemberStatus.Failed;
         var member = new Member { Name = node, Addr = "10.0.0.1", Tags = tags, Status = seen };
 
         var status = MoveStatus.Before(move.Server.Root, [member], move.Hosts, ["id-s1"]);
 
-        Assert.Equal((new MovedHost(node, "10.0.0.1", isServer, state), effect), (Assert.Single(status.Hosts), EffectOf(status)));
+        Assert.Equal((new MovedHost(node, "10.0.0.1", isServer, state, "1.7.3"), effect), (Assert.Single(status.Hosts), EffectOf(status)));
     }
 
     [Theory]
@@ -99,6 +99,46 @@ public sealed class MoveStatusTests
         var status = new MoveStatus(null, [], await asked is { } obstacle ? [obstacle] : []);
         Assert.Equal(effect, EffectOf(status));
         Assert.Empty(status.Remaining(new MoveRequest(MoveVerb.Switch) { GivenUp = ["old-envoys"] }));
+    }
+
+    [Theory]
+    [InlineData("1.22.7:abc", Free)]
+    [InlineData("2.1.0dev:", Free)]
+    [InlineData("2.2.0:abc", MayGiveUp)]
+    [InlineData("nightly", MayGiveUp)]
+    public async Task A_Consul_that_is_unknown_stops_the_switch(string build, string effect)
+    {
+        await using MoveUnderWay move = await MoveUnderWay.StartAsync();
+        await move.WriteAsync(MoveUnderWay.First);
+        await move.ReportAsync("c1");
+        var tags = new Dictionary<string, string> { ["build"] = build };
+        var member = new Member { Name = "c1", Addr = "10.0.0.1", Tags = tags, Status = MemberStatus.Alive };
+
+        Assert.Equal(effect, EffectOf(MoveStatus.Before(move.Server.Root, [member], move.Hosts, [])));
+    }
+
+    [Theory]
+    [InlineData(ServiceKinds.MeshGateway, "by default at 1970-01-01T00:11:00Z$")]
+    [InlineData("", "^$")]
+    public void A_mesh_is_told_when_its_long_connections_end(string kind, string told)
+    {
+        var catalog = new StateHarness();
+        catalog.Register(StateHarness.Node("n1") with { Service = StateHarness.Service("edge") with { Kind = kind } });
+        var status = new MoveStatus(new MoveState { Phase = MovePhase.Finished, CopiedAtMs = 60_000 }, [], []);
+
+        Assert.Matches(told, status.WithDrain(catalog.Root).Drain);
+    }
+
+    [Theory]
+    [InlineData("operator = \"read\"", false)]
+    [InlineData("acl = \"write\"", true)]
+    public void Only_a_management_token_sees_the_services_in_an_objection(string rules, bool sees)
+    {
+        var status = new MoveStatus(MoveUnderWay.First, [], [new("c1", "payroll would be lost", "Do") { IsObjection = true }]);
+
+        string text = status.AnswerFor(Acl.AuthorizerTests.Of(rules, allowsByDefault: false)).Text;
+
+        Assert.Equal(sees, text.Contains("payroll", StringComparison.Ordinal));
     }
 
     [Fact]

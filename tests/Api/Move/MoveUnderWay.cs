@@ -32,9 +32,14 @@ internal sealed class MoveUnderWay(TestServer server) : IAsyncDisposable
     public async Task WriteAsync(MoveState move) => Assert.True((await Server.ProposeAsLeaderAsync(new SetMove(move).Encode())).IsApplied);
 
     /// <summary>A host that knows no revision is answered at once.</summary>
-    public async Task<HostOrder> ReportAsync(string node, bool isServer = false, string token = "c1", long done = 1, long known = 0)
+    public async Task<HostOrder> ReportAsync(
+        string node, bool isServer = false, string token = "c1", long done = 1, long known = 0, long? applied = 1, Objection? found = null)
     {
-        byte[] report = new HostReport(node, isServer ? $"id-{node}" : "id-s1", token, known, done, []).Encode();
+        byte[] report = new HostReport(node, isServer ? $"id-{node}" : "id-s1", token, known, done, [])
+        {
+            Applied = applied,
+            Objections = found is null ? [] : [found],
+        }.Encode();
         return HostOrder.Decode((await Hosts.AnswerAsync(report, isServer, default).AsTask().WaitAsync(TimeSpan.FromMinutes(1))).Span);
     }
 

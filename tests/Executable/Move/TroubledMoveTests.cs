@@ -21,8 +21,11 @@ public sealed class TroubledMoveTests : IDisposable
         await A_taken_extra_port_stops_the_start_but_not_Consul();
         await Only_a_management_token_starts_the_move();
         await Steps_need_their_phase_and_their_rights();
+        await A_copy_without_a_majority_is_formed_anew();
         await A_client_that_has_not_moved_stops_the_switch();
         await A_host_in_the_move_does_not_start_without_the_variable();
+        await An_old_Envoy_stops_the_switch();
+        await A_kept_program_that_is_gone_stops_the_switch_before_its_hold();
         await Of_two_operators_one_switches();
         await A_server_whose_Consul_has_run_again_waits_for_the_operator();
         await A_host_that_was_down_takes_over_after_the_finish();
@@ -68,6 +71,22 @@ public sealed class TroubledMoveTests : IDisposable
             await _cluster.ExpectAsync("c1", $"PUT {Route}/{step}", 403, "acl:write", token: Operator);
     }
 
+    private async Task A_copy_without_a_majority_is_formed_anew()
+    {
+        Array.ForEach(["s2", "s3"], node => _cluster[node].Kill());
+        await _cluster["s1"].WaitAsync(async () => (await _cluster.AskAsync("s1", $"GET {Route}")).Body
+            .Contains("Praetor's servers have no leader", StringComparison.Ordinal), "loss of the leader");
+        foreach (string node in (string[])["s2", "s3"])
+        {
+            Directory.Delete(_cluster.PathOf(node, "praetor-move/raft"), recursive: true);
+            _cluster.Start(node);
+        }
+
+        await _cluster.SaysAsync("s1", "is formed anew");
+        await _cluster.StatesAsync("front consul front front front");
+        await _cluster.FormedAsync("c1", "c2");
+    }
+
     private async Task A_client_that_has_not_moved_stops_the_switch()
     {
         await _cluster.ExpectAsync("c1", $"PUT {Route}/switch", 409, "c2: no Praetor reports from there");
@@ -89,6 +108,23 @@ public sealed class TroubledMoveTests : IDisposable
         await _cluster.StatesAsync("front down front front front");
     }
 
+    private async Task An_old_Envoy_stops_the_switch()
+    {
+        await _cluster.ExpectAsync("c1", $"PUT {Route}/switch?envoy-version=1.28.7", 409, "Upgrade each Envoy");
+        await _cluster.ExpectAsync("c1", $"PUT {Route}/switch?envoy-version=new", 400, "envoy-version must be");
+    }
+
+    private async Task A_kept_program_that_is_gone_stops_the_switch_before_its_hold()
+    {
+        string kept = _cluster.PathOf("", "consul");
+        File.Move(kept, $"{kept}.gone");
+
+        await _cluster.ExpectAsync("c1", $"PUT {Route}/switch?give-up=s1&give-up=s2&give-up=s3", 409, kept);
+
+        Assert.DoesNotContain("phase=Holding", _cluster["s1"].Output, StringComparison.Ordinal);
+        File.Move($"{kept}.gone", kept);
+    }
+
     private async Task Of_two_operators_one_switches()
     {
         Reply[] replies = await Task.WhenAll(
@@ -97,7 +133,7 @@ public sealed class TroubledMoveTests : IDisposable
         Assert.True(replies is [{ Status: 200 }, { Status: 409 }] or [{ Status: 409 }, { Status: 200 }],
             $"{replies[0].Body}\n{replies[1].Body}");
         await _cluster.StatesAsync("praetor down praetor praetor praetor");
-        await _cluster.ExpectAsync("c1", $"GET {Route}", text: "\"Attempt\":1");
+        await _cluster.ExpectAsync("c1", $"GET {Route}", text: "\"Attempt\":2");
         foreach (string step in (string[])["start", "rehearse", "switch"])
             await _cluster.ExpectAsync("c1", $"PUT {Route}/{step}", 409, "Praetor is the authority");
     }

@@ -53,15 +53,18 @@ internal abstract class MoveCommand : ClientCommand
     }
 
     /// <summary>The flag of the steps that need not wait for everybody.</summary>
-    protected static ListFlag GiveUp() => new("give-up", "Proceeds without this node, peering or datacenter, or old-envoys. Repeatable.");
+    protected static ListFlag GiveUp() => new("give-up", "Proceeds without this node, peering, datacenter or check. Repeatable.");
+
+    /// <summary>The flag for what Consul cannot tell.</summary>
+    protected static StringFlag EnvoyVersion() => new("envoy-version", "The version of the oldest Envoy that runs, such as 1.36.4.");
 
     /// <summary>The request for a step, with what it gives up.</summary>
-    protected static ApiQuery QueryOf(string step, string[] givenUp)
+    protected static ApiQuery QueryOf(string step, string[] givenUp, string envoy = "")
     {
         var query = new ApiQuery($"{Route}/{step}");
         foreach (string name in givenUp)
             query.With("give-up", name);
-        return query;
+        return envoy.Length > 0 ? query.With("envoy-version", envoy) : query;
     }
 
     /// <summary>The request.</summary>

@@ -68,7 +68,8 @@ internal static class MoveCommands
             Forms Praetor's servers, and imports a first snapshot. Consul stays the
             authority. Ask a server of each datacenter, with a management token.
 
-            Repeat it to give the servers another token or a fresh copy.
+            Repeat it to give the servers another token or a fresh copy. If they have
+            lost their leader, it forms them anew.
             """;
 
         protected override string Doing => "starting the move";
@@ -80,10 +81,11 @@ internal static class MoveCommands
     {
         private readonly DurationFlag _duration;
         private readonly ListFlag _giveUp;
+        private readonly StringFlag _envoy;
 
-        public Rehearse() => (_duration, _giveUp) = (
+        public Rehearse() => (_duration, _giveUp, _envoy) = (
             Declare(new DurationFlag("duration", "For how long to compare. The default is 1m.", TimeSpan.FromMinutes(1))),
-            Declare(GiveUp()));
+            Declare(GiveUp()), Declare(EnvoyVersion()));
 
         public override string Usage => "move rehearse [options]";
 
@@ -98,7 +100,7 @@ internal static class MoveCommands
 
         protected override string Mark => "Verdict";
 
-        protected override ApiQuery QueryOf(CliCall call) => QueryOf("rehearse", _giveUp.Get(call.Flags))
+        protected override ApiQuery QueryOf(CliCall call) => QueryOf("rehearse", _giveUp.Get(call.Flags), _envoy.Get(call.Flags))
             .With("duration", GoDuration.Format(GoDuration.FromTimeSpan(_duration.Get(call.Flags))));
 
         protected override string TextOf(CliCall call, JsonElement answer) => answer.Text("Text").TrimEnd() + "\n";
@@ -110,8 +112,10 @@ internal static class MoveCommands
     {
         private readonly ListFlag _giveUp;
         private readonly BoolFlag _acceptsLosses;
+        private readonly StringFlag _envoy;
 
-        public Switch() => (_giveUp, _acceptsLosses) = (Declare(GiveUp()), Declare(ImportText.AcceptLosses()));
+        public Switch() =>
+            (_giveUp, _acceptsLosses, _envoy) = (Declare(GiveUp()), Declare(ImportText.AcceptLosses()), Declare(EnvoyVersion()));
 
         public override string Usage => "move switch [options]";
 
@@ -124,7 +128,7 @@ internal static class MoveCommands
         protected override string Doing => "switching to Praetor";
 
         protected override ApiQuery QueryOf(CliCall call) =>
-            QueryOf("switch", _giveUp.Get(call.Flags)).WithFlag("accept-losses", _acceptsLosses.Get(call.Flags));
+            QueryOf("switch", _giveUp.Get(call.Flags), _envoy.Get(call.Flags)).WithFlag("accept-losses", _acceptsLosses.Get(call.Flags));
     }
 
     private sealed class Finish : MoveCommand

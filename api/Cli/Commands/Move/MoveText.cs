@@ -18,7 +18,7 @@ internal static class MoveText
         string phase = status.Text("Phase");
         List<Host> hosts = [];
         foreach (JsonElement host in status.Field("Hosts").Elements())
-            hosts.Add(new(host.Text("Node"), host.Text("Address"), IsTrue(host, "Server"), host.Text("State")));
+            hosts.Add(new(host.Text("Node"), host.Text("Address"), IsTrue(host, "Server"), host.Text("State"), host.Text("Version")));
 
         List<string[]> facts = [["Phase:", phase + MeaningOfPhase(phase)]];
         if (hosts.Count > 0)
@@ -31,6 +31,10 @@ internal static class MoveText
             facts.Add(["Hold:", $"attempt {status.Number("Attempt")} held writes for {status.Number("HoldMs")} ms"]);
 
         var text = new StringBuilder(ColumnTable.Format(facts));
+        if (string.Join(", ", hosts.Select(static host => host.Version).Except([""]).Order(StringComparer.Ordinal)) is [_, ..] versions)
+            text.Append("Consul: ").Append(CliOutput.Plain(versions)).Append('\n');
+        if (status.Text("Drain") is [_, ..] drain)
+            text.Append('\n').Append(CliOutput.Plain(drain)).Append(".\n");
         AppendHosts(text, showsAll ? hosts : hosts.FindAll(host => NeedsAttention(host.State, phase)), showsAll);
         AppendObstacles(text, status.Field("Obstacles"), showsAll);
         if (status.Text("Next") is { Length: > 0 } next)
@@ -113,7 +117,7 @@ internal static class MoveText
             text.Append(CultureInfo.InvariantCulture, $"... and {more} more. {Rest}\n");
     }
 
-    private sealed record Host(string Node, string Address, bool IsServer, string State)
+    private sealed record Host(string Node, string Address, bool IsServer, string State, string Version)
     {
         public int Rank => (State == "down" ? 2 : 0) + (IsServer ? 0 : 1);
     }
