@@ -13,7 +13,12 @@ internal sealed record RefusedWrite(Difference Change, int Status)
         ? throw new MigrationException($"the target did not answer at {change}. Run the command again")
         : answer.Error is null && !answer.Body.AsSpan().StartsWith("false"u8) ? null : new RefusedWrite(change, answer.Status);
 
-    public override string ToString() => $"{Change}: {(Status is 200 or 409 ? "changed meanwhile, or not permitted" : $"status {Status}")}";
+    public override string ToString() => $"{Change}: " + Status switch
+    {
+        200 or 409 => "changed meanwhile, or not permitted",
+        400 when Change.Subject.Kind == ObjectKind.Key => "status 400. Rename it: from 1.22 on, Consul refuses some names",
+        _ => $"status {Status}",
+    };
 }
 
 /// <summary>Writes differences with the requests of ordinary clients, so that the target may be Consul. Each is a check-and-set where its endpoint has one.</summary>

@@ -10,7 +10,7 @@ namespace Praetor.Api.Move.Copy;
 
 /// <summary>
 /// Asks Consul which keys have a lock-delay, since no snapshot has that. Its leader checks all operations of a transaction before it
-/// proposes one, and names each delayed key. An operation without a key makes sure that nothing is proposed.
+/// proposes one, and names each delayed key. A node without a name fails that check, so nothing is proposed.
 /// </summary>
 internal static class LockDelays
 {
@@ -28,28 +28,41 @@ internal static class LockDelays
     {
         List<byte[]> candidates = DelayImport.Candidates(copy, KeysPerCall * MaxCalls), delayed = [];
         candidates.RemoveAll(static key => key.Length is 0 or > MaxKeyBytes || !Utf8.IsValid(key));
-        foreach (byte[][] keys in candidates.Chunk(KeysPerCall))
+        // The first question has no key, so that a later 400 can only be about one.
+        foreach (byte[][] keys in candidates.Chunk(KeysPerCall).Prepend([]))
+            await AskAsync(keys).ConfigureAwait(false);
+        return delayed;
+
+        async Task AskAsync(byte[][] keys)
         {
-            var request = new DatacenterRequest("PUT", "/v1/txn") { Token = token, Body = Locks([[], .. keys]) };
+            var request = new DatacenterRequest("PUT", "/v1/txn") { Token = token, Body = Locks(keys) };
             DatacenterAnswer answer = await consul(request, cancellation).ConfigureAwait(false);
-            if (answer.Status != 409)
-                throw Untold($"{answer.Status} {answer.Text}");
-            try
+            if (answer.Status == 400 && keys.Length > 1)
             {
-                Read(answer.Body, keys, delayed);
+                foreach (byte[][] half in keys.Chunk((keys.Length + 1) / 2))
+                    await AskAsync(half).ConfigureAwait(false);
             }
-            catch (Exception odd) when (odd is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
+            else if (answer.Status == 400 && keys.Length == 1)
             {
-                throw Untold("its answer is no list of errors");
+                // Consul refuses this name in a transaction. A needless delay is the smaller harm.
+                delayed.Add(keys[0]);
+            }
+            else
+            {
+                Read(answer, keys, delayed);
             }
         }
-
-        return delayed;
     }
 
     private static byte[] Locks(byte[][] keys) => CompactJson.BytesOf(json =>
     {
         json.BeginArray();
+        json.BeginObject();
+        json.Name("Node"u8);
+        json.BeginObject();
+        json.Member("Verb"u8, "delete");
+        json.EndObject();
+        json.EndObject();
         foreach (byte[] key in keys)
         {
             json.BeginObject();
@@ -64,17 +77,24 @@ internal static class LockDelays
         json.EndArray();
     });
 
-    private static void Read(ReadOnlyMemory<byte> body, byte[][] keys, List<byte[]> delayed)
+    private static void Read(DatacenterAnswer answer, byte[][] keys, List<byte[]> delayed)
     {
-        using var document = JsonDocument.Parse(body);
-        foreach (JsonElement error in document.RootElement.GetProperty("Errors"u8).EnumerateArray())
+        try
         {
-            (int place, string what) = (error.GetProperty("OpIndex"u8).GetInt32(), error.GetProperty("What"u8).ToString());
-            if (place == 0)
-                continue;
-            if (place < 0 || place > keys.Length || !what.EndsWith("due to lock delay", StringComparison.Ordinal))
-                throw Untold(what);
-            delayed.Add(keys[place - 1]);
+            using var document = JsonDocument.Parse(answer.Status == 409 ? answer.Body : throw Untold($"{answer.Status} {answer.Text}"));
+            foreach (JsonElement error in document.RootElement.GetProperty("Errors"u8).EnumerateArray())
+            {
+                (int place, string what) = (error.GetProperty("OpIndex"u8).GetInt32(), error.GetProperty("What"u8).ToString());
+                if (place == 0)
+                    continue;
+                if (place < 0 || place > keys.Length || !what.EndsWith("due to lock delay", StringComparison.Ordinal))
+                    throw Untold(what);
+                delayed.Add(keys[place - 1]);
+            }
+        }
+        catch (Exception odd) when (odd is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
+        {
+            throw Untold("its answer is no list of errors");
         }
     }
 

@@ -13,6 +13,7 @@ namespace Praetor.Tests.Move;
 public sealed class LockDelaysTests
 {
     private const string Id = "11111111-2222-3333-4444-555555555555";
+    private const string Guard = """{"Verb":"delete"}""";
     private const long Second = 1_000_000_000;
 
     private readonly List<string[]> _asked = [];
@@ -25,7 +26,7 @@ public sealed class LockDelaysTests
 
         List<byte[]> delayed = await FindAsync(copy, "failed to lock key due to lock delay");
 
-        Assert.Equal(["", "lost", "gone", "lost/"], Assert.Single(_asked));
+        Assert.Equal([[Guard], [Guard, "lost", "gone", "lost/"]], _asked);
         Assert.Equal(["lost", "lost/"], delayed.ConvertAll(Encoding.UTF8.GetString));
     }
 
@@ -36,8 +37,8 @@ public sealed class LockDelaysTests
 
         await FindAsync(Import(new ImportOptions(), deleted), "");
 
-        Assert.Equal((64, "969", "5000"), (_asked.Count, _asked[0][1], _asked[^1][^1]));
-        Assert.All(_asked, static keys => Assert.Equal((64, ""), (keys.Length, keys[0])));
+        Assert.Equal((65, "969", "5000"), (_asked.Count, _asked[1][1], _asked[^1][^1]));
+        Assert.All(_asked.Skip(1), static keys => Assert.Equal((64, Guard), (keys.Length, keys[0])));
     }
 
     [Fact]
@@ -47,6 +48,19 @@ public sealed class LockDelaysTests
 
         Assert.EndsWith("Permission denied", (await Assert.ThrowsAsync<IOException>(() => FindAsync(copy, "Permission denied"))).Message);
     }
+
+    [Fact]
+    public async Task A_key_whose_name_is_refused_counts_as_delayed_and_fails_no_other()
+    {
+        string[] keys = ["a", "/odd", "b", "lost", "c"];
+        StateRoot copy = Import(new ImportOptions(), keys.Select(static (key, i) => Record(5, new { Key = key, ModifyIndex = i + 1 })));
+
+        Assert.Equal(["/odd", "lost"], (await FindAsync(copy, "due to lock delay")).ConvertAll(Encoding.UTF8.GetString));
+    }
+
+    [Fact]
+    public Task A_Consul_that_refuses_the_question_itself_has_told_nothing() => Assert.ThrowsAsync<IOException>(() => LockDelays.FindAsync(
+        static (_, _) => new(new DatacenterAnswer(400, 0, default)), "", StateRoot.Empty, TestContext.Current.CancellationToken));
 
     [Fact]
     public void A_delay_whose_rest_is_unknown_is_the_longest() =>
@@ -86,12 +100,15 @@ public sealed class LockDelaysTests
     private static StateRoot Import(ImportOptions options, params IEnumerable<byte[]> records) =>
         Read(Archive(records), options).Load(new MemoryRecordHeap());
 
-    /// <summary>Asks a Consul that has this error for the empty key, and for the lost ones.</summary>
+    /// <summary>Asks a Consul that checks names, and has this error for the node and the lost keys.</summary>
     private Task<List<byte[]>> FindAsync(StateRoot copy, string error) => LockDelays.FindAsync((request, _) =>
     {
-        string[] keys = [.. JsonNode.Parse(request.Body.Span)!.AsArray().Select(static each => (string)each!["KV"]!["Key"]!)];
+        string[] keys = [.. JsonNode.Parse(request.Body.Span)!.AsArray()
+            .Select(static each => each!["Node"]?.ToJsonString() ?? (string)each["KV"]!["Key"]!)];
         _asked.Add(keys);
-        IEnumerable<string> errors = keys.Index().Where(static key => key.Item is "" or "lost" or "lost/")
+        if (keys.Any(static key => key is "" or ['/', ..]))
+            return new(new DatacenterAnswer(400, 0, default));
+        IEnumerable<string> errors = keys.Index().Where(static key => key.Item is Guard or "lost" or "lost/")
             .Select(key => $$"""{"OpIndex":{{key.Index}},"What":"{{error}}"}""");
         return new(new DatacenterAnswer(409, 0, Encoding.UTF8.GetBytes($$"""{"Errors":[{{string.Join(',', errors)}}]}""")));
     }, "", copy, TestContext.Current.CancellationToken);
