@@ -19,7 +19,10 @@ internal sealed class ChildConnections(string path, IPAddress? writer, bool useL
 
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
 
-    private readonly Stack<ChildConnection> _idle = new();
+    /// <summary>Newer versions of Consul close idle connections. A write that crosses such a close has an unknown fate.</summary>
+    private static readonly TimeSpan s_longestIdle = TimeSpan.FromSeconds(2);
+
+    private readonly Stack<(ChildConnection Connection, long Since)> _idle = new();
     private bool _isClosed;
 
     /// <summary>Held while the working directory of the process is another one. Take it to use a relative path.</summary>
@@ -29,12 +32,24 @@ internal sealed class ChildConnections(string path, IPAddress? writer, bool useL
     public ChildConnection? TakeIdle()
     {
         lock (_idle)
-            return _idle.TryPop(out ChildConnection? connection) ? connection : null;
+        {
+            while (_idle.TryPop(out (ChildConnection Connection, long Since) last))
+            {
+                if (time.GetElapsedTime(last.Since) < s_longestIdle)
+                    return last.Connection;
+                last.Connection.Dispose();
+            }
+
+            return null;
+        }
     }
 
     /// <summary>Opens a connection. Waits for a Consul that is starting, or has a full queue.</summary>
     /// <exception cref="IOException">Consul does not take it in time.</exception>
-    public async Task<ChildConnection> OpenAsync(CancellationToken cancellation)
+    public Task<ChildConnection> OpenAsync(CancellationToken cancellation) => OpenAsync(awaitsStart: true, cancellation);
+
+    /// <summary>The same, but it can fail at once if Consul does not listen.</summary>
+    public async Task<ChildConnection> OpenAsync(bool awaitsStart, CancellationToken cancellation)
     {
         for (long begun = time.GetTimestamp(); ; await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false))
         {
@@ -50,7 +65,8 @@ internal sealed class ChildConnections(string path, IPAddress? writer, bool useL
             catch (SocketException refused)
             {
                 socket?.Dispose();
-                if (Volatile.Read(ref _isClosed) || time.GetElapsedTime(begun) >= s_patience)
+                bool waits = awaitsStart || refused.SocketErrorCode == SocketError.WouldBlock;
+                if (!waits || Volatile.Read(ref _isClosed) || time.GetElapsedTime(begun) >= s_patience)
                     throw new IOException("the Consul agent behind Praetor takes no connections: it starts, stops or hangs", refused);
             }
         }
@@ -63,7 +79,7 @@ internal sealed class ChildConnections(string path, IPAddress? writer, bool useL
         {
             if (!_isClosed && _idle.Count < MaxIdle)
             {
-                _idle.Push(connection);
+                _idle.Push((connection, time.GetTimestamp()));
                 return;
             }
         }

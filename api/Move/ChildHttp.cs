@@ -34,7 +34,7 @@ internal sealed class ChildHttp(ChildConnections connections, Func<string, byte[
         while (true)
         {
             ChildConnection? idle = connections.TakeIdle();
-            if ((idle ?? await OpenAsync(request, interrupted).ConfigureAwait(false)) is not { } child)
+            if ((idle ?? await OpenAsync(request, isSelf, interrupted).ConfigureAwait(false)) is not { } child)
                 return false;
             bool isReusable = false;
             try
@@ -80,14 +80,15 @@ internal sealed class ChildHttp(ChildConnections connections, Func<string, byte[
     private static void Abort(object? socket) => ((AcceptedSocket)socket!).Abort();
 
     /// <summary>Returns null if the wait for Consul is interrupted.</summary>
-    private async Task<ChildConnection?> OpenAsync(ApiRequest request, CancellationToken interrupted)
+    private async Task<ChildConnection?> OpenAsync(ApiRequest request, bool isSelf, CancellationToken interrupted)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted, interrupted);
         try
         {
-            return await connections.OpenAsync(either.Token).ConfigureAwait(false);
+            // From 1.22 on, Consul asks for agent/self before it listens, and expects to be refused.
+            return await connections.OpenAsync(awaitsStart: !isSelf, either.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (interrupted.IsCancellationRequested)
+        catch (Exception failure) when (failure is OperationCanceledException or IOException && interrupted.IsCancellationRequested)
         {
             return null;
         }

@@ -10,7 +10,7 @@ namespace Praetor.Api.Move;
 /// <summary>Writes a client's request to Consul. The framing is written anew, so both programs agree on where it ends.</summary>
 internal static class ChildRequest
 {
-    /// <summary>An idle socket takes so much in one call. Of a longer send that fails, Consul may have got a part.</summary>
+    /// <summary>An idle socket takes so much in one call. If such a first send fails, Consul has got nothing.</summary>
     private const int AtomicBytes = 32 * 1024;
 
     /// <summary>Sends a request. A body that has not arrived whole is sent as it comes.</summary>
@@ -25,8 +25,10 @@ internal static class ChildRequest
         for (bool isFirst = true; ; isFirst = false)
         {
             WritePiece(read, isChunk: length is null, bytes);
-            bool isSent = await child.SendAsync(bytes.Memory).ConfigureAwait(false);
-            bool hasLeft = isSent || !isFirst || bytes.Length > AtomicBytes;
+            int cut = isFirst ? Math.Min(bytes.Length, AtomicBytes) : bytes.Length;
+            bool isSent = await child.SendAsync(bytes.Memory[..cut]).ConfigureAwait(false), hasLeft = isSent || !isFirst;
+            if (isSent && cut < bytes.Length)
+                isSent = await child.SendAsync(bytes.Memory[cut..]).ConfigureAwait(false);
             body.AdvanceTo(hasLeft ? read.Buffer.End : read.Buffer.Start);
             // Consul refuses a long body before its end. Its answer is still to be read.
             if (!isSent || read.IsCompleted)

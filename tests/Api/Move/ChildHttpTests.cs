@@ -141,6 +141,44 @@ public sealed class ChildHttpTests
         Assert.Equal(HttpStatusCode.OK, (await asked).StatusCode);
     }
 
+    [Fact]
+    public async Task A_write_with_a_long_first_piece_takes_a_new_connection_too()
+    {
+        await using ScriptedChild child = new ScriptedChild().Listening();
+        using ScriptedChild.Call closed = await UsedConnectionAsync(child);
+        closed.Shutdown();
+        child.Client.DefaultRequestHeaders.Add("X-Long", new string('x', 60_000));
+
+        Task<HttpResponseMessage> asked = child.Client.PutAsync("/v1/kv/a", new ByteArrayContent("value"u8.ToArray()));
+        using ScriptedChild.Call call = await child.AcceptAsync();
+
+        Assert.EndsWith("\r\n\r\nvalue", await call.ReadAsync("value"), StringComparison.Ordinal);
+        await call.AnswerAsync("true");
+        Assert.Equal(HttpStatusCode.OK, (await asked).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_connection_that_Consul_may_be_about_to_close_gets_no_request()
+    {
+        var time = new ManualTime();
+        await using ScriptedChild child = new ScriptedChild(time: time).Listening();
+        child.Connections.Return(await child.Connections.OpenAsync(TestContext.Current.CancellationToken));
+
+        time.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Null(child.Connections.TakeIdle());
+    }
+
+    [Fact]
+    public async Task The_question_of_a_starting_Consul_about_itself_does_not_wait_for_it()
+    {
+        await using var child = new ScriptedChild();
+
+        using HttpResponseMessage answer = await child.Client.GetAsync("/v1/agent/self");
+
+        Assert.Equal(HttpStatusCode.InternalServerError, answer.StatusCode);
+    }
+
     [Theory]
     [InlineData("Content-Length: 9\r\n\r\nhalf")]
     [InlineData("Transfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n")]

@@ -38,6 +38,8 @@ internal sealed class ScriptedChild : IAsyncDisposable
 
     public HttpClient Client { get; }
 
+    public ChildConnections Connections => _connections;
+
     public ConsulApi Api => new(_connections);
 
     public ScriptedChild Listening()
