@@ -13,6 +13,8 @@ internal static class ExpectedChanges
     {
         "Output" => Text(owner, "CheckID") == "serfHealth",
         "Hash" => true,
+        // Consul's agents merge these from config entries into the record of a proxy. Praetor reads the entries.
+        "MutualTLSMode" or "CentrallyConfigured" => route != "/v1/config/",
         // The rules of a legacy token become a policy.
         "Rules" or "Legacy" when owner.ContainsKey("AccessorID") => true,
         "Rules" or "Description" => Text(owner, "ID").StartsWith(BuiltInPolicy, StringComparison.Ordinal),

@@ -16,6 +16,8 @@ public sealed class AnswerComparisonTests
     [InlineData("/v1/health/node/", "[{'CheckID':'serfHealth','Output':'alive'}]", "[{'CheckID':'serfHealth','Output':'Imported'}]")]
     [InlineData("/v1/acl/token/", "{'CreateTime':'2026-01-01T00:00:00.123456789Z'}", "{'CreateTime':'2026-01-01T00:00:00.1234567Z'}")]
     [InlineData("/v1/acl/token/", "{'AccessorID':'a','Rules':'old'}", "{'AccessorID':'a','Policies':[{'ID':'1','Name':'legacy-1'}]}")]
+    [InlineData("/v1/health/connect/", "[{'Proxy':{'MutualTLSMode':'strict'}}]", "[{'Proxy':{}}]")]
+    [InlineData("/v1/health/connect/", "[{'Upstreams':[{'CentrallyConfigured':true}]}]", "[{'Upstreams':[{}]}]")]
     public void What_no_client_relies_on_is_no_difference(string route, string consul, string copy) =>
         Assert.Empty(Between(route, consul, copy));
 
@@ -29,6 +31,7 @@ public sealed class AnswerComparisonTests
     [InlineData("/v1/health/node/", "[{'CheckID':'a','Output':'x'}]", "[{'CheckID':'a'}]", "[].Output")]
     [InlineData("/v1/health/node/", "[{'CheckID':'a'}]", "[]", "[] (length)")]
     [InlineData("/v1/catalog/node/", "null", "{'Node':{'Node':'a'}}", "the body")]
+    [InlineData("/v1/config/", "{'MutualTLSMode':'permissive'}", "{}", "MutualTLSMode")]
     public void A_difference_is_named_by_its_path(string route, string consul, string copy, string path) =>
         Assert.Equal([path], Between(route, consul, copy));
 
