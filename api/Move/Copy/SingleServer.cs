@@ -1,144 +1,160 @@
-using System.Net;
 using System.Net.Sockets;
+using System.Text;
+using System.Text.Json;
+using Praetor.Api.Client;
 using Praetor.Api.Config;
-using Praetor.Core.Codec;
+using Praetor.Core.Acl;
 using Praetor.Runtime.Archives;
+using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Processes;
-using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Move.Copy;
 
 /// <summary>
-/// Makes the last snapshot of a Consul server that has been killed. Another Consul gets a copy of its log and a <c>peers.json</c>, so it
-/// replays the log into a snapshot. Its gossip port is taken, so it then ends by itself, before it has answered any request.
+/// Makes the last snapshot of a server that must be killed first, by a replay of its log. A replay drops an entry that fails, and says
+/// nothing. So a snapshot in the hold leaves it few entries, and the first of these is a witness that the result must show.
+/// Call one method at a time. Each throws <see cref="IOException"/> with what to do.
 /// </summary>
-internal static class SingleServer
+internal sealed class SingleServer(string program, AgentConfig config, ConsulApi consul, TimeProvider time)
 {
-    /// <summary>A voter that does not exist. The Consul that recovers has no vote, so it adds nothing to the log.</summary>
-    private const string Peers = """[{"id": "00000000-0000-0000-0000-000000000001", "address": "127.0.0.1:0"}]""";
+    /// <summary>Adds a proxy, which takes a virtual IP, and a key, and removes both. Only the tombstone of the key remains.</summary>
+    private static readonly Sample s_witness = new("a transaction", "txn", """
+        [{"Node": {"Verb": "set", "Node": {"Node": "MARK", "Address": "192.0.2.1"}}},
+         {"Service": {"Verb": "set", "Node": "MARK", "Service": {"ID": "MARK-proxy", "Service": "MARK", "Kind": "connect-proxy", "Port": 1,
+            "Weights": {"Passing": 1}, "Proxy": {"DestinationServiceName": "MARK"}}}},
+         {"Node": {"Verb": "delete", "Node": {"Node": "MARK"}}},
+         {"KV": {"Verb": "set", "Key": "MARK"}}, {"KV": {"Verb": "delete", "Key": "MARK"}}]
+        """);
 
-    private const string BoltLog = "raft.db";
+    private static readonly Sample[] s_samples =
+    [
+        new("a key", "kv/trial", "MARK"),
+        new("a token", "acl/token", """{"Description": "MARK"}"""),
+        new("an instance", "catalog/register",
+            """{"Node": "trial", "Address": "192.0.2.1", "Service": {"Service": "MARK", "Port": 1, "Connect": {"Native": true}}}"""),
+        new("a config entry", "config", """{"Kind": "service-defaults", "Name": "MARK"}"""),
+        s_witness,
+    ];
 
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_trialLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Writes an archive with all that the server has logged. Its files are only read.</summary>
-    /// <param name="program">Consul's program.</param>
-    /// <param name="config">Consul's settings.</param>
-    /// <param name="scratch">A directory that is created, or emptied, and deleted at the end.</param>
-    /// <param name="archive">Receives the archive, and stays open.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="cancellation">Ends the wait for Consul, which has no other limit.</param>
-    /// <exception cref="IOException">There is no such snapshot.</exception>
-    public static async Task SaveAsync(
-        string program, AgentConfig config, string scratch, Stream archive, TimeProvider time, CancellationToken cancellation)
+    private ReadOnlyMemory<byte> _self;
+    private Mark? _witness;
+
+    /// <summary>Lets the program run an empty server, writes to that, kills it, and replays its log. The real one is only read.</summary>
+    public Task TryAsync(string token, CancellationToken cancellation) => WithScratchAsync(async scratch =>
     {
-        string original;
-        lock (ChildConnections.WorkingDirectory)
-            (original, scratch) = (Path.GetFullPath(Path.Join(config.Keys.Text("data_dir"), "raft")), Path.GetFullPath(scratch));
+        using var timer = new CancellationTokenSource(s_trialLimit, time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {
-            await Blocking(() => Prepare(original, scratch)).ConfigureAwait(false);
-            string snapshot = await RecoverAsync(program, config.Datacenter, scratch, time, cancellation).ConfigureAwait(false);
-            await Blocking(() => SnapshotArchive.Pack(snapshot, archive, time.GetUtcNow())).ConfigureAwait(false);
-        }
-        catch (Exception cause) when (cause is IOException or ChildStartException or UnauthorizedAccessException or SocketException)
-        {
-            throw new IOException($"cannot make a snapshot from {original}: {cause.Message}", cause);
-        }
-        finally
-        {
-            Delete(scratch);
-        }
-
-        Task Blocking(Action work) => Task.Factory.StartNew(work, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-    }
-
-    private static void Prepare(string original, string scratch)
-    {
-        if (!File.Exists(Path.Join(original, BoltLog)) && !File.Exists(Path.Join(original, "wal", "wal-meta.db")))
-            throw new IOException("it holds no log that Consul has written");
-        Delete(scratch);
-        if (OperatingSystem.IsLinux())
-            Directory.CreateDirectory(scratch, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        string raft = Path.Join(scratch, "raft");
-        Directory.CreateDirectory(Path.Join(raft, "snapshots"));
-        foreach (string file in Directory.EnumerateFiles(original, "*", SearchOption.AllDirectories))
-        {
-            string name = Path.GetRelativePath(original, file), copy = Path.Join(raft, name);
-            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-            // Consul only reads and deletes old snapshots, so a link will do.
-            if (name.StartsWith("snapshots/", StringComparison.Ordinal))
-                File.CreateSymbolicLink(copy, file);
-            else
-                File.Copy(file, copy);
-        }
-
-        // Without the first file, Consul deletes the second one unread.
-        File.WriteAllText(Path.Join(raft, "peers.info"), "");
-        File.WriteAllText(Path.Join(raft, "peers.json"), Peers);
-    }
-
-    /// <summary>Returns the directory of the new snapshot.</summary>
-    private static async Task<string> RecoverAsync(
-        string program, string datacenter, string scratch, TimeProvider time, CancellationToken cancellation)
-    {
-        string snapshots = Path.Join(scratch, "raft", "snapshots");
-        string[] old = Directory.GetDirectories(snapshots);
-        using Socket gossip = Listen();
-        var command = new ChildCommand([program, "agent", "-server", "-data-dir", scratch, "-datacenter", datacenter,
-            "-hcl", Settings(gossip, hasBoltLog: File.Exists(Path.Join(scratch, "raft", BoltLog)))]);
-        await using ChildProcess consul = ChildProcess.Start(command);
-        using var output = new StreamReader(consul.Output, leaveOpen: true);
-        Task<string> printed = output.ReadToEndAsync(cancellation);
-        while (true)
-        {
-            bool hasEnded = printed.IsCompleted;
-            // What Consul does after the snapshot would only cost time.
-            if (Directory.GetDirectories(snapshots).Except(old).FirstOrDefault(IsComplete) is { } made)
+            scratch.DemandRoom();
+            scratch.AnswerWith(await SelfAsync(token, limit.Token).ConfigureAwait(false));
+            List<Mark> marks = [];
+            await scratch.ServeAsync(async (trial, ended) =>
             {
-                consul.KillGroup();
-                await printed.ConfigureAwait(false);
-                return made;
-            }
+                string root = await BootstrapAsync(trial, ended).ConfigureAwait(false);
+                foreach (Sample sample in s_samples)
+                    marks.Add(await WriteAsync(trial, root, sample, ended).ConfigureAwait(false));
+            }, limit.Token).ConfigureAwait(false);
+            string snapshot = await scratch.ReplayAsync(limit.Token).ConfigureAwait(false);
+            marks.ForEach(mark => Find(mark, snapshot));
+        }
+        catch (Exception late) when (late is IOException or OperationCanceledException && timer.IsCancellationRequested)
+        {
+            throw new IOException($"{program} hangs in a trial with an empty state", late);
+        }
+    });
 
-            if (hasEnded)
-                throw new IOException($"{program} has not replayed the log: {Reason(await printed.ConfigureAwait(false))}");
-            await Task.Delay(s_pause, time, CancellationToken.None).ConfigureAwait(false);
+    /// <summary>Call it in the hold, just before the kill. Consul keeps the snapshot, and the replay begins there.</summary>
+    public async Task PrepareAsync(string token, CancellationToken cancellation)
+    {
+        _self = await SelfAsync(token, cancellation).ConfigureAwait(false);
+        await consul.SaveAsync(token, isStale: false, Stream.Null, cancellation).ConfigureAwait(false);
+        _witness = await WriteAsync(consul, token, s_witness, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Writes an archive with all that the killed server has logged. Its files are only read. It has no time limit.</summary>
+    public Task SaveAsync(Stream archive, CancellationToken cancellation) => WithScratchAsync(async scratch =>
+    {
+        Task Blocking(Action work) => Task.Factory.StartNew(work, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Mark witness = Interlocked.Exchange(ref _witness, null) ?? throw new IOException("no witness was written before the kill");
+        await Blocking(scratch.CopyLog).ConfigureAwait(false);
+        scratch.AnswerWith(_self);
+        string snapshot = await scratch.ReplayAsync(cancellation).ConfigureAwait(false);
+        await Blocking(() => Find(witness, snapshot)).ConfigureAwait(false);
+        await Blocking(() => SnapshotArchive.Pack(snapshot, archive, time.GetUtcNow())).ConfigureAwait(false);
+    });
+
+    private static void Find(Mark mark, string snapshot)
+    {
+        using FileStream state = File.OpenRead(Path.Join(snapshot, "state.bin"));
+        for (byte[] piece = new byte[64 * 1024]; ; state.Position -= mark.Text.Length)
+        {
+            int length = state.ReadAtLeast(piece, piece.Length, throwOnEndOfStream: false);
+            if (piece.AsSpan(0, length).IndexOf(mark.Text) >= 0)
+                return;
+            if (length < piece.Length)
+                throw new IOException($"the replay has lost {mark.Kind}");
+        }
+    }
+
+    private static async Task<Mark> WriteAsync(ConsulApi server, string token, Sample sample, CancellationToken cancellation)
+    {
+        string mark = $"praetor-move-{Guid.NewGuid():N}";
+        byte[] body = Encoding.UTF8.GetBytes(sample.Body.Replace("MARK", mark, StringComparison.Ordinal));
+        await DemandAsync(server, new("PUT", $"/v1/{sample.Route}") { Token = token, Body = body }, cancellation).ConfigureAwait(false);
+        return new Mark(sample.Kind, Encoding.UTF8.GetBytes(mark));
+    }
+
+    private static async Task<ReadOnlyMemory<byte>> DemandAsync(ConsulApi server, DatacenterRequest request, CancellationToken cancellation)
+    {
+        DatacenterAnswer answer = await server.AskAsync(request, cancellation).ConfigureAwait(false);
+        return answer.Status == 200 ? answer.Body : throw new IOException(
+            $"Consul answers {request} with {answer.Status}: {answer.Text.Trim()}. A single server needs a management token");
+    }
+
+    private Task<ReadOnlyMemory<byte>> SelfAsync(string token, CancellationToken cancellation) =>
+        DemandAsync(consul, new("GET", "/v1/agent/self") { Token = token }, cancellation);
+
+    /// <summary>Waits until a new server leads, and returns its first token.</summary>
+    private async Task<string> BootstrapAsync(ConsulApi trial, CancellationToken cancellation)
+    {
+        for (string? root = null; ; await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false))
+        {
+            try
+            {
+                root ??= SecretOf(await DemandAsync(trial, new("PUT", "/v1/acl/bootstrap"), cancellation).ConfigureAwait(false));
+                await trial.ConfirmLeaderAsync(root, cancellation).ConfigureAwait(false);
+                return root;
+            }
+            catch (Exception early) when (early is IOException or PermissionDeniedException)
+            {
+                // It is still starting.
+            }
         }
 
-        static bool IsComplete(string snapshot) => !snapshot.EndsWith(".tmp", StringComparison.Ordinal);
+        static string SecretOf(ReadOnlyMemory<byte> token) => JsonElement.Parse(token.Span).Text("SecretID");
     }
 
-    private static string Settings(Socket gossip, bool hasBoltLog)
+    private async Task WithScratchAsync(Func<ScratchConsul, Task> work)
     {
-        using Socket free = Listen();
-        var (taken, server) = ((IPEndPoint)gossip.LocalEndPoint!, (IPEndPoint)free.LocalEndPoint!);
-        return FormattableString.Invariant($$"""
-            node_name = "recovery"
-            bind_addr = "{{taken.Address}}"
-            ports { server = {{server.Port}}, serf_lan = {{taken.Port}}, serf_wan = -1, http = -1, dns = -1 }
-            acl { enabled = true, default_policy = "deny" }
-            disable_update_check = true
-            log_level = "err"
-            {{(hasBoltLog ? "" : "raft_logstore { backend = \"wal\" }")}}
-            """);
+        try
+        {
+            await using var scratch = new ScratchConsul(program, config, time);
+            await work(scratch).ConfigureAwait(false);
+        }
+        catch (Exception cause)
+            when (cause is IOException or ChildStartException or UnauthorizedAccessException or SocketException or JsonException)
+        {
+            throw new IOException($"the log of the single server cannot be replayed: {cause.Message}. "
+                + "Mend that, or add two servers to Consul: three need no replay", cause);
+        }
     }
 
-    private static Socket Listen()
-    {
-        Socket socket = BoundSocket.Open(new IPEndPoint(GoAddress.Parse(OwnAddresses.Loopback()), 0), SocketType.Stream);
-        socket.Listen();
-        return socket;
-    }
+    /// <summary>A write that leaves the text in the place of MARK in a snapshot.</summary>
+    private sealed record Sample(string Kind, string Route, string Body);
 
-    /// <summary>The text of a crash is not shown, because it may quote an entry of the log.</summary>
-    private static string Reason(string printed) => printed.Contains("panic: ", StringComparison.Ordinal)
-        ? "it has crashed. Try again while no large values are written"
-        : printed.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).LastOrDefault("it has said nothing");
-
-    private static void Delete(string scratch)
-    {
-        if (Directory.Exists(scratch))
-            Directory.Delete(scratch, recursive: true);
-    }
+    private sealed record Mark(string Kind, byte[] Text);
 }
