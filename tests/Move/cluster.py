@@ -2,6 +2,7 @@
 
 import json
 import os
+import shlex
 import subprocess
 import sys
 import time
@@ -36,10 +37,18 @@ def eventually(what, condition, pause=0.2):
     raise Stuck(f"waited {PATIENCE} s for {what}: {last}")
 
 
+def wrap(consul, script):
+    command = [sys.executable, "-S", Path(__file__).resolve().parent / "Newer/consul.py", consul]
+    script.write_text(f'#!/bin/sh\nexec {shlex.join(map(str, command))} "$@"\n')
+    script.chmod(0o700)
+    return script
+
+
 class Cluster:
-    def __init__(self, directory, hosts, consul, praetor):
+    def __init__(self, directory, hosts, consul, praetor, wrapped):
         self.directory, self.consul, self.praetor = directory, consul, praetor
-        self.hosts = hosts
+        self.hosts, self.wrapped = hosts, wrapped
+        self.consul_agent = wrap(consul, directory / "newer-consul") if wrapped else consul
         self.datacenters = sorted({host.datacenter for host in hosts})
         self.servers = [host for host in self.hosts if host.server]
         self.clients = [host for host in self.hosts if host.moves and not host.server]
@@ -85,9 +94,9 @@ class Cluster:
     def add_consul(self, hosts, fronted):
         for host in hosts:
             if fronted and host.moves:
-                self.add([host], self.servers, self.praetor, PRAETOR_MOVE_FROM=str(self.consul))
+                self.add([host], self.servers, self.praetor, PRAETOR_MOVE_FROM=str(self.consul_agent))
             else:
-                self.add([host], self.servers, self.consul)
+                self.add([host], self.servers, self.consul_agent)
 
     def start_agent(self, host, program, **variables):
         self.units[host] = partial(self.start_agent, host, program, **variables)
@@ -111,6 +120,8 @@ class Cluster:
         self.add_consul([host for host in self.hosts if not host.server], fronted)
         for host in self.hosts:
             self.await_agent(host)
+            if host.name == layout.SIDECAR_HOST:
+                self.store_sidecar(host)
             if host.mesh_service:
                 proxy = [self.consul, "connect", "proxy", "-sidecar-for", host.mesh_service]
                 self.spawn(host, "proxy", proxy, CONSUL_HTTP_TOKEN=self.secrets["mesh"])
@@ -120,6 +131,11 @@ class Cluster:
                 eventually(f"all instances of {name}", partial(self.finds_instances, host, name))
         if any(host.mesh_service for host in self.hosts):
             eventually("the mesh", lambda: api.get("health/connect/db?passing").body)
+
+    def store_sidecar(self, host):
+        """Registers one by the API, and lets Consul load it from its files."""
+        self.api(host).put("agent/service/register", {"Name": "cart", "Port": 7000, "Connect": {"SidecarService": {}}})
+        self.api(host).put("agent/reload")
 
     def start_programs(self, host):
         command = [sys.executable, Path(__file__).with_name("host.py"), json.dumps(asdict(host)), self.directory, self.consul]

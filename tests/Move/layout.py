@@ -5,6 +5,7 @@ from dataclasses import dataclass
 BRIDGE = "10.47.0.254"
 APPLICATION_PORT, SIDECAR_PORT, UPSTREAM_PORT = 9000, 21000, 9191
 MESH_TARGET = "c2"
+SIDECAR_HOST = "c4"
 PRIMARY = "dc1"
 
 # The instances of the service `web` that stay healthy. Each has an address of its own, by which answers are compared.

@@ -75,6 +75,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("way", choices=WAYS)
     parser.add_argument("--servers", type=int, choices=(1, 3, 5), default=3)
+    parser.add_argument("--wrapper", type=int, choices=(0, 1), default=0)
     for name in ("--consul", "--praetor", "--directory"):
         parser.add_argument(name, type=Path, required=True)
     options = parser.parse_args()
@@ -91,7 +92,7 @@ def main():
     way = WAYS[options.way]
     hosts = way.hosts or layout.hosts(max(options.servers, way.least_servers))
     try:
-        return 0 if play(Cluster(options.directory, hosts, options.consul, options.praetor), way) else 1
+        return 0 if play(Cluster(options.directory, hosts, options.consul, options.praetor, options.wrapper), way) else 1
     except (Stuck, Failure, subprocess.SubprocessError) as error:
         report.show_logs(options.directory)
         print(f"FAILED: {error}")

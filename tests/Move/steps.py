@@ -107,7 +107,8 @@ def hurry(cluster):
 
 def begin_switch(cluster):
     hurry(cluster)
-    return Command(cluster, desk(cluster), "switch", NO_ENVOYS, *(f"-give-up={name}" for name in staying(cluster)))
+    envoys = "-envoy-version=1.36" if cluster.wrapped else NO_ENVOYS
+    return Command(cluster, desk(cluster), "switch", envoys, *(f"-give-up={name}" for name in staying(cluster)))
 
 
 def await_commit(cluster, attempt, absent=()):

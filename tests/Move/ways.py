@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 import checker
 import faults
+import keepsakes
 import layout
 import network
 import steps
@@ -30,11 +31,11 @@ def every_host(cluster, install, pause=PAUSE):
 
 
 def install_consul(cluster, host):
-    cluster.restart(host, cluster.consul)
+    cluster.restart(host, cluster.consul_agent)
 
 
 def install_front(cluster, host):
-    cluster.restart(host, cluster.praetor, PRAETOR_MOVE_FROM=str(cluster.consul))
+    cluster.restart(host, cluster.praetor, PRAETOR_MOVE_FROM=str(cluster.consul_agent))
     children = cluster.consul_agents(host)
     if len(children) != 1 or cluster.agents[host].pid in children:
         raise Stuck(f"Praetor does not stand in front of one Consul on {host.name}")
@@ -79,7 +80,10 @@ def switch_and_finish(cluster):
     # No allowance of an earlier step reaches into the switch.
     last = max((step.ready for step in (*cluster.restarts, *cluster.faults)), default=0)
     time.sleep(max(0, last + INSTANCES_SETTLE - now()))
-    steps.await_commit(cluster, steps.begin_switch(cluster))
+    with keepsakes.late_entries(cluster), keepsakes.lock_delays(cluster):
+        steps.await_commit(cluster, steps.begin_switch(cluster))
+    keepsakes.require_sidecar_checks(cluster)
+    keepsakes.require_prompt_starts(cluster)
     steps.finish(cluster)
 
 
