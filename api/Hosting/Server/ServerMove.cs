@@ -1,5 +1,6 @@
 using Praetor.Api.Hosting.Move;
 using Praetor.Api.Move;
+using Praetor.Api.Move.Copy;
 using Praetor.Api.Move.Servers;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Acl;
@@ -25,7 +26,8 @@ internal static class ServerMove
         if (move?.Front is { } front)
         {
             var copies = new Copies(server, front.Consul, new ArchiveJobs(time, context.Log), context.Config, time);
-            var parts = new LeaderParts(server, context.Config, front.Consul, front.Program, copies, hosts, new OtherMoves(others, time),
+            var single = new SingleServer(front.Program, context.Config, front.Consul, time);
+            var parts = new LeaderParts(server, context.Config, front.Consul, single, copies, hosts, new OtherMoves(others, time),
                 time, move.Log, context.Stopping);
             control = new MoveControl(server, callers, calls, hosts, time, context.Stopping)
             {

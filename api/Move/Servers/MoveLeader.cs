@@ -16,7 +16,7 @@ namespace Praetor.Api.Move.Servers;
 
 /// <summary>What a server in front of Consul leads a move with.</summary>
 internal sealed record LeaderParts(
-    ServerRuntime Server, AgentConfig Config, ConsulApi Consul, string Program, Copies Copies, HostTable Hosts, OtherMoves Others,
+    ServerRuntime Server, AgentConfig Config, ConsulApi Consul, SingleServer Single, Copies Copies, HostTable Hosts, OtherMoves Others,
     TimeProvider Time, ILogger Log, CancellationToken Stopping);
 
 /// <summary>The leader's steps before the switch, and the switch. One runs at a time. Thread-safe.</summary>
@@ -144,7 +144,7 @@ internal sealed class MoveLeader(LeaderParts parts)
                 return null;
             // The switch will rely on these answers.
             await parts.Consul.ConfirmLeaderAsync(request.Token, cancellation).ConfigureAwait(false);
-            await parts.Consul.RaftAsync(request.Token, cancellation).ConfigureAwait(false);
+            string? unreplayed = await ReplayRefusalAsync(request.Token, cancellation).ConfigureAwait(false);
             MoveState move = await RefreshAsync(request.Token, Server.Root.Move!.Revision + 1, cancellation).ConfigureAwait(false);
             await Task.Delay(request.Duration, parts.Time, cancellation).ConfigureAwait(false);
             parts.Hosts.OnCounts = (node, bytes) => counts[node] = bytes;
@@ -155,8 +155,8 @@ internal sealed class MoveLeader(LeaderParts parts)
                 hosts.Add((node, bytes));
             MoveStatus status = await StatusAsync(cancellation).ConfigureAwait(false);
             List<string> obstacles = status.Remaining(request).ConvertAll(static each => $"{each}");
-            if (await DelayRefusalAsync(request.Token, cancellation).ConfigureAwait(false) is { } untold)
-                obstacles.Add(untold);
+            string? untold = await DelayRefusalAsync(request.Token, cancellation).ConfigureAwait(false);
+            obstacles.AddRange(new[] { unreplayed, untold }.OfType<string>());
             long holdMs = FixedHoldMs + (long)parts.Copies.Time.TotalMilliseconds;
             return new MoveAnswer(200, RehearsalReport.Write(hosts, parts.Copies.Report, obstacles, holdMs));
         }
@@ -209,6 +209,8 @@ internal sealed class MoveLeader(LeaderParts parts)
         if (await PassLeadershipAsync(request.Token, cancellation).ConfigureAwait(false))
             return null;
         request = request with { AreClientsChecked = true };
+        if (await ReplayRefusalAsync(request.Token, cancellation).ConfigureAwait(false) is { } unreplayed)
+            throw new MoveRefusedException(unreplayed);
         // This copy answers DNS during the hold, and shows that the import will work.
         await RefreshAsync(request.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
         if (!request.AcceptsLosses && parts.Copies.Report?.Refusal() is { } losses)
@@ -228,6 +230,21 @@ internal sealed class MoveLeader(LeaderParts parts)
             ? Federated.Join(move, parts.Config.NodeId, request.Decider, request.Attempt)
             : Switcher.Begin(move, parts.Config.NodeId)).ConfigureAwait(false);
         return _run = new SwitchRun(parts, new SwitchAttempt(move.Attempt, consul), asked) { KeepsDelays = untold is null };
+    }
+
+    /// <summary>Tries the replay of a single server. Returns null if it works, or none is needed.</summary>
+    private async Task<string?> ReplayRefusalAsync(string token, CancellationToken cancellation)
+    {
+        try
+        {
+            if ((await parts.Consul.RaftAsync(token, cancellation).ConfigureAwait(false)).Voters.Length == 1)
+                await parts.Single.TryAsync(token, cancellation).ConfigureAwait(false);
+            return null;
+        }
+        catch (IOException failed)
+        {
+            return failed.Message;
+        }
     }
 
     /// <summary>Asks what the switch will ask during its hold. Returns null if Consul answers.</summary>

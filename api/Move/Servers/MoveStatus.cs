@@ -87,7 +87,7 @@ internal sealed record MoveStatus(MoveState? Move, List<MovedHost> Hosts, List<O
         foreach (string peer in root.Peerings.All().Where(static each => !each.HasEnded).Select(static each => each.Name))
         {
             status.Obstacles.Add(new Obstacle(peer, "this peering would end, and the services that it imports would be gone",
-                "Delete it, or give it up and peer again after the switch", CanGiveUp: true));
+                "Delete it, or give it up: it resumes when the peer has moved, too", CanGiveUp: true));
         }
 
         return status;

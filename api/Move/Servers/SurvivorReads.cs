@@ -54,7 +54,10 @@ internal sealed class SurvivorReads(
         }
     }
 
-    /// <summary>The timers of sessions end with the leadership, and any next leader gives each session its whole time.</summary>
+    /// <summary>
+    /// The timers of sessions end with the leadership, and any next leader gives each session its whole time. A stale renewal would start
+    /// a timer that no later renewal stops.
+    /// </summary>
     private async Task<HeldAnswer?> RenewAsync(string id, string token, CancellationToken cancellation)
     {
         if (await consul.HasLeaderAsync(cancellation).ConfigureAwait(false))

@@ -139,25 +139,25 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt, MoveR
 
     private async Task<SwitchAttempt> ActAsync(SwitchAction action, MoveState move, SwitchAttempt before, CancellationToken ended)
     {
-        using var timer = new CancellationTokenSource(s_askLimit, parts.Time);
+        using var timer = new CancellationTokenSource(Timeout.InfiniteTimeSpan, parts.Time);
         using var brief = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, ended);
         try
         {
-            switch (action)
+            if (action == SwitchAction.Copy)
+                return await CopyAsync(move, before, ended).ConfigureAwait(false);
+            if (action == SwitchAction.Prepare && before.Before.Voters.Length == 1)
+                await parts.Single.PrepareAsync(move.Token, ended).ConfigureAwait(false);
+            timer.CancelAfter(s_askLimit);
+            if (action == SwitchAction.Prepare)
             {
-                case SwitchAction.Prepare:
-                    if (KeepsDelays)
-                        _delayed = await LockDelays.FindAsync(parts.Consul.AskAsync, move.Token, parts.Server.Root, brief.Token);
-                    return before with { IsPrepared = true };
-                case SwitchAction.Confirm:
-                    await parts.Consul.ConfirmLeaderAsync(move.Token, brief.Token).ConfigureAwait(false);
-                    return before with { Confirmed = await parts.Consul.RaftAsync(move.Token, brief.Token).ConfigureAwait(false) };
-                case SwitchAction.Look:
-                    return before with { Frozen = await parts.Consul.RaftAsync(move.Token, brief.Token).ConfigureAwait(false) };
-                default:
-                    timer.CancelAfter(Timeout.InfiniteTimeSpan);
-                    return await CopyAsync(move, before, ended).ConfigureAwait(false);
+                _delayed = KeepsDelays ? await LockDelays.FindAsync(parts.Consul.AskAsync, move.Token, parts.Server.Root, brief.Token) : [];
+                return before with { IsPrepared = true };
             }
+
+            if (action == SwitchAction.Confirm)
+                await parts.Consul.ConfirmLeaderAsync(move.Token, brief.Token).ConfigureAwait(false);
+            ConsulRaft raft = await parts.Consul.RaftAsync(move.Token, brief.Token).ConfigureAwait(false);
+            return action == SwitchAction.Confirm ? before with { Confirmed = raft } : before with { Frozen = raft };
         }
 #pragma warning disable CA1031 // Whatever has gone wrong, Consul must run again.
         catch (Exception failure)
@@ -170,9 +170,8 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt, MoveR
     private async Task<SwitchAttempt> CopyAsync(MoveState move, SwitchAttempt before, CancellationToken limit)
     {
         bool isSingle = move.Fenced.Contains(move.Survivor);
-        string scratch = Path.Join(parts.Config.DataDirectory, "scratch");
         Task SaveAsync(Stream archive) => isSingle
-            ? SingleServer.SaveAsync(parts.Program, parts.Config, scratch, archive, parts.Time, limit)
+            ? parts.Single.SaveAsync(archive, limit)
             : parts.Consul.SaveAsync(move.Token, isStale: true, archive, limit);
         var options = new ImportOptions { DelayedKeys = _delayed, Earlier = parts.Server.Root };
         await DropStagedAsync().ConfigureAwait(false);

@@ -10,12 +10,13 @@ namespace Praetor.Tests.Executable.Guides;
 /// </summary>
 public static class GuideTests
 {
-    /// <summary>Two pages have no commands. Others need root or Windows: tests/Neighbours and tests/Release run those.</summary>
+    /// <summary>Some pages have no commands to type. Others need root or Windows: tests/Neighbours and tests/Release run those.</summary>
     public static TheoryData<string> Pages(int part) =>
     [
         .. Directory.EnumerateFiles(Path.Combine(Repository.Top(), "api", "Guides"), "*.md").Order(StringComparer.Ordinal)
             .Where(static path => Path.GetFileName(path)
-                is not ("concepts.md" or "operating.md" or "nomad.md" or "production.md" or "containers.md" or "windows.md"))
+                is not ("concepts.md" or "operating.md" or "nomad.md" or "production.md" or "containers.md" or "windows.md"
+                    or "moving.md"))
             .Select(Relative).Append("README.md").Where((_, number) => number % 3 == part),
     ];
 
