@@ -78,6 +78,7 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
     private async IAsyncEnumerable<(string Address, Greeted Answer)> GreetAllAsync(
         PeeringRecord peering, PeeringMessage kind, string secret, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        bool hasTriedAll = false;
         for (long began = time.GetTimestamp(); ; await Task.Delay(s_betweenRounds, time, cancellation).ConfigureAwait(false))
         {
             string[] gateways = [.. PeerAddresses.OfLocalGateways(state())];
@@ -94,7 +95,8 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
                 continue;
             bool mayRedirect = peering.ManualAddresses.Count == 0;
             List<string> addresses = [.. mayRedirect ? peering.Remote.Addresses : peering.ManualAddresses];
-            for (int i = 0; i < addresses.Count; i++)
+            // Behind a firewall that drops packets, each address takes the whole time of a dial.
+            for (int i = 0; i < addresses.Count && !(hasTriedAll && time.GetElapsedTime(began) >= s_exchangePatience); i++)
             {
                 Greeted answer = await GreetAsync(addresses[i], peering, kind, secret, cancellation).ConfigureAwait(false);
                 isLast |= answer.Kind == PeeringMessage.Refused;
@@ -106,6 +108,7 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
                 }
             }
 
+            hasTriedAll = true;
             if (isLast)
                 yield break;
         }

@@ -66,6 +66,23 @@ public sealed class PeerCallsTests
         Assert.StartsWith("2 errors occurred", failure.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Addresses_whose_dials_time_out_do_not_prolong_the_wait()
+    {
+        PeeringRecord peering = s_peering with { Remote = new() { Addresses = ["a:1", "b:1", "c:1", "d:1", "e:1"] } };
+        Began = _time.GetTimestamp();
+        var calls = new PeerCalls(() => _state.Root, async (address, _, _, cancellation) =>
+        {
+            for (int step = 0; address != Gateway && step < 18; step++)
+                await Task.Delay(TimeSpan.FromMilliseconds(250), _time, cancellation);
+            throw new IOException("Connection timed out");
+        }, _time);
+
+        await Assert.ThrowsAsync<PeeringException>(() => PassAsync(calls.ExchangeAsync(peering, "secret", default)));
+
+        Assert.InRange(Seconds, 40, 45);
+    }
+
     private PeerCalls Calls(Func<string, PeeringMessage?> answerOf)
     {
         Began = _time.GetTimestamp();
