@@ -61,7 +61,7 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
             JsonObject routes = manager["routeConfig"] as JsonObject ?? discovered[family].First();
             if (manager.Remove("routeConfig"))
                 family = AdsResources.ClustersOf(routes) is [.., string last] && IsOfPort(last) ? OfPort + last : EntranceName.Public;
-            string[] made = [.. MadeBy(manager)], guards = kind == ServiceKinds.ConnectProxy ? [.. GuardsOf(manager)] : [];
+            string[] made = [.. MadeBy(manager)], guards = [.. GuardsOf(manager)];
             // The chains of a terminating gateway have always had the filter.
             string[] listed = kind == ServiceKinds.TerminatingGateway ? made : [Enforcer, .. made, .. guards];
             string name = listed.Length == 0 ? family : family + Mark + string.Join('-', listed);
@@ -80,7 +80,7 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
             // Rules do not wait for clusters, and a listener whose routes are refused goes to work without any.
             if (routes["validateClusters"]?.ToJsonString() == "true" && RulesOf(routes) != 0)
                 routes.Remove("validateClusters");
-            _present.Add(new(family, name, [.. made.Length == 0 ? [] : NeededBy(routes, made), .. guards]));
+            _present.Add(new(family, name, made.Length == 0 ? [] : NeededBy(routes, made), guards));
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
         }
     }
 
-    /// <summary>An intention may allow a caller only because a filter of an extension judges it, too.</summary>
+    /// <summary>An intention or a route may admit a caller only because a filter of an extension judges it, too.</summary>
     private static IEnumerable<string> GuardsOf(JsonObject manager) =>
         from filter in manager.Items("httpFilters").Concat(manager.Parent!.Parent!.AsArray().OfType<JsonObject>())
         where filter.Text("name").Split('.')[^1] is "ext_authz" or "lua" or "wasm"
@@ -131,7 +131,8 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
             bool Refuses(string need) => kind == ServiceKinds.ApiGateway && listed.Contains(Enforcer)
                 && !listed.Any(each => each.StartsWith(need[..KeyLength], StringComparison.Ordinal));
             XdsResource routes = Find(XdsType.Route, present.Name)!;
-            bool isEnforced = kind == ServiceKinds.TerminatingGateway || routes.Rules == 0 || listed.Contains(Enforcer);
+            bool isEnforced = (kind == ServiceKinds.TerminatingGateway || routes.Rules == 0 || listed.Contains(Enforcer))
+                && !present.Guards.Except(listed).Any();
             return isEnforced && present.Needs.All(need => listed.Contains(need) || Refuses(need)) ? shared.Renamed(routes, name) : null;
         }
 
@@ -151,5 +152,5 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
     }
 
     /// <summary>Routes of this configuration: their name without its list and with it, and the items that their rules rely on.</summary>
-    private sealed record Present(string Family, string Name, string[] Needs);
+    private sealed record Present(string Family, string Name, string[] Needs, string[] Guards);
 }

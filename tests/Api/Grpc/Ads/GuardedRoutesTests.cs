@@ -83,6 +83,18 @@ public sealed class GuardedRoutesTests
         Assert.NotNull(plain.StandIns!(NameOf(guarded)));
     }
 
+    [Fact]
+    public void A_chain_of_an_API_gateway_that_lacks_its_script_gets_no_route_that_may_rely_on_it()
+    {
+        Served plain = ServedBy(SceneOf("Api/filters")), guarded = ServedBy(SceneOf("Api/filters").Entry("proxy-defaults", "global", """
+            'Config':{'protocol':'http'},
+            'EnvoyExtensions':[{'Name':'builtin/lua','Arguments':{'ProxyType':'api-gateway','Listener':'outbound','Script':'-- guard'}}]
+            """));
+
+        Assert.Null(guarded.StandIns!(NameOf(plain)));
+        Assert.NotNull(plain.StandIns!(NameOf(guarded)));
+    }
+
     [Theory]
     [MemberData(nameof(Guarded))]
     public void The_names_of_routes_have_only_signs_that_Envoy_finds_in_its_metrics(string scene) => Assert.All(
