@@ -25,8 +25,28 @@ internal static class OverrideCompletion
         if (Objects(message).Any(static part => part.Text("@type").Split('/')[^1].Split('.') is ["envoy", "config", .., ['v', '2', ..], _]))
             return "a \"@type\" is of Envoy's API v2, which it no longer reads";
         return EnvoySchema.Find(type)!.Fields.Select(field => FieldRanges.FaultOf(field, message[field.JsonName])).FirstOrDefault(IsSet)
-            ?? (type == Listener ? OfListener(message) : null);
+            ?? (type == Listener ? OfListener(message) : null) ?? Lacking(EnvoySchema.Find(type), message);
     }
+
+    private static string? Lacking(ProtoMessage? type, JsonNode? node)
+    {
+        if (node is not JsonObject message || type is null)
+            return (node as JsonArray)?.Select(item => Lacking(type, item)).FirstOrDefault(IsSet);
+        if (type.Form == JsonForm.Any)
+            return EnvoySchema.FindByUrl(message.Text("@type")) is { Form: JsonForm.Plain } packed ? Lacking(packed, message) : null;
+        // A field that is not known here may be the choice.
+        bool Lacks(ProtoField field) => field.Oneof is null ? message[field.JsonName]?.ToJsonString() is null or "[]" or "\"\""
+            : message.All(each => each.Key == "@type" || (type.Find(each.Key) is { } given && given.Oneof != field.Oneof));
+        return type.Fields.Select(field => IsRequired(field) && Lacks(field)
+            ? $"each {type.Name.Split('.')[^1]} needs {field.Name}{(field.Oneof is null ? "" : $" or another {field.Oneof}")}"
+            : Lacking(field.IsMap ? null : field.Message, message[field.JsonName])).FirstOrDefault(IsSet);
+    }
+
+    internal static bool IsRequired(ProtoField field) => (field.Owner.Name.Split('.')[^1], field.Oneof ?? field.Name)
+        is ("HttpConnectionManager", "route_specifier") or ("VirtualHost", "name" or "domains") or ("Route", "match" or "action")
+        or ("RouteMatch", "path_specifier") or ("RouteAction" or "TcpProxy", "cluster_specifier")
+        or ("SocketAddress", "address" or "port_specifier") or ("ClusterLoadAssignment", "cluster_name")
+        or ("HealthCheck", "timeout" or "interval" or "unhealthy_threshold" or "healthy_threshold" or "health_checker");
 
     private static string? OfListener(JsonObject listener)
     {

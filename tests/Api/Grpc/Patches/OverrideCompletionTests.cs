@@ -1,4 +1,7 @@
 using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Patches;
+using Praetor.Api.Grpc.Schema;
+using Praetor.Tests.Grpc.Schema;
 using static Praetor.Tests.Grpc.Patches.TestProxy;
 
 namespace Praetor.Tests.Grpc.Patches;
@@ -22,6 +25,12 @@ public sealed class OverrideCompletionTests
         { ListenerKey, $"{{'name':'own',{Address}}}", "a filter chain is required" },
         { ListenerKey, Own(Tcp("db.dc1")).Replace("21000", "70000"), "port_value must be at least 0 and at most 65535" },
         { ClusterKey, "{'name':'own','connect_timeout':'0s'}", "connect_timeout must be at least 0.000000001" },
+        { PublicKey, Hosted("'domains':[]"), "each VirtualHost needs domains" },
+        { PublicKey, Hosted("'domains':['*'],'routes':[{'route':{'cluster':'a'}}]"), "each Route needs match" },
+        { PublicKey, Hosted("'domains':['*'],'routes':[{'match':{'prefix':''}}]"), "each Route needs route or another action" },
+        { ListenerKey, Own(Manager("'server_name':'a'")), "each HttpConnectionManager needs rds or another route_specifier" },
+        { ClusterKey, "{'name':'own','health_checks':[{'timeout':'1s'}]}", "each HealthCheck needs interval" },
+        { ClusterKey, "{'name':'own','load_assignment':{'cluster_name':''}}", "each ClusterLoadAssignment needs cluster_name" },
     };
 
     [Theory]
@@ -75,6 +84,33 @@ public sealed class OverrideCompletionTests
         Assert.Equal(new TestProxy().Text, proxy.Text);
     }
 
+    [Fact]
+    public void Only_what_the_schema_of_Envoy_requires_is_required()
+    {
+        foreach (ProtoField field in EnvoySchema.Messages.SelectMany(static each => each.Fields).Where(OverrideCompletion.IsRequired))
+            Assert.Matches(field.Oneof ?? $"{field.Name}|{field.JsonName}", string.Join('\n', RealEnvoy.Faults(field.Owner.Name, [], [])));
+    }
+
+    [Fact]
+    public void A_field_that_only_Envoy_knows_may_be_the_required_choice()
+    {
+        string split = Filter("network.tcp_proxy", "TcpProxy", "'weighted_clusters':{'clusters':[{'name':'db.dc1','weight':1}]}");
+        Assert.Empty(PatchRulesTests.ProblemsOf(ConfigOf(ListenerKey, Own(split)), null));
+    }
+
+    [Fact]
+    public void Tracing_that_Envoy_would_refuse_can_be_written_and_is_left_out()
+    {
+        const string Key = "envoy_listener_tracing_json";
+        const string Old = "{'provider':{'name':'z','typed_config':{'@type':'type.googleapis.com/envoy.config.trace.v2.ZipkinConfig'}}}";
+
+        TestProxy proxy = new TestProxy().With(Key, Old).Patch();
+
+        Assert.Empty(PatchRulesTests.ProblemsOf(ConfigOf(Key, Old), null));
+        Assert.Contains("Envoy's API v2", Assert.Single(proxy.Resources.Problems), StringComparison.Ordinal);
+        Assert.Equal(new TestProxy().Text, proxy.Text);
+    }
+
     [Theory]
     [InlineData(Checks, true)]
     [InlineData("'connect_timeout':'1s'", false)]
@@ -111,6 +147,8 @@ public sealed class OverrideCompletionTests
 
     private static string Http(string filters) => Own(Filter(
         "network.http_connection_manager", "HttpConnectionManager", $"'statPrefix':'s',{Inline("local_app")},'http_filters':[{filters}]"));
+
+    private static string Hosted(string members) => Own(Manager($"'route_config':{{'virtual_hosts':[{{'name':'h',{members}}}]}}"));
 
     private static string Own(string filters) => $"{{'name':'own',{Address},'filter_chains':[{Chain(filters)}]}}";
 }
