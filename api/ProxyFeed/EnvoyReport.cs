@@ -72,7 +72,7 @@ internal static class EnvoyReport
     /// <summary>Returns the report. It does not refer to the stream.</summary>
     public static OwnReport Of(IEnvoyStream envoy, IReadOnlyList<XdsStatus> status, string agent)
     {
-        var (end, version, since, token) = (envoy.EndCause, envoy.Version, envoy.Since, envoy.Token);
+        var (end, version, since) = (envoy.EndCause, envoy.Version, envoy.Since);
         ProxyProblem[] problems = [.. envoy.Problems.Where(static each => each.IsReported)];
         bool isRepeated = envoy is EndedEnvoy;
         string kept = status.Any(static each => each.KeepsOldRules) ? "intentions"
@@ -80,23 +80,20 @@ internal static class EnvoyReport
         return new(envoy.Node, envoy.Id, IsOfEnvoy: true, () => JsonValues.Object(
             ("Connected", end is null), ("Agent", agent), ("Version?", version), ("Since", GoTime.Format(since)),
             ("Repeated?", isRepeated), ("KeepsOld", kept),
-            ("Counts", status.Select(CountsOf)), ("Services", ServicesOf(status)), ("Details", DetailsOf(status, problems, end, token))));
+            ("Counts", status.Select(CountsOf)), ("Services", ServicesOf(status)), ("Details", DetailsOf(status, problems, end))));
     }
 
     private static object CountsOf(XdsStatus status) => JsonValues.Object(("Type", TypeOf(status)), ("Accepted", status.Accepted.Count),
         ("Pending", status.Pending.Count), ("Refused", status.Refused.Count), ("Missing", status.Missing.Count));
 
-    private static object DetailsOf(IReadOnlyList<XdsStatus> status, IReadOnlyList<ProxyProblem> problems, string? end, string token)
+    private static object DetailsOf(IReadOnlyList<XdsStatus> status, IReadOnlyList<ProxyProblem> problems, string? end)
     {
-        // Envoy has the token in its bootstrap, and can quote it.
-        string Safe(string words) =>
-            XdsRefusal.Clean(token.Length > 0 ? words.Replace(token, "<hidden>", StringComparison.OrdinalIgnoreCase) : words);
         object Names(Func<XdsStatus, IReadOnlyList<string>> of) =>
             JsonValues.Map(status.Where(each => of(each).Count > 0), TypeOf, each => of(each).Take(MaxNames).Select(Short));
 
         // Listeners before clusters: one fault of TLS can have all clusters refused.
         IEnumerable<object> refused = status.Reverse().SelectMany(each => each.Refused.Select(refusal => JsonValues.Object(
-            ("Type", TypeOf(each)), ("Name", Short(refusal.Name)), ("Words", Safe(refusal.Words)),
+            ("Type", TypeOf(each)), ("Name", Short(refusal.Name)), ("Words", XdsRefusal.Clean(refusal.Words)),
             ("Absent?", each.Absent.Contains(refusal.Name)))));
         return ProblemJson.ObjectOf([.. problems.Take(MaxTexts).Select(static each => each with { Text = XdsRefusal.Clean(each.Text) })],
             ("EndCause", end is { Length: > 0 } ? XdsRefusal.Clean(end) : null),

@@ -67,8 +67,7 @@ internal sealed class ConnectedEnvoy(AdsClient client, string node, string servi
     public int Revision => client.Revision + Volatile.Read(ref _problemChanges);
 
     /// <inheritdoc cref="XdsStream.Status"/>
-    /// <summary>A refusal may quote the token of the stream, and only <see cref="Token"/> is hidden in a report.</summary>
-    public IReadOnlyList<XdsStatus> Status() => Token == client.Token ? client.Status() : [];
+    public IReadOnlyList<XdsStatus> Status() => client.Status();
 
     /// <summary>Schedules an update of its feed.</summary>
     public void Wake() => client.Wake();

@@ -65,7 +65,8 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
 
     private IEnumerable<Symptom> OutdatedEnvoys(ServerRuntime server, Authorizer rights)
     {
-        VisibleReports reports = context.LiveProxies.VisibleTo(server, Caller.Unrestricted.Authorizer, Moment.Of(context.Time));
+        VisibleReports reports =
+            context.LiveProxies.VisibleTo(server.Root, server.ReadyTerm, Caller.Unrestricted.Authorizer, Moment.Of(context.Time));
         Symptom Of(ProxyReport envoy, string text) => new(SymptomKind.OutdatedEnvoy, envoy.Node,
             rights.ServiceRead(envoy.Service) && rights.NodeRead(envoy.Node) ? $"{GoQuote.Quote(envoy.Id)} {text}"
                 : "service:read and node:read show which");

@@ -41,12 +41,12 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     }
 
     /// <summary>Returns the reports that the caller may see. Only the leader has any.</summary>
-    public VisibleReports VisibleTo(ApiRequest request) =>
-        VisibleTo(request.Services.Runtime, request.Caller.Authorizer, Moment.Of(request.Services.Time));
+    public VisibleReports VisibleTo(ApiRequest request) => VisibleTo(
+        request.Services.Runtime.Root, request.Services.Runtime.ReadyTerm, request.Caller.Authorizer, Moment.Of(request.Services.Time));
 
     /// <inheritdoc cref="VisibleTo(ApiRequest)"/>
-    public VisibleReports VisibleTo(ServerRuntime server, Authorizer rights, Moment now) =>
-        new(_reports.All(now).Concat(_envoys.All(now).Where(Counts(server.Root, server.ReadyTerm, now))), _lives, server.Root, rights, now);
+    public VisibleReports VisibleTo(StateRoot root, long? term, Authorizer rights, Moment now) =>
+        new(_reports.All(now).Concat(_envoys.All(now).Where(Counts(root, term, now))), _lives, root, rights, now);
 
     /// <summary>Selects reports about Envoys. Those of an earlier term may have been overtaken by reports to another leader.</summary>
     private Func<ProxyReport, bool> Counts(StateRoot root, long? term, Moment now) => envoy => Find(root, envoy.Node, envoy.Id) is not null
@@ -83,19 +83,16 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         bool hasEnded = report.IsOfEnvoy && content.GetValueOrDefault("Connected") is not true;
         if (!hasEnded)
             _lives.Note(root.Catalog, proxy, content.GetValueOrDefault("InAgent") is true, root.Acl.FindToken(report.Sender)?.AccessorId);
+        _envoys.SweepIfDue(report.Arrived, Counts(root, report.Term, report.Arrived));
         if (!report.IsOfEnvoy)
-        {
-            _envoys.SweepIfDue(report.Arrived, Counts(root, report.Term, report.Arrived));
             return _reports.TryPut(report) ? 200 : 429;
-        }
-
         if (!EnvoyReportRules.Replaces(report, _envoys.Before(report))
             || (content.GetValueOrDefault("Repeated") is true && IsTakenOver(report, report.Arrived)))
         {
             return hasEnded ? 409 : 200;
         }
 
-        return _envoys.TryPut(report, Counts(root, report.Term, report.Arrived)) ? 200 : 429;
+        return _envoys.TryPut(report) ? 200 : 429;
     }
 
     private static ServiceRecord? Find(StateRoot root, string node, string id) =>

@@ -67,13 +67,11 @@ internal sealed class ProxyReports(TimeSpan lifetime)
     private long _sizeBytes;
 
     /// <summary>Replaces the report of a proxy. False if there is no room: a token may grow to half of what the others leave.</summary>
-    /// <param name="report">The new one.</param>
-    /// <param name="counts">False for a report that may be dropped before its time. Optional.</param>
-    public bool TryPut(ProxyReport report, Func<ProxyReport, bool>? counts = null)
+    public bool TryPut(ProxyReport report)
     {
         lock (_gate)
         {
-            SweepIfDue(report.Arrived, counts);
+            SweepIfDue(report.Arrived, counts: null);
             string key = KeyOf(report);
             ProxyReport? old = _reports.GetValueOrDefault(key);
             long growthBytes = report.SizeBytes - (old?.Sender == report.Sender ? old.SizeBytes : 0);

@@ -50,7 +50,9 @@ public sealed class ExposedCheckTests
         await agent.RegisterAsync(s_web);
         await agent.RegisterAsync(Proxy(exposes: true));
 
-        Assert.Equal(["grpc 21500 10.0.0.5:21500/web.Health", "http 21501 http://10.0.0.5:21501/health?full#x", "plain-grpc 21502 10.0.0.5:21502"], Exposed(agent));
+        Assert.Equal(
+            ["grpc 21500 10.0.0.5:21500/web.Health", "http 21501 http://10.0.0.5:21501/health?full#x", "plain-grpc 21502 10.0.0.5:21502"],
+            Exposed(agent));
         Assert.Equal(21501, agent.Catalog.Check("http")?.ExposedPort);
     }
 
@@ -80,13 +82,16 @@ public sealed class ExposedCheckTests
         Assert.Equal((before.Version, 21501), (agent.Check("http").Version, agent.Check("http").Record.ExposedPort));
 
         await agent.RegisterAsync(Every("late") with { ServiceId = "web", Http = "http://localhost/" });
-        Assert.Equal(["http 21501 http://10.0.0.5:21501/health?full#x", "late 21500 http://10.0.0.5:21500/", "plain-grpc 21502 10.0.0.5:21502"], Exposed(agent));
+        Assert.Equal(
+            ["http 21501 http://10.0.0.5:21501/health?full#x", "late 21500 http://10.0.0.5:21500/", "plain-grpc 21502 10.0.0.5:21502"],
+            Exposed(agent));
     }
 
     [Fact]
     public async Task Without_a_free_port_the_registration_is_refused_and_changes_nothing()
     {
-        await using AgentHarness agent = await AgentHarness.StartAsync(AgentHarness.Options with { ExposeMinPort = 21500, ExposeMaxPort = 21501 });
+        await using AgentHarness agent =
+            await AgentHarness.StartAsync(AgentHarness.Options with { ExposeMinPort = 21500, ExposeMaxPort = 21501 });
         await agent.RegisterAsync(s_web);
 
         AgentRefusal? refusal = await agent.Agent.RegisterServiceAsync(Proxy(exposes: true), "", false, CancellationToken.None);

@@ -92,7 +92,7 @@ internal sealed class ProxyFacts
     /// <summary>True if it may send calls where an old configuration says.</summary>
     public bool HasOldWays { get; private set; }
 
-    /// <summary>True if listeners were on their way to it.</summary>
+    /// <summary>True if listeners or their routes were on their way to it.</summary>
     public bool AwaitsListeners { get; private set; }
 
     /// <summary>True if it cannot open a port, which an Envoy without a stream may hold.</summary>

@@ -35,6 +35,7 @@ public sealed class ExplainedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMes
         await web.RegisterAsync(MeshedProxy.Upstreams("pay"));
         await UntilExplainedAsync(web, "cannot apply the required extension");
         await using ScriptedEnvoy envoy = await web.StartAsync();
+        await mesh.Client.UntilReportedAsync(web.Service, "\"Connected\":true");
         Assert.DoesNotContain("cannot apply", await UntilExplainedAsync(web, "listeners: 2 accepted"), StringComparison.Ordinal);
     }
 

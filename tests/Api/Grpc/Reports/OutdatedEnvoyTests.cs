@@ -89,6 +89,27 @@ public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
     }
 
     [Fact]
+    public async Task A_refusal_that_another_token_reports_lacks_the_token_of_the_stream()
+    {
+        MeshedProxy db = await mesh.ProxyAsync(Place.Server) with { RegistrationToken = "root" };
+        await db.RegisterAsync();
+        await using ScriptedEnvoy envoy = db.Connect();
+        envoy.Refuse = response => response.TypeUrl == XdsType.Listener.Url() ? $"bad metadata {db.Token.ToUpperInvariant()}" : null;
+        await envoy.UntilAsync(() => envoy.Requests.Exists(static each => each.ErrorDetail is not null));
+        await mesh.Client.UntilReportedAsync(db.Service, "bad metadata");
+
+        await mesh.Server.WriteAsync($"/v1/acl/token/{db.Accessor}", "{'ServiceIdentities':[{'ServiceName':'other'}]}");
+        await db.RegisterAsync(MeshedProxy.Upstreams("pay"));
+        await envoy.EndAsync();
+
+        await mesh.Client.UntilReportedAsync(db.Service, "\"Connected\":false");
+        string live = (await mesh.Client.GetAsync($"/v1/internal/mesh/live/{db.Service}")).Body;
+        Assert.Contains("bad metadata", live, StringComparison.Ordinal);
+        Assert.DoesNotContain(db.Token, live, StringComparison.OrdinalIgnoreCase);
+        await db.DeregisterAsync();
+    }
+
+    [Fact]
     public async Task A_caller_without_the_right_to_a_proxy_makes_no_finding()
     {
         (MeshedProxy web, MeshedProxy db) = await PairAsync(Place.Client);

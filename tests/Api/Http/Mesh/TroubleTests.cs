@@ -158,6 +158,8 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     [InlineData("deny", "c", Refuses + "'intentions'", 3, NotKnown)]
     [InlineData("deny", "c", "'Connected':true,'Counts':[{'Type':'listeners','Refused':1}]", 3, NotKnown)]
     [InlineData("deny", "c", "'Connected':true,'Counts':[{'Type':'listeners','Pending':1}]", 3, NotKnown)]
+    [InlineData("deny", "c", "'Connected':true,'Counts':[{'Type':'routes','Pending':1}]", 3, NotKnown)]
+    [InlineData("deny", "c", "'Connected':true,'Counts':[{'Type':'endpoints','Pending':1}]", 2, "WEB does not reach DB")]
     [InlineData("deny", "c", "'Connected':true,'Details':{'Problems':['plan: no leader']}", 3, NotKnown)]
     [InlineData("deny", "c", "'Connected':false", 3, NotKnown)]
     [InlineData("deny", "c", Refuses + "'others'", 2, "WEB does not reach DB")]

@@ -72,6 +72,24 @@ public sealed class DrainTests
             """);
     }
 
+    [Theory]
+    [InlineData(1 << 20, 9)]
+    [InlineData(1, XdsStream.MaxRetired)]
+    public void Stand_ins_are_bounded_however_many_names_a_proxy_lists(int sizeBytes, int most)
+    {
+        (DeltaStream stream, int made) = (new(), 0);
+        stream.Configure([], name =>
+        {
+            made++;
+            return new(XdsType.Route, name, new byte[sizeBytes], []);
+        });
+        Dictionary<string, string> held = Enumerable.Range(0, 2000).ToDictionary(static i => $"r{i}", static _ => "old");
+
+        stream.Receive(new(XdsType.Route.Url()) { Node = XdsScript.Envoy, Subscribe = [.. held.Keys], InitialVersions = held });
+
+        Assert.Equal(most, made);
+    }
+
     [Fact]
     public void A_name_that_returns_gets_its_rules_before_the_listener_that_names_it() => Guarded($"""
         {Others} L:p1!2>h R:h1!2 => L p1!2
