@@ -48,7 +48,7 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     public bool AllowUnprintableInPaths { get; } = Keys.Flag("disable_http_unprintable_char_filter");
     public bool TranslateWanAddresses { get; } = Keys.Flag("translate_wan_addrs");
     /// <summary>Secret.</summary>
-    public string EncryptKey { get; } = Keys.Text("encrypt");
+    public string EncryptKey { get; init; } = Keys.Text("encrypt");
     public bool EncryptVerifyIncoming { get; init; } = Keys.Flag("encrypt_verify_incoming", true);
     public bool EncryptVerifyOutgoing { get; init; } = Keys.Flag("encrypt_verify_outgoing", true);
     public bool EncryptVerifyChanges { get; } = Keys.Flag("encrypt_verify_changes");

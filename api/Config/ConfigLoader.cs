@@ -20,7 +20,9 @@ public static class ConfigLoader
     {
         var warnings = new ConfigWarnings();
         AgentConfig? config = null;
-        var error = ConfigSources.Merge(input, warnings, out var merged) ?? Read(new ConfigReader(merged, input.DevMode, host, warnings), out config);
+        var error = ConfigSources.Merge(input, warnings, out var merged);
+        FormerConsul.Translate(merged, warnings);
+        error ??= Read(new ConfigReader(merged, input.DevMode, host, warnings), out config);
         return new ConfigLoad(error is null ? config : null, error, [.. input.FlagWarnings, .. warnings.Texts]);
     }
 
@@ -48,7 +50,12 @@ public static class ConfigLoader
         var keys = new ConfigReader(ReloadableKeys.InEffect(running.Keys.Root, loaded.Keys.Root), running.DevMode, running.Keys.Host, []);
         _ = AddressSettings.Read(keys, running.Ports, out AddressSettings? addresses);
         // An automatic reload leaves out changes of security settings, so the keys do not tell which of those apply.
-        return new AgentConfig(keys, running.Ports, addresses ?? running.Addresses) { NodeId = running.NodeId, Tls = loaded.Tls };
+        return new AgentConfig(keys, running.Ports, addresses ?? running.Addresses)
+        {
+            NodeId = running.NodeId,
+            DataDirectory = running.DataDirectory,
+            Tls = loaded.Tls,
+        };
     }
 
     /// <summary>Operators know the errors in this order (config 7). Bad values are collected meanwhile, and reported together before the last rules.</summary>

@@ -131,12 +131,18 @@ internal sealed class AgentContext(AgentSetup setup)
     }
 
     /// <summary>Applies a new configuration to all parts.</summary>
-    public async Task ApplyAsync(AgentConfig config)
+    public Task ApplyAsync(AgentConfig config)
     {
         _current = config;
         Tokens.Configure(config.Acl.Tokens);
-        foreach (Func<AgentConfig, Task> apply in _reloads)
-            await apply(config).ConfigureAwait(false);
+        return TellPartsAsync();
+    }
+
+    /// <summary>Gives all parts the configuration of the last reload, also those that have started since.</summary>
+    public async Task TellPartsAsync()
+    {
+        foreach (Func<AgentConfig, Task> apply in _reloads.ToArray())
+            await apply(_current).ConfigureAwait(false);
     }
 
     /// <summary>Executes a change while the parts cannot stop. Returns an error if they have stopped.</summary>

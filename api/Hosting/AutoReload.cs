@@ -37,7 +37,7 @@ internal sealed class AutoReload(AgentContext context)
             if (!isStill || now.Equals(loaded))
                 continue;
             loaded = now;
-            if (await reload(WithoutSecurityChanges, cancellation).ConfigureAwait(false) is { } error)
+            if (await reload(config => WithoutSecurityChanges(context, config), cancellation).ConfigureAwait(false) is { } error)
                 HostLog.AutoReloadFailed(context.Log, error);
         }
     }
@@ -50,7 +50,7 @@ internal sealed class AutoReload(AgentContext context)
     }
 
     /// <summary>Keeps the current security settings except for the paths of certificates, and logs that (config 4).</summary>
-    private AgentConfig WithoutSecurityChanges(AgentConfig loaded)
+    public static AgentConfig WithoutSecurityChanges(AgentContext context, AgentConfig loaded)
     {
         AgentConfig now = context.Current;
         TlsSettings tls = now.Tls with

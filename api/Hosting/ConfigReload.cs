@@ -11,7 +11,7 @@ internal sealed class ConfigReload(AgentContext context, AgentCertificates certi
     public IReadOnlyList<string> PendingKeys { get; private set; } = [];
 
     /// <summary>The configuration in effect: that of the last reload, but <see cref="PendingKeys"/> as they were at the start.</summary>
-    public AgentConfig InEffect { get; private set; } = context.Config;
+    public AgentConfig InEffect { get; private set; } = context.Current;
 
     /// <summary>Loads and applies the configuration. Returns null or the error. An error while loading changes nothing.</summary>
     public Task<string?> RunAsync(CancellationToken cancellation) => RunAsync(static config => config, cancellation);

@@ -28,7 +28,7 @@ internal sealed class ConfiguredWatches(AgentContext context) : IAsyncDisposable
             watches.Add(watch);
         }
 
-        return watches.Count > 0 && config.Addresses.Http.Count == 0 ? "watch plans require an HTTP or HTTPS endpoint" : null;
+        return watches.Count > 0 && !OwnHttpClient.CanReach(config) ? "watch plans require an HTTP or HTTPS endpoint" : null;
     }
 
     /// <summary>Replaces the watches that have changed. If one is invalid, returns an error and changes nothing.</summary>
@@ -39,7 +39,7 @@ internal sealed class ConfiguredWatches(AgentContext context) : IAsyncDisposable
         if (_running is { } running)
             await running.ReplaceAsync(watches).ConfigureAwait(false);
         else if (watches.Count > 0)
-            _running = WatchRunner.Start(watches, OwnHttpClient.AddressOf(context.Config), context.Loggers, context.Time);
+            _running = WatchRunner.Start(watches, () => OwnHttpClient.SettingsOf(context), context.Loggers, context.Time);
 
         return null;
     }

@@ -3,6 +3,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Grpc.Patches;
 using Praetor.Api.Hosting.Doctor;
+using Praetor.Api.Move.Rehearsal;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
@@ -111,6 +112,10 @@ internal sealed class LocalServices : IAsyncDisposable
         foreach (ConfigEntry entry in config.Mesh.Entries)
             Warn($"{entry.Kind.Name} {GoQuote.Quote(entry.Name)}", [.. entry.Patches]);
     }
+
+    /// <summary>Returns what a trial of the registrations needs.</summary>
+    internal static LocalSetup TrialOf(AgentConfig config) => new(
+        IdentityOf(config), OptionsOf(config, static () => throw new InvalidOperationException("no check runs")), DefinitionsOf(config));
 
     internal static AgentDefinitions DefinitionsOf(AgentConfig config) => new()
     {

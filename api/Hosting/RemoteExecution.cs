@@ -12,9 +12,9 @@ internal static class RemoteExecution
     public static void Start(AgentContext context, UserEvents events)
     {
         AgentConfig config = context.Config;
-        if (config.DisableRemoteExec || config.Addresses.Http.Count == 0)
+        if (config.DisableRemoteExec || !OwnHttpClient.CanReach(config))
             return;
-        var settings = new ClientSettings { Address = OwnHttpClient.AddressOf(config), TokenSource = () => context.Tokens.OfAgent };
+        ClientSettings settings = OwnHttpClient.SettingsOf(context) with { TokenSource = () => context.Tokens.OfAgent };
         if (ConsulClient.Create(settings, out ConsulClient client) is { } error)
             throw new AgentStartException(error);
         events.OnRemoteExecution = context.Keep(new RemoteExecutor(client, config.NodeName, context.Log)).Take;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Http.Headers;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
@@ -15,7 +16,7 @@ public sealed class WatchRunner : IAsyncDisposable
 {
     private const int OutputBytes = 4096;
 
-    private readonly string _address;
+    private readonly Func<ClientSettings> _agent;
     private readonly ILogger _log;
     private readonly ILogger _watchLog;
     private readonly TimeProvider _time;
@@ -26,17 +27,18 @@ public sealed class WatchRunner : IAsyncDisposable
     /// </summary>
     private CancellationTokenSource _reloaded = new();
 
-    private WatchRunner(string address, ILoggerFactory loggers, TimeProvider time) =>
-        (_address, _log, _watchLog, _time) = (address, loggers.CreateLogger("agent"), loggers.CreateLogger("agent.watch.watch"), time);
+    private WatchRunner(Func<ClientSettings> agent, ILoggerFactory loggers, TimeProvider time) =>
+        (_agent, _log, _watchLog, _time) = (agent, loggers.CreateLogger("agent"), loggers.CreateLogger("agent.watch.watch"), time);
 
     /// <summary>Starts all.</summary>
     /// <param name="watches">The watches.</param>
-    /// <param name="address">Where the agent's own HTTP API listens, as clients write it.</param>
+    /// <param name="agent">Returns how the agent's own HTTP API is reached. A reload may change the certificate for it.</param>
     /// <param name="loggers">Logs.</param>
     /// <param name="time">Clock.</param>
-    public static WatchRunner Start(IReadOnlyList<ConfiguredWatch> watches, string address, ILoggerFactory loggers, TimeProvider time)
+    public static WatchRunner Start(
+        IReadOnlyList<ConfiguredWatch> watches, Func<ClientSettings> agent, ILoggerFactory loggers, TimeProvider time)
     {
-        var runner = new WatchRunner(address, loggers, time);
+        var runner = new WatchRunner(agent, loggers, time);
         runner._running.AddRange(watches.Select(watch => runner.Begin(watch, lastEvent: null)));
         return runner;
     }
@@ -77,23 +79,23 @@ public sealed class WatchRunner : IAsyncDisposable
     {
         if (watch.IsDeprecated)
             WatchLog.OldHandler(_log);
-        // The agent uses its default token for requests without one.
-        var own = watch.Parameters.Token;
-        // The address is this agent's own: it needs no certificate and cannot be malformed.
-        var settings = new ClientSettings { Address = _address, Token = own.Length > 0 ? own : null };
-        if (ConsulClient.Create(settings, out var client) is { } error)
-            throw new InvalidOperationException(error);
-        var plan = new WatchPlan(watch.Parameters, client.GetAsync, _time) { LastEvent = lastEvent };
+        var client = new StrongBox<ConsulClient>();
+        var plan = new WatchPlan(watch.Parameters, (query, round) => client.Value!.GetAsync(query, round), _time) { LastEvent = lastEvent };
         var stopping = new CancellationTokenSource();
-        var loop = BackgroundLoop.Run("watch", () => RunAsync(watch, plan, stopping.Token), _time, _log, null, stopping.Token);
-        return new Running(watch, plan, client, stopping, loop);
+        var loop = BackgroundLoop.Run("watch", () => RunAsync(watch, plan, client, stopping.Token), _time, _log, null, stopping.Token);
+        return new Running(watch, plan, stopping, loop);
     }
 
-    private async Task RunAsync(ConfiguredWatch watch, WatchPlan plan, CancellationToken stopping)
+    private async Task RunAsync(ConfiguredWatch watch, WatchPlan plan, StrongBox<ConsulClient> client, CancellationToken stopping)
     {
         while (true)
         {
             using var round = CancellationTokenSource.CreateLinkedTokenSource(stopping, Volatile.Read(ref _reloaded).Token);
+            // The agent uses its default token for requests without one.
+            ClientSettings settings = _agent() with { Token = watch.Parameters.Token is [_, ..] own ? own : null };
+            if (ConsulClient.Create(settings, out ConsulClient created) is { } unusable)
+                throw new IOException(unusable);
+            using ConsulClient ofRound = client.Value = created;
             try
             {
                 await plan.RunAsync(HandleAsync, Failed, round.Token).ConfigureAwait(false);
@@ -170,14 +172,13 @@ public sealed class WatchRunner : IAsyncDisposable
         }
     }
 
-    private sealed record Running(ConfiguredWatch Watch, WatchPlan Plan, IDisposable Client, CancellationTokenSource Stopping, Task Loop)
+    private sealed record Running(ConfiguredWatch Watch, WatchPlan Plan, CancellationTokenSource Stopping, Task Loop)
         : IAsyncDisposable
     {
         public async ValueTask DisposeAsync()
         {
             await Stopping.CancelAsync().ConfigureAwait(false);
             await Loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Client.Dispose();
             Stopping.Dispose();
         }
     }

@@ -21,6 +21,7 @@ public partial class OwnWordsTests
         (".NET and OpenSSL", "ConsulClient CertificateFault TlsDialer BoundedHttp HclJson"),
         ("constants of the source", "LogTemplate"),
         ("files", "ConfigRules HostEndpoints AzureToken MemberSnapshotFile"),
+        ("commands of Consul", "KeptProgram"),
     ];
 
     /// <summary>Files that do parse what this process has made, or have it parsed. This list may only shrink.</summary>

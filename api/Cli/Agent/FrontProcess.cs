@@ -42,8 +42,6 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
         ILogger log = output.CreateLogger("agent");
         var failures = new AgentFailures(log, TimeProvider.System);
         failures.TakeOverProcess(output);
-        foreach (string finding in Findings())
-            MoveLog.Finding(log, finding);
         var setup = new AgentSetup(config, output, TimeProvider.System, Load, SetLevel)
         {
             ConfigPaths = input.Paths,
@@ -51,11 +49,19 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
         };
         try
         {
-            if (IsThisProgram())
-                throw new ChildStartException($"{program} is Praetor itself. Name a copy of the program that this host ran before");
+            var kept = new KeptProgram(program, input);
+            kept.RefusePraetor();
             string pidPath = config.PidFile.Length > 0 ? Path.GetFullPath(config.PidFile) : "";
-            await using var front = new FrontHost(setup, program, overrides => StartConsul(overrides, log));
+            await using var front = new FrontHost(setup, program, overrides => StartConsul(overrides, log))
+            {
+                LoadAll = LoadAll,
+                Validate = kept.ValidateAsync,
+            };
             front.Start();
+            if (FormerConsul.Matters(config.Keys.Root) && await kept.VersionAsync(setup.Time).ConfigureAwait(false) is { } version)
+                FormerConsul.Store(config.Keys.Root, version);
+            foreach (string finding in Findings())
+                MoveLog.Finding(log, finding);
             if (PidFile.Write(pidPath, Environment.ProcessId, out PidFile? pidFile) is { } unwritten)
                 throw new AgentStartException(unwritten);
             using (pidFile)
@@ -125,18 +131,17 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
         }
     }
 
-    /// <summary>After the installation, <c>consul</c> and a new copy of it are this program, which would leave the cluster.</summary>
-    private bool IsThisProgram()
-    {
-        static long SizeOf(string path) => ((FileInfo?)File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)).Length;
-        return File.Exists(program) && SizeOf(program) == SizeOf(Environment.ProcessPath!);
-    }
-
     /// <summary>True if Praetor has taken over in the data directory. The agent then starts as any other, and needs no Consul.</summary>
     public bool HasTakenOver() => Load().Config is { } config && OwnDirectory.IsOfMove(config);
 
     private ConfigLoad Load() => ConfigLoader.LoadListeners(input, HostFacts.OfThisMachine());
 
+    private ConfigLoad LoadAll()
+    {
+        lock (ChildConnections.WorkingDirectory)
+            return ConfigLoader.Load(input, HostFacts.OfThisMachine());
+    }
+
     private IEnumerable<string> Findings() => unknownFlags.Select(static name => $"flag provided but not defined: -{name}")
-        .Append(ConfigLoader.Load(input, HostFacts.OfThisMachine()).Error).OfType<string>();
+        .Append(LoadAll().Error).OfType<string>();
 }

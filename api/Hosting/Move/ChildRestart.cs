@@ -1,7 +1,10 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Api.Config;
 using Praetor.Api.Move;
 using Praetor.Api.Move.Servers;
 using Praetor.Core;
+using Praetor.Runtime.Agent;
+using Praetor.Runtime.Agent.Store;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Hosting.Move;
@@ -18,6 +21,11 @@ internal sealed class ChildRestart(FrontHost front, CheckStandIns standIns, Time
     private static readonly TimeSpan s_firstSync = TimeSpan.FromSeconds(2);
 
     private ConsulCheck[] _checks = [];
+    private volatile Task _restoring = Task.CompletedTask;
+    private volatile bool _isStarting;
+
+    /// <summary>True until Consul has its tokens again. Its loads meanwhile are no reason to forget them.</summary>
+    public bool IsUnderWay => _isStarting || !_restoring.IsCompleted;
 
     /// <summary>Call it before the fence, while Consul can still judge a token.</summary>
     public Task PrepareAsync(string token) => TryAsync(async () =>
@@ -30,18 +38,27 @@ internal sealed class ChildRestart(FrontHost front, CheckStandIns standIns, Time
     /// <summary>Returns when requests may be passed on.</summary>
     public async Task RunAsync(string token, CancellationToken cancellation)
     {
+        _isStarting = true;
+        Task reloaded = Task.CompletedTask;
         await TryAsync(async () =>
         {
-            if (standIns.Write(_checks) is not [_, ..] arguments)
+            AgentConfig config = front.LoadAll().Config ?? throw new IOException("the configuration cannot be loaded");
+            MemoryAgentStore stored = ConsulRegistrations.Read(config.Keys.Text("data_dir"));
+            LocalSnapshot local = await LocalServices.TrialOf(config).LoadAsync(stored).ConfigureAwait(false) ?? LocalSnapshot.Empty;
+            // A check that has left the files may have lost its service, and would then stop the start.
+            ConsulCheck[] checks = [.. _checks.Where(each => local.Checks.ContainsKey(each.Id))
+                .Select(each => each with { Token = local.Checks[each.Id].Token })];
+            if (standIns.Write(checks, config.Keys.Items("services")) is not [_, ..] arguments)
                 return;
             using var limit = new CancellationTokenSource(s_startLimit, time);
             if (!await front.Child.TryRunAsync(arguments, front.AnswersAsync, limit.Token).ConfigureAwait(false))
                 throw new IOException("Consul did not start with them");
-            TryAsync(() => ReloadAsync(token, cancellation)).Detach("reload of Consul");
+            reloaded = TryAsync(() => ReloadAsync(token, cancellation));
         }).ConfigureAwait(false);
         standIns.Withdraw();
         front.Child.Run();
-        front.Agent.Tokens.SetAgainAsync(token, time, cancellation).Detach("tokens of Consul");
+        (_restoring = Task.WhenAll(reloaded, front.Agent.Tokens.SetAgainAsync(token, time, cancellation))).Detach("restart of Consul");
+        _isStarting = false;
     }
 
     public void Dispose() => standIns.Withdraw();

@@ -34,12 +34,19 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
 
     private readonly AgentContext _context = new(setup);
     private ChildPlan _plan = null!;
+    private HostCheck _check = null!;
     private ChildDns? _dns;
     private volatile bool _isSwitched;
     private HttpServer? _http;
     private TlsContext? _tls;
 
     public string Program => program;
+
+    /// <summary>Loads the whole configuration from today's files.</summary>
+    public required Func<ConfigLoad> LoadAll { get; init; }
+
+    /// <summary>Returns what Consul's program has against today's files, or null. It may use the folder that it is given.</summary>
+    public required Func<string, CancellationToken, Task<string?>> Validate { get; init; }
 
     public ConsulChild Child { get; private set; } = null!;
 
@@ -70,15 +77,20 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         var standIns = new CheckStandIns(data, Path.Join(data, OwnFolder));
         standIns.Withdraw();
         Restart = _context.Keep(new ChildRestart(this, standIns, _context.Time, _context.Log));
-        Child = _context.Keep(new ConsulChild(further => startConsul([.. _plan.Overrides(), .. further])));
+        _check = new HostCheck(this, data, _context.Time, _context.Log);
         ListenHttp(config);
+        string[] noticed = config.AutoReload ? [] : NoticeLoads(Path.Join(data, OwnFolder, "loads"));
+        Child = _context.Keep(new ConsulChild(further => startConsul([.. _plan.Overrides(), .. noticed, .. further])));
         if (dns.Count > 0)
             ListenDns(config, dns);
         if (_plan.LeavesHttps)
             MoveLog.HttpsStays(_context.Log);
         _context.RunInBackground("health of Consul", WatchChildAsync);
-        new AutoReload(_context).Start((restrict, _) => Task.FromResult(Reload(restrict)));
+        new AutoReload(_context).Start((restrict, _) => Task.FromResult(Reload(restrict, ReloadCause.Automatic)));
     }
+
+    /// <inheritdoc cref="HostCheck.RunAsync"/>
+    public Task<List<Objection>> CheckAsync(string token, CancellationToken cancellation) => _check.RunAsync(token, cancellation);
 
     /// <summary>Gives DNS to Praetor, lets Consul answer the writes that it has got, and kills it.</summary>
     public async Task EndConsulAsync()
@@ -88,6 +100,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         Hold.Set(HoldKind.All);
         await Hold.DrainAsync().ConfigureAwait(false);
         await Child.KillAsync().ConfigureAwait(false);
+        Agent.FollowStoredTokens();
     }
 
     /// <summary>Gives new connections, and the requests of the open ones, to Praetor's agent.</summary>
@@ -95,6 +108,8 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
     {
         Agent.Detach(hasFailed: false);
         _dns?.Praetor?.Reload(DnsApi.OptionsOf(agent));
+        if (!ReferenceEquals(agent.Current, agent.Config))
+            agent.TellPartsAsync().Detach("reload");
         agent.OnReload(config => _tls?.Reload(AgentCertificates.HttpsSettings(config)));
         _http!.Successor = http;
         Hold.Release(http.AdoptAsync);
@@ -102,7 +117,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
     }
 
     /// <summary>Loads the certificate, the limit of connections and the log level again. Returns null or the error.</summary>
-    public string? Reload() => Reload(static config => config);
+    public string? Reload() => Reload(static config => config, ReloadCause.Passed);
 
     public async Task<bool> AnswersAsync() => await ProbeAsync("/").ConfigureAwait(false) is not null;
 
@@ -152,12 +167,27 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         }
     }
 
-    /// <summary>Below the ports that the kernel gives to connections, which could take it before Consul starts.</summary>
+    /// <summary>Returns the arguments with which Consul's reloads are followed although they do not pass the front.</summary>
+    private string[] NoticeLoads(string folder)
+    {
+        try
+        {
+            var notice = new LoadNotice(folder, _context.Time, () => Reload(static config => config, ReloadCause.Noticed));
+            return Array.ConvertAll(_context.Keep(notice).Paths, static path => $"-config-file={path}");
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            HostLog.ConfigWarning(_context.Log, $"only reloads that pass Praetor are followed, such as its SIGHUP: {refused.Message}");
+            return [];
+        }
+    }
+
+    /// <summary>Below the ports that are given out without asking: to Envoy's admin API, by Nomad, and to connections.</summary>
     private static IPEndPoint FreePort()
     {
         for (int left = 100; ; left--)
         {
-            var place = new IPEndPoint(GoAddress.Parse(OwnAddresses.Loopback()), Random.Shared.Next(22_000, 32_768));
+            var place = new IPEndPoint(GoAddress.Parse(OwnAddresses.Loopback()), Random.Shared.Next(12_000, 19_000));
             try
             {
                 (Socket udp, Socket tcp) = BoundSockets.Bind(place);
@@ -202,7 +232,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         var connections = _context.Keep(new ChildConnections(_plan.HttpPath, writer, config.Http.UseEventLoops, _context.Time));
         var child = new ChildHttp(connections, field => _plan.PublicValue(field, _context.Current.Limits.HttpMaxConnsPerClient), Reload);
         Consul = new ConsulApi(connections);
-        Agent = new InertAgent(Consul, child, () => _dns);
+        Agent = new InertAgent(Consul, child, () => _dns, _context.Time);
         Hold = new Hold(Agent.Tokens.TryPassAsync, _context.Time);
         HttpServer own = _context.Keep(FrontRoutes.ServerOf(_context, Agent));
         var services = new ApiServices(null, HttpApi.OptionsOf(config), _context.Time, _context.Loggers)
@@ -214,10 +244,14 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         HttpApi.Listen(_context, _http, config.Addresses.Http, _plan.Https, _tls);
     }
 
-    private string? Reload(Func<AgentConfig, AgentConfig> restrict)
+    private string? Reload(Func<AgentConfig, AgentConfig> restrict, ReloadCause cause)
     {
+        Action? forgetTokens = cause == ReloadCause.Noticed && Restart.IsUnderWay ? null : Agent.Tokens.Forgetting();
         lock (ChildConnections.WorkingDirectory)
         {
+            ConfigLoad all = LoadAll();
+            if (cause == ReloadCause.Noticed && (all.Config is null || _isSwitched))
+                return all.Error;
             ConfigLoad load = _context.Setup.Load();
             if (load.Config is null)
                 return load.Error;
@@ -233,7 +267,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
 
             _context.Setup.SetLogLevel(config.Log.Level);
             _context.ApplyAsync(config).Detach("reload");
-            Agent.ReloadAsync().Detach("reload");
+            Agent.Reload(all, cause, forgetTokens);
             return null;
         }
     }
@@ -246,6 +280,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         _context.Setup.Joined();
         for (bool wasAlive = true; !_isSwitched; await Task.Delay(s_probeInterval, time, stopping).ConfigureAwait(false))
         {
+            Agent.FollowStoredTokens();
             bool isAlive = await AnswersAsync().ConfigureAwait(false) || Hold.IsHolding || _isSwitched;
             stopping.ThrowIfCancellationRequested();
             if (!isAlive)

@@ -14,14 +14,16 @@ internal sealed class MoveFiles(string data)
 {
     private const string SetAside = "consul-before-move";
     private const string IdName = "node-id";
+    private const string TokensName = "acl-tokens.json";
+    private const int BlockBytes = 4096, SpareBytes = 256 * 1024;
     private const byte Version = 1;
 
-    private static readonly string[] s_secrets = ["acl-tokens.json", "serf/local.keyring", "serf/remote.keyring"];
+    private static readonly string[] s_secrets = [TokensName, "serf/local.keyring", "serf/remote.keyring"];
 
     private static readonly string[] s_registrations = ["services", "checks"];
 
     private static readonly string[] s_ofConsul =
-        ["raft", "serf", "services", "checks", "proxy", IdName, "acl-tokens.json", "checkpoint-signature", "server_metadata.json"];
+        ["raft", "serf", "services", "checks", "proxy", IdName, TokensName, "checkpoint-signature", "server_metadata.json"];
 
     /// <summary>The directory of Praetor's agent.</summary>
     public string Own { get; } = Path.Join(data, OwnDirectory.OfMove);
@@ -30,6 +32,8 @@ internal sealed class MoveFiles(string data)
     public bool HasTakenOver => data.Length > 0 && File.Exists(Mark);
 
     private string Mark => Path.Join(Own, OwnDirectory.SwitchedMark);
+
+    private string Listed => Path.Join(Own, "listed-checks");
 
     private string Revision => Path.Join(Own, "revision");
 
@@ -71,11 +75,35 @@ internal sealed class MoveFiles(string data)
         return id;
     }
 
+    /// <summary>Copies Consul's stored tokens. False if they are not new, or if the disk fails.</summary>
+    public bool TryCopyNewTokens()
+    {
+        try
+        {
+            return ReplaceIfOther(Path.Join(Own, TokensName), BytesOf(Path.Join(data, TokensName)));
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Keeps for <see cref="TakeOver"/> what Consul has only in memory.</summary>
+    public void Note(ListedChecks checks) => ReplaceIfOther(Listed, checks.Encode());
+
+    /// <summary>Writes and deletes as much as <see cref="TakeOver"/> needs: each registration, and a status for it.</summary>
+    public void TryRoom()
+    {
+        string trial = Path.Join(Own, "room");
+        DurableFile.Replace(trial, new byte[SpareBytes + ConsulRegistrations.SizeOf(data, 2 * BlockBytes)], isSynced: false);
+        File.Delete(trial);
+    }
+
     /// <summary>Copies what the agent needs of a Consul that has ended. Requests wait meanwhile, so <see cref="Seal"/> syncs it.</summary>
     public void TakeOver(SeededCheck[] checks, DateTimeOffset now)
     {
         CopySecrets();
-        ConsulRegistrations.Copy(data, Own, isSynced: false);
+        ConsulRegistrations.Copy(data, Own, isSynced: false, ListedChecks.Decode(BytesOf(Listed)));
         foreach (SeededCheck check in checks)
             ConsulRegistrations.Seed(Own, check.CheckId, check.Status, check.Output, now.AddMinutes(1));
     }
@@ -141,12 +169,22 @@ internal sealed class MoveFiles(string data)
         }
     }
 
+    private static bool ReplaceIfOther(string path, byte[] content)
+    {
+        bool isOther = content.Length > 0 && !content.AsSpan().SequenceEqual(BytesOf(path));
+        if (isOther)
+            DurableFile.Replace(path, content);
+        return isOther;
+    }
+
+    private static byte[] BytesOf(string path) => File.Exists(path) ? File.ReadAllBytes(path) : [];
+
     private static string TextOf(string path) => File.Exists(path) ? File.ReadAllText(path).Trim() : "";
 
     /// <summary>The stored tokens and gossip keys may be newer than those of the configuration.</summary>
     private void CopySecrets()
     {
-        foreach (string name in Array.FindAll(s_secrets, name => File.Exists(Path.Join(data, name))))
-            DurableFile.Replace(Path.Join(Own, name), File.ReadAllBytes(Path.Join(data, name)));
+        foreach (string name in s_secrets)
+            ReplaceIfOther(Path.Join(Own, name), BytesOf(Path.Join(data, name)));
     }
 }

@@ -26,16 +26,23 @@ internal sealed class PassedTokens(ConsulApi consul, ChildHttp http)
             agent?.Set(name, TokenEndpoint.ReadSecret(set.Body.Span));
     }
 
+    /// <summary>Returns how to forget the present tokens, as Consul does in a reload. Those that are set meanwhile stay.</summary>
+    public Action Forgetting()
+    {
+        KeyValuePair<string, DatacenterRequest>[] present = _tokens.ToArray();
+        return () => Array.ForEach(present, each => _tokens.TryRemove(each));
+    }
+
     /// <summary>Gives a restarted Consul the tokens that it had got through the front. It takes them once it has a leader.</summary>
     public async Task SetAgainAsync(string token, TimeProvider time, CancellationToken cancellation)
     {
         foreach (string name in _tokens.Keys)
         {
-            for (int tries = 0; tries < 60; tries++)
+            for (int tries = 0; tries < 60 && _tokens.TryGetValue(name, out var set); tries++)
             {
                 try
                 {
-                    if ((await consul.AskAsync(_tokens[name] with { Token = token }, cancellation).ConfigureAwait(false)).Status == 200)
+                    if ((await consul.AskAsync(set with { Token = token }, cancellation).ConfigureAwait(false)).Status == 200)
                         break;
                 }
                 catch (IOException)

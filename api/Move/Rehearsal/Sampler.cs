@@ -6,6 +6,7 @@ using Praetor.Api.Dns.Wire;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core;
+using Praetor.Core.Codec;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Move.Rehearsal;
@@ -120,9 +121,11 @@ internal sealed class Sampler(DatacenterCall copy, IDnsListener? dns, RouteTable
         try
         {
             var files = new FileComparison(dataDirectory, setup, consul, token);
-            await Task.Run(() => files.RunAsync(run.Tally, cancellation), cancellation).ConfigureAwait(false);
-            if (files.Loaded is { } local)
-                await ProxyTrial.RunAsync(local, setup, copy, run.Tally, cancellation).ConfigureAwait(false);
+            foreach (LocalFinding found in await Task.Run(() => files.RunAsync(copy, cancellation), cancellation).ConfigureAwait(false))
+            {
+                run.Tally.Add(found.Kind, found.Outcome,
+                    found.Details.Select(detail => found.Kind == ProxyTrial.Route ? GoQuote.Printable($"{found.Id}: {detail}") : detail));
+            }
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or JsonException)
         {

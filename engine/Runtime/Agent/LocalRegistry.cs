@@ -47,13 +47,14 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
 
         foreach (StoredCheck stored in storedChecks)
             await RestoreAsync(stored).ConfigureAwait(false);
+        List<StoredCheckState> results = Files.Results(parts.BootId, out bool isRebooted);
+        RestorePorts(results);
         _touchedChecks.UnionWith(state.Snapshot.Checks.Keys);
         AgentRefusal? notExposed = await ExposeAsync().ConfigureAwait(false);
         ForgetTouched();
         _isLoading = false;
         if (notExposed is null && running is not null)
         {
-            List<StoredCheckState> results = Files.Results(parts.BootId, out bool isRebooted);
             state.EndLoading(isRebooted);
             RestoreResults(results);
             running.Resume();
@@ -280,6 +281,22 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
                 state.Report(saved.CheckId, CheckStatus.Critical, TtlCheck.ExpiredAfter(saved.Output));
             if (!isTtl)
                 Files.RemoveResult(saved.CheckId);
+        }
+    }
+
+    /// <summary>Gives exposed checks the ports at which running proxies expect them. The others get free ones afterwards.</summary>
+    private void RestorePorts(List<StoredCheckState> results)
+    {
+        var kept = results.Where(each => each.ExposedPort > 0 && each.ExposedPort <= options.ExposeMaxPort)
+            .DistinctBy(static each => each.ExposedPort).ToList();
+        if (kept.Count == 0)
+            return;
+        foreach (LocalCheck exposed in state.Snapshot.Checks.Values.Where(static each => each.Record.ExposedPort != 0))
+            state.Put(ExposedChecks.Direct(exposed));
+        foreach (StoredCheckState saved in kept)
+        {
+            if (state.Snapshot.Checks.TryGetValue(saved.CheckId, out LocalCheck? check))
+                state.Put(check with { Record = check.Record with { ExposedPort = saved.ExposedPort } });
         }
     }
 

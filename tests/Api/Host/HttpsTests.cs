@@ -49,6 +49,19 @@ public sealed class HttpsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_watch_runs_on_an_agent_that_has_only_HTTPS_and_demands_a_certificate()
+    {
+        await using HostedAgent agent = await HostedAgent.StartAsync("s", _address, isServer: true, [$$"""
+            data_dir = "{{FileOf("data")}}" bind_addr = "{{_address}}" client_addr = "{{_address}}" ports { http = -1, https = 8501 }
+            verify_incoming_https = true ca_file = "{{FileOf("consul-agent-ca.pem")}}" server = true bootstrap = true
+            cert_file = "{{FileOf("dc1-server-consul-0.pem")}}" key_file = "{{FileOf("dc1-server-consul-0-key.pem")}}"
+            watches = [{ type = "key", key = "w", args = ["touch", "{{FileOf("seen")}}"] }]
+            """]);
+
+        await agent.UntilAsync(() => Task.FromResult(File.Exists(FileOf("seen"))), "the handler");
+    }
+
+    [Fact]
     public async Task Hundreds_of_blocking_queries_on_one_HTTP_2_connection_delay_no_other_request()
     {
         await using HostedAgent agent = await StartAsync();

@@ -1,5 +1,7 @@
 using System.Text.Json;
+using Praetor.Api.Config;
 using Praetor.Api.Move;
+using Praetor.Tests.Config;
 using Praetor.Tests.Storage;
 
 namespace Praetor.Tests.Move;
@@ -28,6 +30,18 @@ public sealed class CheckStandInsTests : IDisposable
         Assert.Equal("service:web web warning",
             $"{check.GetProperty("id")} {check.GetProperty("service_id")} {check.GetProperty("status")}");
         Assert.Equal("{}", File.ReadAllText(file));
+    }
+
+    [Fact]
+    public void The_block_of_a_service_is_repeated_with_stand_ins_that_have_its_token()
+    {
+        AgentConfig files = ConfigHarness.Good("""service { name = "web" port = 80 check { tcp = "web:80" interval = "1m" } }""");
+
+        string file = StandIns.Write([s_web with { Token = "own" }], files.Keys.Items("services"))[1];
+
+        RegistrationSettings read = ConfigHarness.Good(File.ReadAllText(file)).Registrations;
+        Assert.Equal((80, "warning", "own"),
+            (read.Services[0].Service.Port, Assert.Single(read.Services[0].Checks).Status, read.Checks[0].Token));
     }
 
     [Fact]

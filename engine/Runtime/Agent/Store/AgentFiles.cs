@@ -23,7 +23,8 @@ internal sealed record StoredCheck(CheckRecord Record, CheckSpec? Spec, string T
 /// <param name="Status">Status.</param>
 /// <param name="Output">Output.</param>
 /// <param name="ExpiresUnixMs">Until when that counts.</param>
-internal sealed record StoredCheckState(string CheckId, string Status, string Output, long ExpiresUnixMs);
+/// <param name="ExposedPort">The port at which Consul had a proxy expose it; 0 for none.</param>
+internal sealed record StoredCheckState(string CheckId, string Status, string Output, long ExpiresUnixMs, int ExposedPort = 0);
 
 /// <summary>
 /// The JSON documents of the data directory. Names are Consul's where it has them; members that are missing read as their default,
@@ -119,6 +120,8 @@ internal static class AgentFiles
         json.WriteString("Status", stored.Status);
         json.WriteString("Output", stored.Output);
         json.WriteNumber("ExpiresUnixMs", stored.ExpiresUnixMs);
+        if (stored.ExposedPort != 0)
+            json.WriteNumber("ExposedPort", stored.ExposedPort);
     });
 
     public static StoredCheckState DecodeState(byte[] document)
@@ -126,7 +129,8 @@ internal static class AgentFiles
         using JsonDocument json = JsonDocument.Parse(document, s_deep);
         JsonElement root = json.RootElement;
         long expires = root.Child("ExpiresUnixMs")?.GetInt64() ?? root.Number("Expires") * 1000;
-        return new StoredCheckState(root.Text("CheckID"), root.Text("Status"), root.Text("Output"), expires);
+        return new StoredCheckState(
+            root.Text("CheckID"), root.Text("Status"), root.Text("Output"), expires, (int)root.Number("ExposedPort"));
     }
 
     /// <summary>Equal specs give equal bytes.</summary>

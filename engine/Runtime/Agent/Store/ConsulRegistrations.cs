@@ -1,3 +1,5 @@
+using Praetor.Core;
+using Praetor.Core.State.Catalog;
 using Praetor.Storage;
 
 namespace Praetor.Runtime.Agent.Store;
@@ -13,20 +15,31 @@ public static class ConsulRegistrations
 
     /// <summary>Writes all registrations into another directory, with the names and in the form of <see cref="FileAgentStore"/>.</summary>
     /// <exception cref="IOException">A file cannot be read or written.</exception>
-    public static void Copy(string from, string to, bool isSynced = true) => ForEach(from, (kind, name, document) =>
-        DurableFile.Replace(Path.Join(FileAgentStore.FolderOf(to, kind), name), document, isSynced));
+    public static void Copy(string from, string to, bool isSynced = true, ListedChecks? listed = null) =>
+        ForEach(from, listed, (kind, name, document) =>
+            DurableFile.Replace(Path.Join(FileAgentStore.FolderOf(to, kind), name), document, isSynced));
 
     /// <summary>Returns in memory what <see cref="Copy"/> would write.</summary>
     /// <exception cref="IOException">A file cannot be read.</exception>
     public static MemoryAgentStore Read(string dataDirectory)
     {
         var store = new MemoryAgentStore(isPersistent: true);
-        ForEach(dataDirectory, store.Put);
+        ForEach(dataDirectory, null, store.Put);
         return store;
     }
 
-    private static void ForEach(string dataDirectory, Action<AgentFileKind, string, byte[]> take)
+    /// <summary>Returns the bytes of all files, and some more for each.</summary>
+    public static long SizeOf(string dataDirectory, int overhead) =>
+        s_kinds.Sum(kind => FilesOf(dataDirectory, kind).Sum(file => file.Length + overhead));
+
+    /// <summary>True for a check that has the id of a default check of a stored sidecar, and so may have no file.</summary>
+    public static bool MayBeImplied(LocalCheck check, LocalSnapshot local) =>
+        local.Services.GetValueOrDefault(check.Record.ServiceId) is { IsSidecar: true, Source: DefinitionSource.Api } sidecar
+        && DefaultsOf(sidecar.Record, "").Exists(each => each.Record.CheckId == check.Record.CheckId);
+
+    private static void ForEach(string dataDirectory, ListedChecks? listed, Action<AgentFileKind, string, byte[]> take)
     {
+        var seen = new Seen([], [], []);
         foreach (AgentFileKind kind in s_kinds)
         {
             // Versions of Consul name files in different ways. The newest file of an id wins.
@@ -45,25 +58,68 @@ public static class ConsulRegistrations
                     continue;
                 }
 
-                string name = Convert(kind, ref document) is { } id ? FileAgentStore.NameOf(id) : file.Name;
+                string name = Convert(kind, ref document, seen) is { } id ? FileAgentStore.NameOf(id) : file.Name;
                 take(kind, name, document);
             }
         }
+
+        ILookup<string, string> stored = seen.Checks.ToLookup(static each => each.ServiceId, static each => each.CheckId);
+        foreach (StoredCheck check in seen.Sidecars.Values.SelectMany(each => Implied(each, [.. stored[each.Record.Id]], listed)))
+            take(AgentFileKind.Check, FileAgentStore.NameOf(check.Record.CheckId), AgentFiles.Encode(check));
+        foreach ((string id, int port) in listed?.Ports.Where(static each => each.Value > 0) ?? [])
+            seen.Ports[id] = port;
+        foreach ((string id, int port) in seen.Ports)
+        {
+            var state = new StoredCheckState(id, CheckStatus.Critical, "", ExpiresUnixMs: 0, port);
+            take(AgentFileKind.CheckState, FileAgentStore.NameOf(id), AgentFiles.Encode(state));
+        }
     }
+
+    /// <summary>
+    /// Whenever Consul loads a stored sidecar, it gives it the default checks, and deletes the files with their ids. So such a file shows
+    /// that there was no load since. If the sidecar has only other checks, the files do not tell.
+    /// </summary>
+    private static List<StoredCheck> Implied(StoredService sidecar, HashSet<string> stored, ListedChecks? listed)
+    {
+        List<StoredCheck> defaults = DefaultsOf(sidecar.Record, sidecar.Token);
+        bool isLoaded = stored.Count == 0 || (listed is null && !defaults.Exists(each => stored.Contains(each.Record.CheckId)));
+        return defaults.FindAll(each =>
+            isLoaded || (!stored.Contains(each.Record.CheckId) && listed?.Ports.ContainsKey(each.Record.CheckId) == true));
+    }
+
+    private static List<StoredCheck> DefaultsOf(ServiceRecord sidecar, string token) =>
+        sidecar.Id.EndsWith(Sidecar.Suffix, StringComparison.Ordinal)
+            ? [.. Registration.ServiceChecks(sidecar, Sidecar.DefaultChecks(sidecar))
+                .Select(each => new StoredCheck(each.Record, each.Spec, token))]
+            : [];
 
     /// <summary>Gives a check a status for the next start, unless it has one on disk. Consul stores only those of TTL checks.</summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
     public static void Seed(string directory, string checkId, string status, string output, DateTimeOffset expires)
     {
         string path = Path.Join(FileAgentStore.FolderOf(directory, AgentFileKind.CheckState), FileAgentStore.NameOf(checkId));
-        var state = new StoredCheckState(checkId, status, output, expires.ToUnixTimeMilliseconds());
-        if (!File.Exists(path))
+        int port = File.Exists(path) ? ExposedPortIn(path) : 0;
+        var state = new StoredCheckState(checkId, status, output, expires.ToUnixTimeMilliseconds(), port);
+        if (port > 0 || !File.Exists(path))
             DurableFile.Replace(path, AgentFiles.Encode(state), isSynced: false);
+    }
+
+    private static int ExposedPortIn(string path)
+    {
+        try
+        {
+            return AgentFiles.DecodeState(File.ReadAllBytes(path)).ExposedPort;
+        }
+        catch (Exception malformed) when (AgentFiles.IsMalformed(malformed))
+        {
+            return 0;
+        }
     }
 
     private static FileInfo[] FilesOf(string dataDirectory, AgentFileKind kind) =>
         new DirectoryInfo(FileAgentStore.FolderOf(dataDirectory, kind)) is { Exists: true } folder
-            ? Array.FindAll(folder.GetFiles(), static file => file.Extension != ".tmp" && file.Length <= FileAgentStore.MaxFileBytes)
+            ? Array.FindAll(folder.GetFiles(), static file => file is { Extension: not ".tmp", Exists: true }
+                && file.Length <= FileAgentStore.MaxFileBytes)
             : [];
 
     private static bool IsOfConsul(FileInfo file)
@@ -80,7 +136,7 @@ public static class ConsulRegistrations
     }
 
     /// <summary>Returns the id. Null for a damaged document, which stays as it is, so that the agent reports it.</summary>
-    private static string? Convert(AgentFileKind kind, ref byte[] document)
+    private static string? Convert(AgentFileKind kind, ref byte[] document, Seen seen)
     {
         try
         {
@@ -88,12 +144,23 @@ public static class ConsulRegistrations
             {
                 case AgentFileKind.Service:
                     StoredService service = AgentFiles.DecodeService(document);
+                    if (service.IsSidecar && AgentFiles.IsOfConsul(document))
+                        seen.Sidecars[service.Record.Id] = service;
                     // Consul adds the default tagged addresses of a sidecar when it loads the file.
                     var tagged = Registration.Service(service.Record, "").TaggedAddresses;
                     document = AgentFiles.Encode(service with { Record = service.Record with { TaggedAddresses = tagged } });
                     return service.Record.Id;
                 case AgentFileKind.Check:
                     StoredCheck check = AgentFiles.DecodeCheck(document);
+                    seen.Checks.Add(check.Record);
+                    // Only a check that was registered after its proxy has that address in its file.
+                    if (check.Spec is { } spec
+                        && Uri.TryCreate(Texts.FirstOf(spec.ProxyHttp, $"http://{spec.ProxyGrpc}"), UriKind.Absolute, out Uri? proxy))
+                    {
+                        seen.Ports[check.Record.CheckId] = proxy.Port;
+                        check = check with { Spec = spec with { ProxyHttp = "", ProxyGrpc = "" } };
+                    }
+
                     document = AgentFiles.Encode(check);
                     return check.Record.CheckId;
                 default:
@@ -107,4 +174,6 @@ public static class ConsulRegistrations
             return null;
         }
     }
+
+    private sealed record Seen(Dictionary<string, StoredService> Sidecars, List<CheckRecord> Checks, Dictionary<string, int> Ports);
 }

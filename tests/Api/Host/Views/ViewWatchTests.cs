@@ -194,7 +194,8 @@ public sealed class ViewWatchTests
         Assert.Null(ConfiguredWatch.TryRead(given, out ConfiguredWatch watch));
         // In the agent's configuration it would fail once before the agent has joined, and then pause.
         await using var runner =
-            WatchRunner.Start([watch], $"{cluster.Client.Address}:8500", NullLoggerFactory.Instance, TimeProvider.System);
+            WatchRunner.Start([watch], () => new() { Address = $"{cluster.Client.Address}:8500" },
+                NullLoggerFactory.Instance, TimeProvider.System);
         await cluster.UntilViewAsync();
 
         await cluster.PutAsync("/v1/kv/w", "1");

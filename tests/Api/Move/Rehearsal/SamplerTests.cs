@@ -230,7 +230,8 @@ public sealed partial class SamplerTests
         AgentConfig config = ConfigHarness.Good("""{"services":[{"name":"db","port":5}]}""");
 
         await _sampler.CompareFilesAsync(data.Path, new(LocalServices.IdentityOf(config), new(), LocalServices.DefinitionsOf(config)),
-            (request, _) => new(Answer(200, request.Token == "of-web" ? ofChild : "{}")), "agent", stop);
+            (request, _) => new(Answer(200, request is { Token: "of-web", Target: "/v1/agent/services" } ? ofChild : "{}")),
+            "agent", stop);
 
         Assert.Equal(difference, string.Concat(Findings().Select(static finding => finding.Detail)));
     }

@@ -1,0 +1,102 @@
+using System.Text;
+using Praetor.Api.Hosting;
+using Praetor.Api.Hosting.Move;
+using Praetor.Api.Move.Rehearsal;
+using Praetor.Runtime.Agent;
+using Praetor.Runtime.Agent.Store;
+using Praetor.Runtime.Datacenters;
+using Praetor.Tests.Config;
+using Praetor.Tests.Storage;
+
+namespace Praetor.Tests.Move.Hosts;
+
+/// <summary>What Consul knows of a sidecar beyond its files.</summary>
+public sealed class TakenSidecarTests : IDisposable
+{
+    private const string Proxy = "cart-sidecar-proxy", First = $"service:{Proxy}:1", Defaults = $"{First} service:{Proxy}:2";
+
+    private readonly TemporaryDirectory _data = new();
+    private readonly LocalSetup _setup = LocalServices.TrialOf(ConfigHarness.Good("""service { name = "cart" port = 7000 }"""));
+
+    public TakenSidecarTests() => Write("services/a", """
+        {"Token":"own","Source":"remote","LocallyRegisteredAsSidecar":true,"Service":{"Kind":"connect-proxy","ID":"cart-sidecar-proxy",
+         "Service":"cart-sidecar-proxy","Port":21000,"Proxy":{"DestinationServiceName":"cart","DestinationServiceID":"cart",
+         "LocalServiceAddress":"127.0.0.1","Expose":{"Checks":true}}}}
+        """);
+
+    public void Dispose() => _data.Dispose();
+
+    [Theory]
+    [InlineData(null, null, Defaults)]
+    [InlineData(First, null, First)]
+    [InlineData("mine", null, "mine " + Defaults)]
+    [InlineData("mine", "mine", "mine")]
+    [InlineData("mine", Defaults, "mine " + Defaults)]
+    public async Task A_sidecar_keeps_the_default_checks_that_have_no_file(string? stored, string? listed, string expected)
+    {
+        if (stored is not null)
+            WriteCheck(stored, Proxy);
+
+        LocalSnapshot local = await TakeOverAsync(listed?.Split(' ').ToDictionary(static id => id, static _ => 0));
+
+        Assert.Equal(expected, string.Join(' ', local.Checks.Keys));
+        Assert.All(local.Checks.Values, static check => Assert.Equal("own", check.Token));
+    }
+
+    [Theory]
+    [InlineData("", 21500)]
+    [InlineData("http://127.0.0.1:21500/up", 0)]
+    [InlineData("http://127.0.0.1:21501/up", 21500)]
+    public async Task An_exposed_check_keeps_its_port(string stored, int listed)
+    {
+        WriteCheck("zinc", "cart", stored);
+        WriteCheck("iron", "cart");
+
+        LocalSnapshot local = await TakeOverAsync(new() { ["zinc"] = listed });
+
+        Assert.Equal(("http://127.0.0.1:21500/up", 21501), (local.Checks["zinc"].Spec!.ProxyHttp, local.Checks["iron"].Record.ExposedPort));
+    }
+
+    [Fact]
+    public async Task Central_upstreams_virtual_addresses_hidden_rows_and_new_tokens_are_no_difference()
+    {
+        Write("services/configs/a", "{}");
+        const string Listed = """
+            {"cart-sidecar-proxy":{"TaggedAddresses":{"consul-virtual:db":{"Port":1}},"Proxy":{"Upstreams":[{"DestinationName":"*"}]}}}
+            """;
+        static ValueTask<DatacenterAnswer> Answer(int status, string body) =>
+            new(DatacenterAnswer.Received(status, 0, Encoding.UTF8.GetBytes(body)));
+        var comparison = new FileComparison(_data.Path, _setup, static (request, _) => request.Target switch
+        {
+            "/v1/agent/services" => Answer(200, Listed),
+            "/v1/agent/checks" => Answer(200, "{}"),
+            _ => Answer(403, "Permission denied"),
+        }, "agent");
+
+        List<LocalFinding> found = await comparison.RunAsync(static (_, _) => Answer(403, "ACL not found"), CancellationToken.None);
+
+        Assert.Equal([Outcome.Equal, Outcome.Newer], found.Select(static each => each.Outcome));
+    }
+
+    private async Task<LocalSnapshot> TakeOverAsync(Dictionary<string, int>? listed)
+    {
+        var files = new MoveFiles(_data.Path);
+        if (listed is not null)
+            files.Note(new ListedChecks(listed));
+        files.TakeOver([], DateTimeOffset.UnixEpoch);
+        ConsulRegistrations.Seed(files.Own, "zinc", "passing", "", DateTimeOffset.UnixEpoch);
+        return (await _setup.LoadAsync(ConsulRegistrations.Read(files.Own)))!;
+    }
+
+    private void WriteCheck(string id, string service, string through = "") => Write($"checks/{Guid.NewGuid():N}", $$"""
+        {"Check":{"CheckID":"{{id}}","Name":"c","ServiceID":"{{service}}"},"Token":"own",
+         "ChkType":{"HTTP":"http://127.0.0.1:7000/up","Interval":10000000000,"ProxyHTTP":"{{through}}"},"Source":"remote"}
+        """);
+
+    private void Write(string name, string text)
+    {
+        string path = Path.Join(_data.Path, name);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, text);
+    }
+}
