@@ -10,9 +10,9 @@ namespace Praetor.Api.Hosting;
 /// <summary>The DNS interface on its listeners.</summary>
 internal static class DnsApi
 {
-    /// <summary>Binds the configured addresses and starts to answer. Returns null if none is configured.</summary>
+    /// <summary>Starts to answer, at the configured addresses unless the caller has them. Returns null if none is configured.</summary>
     /// <exception cref="AgentStartException">An address cannot be bound, or a setting is invalid.</exception>
-    public static IDnsListener? Start(AgentContext context, IDatacenter datacenter)
+    public static IDnsListener? Start(AgentContext context, IDatacenter datacenter, bool binds = true)
     {
         AgentConfig config = context.Config;
         if (config.Addresses.Dns.Count == 0)
@@ -21,8 +21,7 @@ internal static class DnsApi
             throw new AgentStartException(refusal);
         var options = new DnsServerOptions
         {
-            // A front has the sockets, and keeps them.
-            Addresses = context.Setup.Move?.Front is null ? [.. config.Addresses.Dns.Select(static listener => listener.EndPoint!)] : [],
+            Addresses = binds ? [.. config.Addresses.Dns.Select(static listener => listener.EndPoint!)] : [],
             Domain = config.Dns.Domain,
             AltDomain = config.Dns.AltDomain,
             Datacenter = config.Datacenter,

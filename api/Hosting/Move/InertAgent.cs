@@ -62,7 +62,7 @@ internal sealed class InertAgent(ConsulApi consul, ChildHttp http, Func<ChildDns
     {
         RouteTable state = StateEndpoints.Of(context, datacenter.Pools);
         datacenter.ServeCopy(state, HttpApi.OptionsOf(context.Config));
-        IDnsListener? names = DnsApi.Start(context, datacenter);
+        IDnsListener? names = DnsApi.Start(context, datacenter, binds: false);
         var sampler = new Sampler(datacenter.AskAsync, names, state, context.Time);
         First ??= context.Config;
         _parts = new Parts(context, certificates, datacenter, sampler);

@@ -121,6 +121,16 @@ internal sealed class MoveFiles(string data)
         DurableFile.Replace(Mark, []);
     }
 
+    /// <summary>Deletes a server's copy, all at once. Its agent must not run.</summary>
+    public void DiscardCopy()
+    {
+        string discarded = Path.Join(Own, "discarded");
+        DurableFile.CreateDirectory(discarded);
+        Directory.Move(Path.Join(Own, "raft"), Path.Join(discarded, $"{Guid.NewGuid():N}"));
+        DurableFile.SyncDirectory(Own);
+        Directory.Delete(discarded, recursive: true);
+    }
+
     /// <summary>Moves Consul's files into a folder, where no Consul that is started by mistake finds them.</summary>
     public void SetConsulAside()
     {
