@@ -57,7 +57,7 @@ class Host:
         self.folder, self.data, self.process = HOME / f"{name}.d", HOME / name, None
         # Why a switch may be refused for this host, until it loads its files.
         self.causes = set()
-        self.agent_token, self.has_stored_token, self.services = name, False, {}
+        self.agent_token, self.has_stored_token, self.services, self.told = name, False, {}, {}
         self.tokens = {"agent": secret(name), "default": secret("default")}
         self.settings = {
             "node_name": name, "data_dir": str(self.data), "bind_addr": self.address, "client_addr": self.address,
@@ -153,13 +153,23 @@ class Host:
             return not (self.get("acl/token/self?consistent") and self.get("agent/self"))
 
         await_none(f"{self.name} to reach a leader", complaint)
+        self.await_idle()
+
+    def await_idle(self):
+        """A front reads the files a moment after its Consul, and tells nobody. It has done so when none of its threads wants to run."""
+        def is_busy():
+            time.sleep(0.03)
+            try:
+                return any(") S " not in path.read_text() for path in Path(f"/proc/{self.process.pid}/task").glob("*/stat"))
+            except OSError:
+                return True
+
+        for _ in range(3):
+            await_none(f"{self.name} to be idle", is_busy)
 
     def children(self):
         """The id of its oldest child, which is Consul, or nothing."""
         return subprocess.run(["pgrep", "-P", str(self.process.pid), "-o"], capture_output=True).stdout.split()
-
-    def await_end(self):
-        await_none(f"{self.name} to end", lambda: self.process.poll() is None)
 
     def kill(self):
         children = self.children()

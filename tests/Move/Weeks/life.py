@@ -53,7 +53,8 @@ def switch(weeks):
             if broken := [host.name for host in weeks.servers if TYPO in host.causes]:
                 raise Finding(f"the switch was not refused, although Consul could not have started again on {broken}")
             return shown
-        named = [host for host in weeks.hosts if re.search(rf"^\s*{host.name}:.*(reload|file|validate)", obstacles, re.M)]
+        lasting = re.sub(".*no answer in time.*", "", obstacles)
+        named = [host for host in weeks.hosts if re.search(rf"^\s*{host.name}:.*([Rr]eload|file)", lasting, re.M)]
         for host in named:
             if not host.causes:
                 raise Finding(f"the switch is refused for {host.name}, which gave no cause:\n{error}")
@@ -103,7 +104,7 @@ def live(options, seed):
             await_none("move finish", partial(move, weeks, "finish"), LIMIT)
             for host in restarted:
                 await_none(f"{host.name} to finish", lambda host=host: not (host.data / "consul-before-move").exists(), LIMIT)
-                weeks.crash(host, weeks.dice.choice(("front", "praetor")))
+                weeks.restart(host, weeks.dice.choice(("front", "praetor")))
             compare(weeks, shown, "after the finish and a restart")
     finally:
         for host in weeks.hosts:

@@ -21,6 +21,7 @@ import stock
 from hosts import HOME, Finding
 
 ISOLATED = "setpriv --pdeathsig KILL unshare --net --pid --fork --kill-child --mount-proc".split()
+WARNING = re.compile("(WARN|ERROR|xception|panic|==> [Ee])(?!.*(deprecated|ootstrap|skipping file|agent: Check (is|socket)))")
 
 
 def inside(options):
@@ -37,7 +38,7 @@ def inside(options):
     except Exception as error:
         print(f"FINDING: {error if isinstance(error, Finding) else traceback.format_exc()}")
     for log in sorted(HOME.glob("*.log")):
-        lines = [line.strip()[:240] for line in log.read_text(errors="replace").splitlines() if re.search("WARN|ERROR|xception", line)]
+        lines = [line.strip()[:240] for line in log.read_text(errors="replace").splitlines() if WARNING.search(line)]
         print(f"last warnings in {log.name}:", *lines[-5:], sep="\n  ")
     if options.keep:
         shutil.copytree(HOME, options.keep / options.inside, dirs_exist_ok=True, ignore=shutil.ignore_patterns("raft", "praetor-move"))
@@ -49,11 +50,10 @@ def isolate(options, task, number):
     name, begun = f"{task}.{number}", time.monotonic()
     command = [*ISOLATED, sys.executable, "-B", __file__, *sys.argv[1:], f"--stock={options.stock}", f"--inside={name}"]
     variables = {key: value for key, value in os.environ.items() if not re.search("^CONSUL_|^PRAETOR_|_PROXY$", key.upper())}
-    done = subprocess.run(command, env=variables | {"CHECKPOINT_DISABLE": "1", "GOMAXPROCS": "1", "GOGC": "400"}, text=True,
-                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    if options.keep:
-        (options.keep / f"{name}.txt").write_text(done.stdout)
-    lines = "".join(f"    {line}\n" for line in done.stdout.splitlines() if done.returncode or " repeated: " in line)
+    variables.update(CHECKPOINT_DISABLE="1", GOMAXPROCS="1", GOGC="400")
+    with (steps := (options.keep or options.stock) / f"{name}.txt").open("w") as output:
+        done = subprocess.run(command, env=variables, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+    lines = "".join(f"    {line}\n" for line in steps.read_text().splitlines() if done.returncode or " repeated: " in line)
     print(f"{task} {number}: {'FAILED' if done.returncode else 'ok'} after {time.monotonic() - begun:.0f} s\n{lines}", end="", flush=True)
     return not done.returncode
 

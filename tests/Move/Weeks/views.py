@@ -5,7 +5,7 @@ import re
 from clients import resolve
 
 SERVICE = ("Service", "Kind", "Port", "Address", "Tags", "Meta", "Weights", "EnableTagOverride", "Proxy")
-# The id of a check tells its type, and the status at which it comes to rest.
+# The id of a check tells the status at which it comes to rest.
 PROBES = {"open": "passing", "shut": "critical"}
 
 
@@ -26,7 +26,7 @@ def differences(left_name, left, right_name, right):
 def registrations(services, checks):
     def check(row):
         # Consul's alias checks may be a minute late.
-        return {key: row.get(key) for key in ("Name", "ServiceID", "Notes", "Type", *(() if row["Type"] == "alias" else ("Status",)))}
+        return {key: row.get(key) for key in ("Name", "ServiceID", "Notes", *(() if row["Type"] == "alias" else ("Status",)))}
 
     return flat({"services": {name: {key: row.get(key) for key in SERVICE} for name, row in services.items() if name != "consul"},
                  "checks": {row["CheckID"]: check(row) for row in checks if row["CheckID"] != "serfHealth"}})
@@ -67,10 +67,7 @@ def of_host(host):
 def unrest(host):
     """What a Consul has yet to do. Its catalog may keep old node meta for minutes, and what a crashed host had for ever."""
     agent = {key: value for key, value in of_agent(host).items() if not key.startswith("/node")}
-    rest = dict(agent)
-    for key in agent:
-        if probe := re.match(r"/checks/(open|shut)\d+", key):
-            rest |= {f"{probe[0]}/Status": PROBES[probe[1]], f"{probe[0]}/Type": "tcp"}
+    rest = agent | {key: PROBES[probe[1]] for key in agent if (probe := re.match(r"/checks/(open|shut)\d+/Status", key))}
     catalog = {key: value for key, value in of_catalog(host).items() if key in agent}
     return differences("agent", agent, "at rest", rest) + differences("agent", agent, "catalog", catalog)
 

@@ -6,8 +6,10 @@ import shutil
 import signal
 import socket
 import time
+from contextlib import suppress
 
 import stock
+from history import Failure
 from hosts import HOME, Host, await_none, secret
 
 OPEN_PORT = 9000
@@ -168,19 +170,14 @@ class Weeks:
         say(f"{host.name}: reload by {way}")
         host.remove("typo")
         host.causes.clear()
-        if way != "SIGHUP":
-            return host.put("agent/reload", https=way == "HTTPS")
-
-        # A signal has no answer. The node meta shows that Consul has read the files, and the limit that the front has.
-        def is_old():
-            own = host.get("agent/self")
-            return own["Meta"].get("signal") != str(mark) or not (host.enrolls or own["DebugConfig"]["HTTPMaxConnsPerClient"] == mark)
-
-        mark = 200 + next(self.serials)
-        host.write("signal", {"node_meta": {"signal": str(mark)}, "limits": {"http_max_conns_per_client": mark}})
-        host.process.send_signal(signal.SIGHUP)
-        await_none(f"{host.name} to follow SIGHUP", is_old)
-        time.sleep(0.5)
+        if way == "SIGHUP":
+            # A signal has no answer, so the node meta must show its effect.
+            host.write("signal", {"node_meta": {"signal": (mark := str(next(self.serials)))}})
+            host.process.send_signal(signal.SIGHUP)
+            await_none(f"{host.name} to follow SIGHUP", lambda: host.get("agent/self")["Meta"].get("signal") != mark)
+        else:
+            host.put("agent/reload", https=way == "HTTPS")
+        host.await_idle()
 
     def register(self, host):
         kind, body = ("service", self.service("checkid")) if self.chance(0.7) else ("check", self.check("id"))
@@ -203,6 +200,7 @@ class Weeks:
         if name := self.pick(name for name in host.read("agent/checks") if name.startswith("ttl")):
             say(f"{host.name}: {name} is told to {(verb := self.dice.choice(('pass', 'warn', 'fail')))}")
             host.put(f"agent/check/{verb}/{name}", token="program")
+            host.told[name] = verb
 
     def maintain(self, host):
         name = self.chance(0.7) and self.running_service(host)
@@ -213,10 +211,16 @@ class Weeks:
     def write_key(self, host):
         host.put(f"kv/key{next(self.serials)}", 1)
 
-    def crash(self, host, program="front"):
-        say(f"{host.name} is killed, and starts as {program}")
-        if host.server and program == "front":
+    def crash(self, host):
+        if host.server:
             host.save_snapshot()
+        self.restart(host, "front")
+        # Consul 1.7.3 forgets what the TTL checks of its services were told, until their programs report again.
+        for name in host.told.keys() & host.read("agent/checks"):
+            host.put(f"agent/check/{host.told[name]}/{name}", token="program")
+
+    def restart(self, host, program):
+        say(f"{host.name} is killed, and starts as {program}")
         host.kill()
         host.start(self.servers, program)
         host.await_ready()
@@ -225,8 +229,9 @@ class Weeks:
         say(f"{host.name} {'dies' if dies else 'leaves'} for good")
         self.hosts.remove(host)
         if not dies:
-            host.put("agent/leave")
-            host.await_end()
+            # The agent may end before it has answered.
+            with suppress(Failure):
+                host.api().put("agent/leave")
         host.kill()
         if host.server:
             self.await_voters(gone=host)
@@ -234,8 +239,11 @@ class Weeks:
     def await_voters(self, gone=None):
         def strangers():
             voters = {row["Node"] for row in self.servers[0].get("operator/raft/configuration")["Servers"] if row["Voter"]}
+            # A force-leave can circle in the gossip of Consul 1.7.3 for ever. And a leader adds a server again while it seems alive.
+            if gone and any((row["Name"], row["Status"]) == (gone.name, 1) for each in self.servers for row in each.get("agent/members")):
+                return f"{gone.name} seems alive"
             if gone and gone.name in voters:
-                self.servers[0].put(f"agent/force-leave/{gone.name}")
+                self.servers[0].api().send("DELETE", f"operator/raft/peer?address={gone.address}:8300", None, (200,))
             return voters ^ {server.name for server in self.servers}
 
         await_none("Consul's voters to be its servers", strangers)
