@@ -77,6 +77,7 @@ class Host:
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE
         self.tls.load_cert_chain(options.stock / "client0.pem")
+        self.reader = self.api()
         if not enrolls:
             self.install_certificate(0, "own.pem")
 
@@ -103,7 +104,7 @@ class Host:
         return api
 
     def get(self, path):
-        return self.api().get(path).body
+        return self.reader.get(path).body
 
     def read(self, path):
         return answer(f"GET {path} at {self.name}", lambda: self.get(path))

@@ -50,7 +50,9 @@ def isolate(options, task, number):
     name, begun = f"{task}.{number}", time.monotonic()
     command = [*ISOLATED, sys.executable, "-B", __file__, *sys.argv[1:], f"--stock={options.stock}", f"--inside={name}"]
     variables = {key: value for key, value in os.environ.items() if not re.search("^CONSUL_|^PRAETOR_|_PROXY$", key.upper())}
-    variables.update(CHECKPOINT_DISABLE="1", GOMAXPROCS="1", GOGC="400")
+    # These save processor time: fewer threads and collections, and no CAs of the system to read.
+    variables.update(GOMAXPROCS="1", GOGC="400", SSL_CERT_FILE=os.devnull, SSL_CERT_DIR=os.devnull)
+    variables.update(CHECKPOINT_DISABLE="1")
     with (steps := (options.keep or options.stock) / f"{name}.txt").open("w") as output:
         done = subprocess.run(command, env=variables, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
     lines = "".join(f"    {line}\n" for line in steps.read_text().splitlines() if done.returncode or " repeated: " in line)
