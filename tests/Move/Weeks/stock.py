@@ -17,8 +17,8 @@ RULES = {
 
 def make_certificates(folder):
     def issue(name, options):
-        command = f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN={name} -out {name}.pem {options}"
-        subprocess.run(command.split(), cwd=folder, check=True, capture_output=True)
+        command = f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj /CN={name} -out {name}.pem"
+        subprocess.run(f"{command} {options}".split(), cwd=folder, check=True, capture_output=True)
 
     issue("ca", "-keyout ca.key")
     for role, number in ((role, number) for role in ("server", "client") for number in range(CERTIFICATES)):
