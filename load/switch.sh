@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What the switch from Consul costs: three servers and a client are filled and moved, while callers write and ask DNS at the client.
+# What the switch from Consul costs: three servers and a client are filled and moved, while callers use the client and hold a lock.
 # Usage: load/switch.sh PRAETOR CONSUL [KEYS [INSTANCES]]. Runs as root, in namespaces of its own. Needs wrk, python3, curl and jq.
 set -euo pipefail
 praetor=$(realpath -e "$1") consul=$(realpath -e "$2") keys=${3:-100000} instances=${4:-10000}
@@ -70,21 +70,38 @@ await operator/move ".CopiedAt != $copy"
 with=$(median_rate)
 wait $rehearsal || { cat rehearsal.json; exit 1; }
 
+megabytes() { du -sm "$@" | cut -f1 | sort -n | tail -1; }
+disk="the largest copy on disk: $(megabytes 127.*/praetor-move) MiB; Consul's Raft directory: $(megabytes 127.*/raft) MiB"
+
 wrk -t1 -c1 -d1h --timeout 60s -s put.lua "http://$client:8500/v1/kv/written" >writes &
 writer=$!
 PYTHONPATH=$(dirname "$0")/../tests/Move python3 -B - >answers <<'END' &
 import os, time
-from clients import Failure, resolve
-longest = failed = 0
-while not os.path.exists("stop"):
-    began = time.monotonic()
-    try:
-        failed += not resolve("web-0.service.consul", "udp")
-    except Failure:
-        failed += 1
-    longest = max(longest, time.monotonic() - began)
-    time.sleep(0.005)
-print(f"longest DNS query: {longest * 1e3:.0f} ms; {failed} failed")
+from concurrent.futures import ThreadPoolExecutor
+from clients import Api, Failure, resolve
+def repeat(what, ask):
+    longest = failed = count = 0
+    while not os.path.exists("stop"):
+        began = time.monotonic()
+        try:
+            failed += not ask()
+        except Failure:
+            failed += 1
+        longest, count = max(longest, time.monotonic() - began), count + 1
+        time.sleep(0.005 if what == "DNS query" else 0.05)
+    return f"longest {what}: {longest * 1e3:.0f} ms; {failed} of {count} failed"
+reader, renewer, holder = (Api("m", timeout=60) for _ in range(3))
+session = holder.put("session/create", {"TTL": "15s"}).body["ID"]
+holder.put(f"kv/lock?acquire={session}")
+watch = f"kv/lock?consistent&wait=2s&index={holder.get('kv/lock').index}"
+askers = {
+    "DNS query": lambda: resolve("web-0.service.consul", "udp"),
+    "read": lambda: reader.get("kv/app/0").body,
+    "session renewal": lambda: renewer.put(f"session/renew/{session}").body,
+    "blocking read of a lock's holder, which waits 2 s": lambda: holder.get(watch).body[0].get("Session") == session,
+}
+with ThreadPoolExecutor(len(askers)) as threads:
+    print(*threads.map(repeat, askers, askers.values()), sep="\n")
 END
 asker=$!
 sleep 2
@@ -101,5 +118,6 @@ await health/state/passing "map(select(.Name == \"up\")) | length == $instances"
 echo "$keys keys and $instances instances"
 tail -1 writes | awk '{ printf "longest write: %.0f ms; %d failed\n", $2, $3 }'
 cat answers
+echo "$disk"
 echo "HoldMs: $(jq .HoldMs switch.json); PredictedHoldMs: $(jq .PredictedHoldMs rehearsal.json)"
 echo "reads a second through the front: $without; during a rehearsal: $with ($(jq -n "$with / $without * 100 | round") %)"

@@ -29,6 +29,7 @@ internal sealed class ServerDuties
     private readonly ILogger _log;
     private readonly FeatureLevelDuty _levels;
     private readonly HistoryDuty _history;
+    private readonly OverdueAgents _overdue;
     private readonly ServerSetUp _setUp;
 
     /// <summary>Creates the duties; <see cref="Start"/> starts them.</summary>
@@ -61,6 +62,7 @@ internal sealed class ServerDuties
             Registered = () => MemberReconciliation.NeedingMembers(server.Root.Catalog, context.Time.GetUtcNow()),
             Servers = new ServerSetDuties(server, config.NodeId, config.NodeName, _log),
         }, context.Time, context.LogOf("agent.leader")));
+        _overdue = new OverdueAgents(server, () => pools.LanMembers, pools.Lan.Loop.JoinAsync, Leader.Trigger, context.Time, _log);
         Authority = context.Keep(new MeshAuthority(context, server, federation, callee));
         Telemetry.Observe(context, () => Autopilot.State);
         BackupPlan[] plans = config.Backups?.PlansOfServer(context.Time) ?? [];
@@ -113,6 +115,7 @@ internal sealed class ServerDuties
         Run("leaderless report", new LeaderlessReport(_server, _directory, config.NodeId, config.BootstrapExpect, _context.Time, raft).RunAsync);
         Run("autopilot", Autopilot.RunAsync);
         Run("feature level", _levels.RunAsync);
+        Run("overdue agents", _overdue.RunAsync);
         Run("history", _history.RunAsync);
         if (config.Acl.Enabled)
         {

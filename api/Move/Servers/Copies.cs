@@ -90,7 +90,6 @@ internal sealed class Copies(ServerRuntime server, ConsulApi consul, ArchiveJobs
         long begun = time.GetTimestamp();
         await using FileStream archive = SpoolFile.Create(config.DataDirectory);
         await save(archive).ConfigureAwait(false);
-        archive.Position = 0;
         try
         {
             StagedArchive staged = await archives.StageAsync(server, archive, options with { IsMove = true }, cancellation)
@@ -131,7 +130,8 @@ internal sealed class Copies(ServerRuntime server, ConsulApi consul, ArchiveJobs
 
     private async Task<MoveState> ProposeAsync(MoveState next, StagedArchive? staged)
     {
-        CommandResult result = await server.ProposeAsLeaderAsync(new SetMove(next, staged?.Commit).Encode()).ConfigureAwait(false);
+        CommandResult result = await (staged?.CommitAsync(next) ?? server.ProposeAsLeaderAsync(new SetMove(next).Encode()).AsTask())
+            .ConfigureAwait(false);
         return result.IsApplied ? next : throw new IOException(result.Refusal ?? "another step of the move came first");
     }
 

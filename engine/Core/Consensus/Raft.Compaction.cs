@@ -14,11 +14,11 @@ public sealed partial class Raft
     /// <summary>Entries up to this index are not kept for any follower: the snapshot is the shorter way.</summary>
     private long _lowestBase;
 
-    private void OnSnapshotPersisted(long index, long snapshotBytes, RaftEffects effects)
+    private void OnSnapshotPersisted(long index, long snapshotBytes, bool keepsNoTrail, RaftEffects effects)
     {
         _snapshotIndex = Math.Max(_snapshotIndex, index);
         long last = Math.Min(index, _log.LastIndex);
-        _wantedBase = _log.BaseWithin(index - _options.TrailingEntries, last, _options.TrailingBytes);
+        _wantedBase = _log.BaseWithin(index - _options.TrailingEntries, last, keepsNoTrail ? 0 : _options.TrailingBytes);
         _lowestBase = _log.BaseWithin(Math.Min(ReplicatedIndex, _wantedBase), last, snapshotBytes + _options.CatchUpBytes);
         CompactLog(NeededBase(), effects);
     }

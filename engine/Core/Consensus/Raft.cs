@@ -184,7 +184,7 @@ public sealed partial class Raft
                 OnPersisted(happened.Number, effects);
                 break;
             case RaftEventKind.SnapshotPersisted:
-                OnSnapshotPersisted(happened.Number, happened.Bytes, effects);
+                OnSnapshotPersisted(happened.Number, happened.Bytes, happened.KeepsNoTrail, effects);
                 break;
             case RaftEventKind.SnapshotReceived:
                 OnSnapshotReceived(happened.Number, happened.Term, happened.Servers!, effects);

@@ -51,6 +51,9 @@ public readonly record struct RaftEvent(RaftEventKind Kind, long NowMs)
     /// <summary>SnapshotReceived: term of the last index.</summary>
     public long Term { get; init; }
 
+    /// <summary>SnapshotPersisted: true to keep older entries only for followers that are there and need them.</summary>
+    public bool KeepsNoTrail { get; init; }
+
     /// <summary>SnapshotPersisted: size of the snapshot.</summary>
     public long Bytes { get; init; }
 

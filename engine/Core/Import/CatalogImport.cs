@@ -15,6 +15,7 @@ internal sealed class CatalogImport(ImportContext context)
     private readonly List<ServiceRecord> _services = [];
     private readonly List<CheckRecord> _checks = [];
     private readonly List<NodeCoordinate> _coordinates = [];
+    private readonly HashSet<string>? _givenUp = context.Options.GivenUp?.ToHashSet(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Takes the name of the datacenter from the first local node, before it is renamed.</summary>
     public void NoteDatacenter(object? record)
@@ -157,6 +158,7 @@ internal sealed class CatalogImport(ImportContext context)
             }
 
             check = context.Options.AgentsDueBy is { } due ? AwaitedAgents.Marked(check, due) : check;
+            check = _givenUp?.Contains(check.Node) == false ? AwaitedAgents.Expected(check) : check;
         }
 
         context.Raise("checks", check.ModifyIndex);

@@ -38,12 +38,13 @@ public sealed class ConsulImport
     /// <param name="state">Consul's state.bin.</param>
     /// <param name="index">The index in meta.json.</param>
     /// <param name="options">The receiving cluster.</param>
+    /// <param name="keys">Takes the keys in this pass, so that no second one is needed. Optional.</param>
     /// <exception cref="InvalidDataException">The state cannot be imported.</exception>
-    public ConsulImport(Stream state, long index, ImportOptions options)
+    public ConsulImport(Stream state, long index, ImportOptions options, KeyDifference? keys = null)
     {
         ImportContext context = _context = new ImportContext(options);
         (_catalog, _virtualIps, _sessions, _acl) = (new(context), new(context), new(context), new(context));
-        (_keys, _entries, _authority, _peerings) = (new(context, _sessions), new(context), new(context), new(context));
+        (_keys, _entries, _authority, _peerings) = (new(context, _sessions, keys), new(context), new(context), new(context));
         context.Seen(PackMap.IndexOf((ulong)index));
         ReadAll(new RecordScanner(state));
         CheckDatacenter();
@@ -51,6 +52,7 @@ public sealed class ConsulImport
         CheckVersion();
         if (!options.AcceptsLosses && Report.Refusal() is { } refusal)
             throw new InvalidDataException(refusal);
+        keys?.Finish(Tables.Kv.Tombstones);
     }
 
     /// <summary>The state without its keys, and without the signing key of the certificate authority.</summary>
@@ -123,7 +125,7 @@ public sealed class ConsulImport
         else if (ReaderOf(type) is not { } read)
             Report.LeftOut.Add("records of types that Praetor does not have", $"type {(int)type}");
         else
-            read(_context.Decode(bytes));
+            read(_context.Decode(bytes, isRegistration: type == ConsulType.Register));
     }
 
     private Action<object?>? ReaderOf(ConsulType type) => type switch

@@ -61,10 +61,10 @@ internal sealed class ImportContext(ImportOptions options)
     }
 
     /// <summary>Decodes one value, and counts its lists.</summary>
-    public object? Decode(ReadOnlySpan<byte> bytes)
+    public object? Decode(ReadOnlySpan<byte> bytes, bool isRegistration = false)
     {
         var reader = new PackReader(bytes);
-        object? value = reader.Value();
+        object? value = reader.Value(isSparse: isRegistration);
         Charge((long)ListItemBytes * reader.ListItems);
         return value;
     }

@@ -27,6 +27,12 @@ public sealed record ImportOptions
     /// <summary>Nodes of agents are kept until this time without a member in gossip. Null leaves their checks as they are.</summary>
     public DateTimeOffset? AgentsDueBy { get; init; }
 
+    /// <summary>
+    /// For the last import of a switch: the nodes that the operator has given up, in any case of letters. The agents of all others are
+    /// expected at once.
+    /// </summary>
+    public IReadOnlyCollection<string>? GivenUp { get; init; }
+
     /// <summary>Keys that have a lock-delay in Consul. They get the longest one, unless <see cref="Earlier"/> knows their holder.</summary>
     public IReadOnlyList<byte[]> DelayedKeys { get; init; } = [];
 

@@ -8,7 +8,7 @@ using Praetor.Core.State.Uploads;
 namespace Praetor.Core.Import;
 
 /// <summary>Keys and tombstones (consul-snapshot 4.2). There may be millions of keys, so they are read in place and never kept.</summary>
-internal sealed class KeyImport(ImportContext context, SessionImport sessions)
+internal sealed class KeyImport(ImportContext context, SessionImport sessions, KeyDifference? difference)
 {
     /// <summary>Room for what accompanies a value in a part of a restore.</summary>
     private const int MarginBytes = 1024 * 1024;
@@ -46,8 +46,14 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions)
             context.Report.LeftOut.Add(ConsulImport.UnknownFields, $"key: {Encoding.UTF8.GetString(key.UnknownField)}");
         if (key.Entry.Session is { } session)
         {
-            context.Charge(ConsulImport.ObjectBytes + (2L * (key.Name.Length + session.Length)));
-            _held.Add(new HeldKey(Encoding.UTF8.GetString(key.Name), session));
+            // What becomes of it is known only at the end.
+            byte[] kept = difference is null ? [] : record.ToArray();
+            context.Charge(ConsulImport.ObjectBytes + (2L * (key.Name.Length + session.Length)) + kept.Length);
+            _held.Add(new HeldKey(Encoding.UTF8.GetString(key.Name), session, kept));
+        }
+        else
+        {
+            difference?.Compare(key.Name, key.Entry, key.Value);
         }
     }
 
@@ -62,6 +68,8 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions)
     {
         foreach (HeldKey key in _held)
         {
+            if (difference is not null && new ConsulKey(key.Record) is var whole && whole.EntryAfter(sessions.Fates) is { } entry)
+                difference.Send(whole.Name, entry, whole.Value);
             if (sessions.DeletesKeysOf(key.Session))
             {
                 context.Report.LeftOut.Add("keys that end with a session that is left out", key.Name);
@@ -83,21 +91,20 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions)
     public static void Translate(ReadOnlySpan<byte> record, SessionFates fates, FieldWriter to)
     {
         var key = new ConsulKey(record);
-        string? session = key.Entry.Session;
-        if (key.Obstacle is not null || (session is not null && fates.Deleting.Contains(session)))
-            return;
-        to.Byte((byte)SnapshotTag.KvEntry);
-        to.Bytes(key.Name);
-        KvSnapshot.WriteFields(to, session is null || fates.Kept.Contains(session) ? key.Entry : key.Entry with { Session = null });
-        to.Raw(key.Value);
+        if (key.Obstacle is null && key.EntryAfter(fates) is { } entry)
+            Write(key.Name, entry, key.Value, to);
     }
 
-    private sealed class HeldKey(string name, string session)
+    /// <summary>Writes a snapshot record.</summary>
+    public static void Write(ReadOnlySpan<byte> key, KvEntry entry, ReadOnlySpan<byte> value, FieldWriter to)
     {
-        public string Name => name;
-
-        public string Session => session;
+        to.Byte((byte)SnapshotTag.KvEntry);
+        to.Bytes(key);
+        KvSnapshot.WriteFields(to, entry);
+        to.Raw(value);
     }
+
+    private sealed record HeldKey(string Name, string Session, byte[] Record);
 
     private readonly ref struct ConsulKey
     {
@@ -144,5 +151,10 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions)
 
         /// <summary>Why the key is left out; null if it is imported.</summary>
         public string? Obstacle { get; }
+
+        /// <summary>The entry as it is imported; null if the key ends with its session.</summary>
+        public KvEntry? EntryAfter(SessionFates fates) => Entry.Session is not { } session || fates.Kept.Contains(session) ? Entry
+            : fates.Deleting.Contains(session) ? null
+            : Entry with { Session = null };
     }
 }

@@ -62,7 +62,9 @@ internal ref struct PackReader(ReadOnlySpan<byte> input)
     public ReadOnlySpan<byte> Bytes() => Take(Head(PackKind.Bytes));
 
     /// <summary>Reads any value: null, bool, long, ulong beyond that, double, byte[], a list, or a <see cref="PackMap"/>.</summary>
-    public object? Value(int depth = 0)
+    /// <param name="depth">How deep it is nested.</param>
+    /// <param name="isSparse">True for a registration. Its unset fields, which are most, are left out for speed.</param>
+    public object? Value(int depth = 0, bool isSparse = false)
     {
         if (depth > MaxDepth)
             throw new InvalidDataException($"it is nested more than {MaxDepth} times");
@@ -78,7 +80,7 @@ internal ref struct PackReader(ReadOnlySpan<byte> input)
             PackKind.Float64 => BitConverter.UInt64BitsToDouble(number),
             PackKind.Bytes => Take(number).ToArray(),
             PackKind.List => List(number, depth + 1),
-            _ => (object)Map(number, depth + 1),
+            _ => (object)Map(number, depth + 1, isSparse),
         };
     }
 
@@ -92,11 +94,25 @@ internal ref struct PackReader(ReadOnlySpan<byte> input)
         return items;
     }
 
-    private PackMap Map(ulong count, int depth)
+    private PackMap Map(ulong count, int depth, bool isSparse)
     {
         var map = new PackMap();
         for (; count > 0; count--)
-            map.Members[Encoding.UTF8.GetString(Bytes())] = Value(depth);
+        {
+            ReadOnlySpan<byte> key = Bytes();
+            // Zero, the empty text, nil and false.
+            if (isSparse && _rest is [0 or 0xa0 or 0xc0 or 0xc2, ..])
+            {
+                _rest = _rest[1..];
+                continue;
+            }
+
+            // In a map whose keys a user has chosen, an empty value counts.
+            string name = Encoding.UTF8.GetString(key);
+            map.Members[name] = Value(depth, isSparse && name is "Service" or "Check" or "Definition" or "Proxy" or "Connect"
+                or "Expose" or "MeshGateway" or "TransparentProxy" or "AccessLogs");
+        }
+
         return map;
     }
 

@@ -73,10 +73,16 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     }
 
     /// <summary>Returns why a write is refused, or null. Unless <paramref name="waits"/>, a heap with room left gets the doubt.</summary>
-    public async ValueTask<string?> RefusalAsync(MemoryNeed need, int percent, bool waits = false)
+    public ValueTask<string?> RefusalAsync(MemoryNeed need, int percent, bool waits = false) =>
+        need == MemoryNeed.None ? default : RefusalAboveAsync(MarkOf(need, percent), waits);
+
+    /// <summary>A restore grows faster than a collection runs, and a share of a small heap leaves the collector too little.</summary>
+    public ValueTask<string?> RestoreRefusalAsync() => RefusalAboveAsync(MarkBefore(0), waits: true);
+
+    private async ValueTask<string?> RefusalAboveAsync(long mark, bool waits)
     {
-        long mark = MarkOf(need, percent), used = heap.UsedBytes;
-        if (need == MemoryNeed.None || used < mark)
+        long used = heap.UsedBytes;
+        if (used < mark)
             return null;
         long live = await LiveBytesAsync(mark, isUrgent: waits || used >= mark + ((heap.LimitBytes - mark) / 4)).ConfigureAwait(false);
         return live < mark ? null : $"the server is low on memory ({live >> 20} of {heap.LimitBytes >> 20} MiB in use); "

@@ -33,6 +33,15 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
         return limits().MemoryPercent is > 0 and int percent ? _memory.RefusalAsync(MemoryNeed.Ordinary, percent, waits: true) : default;
     }
 
+    /// <summary>Returns why this server must end a restore that it sends, or null. It may wait for a collection.</summary>
+    internal async ValueTask<string?> RestoreShortageAsync(StateRoot root)
+    {
+        _memory.Notice(root);
+        return limits().MemoryPercent > 0 && await _memory.RestoreRefusalAsync().ConfigureAwait(false) is { } reason
+            ? Refuse(s_names[0], reason)
+            : null;
+    }
+
     /// <summary>False if deletes that were admitted one by one may exhaust the heap when they are applied together.</summary>
     internal bool FitsAnyBatch(StateRoot root) => limits().MemoryPercent == 0 || _memory.FitsAnyDelete(root);
 

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Praetor.Core;
 using Praetor.Core.Consensus;
 using Praetor.Core.Import;
 using Praetor.Core.State;
@@ -8,40 +7,17 @@ using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Archives;
 
-/// <summary>An archive whose state waits beside the current one. Disposing it frees that state, unless it is committed.</summary>
-/// <param name="server">The leader that has staged it.</param>
-/// <param name="commit">Makes it the current one.</param>
-/// <param name="index">The archive's index.</param>
-/// <param name="import">What is taken from an archive of Consul's; null for one of this program.</param>
-public sealed class StagedArchive(ServerRuntime server, CommitRestore commit, long index, ImportReport? import) : IAsyncDisposable
-{
-    /// <summary>Makes it the current one.</summary>
-    public CommitRestore Commit => commit;
-
-    /// <summary>The archive's index.</summary>
-    public long Index => index;
-
-    /// <summary>What is taken from an archive of Consul's; null for one of this program.</summary>
-    public ImportReport? Import => import;
-
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => new(server.Restores.EndAsync(commit.Id, isCommitted: server.Root.LastRestore == commit.Id));
-}
-
 /// <summary>
 /// Writes archives of the state from a pinned root while the server continues, and restores them through the log (http-core 8.4).
 /// Thread-safe.
 /// </summary>
 public sealed class ArchiveJobs(TimeProvider time, ILogger log)
 {
-    /// <summary>Size of one part of a restore: large enough to be fast, and small enough to let other writes pass in between.</summary>
-    private const int RestorePieceBytes = 256 * 1024;
-
-    /// <summary>After a move, new indexes begin so far above the snapshot's. Consul gives some to entries that change no state.</summary>
-    private const long IndexMargin = 1_000_000;
-
-    /// <summary>Maximum time for one part of a restore.</summary>
-    private static readonly TimeSpan s_restorePatience = TimeSpan.FromMinutes(2);
+    /// <summary>
+    /// After a restore of Consul's archive, new indexes begin so far above it. Consul may have gone on for long, and a watcher that brings
+    /// one of its later indexes would miss changes. These are over a hundred days of a thousand writes a second.
+    /// </summary>
+    private const long ImportMargin = 10_000_000_000;
 
     /// <summary>Maximum time for the leader to create the built-in policies.</summary>
     private static readonly TimeSpan s_policiesHold = TimeSpan.FromSeconds(2);
@@ -96,14 +72,15 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         return report;
     }
 
-    /// <summary>As <see cref="RestoreAsync"/>, for a move: the caller writes the returned command, in a step of its own.</summary>
+    /// <summary>As <see cref="RestoreAsync"/>, for a move: the caller commits the result, in a step of its own.</summary>
     public async Task<StagedArchive> StageAsync(ServerRuntime server, Stream archive, ImportOptions chosen, CancellationToken cancellation)
     {
         StagedArchive? staged = null;
         await OnArchiveThreadAsync(server.Consensus, ended =>
         {
-            ArchiveState state = Read(server, archive, chosen, ended);
-            staged = new StagedArchive(server, Stage(server, state, IndexMargin, ended), state.Summary.Index, state.Import);
+            staged = ArchiveReader.ReadMeta(archive) is { IsOfConsul: true } meta
+                ? new CopyImport(server, archive, OptionsOf(server, chosen), time, ended).Stage(meta.Index)
+                : Stage(server, Read(server, archive, chosen, ended), CopyImport.IndexMargin, ended);
         }, cancellation).ConfigureAwait(false);
         return staged!;
     }
@@ -121,51 +98,33 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
             if (rest.Kv.Count == whole.Kv.Count)
                 return;
             Write(server, rest, spool, pace: null, ended);
-            ArchiveState state = Read(server, spool, new ImportOptions(), ended);
-            staged = new StagedArchive(server, Stage(server, state, margin: 0, ended), state.Summary.Index, import: null);
+            staged = Stage(server, Read(server, spool, new ImportOptions(), ended), margin: 0, ended);
         }, cancellation).ConfigureAwait(false);
         return staged;
     }
 
-    private ArchiveState Read(ServerRuntime server, Stream archive, ImportOptions chosen, CancellationToken ended)
-    {
-        DateTimeOffset now = time.GetUtcNow();
-        var options = chosen with
-        {
-            Datacenter = server.Datacenter,
-            Acl = server.Root.Acl,
-            MinQuorum = server.Root.Autopilot?.MinQuorum ?? 0,
-            AgentsDueBy = now + AwaitedAgents.Patience,
-        };
-        return ArchiveState.Read(archive, options, now, checksRecords: true, ended);
-    }
+    private ArchiveState Read(ServerRuntime server, Stream archive, ImportOptions chosen, CancellationToken ended) =>
+        ArchiveState.Read(archive, OptionsOf(server, chosen), time.GetUtcNow(), checksRecords: true, ended);
 
-    /// <summary>The caller must end the restore at <see cref="ServerRuntime.Restores"/>, unless this fails.</summary>
-    private CommitRestore Stage(ServerRuntime server, ArchiveState archive, long margin, CancellationToken ended)
+    private ImportOptions OptionsOf(ServerRuntime server, ImportOptions chosen) => chosen with
     {
-        ServerWrites writes = server.Writes;
-        using var state = new SnapshotPieces(archive.Open(), RestorePieceBytes);
+        Datacenter = server.Datacenter,
+        Acl = server.Root.Acl,
+        MinQuorum = server.Root.Autopilot?.MinQuorum ?? 0,
+        AgentsDueBy = time.GetUtcNow() + AwaitedAgents.Patience,
+    };
+
+    private StagedArchive Stage(ServerRuntime server, ArchiveState archive, long margin, CancellationToken ended) =>
+        new(server, Send(server, archive, margin, static sender => sender.Finish(), ended), archive.Summary.Index, archive.Import);
+
+    private T Send<T>(ServerRuntime server, ArchiveState archive, long margin, Func<RestoreSender, T> finish, CancellationToken ended)
+    {
+        using var state = new SnapshotPieces(archive.Open(), RestoreSender.PieceBytes);
         bool isEmpty = archive.Summary.IsUnused && archive.Summary.ClusterId == server.ClusterId;
-        string id = server.Restores.Begin(isEmpty ? UnusedState.EmptyRestoreSuffix : "");
-        try
-        {
-            Insist(writes, () => new BeginRestore(id, state.HighestIndex + margin).Encode(), ended);
-            long pieces = 0;
-            for (ReadOnlyMemory<byte> piece; !(piece = state.Next()).IsEmpty; pieces++)
-            {
-                long number = pieces;
-                ReadOnlyMemory<byte> records = piece;
-                Insist(writes, () => new RestorePiece(id, number, records.Span).Encode(records.Length), ended);
-            }
-
-            return new CommitRestore(id, pieces);
-        }
-        catch
-        {
-            // A job has a thread of its own, which may block.
-            server.Restores.EndAsync(id, isCommitted: false).GetAwaiter().GetResult();
-            throw;
-        }
+        using var sender = new RestoreSender(server, isEmpty ? UnusedState.EmptyRestoreSuffix : "", time, ended);
+        sender.Begin(state.HighestIndex, margin);
+        sender.SendAll(state);
+        return finish(sender);
     }
 
     private void Restore(ServerRuntime server, ArchiveState archive, RestoreCondition? condition, CancellationToken ended)
@@ -176,19 +135,7 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         if (level > consensus.Root.FeatureLevel && writes.LevelRefusalAsync(level).AsTask().GetAwaiter().GetResult() is { } refusal)
             throw new ArchiveException(refusal);
         bool hasAccessControl = consensus.Root.Acl.IsSetUp;
-        CommitRestore commit = Stage(server, archive, margin: 0, ended);
-        string id = commit.Id;
-        bool isCommitted = false;
-        try
-        {
-            Insist(writes, () => condition is null ? commit.Encode() : new CommitRestoreIf(commit, condition).Encode(), ended);
-            isCommitted = true;
-        }
-        finally
-        {
-            server.Restores.EndAsync(id, isCommitted).GetAwaiter().GetResult();
-        }
-
+        string id = Send(server, archive, archive.Import is null ? 0 : ImportMargin, sender => sender.Commit(condition), ended);
         if (archive.Import is { } report)
             ImportLog.Write(log, report);
         // An archive may have no access control. The next request needs what the leader then creates.
@@ -197,38 +144,6 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
             consensus.WaitForStateAsync(static (root, id) => root.LastRestore == id && root.Acl.IsSetUp, id,
                 new HoldTime(time, s_policiesHold), ended).GetAwaiter().GetResult();
         }
-    }
-
-    /// <summary>Retries a command of a restore until it is applied. All these commands are safe to repeat.</summary>
-    private void Insist(ServerWrites writes, Func<CommandBuffer> command, CancellationToken ended)
-    {
-        long start = time.GetTimestamp();
-        while (true)
-        {
-            ended.ThrowIfCancellationRequested();
-            try
-            {
-                // This thread may block.
-                CommandResult result = writes.ProposeAsync(command(), ended).AsTask().GetAwaiter().GetResult();
-                if (result.Outcome == CommandOutcome.Refused)
-                    throw Ended(result, wasLate: time.GetElapsedTime(start) >= AbandonedRestores.Silence);
-                if (result.Outcome == CommandOutcome.NotApplied)
-                    throw new ArchiveException("the state has changed since it was read; nothing is restored") { IsConflict = true };
-                return;
-            }
-            catch (Exception again) when (FailedWrite.CanRetry(again) && time.GetElapsedTime(start) < s_restorePatience)
-            {
-                ended.WaitHandle.WaitOne(LeaderClient.RetryPause);
-            }
-        }
-    }
-
-    /// <summary>The only limit that refuses a part is that of memory.</summary>
-    private static ArchiveException Ended(CommandResult refused, bool wasLate)
-    {
-        bool isForMemory = refused.Kind == FailureKind.Limit;
-        string doubt = wasLate && !isForMemory ? ", or the leader has not heard from this server for too long" : "";
-        return new ArchiveException($"the restore was ended: {refused.Refusal}{doubt}") { IsForMemory = isForMemory };
     }
 
     /// <summary>Runs long disk reads and encoding on a thread outside the pool.</summary>
@@ -246,6 +161,10 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
                 {
                     work(ended.Token);
                     done.SetResult();
+                }
+                catch (OutOfMemoryException)
+                {
+                    done.SetException(new ArchiveException("the server has too little memory for this archive") { IsForMemory = true });
                 }
 #pragma warning disable CA1031 // Whatever ends the work reaches its caller.
                 catch (Exception cause)

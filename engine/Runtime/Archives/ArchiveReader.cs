@@ -21,8 +21,9 @@ public static class ArchiveReader
     /// <exception cref="ArchiveException">It cannot be restored.</exception>
     public static ArchiveSummary Check(Stream archive, CancellationToken cancellation = default) => Check(archive, checksRecords: true, cancellation);
 
-    /// <summary>Without the records, the summary has no level.</summary>
-    internal static ArchiveSummary Check(Stream archive, bool checksRecords, CancellationToken cancellation, Pace? pace = null)
+    /// <summary>Without the records, the summary has no level, and <paramref name="state"/> receives them.</summary>
+    internal static ArchiveSummary Check(
+        Stream archive, bool checksRecords, CancellationToken cancellation, Pace? pace = null, Stream? state = null)
     {
         ArchiveSummary? meta = null;
         string? stateRefusal = null;
@@ -46,7 +47,7 @@ public static class ArchiveReader
                         break;
                     case SnapshotArchive.StateName:
                         stateRefusal = checksRecords ? StateRefusal(body, out level) : null;
-                        body.CopyTo(Stream.Null);
+                        body.CopyTo(state ?? Stream.Null);
                         stateBytes = body.Passed;
                         break;
                     case SnapshotArchive.SumsName:

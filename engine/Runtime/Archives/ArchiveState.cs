@@ -42,14 +42,29 @@ public sealed class ArchiveState
             return new ArchiveState(summary, open, import: null);
         try
         {
-            long memoryBytes = Math.Min(options.MaxMemoryBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2);
-            var import = new ConsulImport(open(), summary.Index, options with { MaxMemoryBytes = memoryBytes });
             var tables = new MemoryStream();
-            SnapshotPieces.WriteWithoutValues(import.Tables with { CertificateAuthority = ImportedAuthority.Of(import, now) }, tables);
-            tables.Position = 0;
+            ConsulImport import = Translate(open(), summary.Index, options, now, tables, keys: null);
             int level = Math.Max(ArchiveReader.CheckState(tables), import.KeysLevel);
             Func<Stream, Stream> withKeys = import.SecondPass(tables.GetBuffer().AsMemory(0, (int)tables.Length));
             return new ArchiveState(summary with { Level = level, IsOfConsul = true }, () => withKeys(open()), import.Report);
+        }
+        catch (InvalidDataException unfit)
+        {
+            throw ArchiveException.NotImported(unfit.Message);
+        }
+    }
+
+    /// <summary>Reads Consul's state.bin once. Writes a snapshot of all but its keys to <paramref name="tables"/>, rewound.</summary>
+    internal static ConsulImport Translate(
+        Stream state, long index, ImportOptions options, DateTimeOffset now, MemoryStream tables, KeyDifference? keys)
+    {
+        try
+        {
+            long memoryBytes = Math.Min(options.MaxMemoryBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2);
+            var import = new ConsulImport(state, index, options with { MaxMemoryBytes = memoryBytes }, keys);
+            SnapshotPieces.WriteWithoutValues(import.Tables with { CertificateAuthority = ImportedAuthority.Of(import, now) }, tables);
+            tables.Position = 0;
+            return import;
         }
         catch (InvalidDataException unfit)
         {

@@ -17,6 +17,9 @@ internal sealed class PassingStream(Stream inner, IncrementalHash? hash, Cancell
     /// <summary>Slows the stream down. Optional.</summary>
     public Pace? Pace { get; set; }
 
+    /// <summary>May end the reading with an exception. Optional.</summary>
+    public Action? BeforeRead { get; init; }
+
     public override bool CanRead => inner.CanRead;
 
     public override bool CanSeek => false;
@@ -30,6 +33,7 @@ internal sealed class PassingStream(Stream inner, IncrementalHash? hash, Cancell
     public override int Read(Span<byte> buffer)
     {
         cancellation.ThrowIfCancellationRequested();
+        BeforeRead?.Invoke();
         int read = inner.Read(buffer[..(int)Math.Min(buffer.Length, Limit - Passed)]);
         Take(buffer[..read]);
         return read;

@@ -443,7 +443,8 @@ internal sealed class ApplyLoop : LoopThread
     private void TrimHistory()
     {
         _freed.Clear();
-        _history.Trim(AppliedIndex, NowMs, _freed);
+        // No client reads the past of a move's copy, whose replaced values would stay on disk until the next import.
+        _history.Trim(_state.Root.Move is { IsCopy: true } ? long.MaxValue : AppliedIndex, NowMs, _freed);
         FreeVersions();
     }
 

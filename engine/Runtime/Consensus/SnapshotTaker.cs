@@ -69,8 +69,7 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
         _isNextWaiting = _isDueAgain || _schedule.LogBytes >= _options.MinLogBytes;
         if (_running)
             return;
-        if (_isDueAgain
-            || (_hasFailed ? NowMs - _schedule.BegunMs >= RetryMs : _schedule.IsDue(_options, _last, WeightOf(applied.Root), NowMs)))
+        if (_isDueAgain || (_hasFailed ? NowMs - _schedule.BegunMs >= RetryMs : IsDue(applied.Root)))
         {
             _schedule.Restart(NowMs);
             _isNextWaiting = _isDueAgain = false;
@@ -121,6 +120,14 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
         _schedule.Restart(_schedule.BegunMs);
         _last = new SnapshotSize(bytes, WeightOf(root));
     }
+
+    /// <summary>
+    /// The copy of a move goes by bytes, because the operator's settings are for Consul's small entries. It waits for the end of an import,
+    /// during which a snapshot would have two states.
+    /// </summary>
+    private bool IsDue(StateRoot root) => root.Move is { IsCopy: true }
+        ? root.Staged is null && _schedule.IsDue(_options with { MinEntries = null, IntervalMs = null }, _last, WeightOf(root), NowMs)
+        : _schedule.IsDue(_options, _last, WeightOf(root), NowMs);
 
     private long WeightOf(StateRoot root) =>
         heap.LiveBytes + (RowBytes * ((long)root.Kv.Count + root.Catalog.NodeCount + root.Catalog.ServiceCount));

@@ -131,7 +131,9 @@ public sealed partial class ServerRuntime
     {
         Volatile.Write(ref _lastSnapshotTerm, term);
         Volatile.Write(ref _lastSnapshotIndex, index);
-        _raftLoop.Post(RaftEvent.SnapshotPersisted(_raftLoop.NowMs, index, bytes));
+        // The trailing entries of a move's copy would be whole imports.
+        bool isCopy = LoadedRoot?.Move is { IsCopy: true };
+        _raftLoop.Post(RaftEvent.SnapshotPersisted(_raftLoop.NowMs, index, bytes) with { KeepsNoTrail = isCopy });
         RuntimeLog.SnapshotTaken(_logger, index);
     }
 

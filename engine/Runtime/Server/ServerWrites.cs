@@ -145,12 +145,18 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     /// Writes a decision of this leader, and disposes the command. It is never forwarded: a leader that was frozen or cut off decides by what it knew
     /// before. Null if the write failed or its fate is unknown.
     /// </summary>
-    public async ValueTask<CommandResult?> TryProposeAsLeaderAsync(CommandBuffer command)
+    public ValueTask<CommandResult?> TryProposeAsLeaderAsync(CommandBuffer command) => TryProposeAsync(command, isOfImport: false);
+
+    /// <summary>As <see cref="ProposeAsLeaderAsync"/>, for a command that a copy takes from the move's own import alone.</summary>
+    public async ValueTask<CommandResult> ProposeToCopyAsync(CommandBuffer command) =>
+        await TryProposeAsync(command, isOfImport: true).ConfigureAwait(false) ?? throw new LeadershipLostException();
+
+    private async ValueTask<CommandResult?> TryProposeAsync(CommandBuffer command, bool isOfImport)
     {
         try
         {
             using (command)
-                return await ProposeHere(command).ConfigureAwait(false);
+                return await (isOfImport ? Submit(command) : ProposeHere(command)).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is NotLeaderException or ServerStoppedException || FailedWrite.CanRetry(failure))
         {

@@ -27,6 +27,20 @@ public sealed class MovedClusterTests(PeeredClusters clusters) : IClassFixture<P
     }
 
     [Fact]
+    public async Task A_watcher_with_a_later_index_of_Consul_gets_the_next_change()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
+        await cluster.AddAsync(isServer: false);
+        await cluster.Agents[0].SendAsync("PUT", "/v1/snapshot", Archive(Record(2, new { Key = "a", ModifyIndex = 5 })));
+        await cluster.Agents[1].UntilBodyAsync("/v1/kv/a", "ModifyIndex");
+        var watches = Task.WhenAll(cluster.Agents.Select(static agent => agent.GetAsync("/v1/kv/a?raw&index=900000000&wait=10m")));
+
+        await cluster.Agents[0].SendAsync("PUT", "/v1/kv/a", "new"u8.ToArray());
+
+        Assert.All(await watches, static answer => Assert.Equal("new", answer.Body));
+    }
+
+    [Fact]
     public async Task An_agent_that_joins_takes_over_its_imported_node_and_keeps_its_session()
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);

@@ -1,7 +1,10 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Consensus;
+using Praetor.Core.Import;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Limits;
+using Praetor.Core.State.Move;
 using Praetor.Runtime.Admission;
 using Praetor.Runtime.Archives;
 using Praetor.Runtime.Server;
@@ -21,6 +24,8 @@ internal sealed class SmallServer : IManagedHeap, IAsyncDisposable
     private readonly MemoryLog _log = new();
     private readonly MemorySnapshotStore _snapshots = new();
 
+    public IRaftLog Log => _log;
+
     public ManualTime Time { get; } = new();
 
     public ServerRuntime Runtime { get; private set; } = null!;
@@ -30,7 +35,10 @@ internal sealed class SmallServer : IManagedHeap, IAsyncDisposable
     /// <summary>Called before each part of a restore is admitted.</summary>
     public Action? OnLook { get; set; }
 
-    public long LimitBytes => 100 << 20;
+    /// <summary>The memory in use, whatever the state is. Optional.</summary>
+    public long? FixedUse { get; set; }
+
+    public long LimitBytes { get; set; } = 100 << 20;
 
     public long UsedBytes
     {
@@ -39,7 +47,7 @@ internal sealed class SmallServer : IManagedHeap, IAsyncDisposable
             OnLook?.Invoke();
             // The server asks before its start has returned.
             StateRoot root = Runtime?.Root ?? StateRoot.Empty;
-            return (root.Kv.Count + root.Catalog.NodeCount + (root.Staged?.Next ?? 0)) * (LimitBytes / 10);
+            return FixedUse ?? (root.Kv.Count + root.Catalog.NodeCount + (root.Staged?.Next ?? 0)) * (LimitBytes / 10);
         }
     }
 
@@ -79,6 +87,14 @@ internal sealed class SmallServer : IManagedHeap, IAsyncDisposable
             return Runtime.IsReadyLeader;
         }, "no leader");
         await Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.Supported).Encode(), default);
+    }
+
+    /// <summary>Imports an archive as a move does.</summary>
+    public async Task ImportAsync(byte[] archive, MovePhase phase = MovePhase.Copying, string[]? givenUp = null)
+    {
+        var options = new ImportOptions { IsMove = true, GivenUp = givenUp };
+        await using StagedArchive staged = await Archives.StageAsync(Runtime, new MemoryStream(archive), options, default);
+        Assert.True((await staged.CommitAsync((Runtime.Root.Move ?? new MoveState()).Next(phase))).IsApplied);
     }
 
     public Task<long> CollectAsync() => Task.FromResult(UsedBytes);

@@ -28,6 +28,9 @@ public sealed record RestoreCondition(string Stamp, bool KeepsKeys)
             last = Math.Max(last, index);
         return string.Create(CultureInfo.InvariantCulture, $"{last}.{nodes}.{root.Catalog.VirtualIps.ManualSum()}.{root.LastRestore}");
     }
+
+    /// <summary>True if a conditional restore replaces the whole catalog of a state, as a plain one does.</summary>
+    public static bool KeepsNoNodeOf(StateRoot root) => RunningAgents.OtherNodes(root.Catalog).Count == root.Catalog.NodeCount;
 }
 
 /// <summary>Commits a restore if the state still has a stamp, and aborts it otherwise.</summary>
