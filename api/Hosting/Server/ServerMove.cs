@@ -25,7 +25,7 @@ internal static class ServerMove
         var control = new MoveControl(server, callers, calls, hosts, time, context.Stopping);
         if (move?.Front is { } front)
         {
-            var copies = new Copies(server, front.Consul, new ArchiveJobs(time, context.Log), context.Config, time);
+            var copies = new Copies(server, new ArchiveJobs(time, context.Log), context.Config, time);
             var single = new SingleServer(front.Program, context.Config, front.Consul, time);
             var parts = new LeaderParts(server, context.Config, front.Consul, single, copies, hosts, new OtherMoves(others, time),
                 time, move.Log, context.Stopping);

@@ -173,7 +173,7 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt, MoveR
         Task SaveAsync(Stream archive) => isSingle
             ? parts.Single.SaveAsync(archive, limit)
             : parts.Consul.SaveAsync(move.Token, isStale: true, archive, limit);
-        var options = new ImportOptions { DelayedKeys = _delayed, Earlier = parts.Server.Root };
+        var options = new ImportOptions { DelayedKeys = _delayed, Earlier = parts.Server.Root, GivenUp = request.GivenUp };
         await DropStagedAsync().ConfigureAwait(false);
         _staged = await parts.Copies.StageAsync(SaveAsync, options, limit).ConfigureAwait(false);
         ConsulRaft after = isSingle ? before.Before : await parts.Consul.RaftAsync(move.Token, limit).ConfigureAwait(false);

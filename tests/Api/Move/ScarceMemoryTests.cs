@@ -31,7 +31,7 @@ public sealed class ScarceMemoryTests : IAsyncLifetime
         var connections = new ChildConnections(Path.Join(_directory.Path, "no-consul"), null, useLoops: false, _small.Time);
         connections.Dispose();
         var consul = new ConsulApi(connections);
-        _copies = new Copies(_small.Runtime, consul, _small.Archives, config, _small.Time);
+        _copies = new Copies(_small.Runtime, _small.Archives, config, _small.Time);
         var hosts = new HostTable(_small.Runtime, null, _small.Time);
         _leader = new MoveLeader(new LeaderParts(
             _small.Runtime, config, consul, "", _copies, hosts, new OtherMoves(null!, _small.Time), _small.Time,
