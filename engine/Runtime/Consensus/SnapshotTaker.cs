@@ -54,6 +54,9 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     /// <summary>Asks for a call of <see cref="OnApplied"/>, because no write may come to cause one. Optional.</summary>
     public Action? LookAgain { get; init; }
 
+    /// <summary>True if a state without a move is a copy before its first import.</summary>
+    public bool BeginsAsCopy { get; init; }
+
     /// <summary>True from a failed snapshot until the next good one.</summary>
     public bool HasFailed => _hasFailed;
 
@@ -125,7 +128,7 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     /// The copy of a move goes by bytes, because the operator's settings are for Consul's small entries. It waits for the end of an import,
     /// during which a snapshot would have two states.
     /// </summary>
-    private bool IsDue(StateRoot root) => root.Move is { IsCopy: true }
+    private bool IsDue(StateRoot root) => (root.Move?.IsCopy ?? BeginsAsCopy)
         ? root.Staged is null && _schedule.IsDue(_options with { MinEntries = null, IntervalMs = null }, _last, WeightOf(root), NowMs)
         : _schedule.IsDue(_options, _last, WeightOf(root), NowMs);
 

@@ -79,7 +79,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         };
         _snapshots = new SnapshotTaker(stores.Snapshots, stores.Heap, options.Snapshots, time,
             _apply.Pin, OnSnapshot, OnSnapshotFailed, _stopping.Token)
-        { Damaged = OnSnapshotDamaged, LookAgain = _apply.Report };
+        { Damaged = OnSnapshotDamaged, LookAgain = _apply.Report, BeginsAsCopy = options.BeginsAsCopy };
         _snapshots.OnLoaded(Root, recovered.SnapshotBytes);
         _snapshotCheck = time.CreateTimer(_ => CheckSnapshot(), null, s_snapshotCheckPeriod, s_snapshotCheckPeriod);
         RaftLoop? raftLoop = null;
