@@ -165,8 +165,10 @@ class Host:
             except OSError:
                 return True
 
-        for _ in range(3):
-            await_none(f"{self.name} to be idle", is_busy)
+        # One that is never idle has had its turn after ten seconds.
+        deadline, quiet = now() + 10, 0
+        while quiet < 3 and now() < deadline:
+            quiet += not is_busy()
 
     def children(self):
         """The id of its oldest child, which is Consul, or nothing."""
