@@ -99,6 +99,7 @@ internal sealed class ConsulApi(ChildConnections connections)
             {
                 LastLogIndex = Number("last_log_index"),
                 CommitIndex = Number("commit_index"),
+                AppliedIndex = Number("applied_index"),
             };
         }, cancellation).ConfigureAwait(false);
     }

@@ -78,7 +78,7 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     /// <summary>Returns the next report to the leader.</summary>
     public HostReport Report(AgentContext context) => new(
         context.Config.NodeName, NodeId, context.Config.Server ? "" : context.Tokens.OfAgent,
-        Known?.Revision ?? 0, Volatile.Read(ref _done), _counts)
+        Known?.Revision ?? 0, Math.Min(Volatile.Read(ref _done), Known?.Revision ?? 0), _counts)
     {
         Applied = OwnServer?.Applied ?? 0,
         Objections = _objections,
@@ -100,7 +100,10 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
         // The stored revision lacks the token.
         if (order.Move is { IsCopy: true, Token.Length: > 0 } told && told.Revision == Known?.Revision)
             _order = _order with { Move = told };
-        if (order.Move is not { } move || move.Revision <= (Known?.Revision ?? 0))
+        // Servers that are all new count from the start. No safety rests on a client's revision, so it takes theirs.
+        bool startsOver = OwnServer is null && order is { Refusal.Length: > 0, Leader: null, Move.IsSwitching: false }
+            && Known is { IsCopy: true } && order.Move.Revision < Known.Revision;
+        if (order.Move is not { } move || (move.Revision <= (Known?.Revision ?? 0) && !startsOver))
             return;
         files.Store(move);
         if (move.Phase != Known?.Phase)

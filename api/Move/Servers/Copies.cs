@@ -26,6 +26,9 @@ internal sealed class Copies(ServerRuntime server, ArchiveJobs archives, AgentCo
     /// <summary>How long it took, with Consul's snapshot.</summary>
     public TimeSpan Time { get; private set; }
 
+    /// <summary>True if another import is quick enough to make the copy much newer, and has room.</summary>
+    public bool IsCheap => !IsScarce && Time < TimeSpan.FromSeconds(5);
+
     private bool IsScarce => _shortage is not null || server.Admission is { FitsTwice: false };
 
     /// <summary>Lets an archive be written, and makes its state the copy, in a revision that the caller amends.</summary>

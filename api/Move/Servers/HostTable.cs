@@ -130,9 +130,9 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
         if ((move?.Revision ?? 0) <= report.Known && move?.Phase != MovePhase.Finished && OtherLeader() is null)
         {
             // Before the start, thousands of hosts wait here. Later, another server may know the leader, or the caller catch up.
-            TimeSpan wait = (server.IsReadyLeader || !server.HasPeers) && !(isServer && report.Applied < report.Known)
-                ? HostReport.WaitIn(move)
-                : TimeSpan.FromMilliseconds(200);
+            bool isSettled = isServer ? refusal.Length > 0 || (isNoted && !(report.Applied < report.Known)) : server.IsReadyLeader;
+            TimeSpan wait = isSettled || (!server.HasPeers && !isServer) ? HostReport.WaitIn(move)
+                : TimeSpan.FromMilliseconds(server.HasPeers ? 200 : 1000);
             await revised.WaitAsync(wait, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

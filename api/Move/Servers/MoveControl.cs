@@ -63,7 +63,7 @@ internal sealed class MoveControl(
                 else if (time.GetElapsedTime(begun) > s_leaderLimit)
                 {
                     throw new IOException("Praetor's servers have no leader. Look at their logs, and whether they reach the extra port."
-                        + (server.Root.Move is { Phase: >= MovePhase.Fencing } ? "" : " `praetor move start` at one forms them anew"));
+                        + (server.Root.Move is { Phase: >= MovePhase.Fencing } ? "" : " `praetor move start` there forms them anew."));
                 }
             }
         }

@@ -211,7 +211,7 @@ internal sealed class MoveLeader(LeaderParts parts)
         request = request with { AreClientsChecked = true };
         if (await ReplayRefusalAsync(request.Token, cancellation).ConfigureAwait(false) is { } unreplayed)
             throw new MoveRefusedException(unreplayed);
-        // This copy answers DNS during the hold, and shows that the import will work.
+        // Hosts try their proxies on this copy, and it shows that the import will work.
         await RefreshAsync(request.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
         if (!request.AcceptsLosses && parts.Copies.Report?.Refusal() is { } losses)
             throw new MoveRefusedException(losses);
@@ -229,7 +229,8 @@ internal sealed class MoveLeader(LeaderParts parts)
         move = await parts.Copies.WriteAsync(request.Verb == MoveVerb.Join
             ? Federated.Join(move, parts.Config.NodeId, request.Decider, request.Attempt)
             : Switcher.Begin(move, parts.Config.NodeId)).ConfigureAwait(false);
-        return _run = new SwitchRun(parts, new SwitchAttempt(move.Attempt, consul), asked) { KeepsDelays = untold is null };
+        var attempt = new SwitchAttempt(move.Attempt, consul) { IsRefreshed = !parts.Copies.IsCheap };
+        return _run = new SwitchRun(parts, attempt, asked) { KeepsDelays = untold is null };
     }
 
     /// <summary>Tries the replay of a single server. Returns null if it works, or none is needed.</summary>

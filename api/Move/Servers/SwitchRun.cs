@@ -102,7 +102,7 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt, MoveR
         return step.Next is not null;
     }
 
-    private Progress ProgressOf(Written written) => new(written.Move, Switcher.IsComplete(written.Move, FactsOf(written)));
+    private Progress ProgressOf(Written written) => new(written.Move, Switcher.IsComplete(written.Move, Attempt, FactsOf(written)));
 
     private SwitchFacts FactsOf(Written written)
     {
@@ -143,6 +143,12 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt, MoveR
         using var brief = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, ended);
         try
         {
+            if (action == SwitchAction.Refresh)
+            {
+                _staged = await parts.Copies.StageAsync(to => parts.Consul.SaveAsync(move.Token, isStale: false, to, ended), new(), ended);
+                return before with { IsRefreshed = true };
+            }
+
             if (action == SwitchAction.Copy)
                 return await CopyAsync(move, before, ended).ConfigureAwait(false);
             if (action == SwitchAction.Prepare && before.Before.Voters.Length == 1)

@@ -13,6 +13,9 @@ public sealed record ConsulRaft(bool IsLeader, long LastLogTerm, string[] Voters
     /// <summary>Index of the last entry that it knows to be committed.</summary>
     public long CommitIndex { get; init; }
 
+    /// <summary>Index of the last entry that its state has.</summary>
+    public long AppliedIndex { get; init; }
+
     /// <summary>Returns a change since an earlier look that may have let another server take writes; null if there is none.</summary>
     public string? ChangeSince(ConsulRaft before) =>
         LastLogTerm != before.LastLogTerm ? $"Consul has elected a leader: its term went from {before.LastLogTerm} to {LastLogTerm}"

@@ -11,6 +11,9 @@ public enum SwitchAction
     /// <summary>Writes the next revision.</summary>
     Write,
 
+    /// <summary>Stages a snapshot for <see cref="SwitchAttempt.IsRefreshed"/>.</summary>
+    Refresh,
+
     /// <summary>Fetches what only a Consul with a leader tells, for <see cref="SwitchAttempt.IsPrepared"/>.</summary>
     Prepare,
 
@@ -23,7 +26,7 @@ public enum SwitchAction
     /// <summary>Stages a stale snapshot of the survivor, and then asks it for <see cref="SwitchAttempt.Copied"/>.</summary>
     Copy,
 
-    /// <summary>Writes the next revision, with the staged snapshot as the state.</summary>
+    /// <summary>Writes the next revision, with the staged snapshot, if any, as the state.</summary>
     WriteWithCopy,
 }
 
@@ -35,6 +38,9 @@ public readonly record struct SwitchStep(SwitchAction Action, MoveState? Next = 
 /// <param name="Before">The survivor's Raft before the attempt.</param>
 public sealed record SwitchAttempt(long Number, ConsulRaft Before)
 {
+    /// <summary>True when the copy that answers DNS in the hold is staged, or the present one must do.</summary>
+    public bool IsRefreshed { get; init; }
+
     /// <summary>True when the lock-delays are known.</summary>
     public bool IsPrepared { get; init; }
 
@@ -121,11 +127,13 @@ public static class Switcher
             return Write(Abort(move, "Praetor's leader has changed"));
         if (ReasonToAbort(move, attempt, facts) is { } reason)
             return Write(Abort(move, reason));
-        if (!IsComplete(move, facts) || (move.Phase != MovePhase.Fencing && !facts.AreOthersLevel))
+        if (!attempt.IsRefreshed && AreHostsDone(move, facts))
+            return new SwitchStep(SwitchAction.Refresh);
+        if (!IsComplete(move, attempt, facts) || (move.Phase != MovePhase.Fencing && !facts.AreOthersLevel))
             return default;
         return move.Phase switch
         {
-            MovePhase.Saving => Write(move.Next(MovePhase.Holding)),
+            MovePhase.Saving => new SwitchStep(SwitchAction.WriteWithCopy, move.Next(MovePhase.Holding)),
             MovePhase.Holding when !attempt.IsPrepared => new SwitchStep(SwitchAction.Prepare),
             MovePhase.Holding => Write(move.Next(MovePhase.Fencing) with { Fenced = FirstToFence(move.Survivor, attempt.Before) }),
             MovePhase.Fencing => Fence(move, attempt),
@@ -133,18 +141,21 @@ public static class Switcher
         };
     }
 
-    /// <summary>True if the hosts of this datacenter have carried the present revision out, as far as the attempt waits.</summary>
-    public static bool IsComplete(MoveState move, SwitchFacts facts) => move.Phase == MovePhase.Ready
-        || (facts is { SilentServer: null, Objection: null }
-            && !(move.Phase <= MovePhase.Holding && facts.HasSilentClient && facts.RevisionMs < ClientPatienceMs)
-            && !(move.Phase == MovePhase.Saving && facts.HasBusyClient && facts.RevisionMs < CheckMs + ServerPatienceMs));
+    /// <summary>True if this datacenter has carried the present revision out, as far as the attempt waits.</summary>
+    public static bool IsComplete(MoveState move, SwitchAttempt? attempt, SwitchFacts facts) =>
+        move.Phase == MovePhase.Ready || (attempt is { IsRefreshed: true } && AreHostsDone(move, facts));
 
     /// <summary>
     /// True if the survivor has every acknowledged write, and no other server can take one. An answer of the survivor counts if this
     /// holds before it is asked, and afterwards for the move of a consistent read.
     /// </summary>
     public static bool IsFrozen(MoveState move, SwitchAttempt? attempt) =>
-        move.IsSwitching && attempt?.Number == move.Attempt && attempt.Frozen is { } frozen && frozen.ChangeSince(attempt.Before) is null;
+        move.IsSwitching && attempt?.Number == move.Attempt && attempt.Frozen is { } frozen && frozen.ChangeSince(attempt.Before) is null
+        && frozen.AppliedIndex >= attempt.Before.LastLogIndex;
+
+    private static bool AreHostsDone(MoveState move, SwitchFacts facts) => facts is { SilentServer: null, Objection: null }
+        && !(move.Phase <= MovePhase.Holding && facts.HasSilentClient && facts.RevisionMs < ClientPatienceMs)
+        && !(move.Phase == MovePhase.Saving && facts.HasBusyClient && facts.RevisionMs < CheckMs + ServerPatienceMs);
 
     private static SwitchStep Fence(MoveState move, SwitchAttempt attempt)
     {

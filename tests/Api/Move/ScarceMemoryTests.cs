@@ -34,7 +34,7 @@ public sealed class ScarceMemoryTests : IAsyncLifetime
         _copies = new Copies(_small.Runtime, _small.Archives, config, _small.Time);
         var hosts = new HostTable(_small.Runtime, null, _small.Time);
         _leader = new MoveLeader(new LeaderParts(
-            _small.Runtime, config, consul, "", _copies, hosts, new OtherMoves(null!, _small.Time), _small.Time,
+            _small.Runtime, config, consul, Single: null!, _copies, hosts, new OtherMoves(null!, _small.Time), _small.Time,
             NullLogger.Instance, default));
     }
 

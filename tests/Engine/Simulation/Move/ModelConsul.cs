@@ -48,6 +48,7 @@ internal sealed class ModelConsul(MoveScenario world, ModelDatacenter datacenter
     {
         LastLogIndex = Last.Index,
         CommitIndex = _committed.Index,
+        AppliedIndex = Applied.Index,
     };
 
     /// <summary>A consistent read. A follower passes it on.</summary>

@@ -153,6 +153,10 @@ internal sealed class ModelLeader
             while (write.IsApplied is null)
                 yield return 0;
         }
+        else if (step.Action == SwitchAction.Refresh)
+        {
+            (_staged, _attempt) = (Consul.Applied, _attempt! with { IsRefreshed = true });
+        }
         else if (step.Action == SwitchAction.Prepare)
         {
             _attempt = Consul.IsRunning ? _attempt! with { IsPrepared = true } : _attempt! with { Failure = "no lock-delays" };
@@ -206,7 +210,7 @@ internal sealed class ModelLeader
             ModelLeader leader = _world.Pick(other.Leaders);
             _seen[other.Number] = _world.OneIn(8)
                 ? (_world.Pick(other.Revisions), true)
-                : (leader.Move, Switcher.IsComplete(leader.Move, leader.Facts()));
+                : (leader.Move, Switcher.IsComplete(leader.Move, leader._attempt, leader.Facts()));
         }
     }
 
