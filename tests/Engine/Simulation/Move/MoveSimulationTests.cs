@@ -26,20 +26,22 @@ public sealed class MoveSimulationTests
 
     [Theory]
     [InlineData(MoveSabotage.SnapshotBeforeFence, Unsafe, 1)]
-    [InlineData(MoveSabotage.NoConfirmingRead, Unsafe, 609)]
-    [InlineData(MoveSabotage.NoCheckOfTermOrVoters, Unsafe, 1296)]
+    [InlineData(MoveSabotage.NoConfirmingRead, Unsafe, 130)]
+    [InlineData(MoveSabotage.NoCheckOfTermOrVoters, Unsafe, 402)]
     [InlineData(MoveSabotage.SnapshotBehindCommit, Unsafe, 634)]
-    [InlineData(MoveSabotage.QuorumShrinksAfterSnapshot, Unsafe, 5622)]
+    [InlineData(MoveSabotage.QuorumShrinksAfterSnapshot, Unsafe, 15423)]
     [InlineData(MoveSabotage.FenceNotStored, Unsafe, 127)]
-    [InlineData(MoveSabotage.FenceTimesOut, Unsafe, 1)]
-    [InlineData(MoveSabotage.ReadyAbortsByItself, "^two outcomes", 323)]
+    [InlineData(MoveSabotage.FenceTimesOut, Unsafe, 37)]
+    [InlineData(MoveSabotage.ReadyAbortsByItself, "^two outcomes", 107)]
     [InlineData(MoveSabotage.AttemptOrphaned, "^endless hold", 3)]
-    [InlineData(MoveSabotage.ReadsBeforeFreeze, "^two holders", 3)]
-    [InlineData(MoveSabotage.DeposedLeaderReads, "^two holders", 2634)]
-    [InlineData(MoveSabotage.RenewsWithoutTimer, "^two holders", 3)]
+    [InlineData(MoveSabotage.ReadsBeforeFreeze, "^two holders", 2)]
+    [InlineData(MoveSabotage.DeposedLeaderReads, "^two holders", 2009)]
+    [InlineData(MoveSabotage.RenewsWithoutTimer, "^two holders", 4)]
     [InlineData(MoveSabotage.WatchOutlastsContact, "^two holders", 391)]
     public void Every_sabotage_is_found(MoveSabotage sabotage, string violation, int knownSeed)
     {
+        // What is found must be the sabotage, and no fault of the protocol.
+        new MoveScenario(knownSeed).Run();
         // Some sabotages also keep switches from succeeding, which is not what is looked for.
         Exception? found = Enumerable.Range(1, 20_000).Prepend(knownSeed)
             .Select(seed => Record.Exception(() => new MoveScenario(seed, sabotage).Run()))
