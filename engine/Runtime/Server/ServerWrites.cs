@@ -156,7 +156,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
         try
         {
             using (command)
-                return await (isOfImport ? Submit(command) : ProposeHere(command)).ConfigureAwait(false);
+                return isOfImport ? await Submit(command).ConfigureAwait(false) : await ProposeHere(command).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is NotLeaderException or ServerStoppedException || FailedWrite.CanRetry(failure))
         {
