@@ -7,12 +7,12 @@ namespace Praetor.Api.Config;
 /// <summary>Loads the agent's configuration. Entry of this room.</summary>
 public static class ConfigLoader
 {
-    /// <summary>The top-level keys that say where the agent listens for clients, and whom it lets in.</summary>
+    /// <summary>The top-level keys that say who the agent is, where it listens for clients, and whom it lets in.</summary>
     private static readonly HashSet<string> s_listenerKeys =
     [
         "addresses", "alt_domain", "auto_config", "auto_encrypt", "auto_reload_config", "ca_file", "ca_path", "cert_file", "client_addr",
         "data_dir", "domain", "http_config", "key_file", "limits", "log_json", "log_level", "pid_file", "ports", "tls", "tls_cipher_suites",
-        "tls_min_version", "unix_sockets", "verify_incoming", "verify_incoming_https",
+        "tls_min_version", "unix_sockets", "verify_incoming", "verify_incoming_https", "datacenter", "node_name",
     ];
 
     /// <summary>Reads all sources, merges and validates them. No file stays open.</summary>

@@ -43,7 +43,7 @@ internal sealed class ConsulApi(ChildConnections connections)
         using var body = new PooledBuffer();
         var request = new DatacenterRequest(method, target) { Token = token };
         (int status, HeaderList headers) = await SendAsync(request, _ => body, cancellation).ConfigureAwait(false);
-        return body.Length <= HeldAnswer.MaxBytes ? new(status, headers, body.Span.ToArray()) : throw new IOException("it is too long");
+        return body.Length <= HeldAnswer.MaxBytes ? new(status, headers, body.Span.ToArray()) : HeldAnswer.TooLong;
     }
 
     /// <summary>Demands a management token: only that sees the secrets of tokens. In doubt, a snapshot decides.</summary>

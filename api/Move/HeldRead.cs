@@ -55,8 +55,10 @@ internal sealed record HeldRead(MoveRequest Question, string? Index, long WaitMs
 /// <summary>The survivor's answer to a <see cref="HeldRead"/>.</summary>
 internal sealed record HeldAnswer(int Status, HeaderList Headers, byte[] Body)
 {
-    /// <summary>A request with a longer answer waits.</summary>
     public const int MaxBytes = 4 << 20;
+
+    /// <summary>Stands for a longer answer. That is no lock, so its request waits like a write, and is not asked again.</summary>
+    public static HeldAnswer TooLong => new(413, new HeaderList(), []);
 
     public static HeldAnswer Decode(byte[] bytes)
     {

@@ -106,11 +106,17 @@ internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> 
     private async Task<bool> WaitAsync(ApiRequest request, Held held, CancellationToken ended)
     {
         long MsSince(long timestamp) => (long)time.GetElapsedTime(timestamp).TotalMilliseconds;
-        (HeldRead? read, bool watchesLock) = (Survivor is null ? null : HeldRead.Of(request), HeldRead.WatchesLock(request));
-        while (!ended.IsCancellationRequested)
+        HeldRead? asked = Survivor is null ? null : HeldRead.Of(request);
+        CancellationToken gone = request.ClientGone;
+        while (true)
         {
+            // A caller that has given up may have sent a newer write.
+            bool isGone = MsSince(held.Since) >= HostDuty.RequestLimitMs && gone.IsCancellationRequested;
+            if (ended.IsCancellationRequested && !isGone)
+                return false;
+            (HeldRead? read, bool watchesLock) = held.IsTooLong ? (null, false) : (asked, HeldRead.WatchesLock(request));
             long leftMs = HostDuty.PatienceMs(watchesLock, MsSince(held.CheckedAt), MsSince(Volatile.Read(ref _heardAt)));
-            if (leftMs <= 0 || (MsSince(held.Since) >= HostDuty.RequestLimitMs && request.ClientGone.IsCancellationRequested))
+            if (leftMs <= 0 || isGone)
                 throw new IOException("No cluster leader: the switch from Consul to Praetor is under way. The request was not carried out");
             // Most holds end before the thousands of blocking reads are due.
             long waitMs = read is null ? leftMs : read.WaitMs - MsSince(held.Since);
@@ -120,6 +126,10 @@ internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> 
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(dueMs > 0 ? dueMs : RetryMs, leftMs)), time, ended)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            else if (answer.Status == HeldAnswer.TooLong.Status)
+            {
+                held.IsTooLong = true;
             }
             else if (waitMs > 0 && answer.Headers.First(HeaderNames.Index) == read!.Index)
             {
@@ -132,8 +142,6 @@ internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> 
                 return true;
             }
         }
-
-        return false;
     }
 
     private async Task<HeldAnswer?> AskAsync(HeldRead read, long limitMs, CancellationToken ended)
@@ -168,6 +176,8 @@ internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> 
     private sealed record Held(long Since)
     {
         public long CheckedAt { get; set; } = Since;
+
+        public bool IsTooLong { get; set; }
     }
 
     private sealed class Period(HoldKind kind, ApiHandler? praetor)

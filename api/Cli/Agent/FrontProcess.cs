@@ -58,8 +58,9 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
                 Validate = kept.ValidateAsync,
             };
             front.Start();
-            if (FormerConsul.Matters(config.Keys.Root) && await kept.VersionAsync(setup.Time).ConfigureAwait(false) is { } version)
-                FormerConsul.Store(config.Keys.Root, version);
+            if (FormerConsul.Matters(config.Keys.Root) && await kept.VersionAsync(setup.Time).ConfigureAwait(false) is { } version
+                && FormerConsul.Store(config.Keys.Root, version) is { } unstored)
+                MoveLog.Finding(log, unstored);
             foreach (string finding in Findings())
                 MoveLog.Finding(log, finding);
             if (PidFile.Write(pidPath, Environment.ProcessId, out PidFile? pidFile) is { } unwritten)

@@ -14,12 +14,22 @@ internal static class FormerConsul
     public static bool Matters(ConfigValue keys) =>
         keys.Text("data_dir").Length > 0 && keys.FindPath("ports.grpc")?.AsNumber > 0 && keys.FindPath("ports.grpc_tls") is null;
 
-    /// <summary>Stores the version for all later loads.</summary>
-    /// <exception cref="IOException">It cannot be written.</exception>
-    public static void Store(ConfigValue keys, Version version)
+    /// <summary>True if that version is needed, and not stored.</summary>
+    public static bool IsMissing(ConfigValue keys) => Matters(keys) && Stored(keys) is null;
+
+    /// <summary>Stores the version for all later loads. Returns null or the error.</summary>
+    public static string? Store(ConfigValue keys, Version version)
     {
-        if (Stored(keys) != version)
-            DurableFile.Replace(PathOf(keys), Encoding.ASCII.GetBytes(version.ToString()));
+        try
+        {
+            if (Stored(keys) != version)
+                DurableFile.Replace(PathOf(keys), Encoding.ASCII.GetBytes(version.ToString()));
+            return null;
+        }
+        catch (Exception unwritten) when (unwritten is IOException or UnauthorizedAccessException)
+        {
+            return unwritten.Message;
+        }
     }
 
     /// <summary>Rewrites merged keys into those that say the same today.</summary>

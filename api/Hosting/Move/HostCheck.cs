@@ -43,6 +43,8 @@ internal sealed class HostCheck(FrontHost front, string data, TimeProvider time,
         await TryAsync(new("no agent could start with today's files", "Mend them", !config.Server), LoadAsync).ConfigureAwait(false);
         if (ReloadableKeys.Pending(front.Agent.First!.Keys.Root, config.Keys.Root) is [_, ..] keys)
             found.Add(new($"Praetor has read other values than Consul for {string.Join(", ", keys)}", "Restart the agent", true));
+        if (FormerConsul.IsMissing(config.Keys.Root))
+            found.Add(new("ports.grpc may change its protocol, because Consul's version is not stored", "Restart the agent", true));
         await TryAsync(new("its services and checks cannot be compared with Consul's", SeeLog, true), async () =>
         {
             List<LocalFinding> first = await CompareAsync(agent, token, cancellation).ConfigureAwait(false);

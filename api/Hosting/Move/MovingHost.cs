@@ -34,6 +34,7 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     private volatile byte[] _counts = [];
     private volatile Objection[] _objections = [];
     private long _checked;
+    private Task<List<Objection>> _checking = Task.FromResult<List<Objection>>([]);
     private long _done;
     private long _rehearsal;
 
@@ -188,14 +189,20 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     private async Task CheckAsync(MoveState move, Task learned)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMilliseconds(Switcher.CheckMs), time);
-        Task<List<Objection>> check = Task.Run(() => front!.CheckAsync(move.Token, limit.Token));
-        bool isOutdated = await Task.WhenAny(check, learned).ConfigureAwait(false) != check;
+        (CancellationToken ended, Task before) = (limit.Token, _checking);
+        // One runs at a time. It may hang in a file, and no fault of it may end Consul.
+        Task<List<Objection>> check = _checking = Task.Run(async () =>
+        {
+            await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return ended.IsCancellationRequested ? [] : await front!.CheckAsync(move.Token, ended).ConfigureAwait(false);
+        });
+        Task first = await Task.WhenAny(check, learned, Task.Delay(Timeout.Infinite, ended)).ConfigureAwait(false);
+        bool isLate = ended.IsCancellationRequested;
         await limit.CancelAsync().ConfigureAwait(false);
-        // No fault of a check may end Consul.
-        await ((Task)check).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        List<Objection> found = isOutdated ? []
-            : check.IsCompletedSuccessfully ? await check.ConfigureAwait(false)
-            : [new($"its check has failed: {check.Exception?.GetBaseException().Message ?? "no answer"}", "Look at its log", true)];
+        string failure = check.Exception?.GetBaseException().Message ?? "no answer in time";
+        List<Objection> found = first == learned ? []
+            : check.IsCompletedSuccessfully && !isLate ? await check.ConfigureAwait(false)
+            : [new($"its check has failed: {failure}", "See the log of this host", CanGiveUp: OwnServer is null)];
         (_objections, _checked) = (HostReport.Bounded(found), move.Revision);
     }
 

@@ -34,7 +34,10 @@ internal static class ServerMove
                 Leader = new MoveLeader(parts),
                 Consul = front.Consul,
                 Formation = new Formation(parts, calls),
-                Survivor = new SurvivorReads(server, front.Consul, callers, context.Config.Http.BlockEndpoints, time),
+                // A Consul that cannot reach its primary for a token would hide rows, and say nothing.
+                Survivor = context.Config is { Acl.Enabled: true, HasLocalTokens: false }
+                    ? null
+                    : new SurvivorReads(server, front.Consul, callers, context.Config.Http.BlockEndpoints, time),
             };
             context.RunInBackground("move", control.Leader.RunAsync);
             context.RunInBackground("formation", async stopping =>

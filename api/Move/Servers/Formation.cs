@@ -52,10 +52,10 @@ internal sealed class Formation(LeaderParts parts, IRpcClient calls)
                 bool isLost = HasLog && parts.Server.LeaderId is null
                     && await parts.Consul.HasLeaderAsync(cancellation).ConfigureAwait(false) && !(known()?.Phase >= MovePhase.Fencing);
                 leaderless = isLost ? leaderless + 1 : 0;
-                if (!HasLog && known() is { Phase: < MovePhase.Fencing } move
-                    && await TryFormAsync(move.Token, cancellation).ConfigureAwait(false)
+                if (parts.Server.Root.Move is null && known() is { Phase: < MovePhase.Fencing } move
+                    && (HasLog ? parts.Server.IsReadyLeader : await TryFormAsync(move.Token, cancellation).ConfigureAwait(false))
                     && await start.AnswerAsync(new(MoveVerb.Start, move.Token), cancellation) is { Status: not 200 } failed)
-                    MoveLog.NotRefreshed(parts.Log, failed.Text);
+                    throw new IOException(failed.Text);
             }
             catch (Exception failure) when (MoveControl.IsExpected(failure) && !cancellation.IsCancellationRequested)
             {

@@ -365,7 +365,7 @@ internal sealed class MoveLeader(LeaderParts parts)
         long skipped = Server.Root.Move is null ? await _servers.UsedRevisionsAsync(servers).ConfigureAwait(false) : 0;
         MoveState move = await parts.Copies.ReplaceAsync(
             archive => parts.Consul.SaveAsync(token, isStale: rehearsal != 0, archive, limit.Token),
-            next => next with { Revision = skipped + next.Revision, Token = token, Servers = servers, Rehearsal = rehearsal },
+            next => next.After(skipped) with { Token = token, Servers = servers, Rehearsal = rehearsal },
             limit.Token).ConfigureAwait(false);
         _refreshError = null;
         return move;

@@ -17,7 +17,7 @@ namespace Praetor.Api.Move.Servers;
 internal sealed class SurvivorReads(
     ServerRuntime server, ConsulApi consul, ICallerResolver? callers, IReadOnlyList<string> blocked, TimeProvider time)
 {
-    /// <summary>Further requests are asked again. The survivor also has its snapshot to write.</summary>
+    /// <summary>Further reads are asked again; renewals have as many places more. The survivor also has its snapshot to write.</summary>
     private const int MaxOpen = 64;
 
     /// <summary>A renewal waits for a new leader if the survivor has just stepped down.</summary>
@@ -31,16 +31,17 @@ internal sealed class SurvivorReads(
     {
         try
         {
-            if (Interlocked.Increment(ref _open) > MaxOpen || !HeldRead.Takes(request.Target, blocked)
+            bool isRenewal = request.Target.StartsWith(HeldRead.Renewal, StringComparison.Ordinal);
+            if (Interlocked.Increment(ref _open) > (isRenewal ? 2 * MaxOpen : MaxOpen) || !HeldRead.Takes(request.Target, blocked)
                 || server.Root.Move is not { } move || !Switcher.IsFrozen(move, attempt))
                 return s_later;
             // Without one, the survivor would use its own default token.
             string token = request.Token.Trim() is [_, ..] given ? given : AclBuiltIn.AnonymousSecret;
-            HeldAnswer? answer = request.Target.StartsWith(HeldRead.Renewal, StringComparison.Ordinal)
+            HeldAnswer? answer = isRenewal
                 ? await RenewAsync(request.Target[HeldRead.Renewal.Length..].Split('?')[0], token, cancellation).ConfigureAwait(false)
                 : await consul.FetchAsync("GET", request.Target, token, cancellation).ConfigureAwait(false);
             move = (await server.ReadAsync(ReadConsistency.Consistent, cancellation).ConfigureAwait(false)).Move!;
-            if (answer is not { Status: 200 or 400 or 403 or 404 } || !Switcher.IsFrozen(move, attempt))
+            if (answer is not { Status: 200 or 400 or 403 or 404 or 413 } || !Switcher.IsFrozen(move, attempt))
                 return s_later;
             // Clients repeat a read whose server has long had no leader, but this answer is current.
             answer.Headers.Set(HeaderNames.KnownLeader, "true");
@@ -71,7 +72,15 @@ internal sealed class SurvivorReads(
         using JsonDocument? json = found.Status == 200 ? JsonDocument.Parse(found.Body) : null;
         if (json?.RootElement is not { ValueKind: JsonValueKind.Array } sessions || sessions.GetArrayLength() == 0)
             return null;
-        Core.Acl.Caller caller = await callers.CallerAsync(token, cancellation).ConfigureAwait(false);
-        return caller.Authorizer.Allows(new AclRight(AclResource.Session, AclLevel.Write, sessions[0].Text("Node"))) ? found : null;
+        try
+        {
+            Core.Acl.Caller caller = await callers.CallerAsync(token, cancellation).ConfigureAwait(false);
+            return caller.Authorizer.Allows(new AclRight(AclResource.Session, AclLevel.Write, sessions[0].Text("Node"))) ? found : null;
+        }
+        catch (UnknownTokenException)
+        {
+            // It is newer than the copy. The answer changes nothing, and Consul has let the token read it.
+            return found;
+        }
     }
 }

@@ -179,7 +179,10 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt, MoveR
         Task SaveAsync(Stream archive) => isSingle
             ? parts.Single.SaveAsync(archive, limit)
             : parts.Consul.SaveAsync(move.Token, isStale: true, archive, limit);
-        var options = new ImportOptions { DelayedKeys = _delayed, Earlier = parts.Server.Root, GivenUp = request.GivenUp };
+        // A host that reports was named only to overrule its objection.
+        string[] left = [.. request.GivenUp.Except(move.OwnServers.Select(static each => each.Name), StringComparer.OrdinalIgnoreCase)
+            .Where(name => !parts.Hosts.HasClient(name))];
+        var options = new ImportOptions { DelayedKeys = _delayed, Earlier = parts.Server.Root, GivenUp = left };
         await DropStagedAsync().ConfigureAwait(false);
         _staged = await parts.Copies.StageAsync(SaveAsync, options, limit).ConfigureAwait(false);
         ConsulRaft after = isSingle ? before.Before : await parts.Consul.RaftAsync(move.Token, limit).ConfigureAwait(false);

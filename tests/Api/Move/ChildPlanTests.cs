@@ -78,6 +78,14 @@ public sealed class ChildPlanTests
     public void Sockets_lie_only_where_Consul_can_be_told_to_put_them(string directory, bool fits) =>
         Assert.Equal(fits, ChildPlan.CanHoldSockets(directory));
 
+    [Fact]
+    public void A_front_knows_its_datacenter_and_node()
+    {
+        AgentConfig config = Load("datacenter = \"prod\", node_name = \"n1\"").Config!;
+
+        Assert.Equal(("prod", "n1"), (config.Datacenter, config.NodeName));
+    }
+
     private static ConfigLoad Load(string settings) =>
         ConfigLoader.LoadListeners(new ConfigInput { Fragments = [settings] }, ConfigHarness.Host);
 

@@ -264,6 +264,19 @@ public sealed class HoldTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_answer_that_is_too_long_lets_its_request_wait()
+    {
+        _child.Hold.Survivor = (_, _) => Task.FromResult(new MoveAnswer(200, HeldAnswer.TooLong.Encode()));
+        _child.Hold.Set(HoldKind.Most);
+        Task<HttpResponseMessage> asked = _child.Client.GetAsync("/v1/kv/?recurse");
+        await HeldAsync(s_limit);
+
+        Release();
+
+        Assert.Equal((HttpStatusCode.OK, "praetor"), await ReadAsync(asked));
+    }
+
+    [Fact]
     public async Task A_Consul_that_starts_again_is_not_held_when_it_asks_about_itself()
     {
         _child.Hold.Set(HoldKind.All);

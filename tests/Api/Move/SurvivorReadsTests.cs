@@ -56,6 +56,7 @@ public sealed class SurvivorReadsTests : IAsyncLifetime
     [Theory]
     [InlineData("10.0.0.1:8300", "write", Session, "PUT /v1/session/renew/1 ", 200)]
     [InlineData("", "write", Session, "GET /v1/session/info/1?stale ", 200)]
+    [InlineData("", "newer", Session, "GET ", 200)]
     [InlineData("", "read", Session, "GET ", 409)]
     [InlineData("", "write", "[]", "GET ", 409)]
     public async Task A_renewal_reaches_the_timer_or_needs_its_session_and_right(

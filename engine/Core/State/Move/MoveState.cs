@@ -92,6 +92,9 @@ public sealed record MoveState
     /// <summary>The next revision, in a phase.</summary>
     public MoveState Next(MovePhase phase) => this with { Revision = Revision + 1, Phase = phase };
 
+    /// <summary>Skips the revisions of earlier copies, and their attempts, for whose end another datacenter may still wait.</summary>
+    public MoveState After(long used) => this with { Revision = used + Revision, Attempt = (used / Formation * 1000) + Attempt };
+
     /// <summary>The token is left out.</summary>
     public override string ToString() => $"revision {Revision}: {Phase}, attempt {Attempt}";
 
