@@ -52,7 +52,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         if (config.DataDirectory.Length > 0)
         {
             if (isAlone)
-                context.Keep(await LockAsync(context, handover, inherited, cancellation).ConfigureAwait(false));
+                context.Keep(await LockAsync(handover, inherited, cancellation).ConfigureAwait(false));
             if (ConsulFiles.FinishCopy(config))
                 context.StartWith(setup.Load().Config ?? throw new AgentStartException("the configuration changed during the start"));
             DataRights.Narrow(context.Config.DataDirectory, context.Log);
@@ -118,8 +118,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
     public ValueTask DisposeAsync() => _isServing ? default : new(AgentHost.StopAsync(context, _http));
 
     /// <summary>Locks the data directory, after the last process has passed on its sockets.</summary>
-    private static async Task<DataLock> LockAsync(
-        AgentContext context, SocketHandover? handover, List<Socket> inherited, CancellationToken cancellation)
+    private async Task<DataLock> LockAsync(SocketHandover? handover, List<Socket> inherited, CancellationToken cancellation)
     {
         // Also for an agent with a folder of its own in there: every release locks this one. But a front locks that of the move.
         string data = OwnDirectory.IsOfMove(context.Config) ? context.Config.DataDirectory : context.Config.Keys.Text("data_dir");

@@ -197,6 +197,7 @@ internal sealed class ConsulApi(ChildConnections connections)
             if (!await child.Socket.SendAsync(sent).ConfigureAwait(false)
                 || !await child.ReadHeadAsync(request.Method).ConfigureAwait(false))
                 throw new IOException($"Consul did not answer {request}");
+            // The limit cuts only the PooledBuffer of FetchAsync.
             await child.CopyBodyAsync(bodyOf(child.Head.Status), HeldAnswer.MaxBytes).ConfigureAwait(false);
             return (child.Head.Status, child.Head.Headers);
         }

@@ -33,7 +33,7 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     private volatile string _note = "";
     private volatile byte[] _counts = [];
     private volatile Objection[] _objections = [];
-    private long _checked;
+    private long _checkedRevision;
     private Task<List<Objection>> _checking = Task.FromResult<List<Objection>>([]);
     private long _done;
     private long _rehearsal;
@@ -128,7 +128,7 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
             _confirmed.Raise();
             if (order.Move?.Phase == MovePhase.Finished)
                 return;
-            bool isDue = order.Move?.Phase == MovePhase.Copying && (_checked != order.Move.Revision || _objections.Length > 0);
+            bool isDue = order.Move?.Phase == MovePhase.Copying && (_checkedRevision != order.Move.Revision || _objections.Length > 0);
             long limitMs = duty is { Holds: true, RunsConsul: true } ? HostDuty.HoldLimitMs - silentMs
                 : isDue ? CheckPauseMs
                 : Timeout.Infinite;
@@ -203,7 +203,7 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
         List<Objection> found = first == learned ? []
             : check.IsCompletedSuccessfully && !isLate ? await check.ConfigureAwait(false)
             : [new($"its check has failed: {failure}", "See the log of this host", CanGiveUp: OwnServer is null)];
-        (_objections, _checked) = (HostReport.Bounded(found), move.Revision);
+        (_objections, _checkedRevision) = (HostReport.Bounded(found), move.Revision);
     }
 
     private async Task CarryOutAsync(HostOrder order, HostDuty duty, Task learned, CancellationToken cancellation)

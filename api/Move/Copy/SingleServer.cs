@@ -59,7 +59,7 @@ internal sealed class SingleServer(string program, AgentConfig config, ConsulApi
                     marks.Add(await WriteAsync(trial, root, sample, ended).ConfigureAwait(false));
             }, limit.Token).ConfigureAwait(false);
             string snapshot = await scratch.ReplayAsync(limit.Token).ConfigureAwait(false);
-            marks.ForEach(mark => Find(mark, snapshot));
+            marks.ForEach(mark => DemandMark(mark, snapshot));
         }
         catch (Exception late) when (late is IOException or OperationCanceledException && timer.IsCancellationRequested)
         {
@@ -83,11 +83,11 @@ internal sealed class SingleServer(string program, AgentConfig config, ConsulApi
         await Blocking(scratch.CopyLog).ConfigureAwait(false);
         scratch.AnswerWith(_self);
         string snapshot = await scratch.ReplayAsync(cancellation).ConfigureAwait(false);
-        await Blocking(() => Find(witness, snapshot)).ConfigureAwait(false);
+        await Blocking(() => DemandMark(witness, snapshot)).ConfigureAwait(false);
         await Blocking(() => SnapshotArchive.Pack(snapshot, archive, time.GetUtcNow())).ConfigureAwait(false);
     });
 
-    private static void Find(Mark mark, string snapshot)
+    private static void DemandMark(Mark mark, string snapshot)
     {
         using FileStream state = File.OpenRead(Path.Join(snapshot, "state.bin"));
         for (byte[] piece = new byte[64 * 1024]; ; state.Position -= mark.Text.Length)

@@ -37,9 +37,9 @@ internal sealed class Formation(LeaderParts parts, IRpcClient calls)
 
     /// <summary>Runs until the switch. Returns true earlier if this server's copy must be discarded.</summary>
     /// <param name="known">Returns the host's revision, with the token if it has learned one.</param>
-    /// <param name="start">Takes a request to the leader.</param>
+    /// <param name="control">Takes a request to the leader.</param>
     /// <param name="cancellation">Ends with the agent.</param>
-    public async Task<bool> WatchAsync(Func<MoveState?> known, MoveControl start, CancellationToken cancellation)
+    public async Task<bool> WatchAsync(Func<MoveState?> known, MoveControl control, CancellationToken cancellation)
     {
         for (int leaderless = 0; leaderless < LeaderlessSeconds;)
         {
@@ -54,7 +54,7 @@ internal sealed class Formation(LeaderParts parts, IRpcClient calls)
                 leaderless = isLost ? leaderless + 1 : 0;
                 if (parts.Server.Root.Move is null && known() is { Phase: < MovePhase.Fencing } move
                     && (HasLog ? parts.Server.IsReadyLeader : await TryFormAsync(move.Token, cancellation).ConfigureAwait(false))
-                    && await start.AnswerAsync(new(MoveVerb.Start, move.Token), cancellation) is { Status: not 200 } failed)
+                    && await control.AnswerAsync(new(MoveVerb.Start, move.Token), cancellation) is { Status: not 200 } failed)
                     throw new IOException(failed.Text);
             }
             catch (Exception failure) when (MoveControl.IsExpected(failure) && !cancellation.IsCancellationRequested)

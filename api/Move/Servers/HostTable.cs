@@ -77,14 +77,14 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
     public List<Obstacle> Objections(long revision) =>
     [
         .. from row in _servers.Values.Concat(_clients.Values)
-           where row.Report.Objections.Length > 0 && row.Done >= revision && IsFresh(row)
+           where row.Report.Objections.Length > 0 && row.Report.Done >= revision && IsFresh(row)
            from each in row.Report.Objections
            select new Obstacle(row.Report.Node, each.Text, each.Remedy, each.CanGiveUp) { IsOfNode = true, IsObjection = true },
     ];
 
     /// <summary>Returns a server that has not confirmed the revision; null if all have.</summary>
     public MoveServer? SilentServer(MoveState move) =>
-        Array.Find(move.OwnServers, each => !(_servers.GetValueOrDefault(each.Id)?.Done >= move.Revision));
+        Array.Find(move.OwnServers, each => !(_servers.GetValueOrDefault(each.Id)?.Report.Done >= move.Revision));
 
     /// <summary>Returns a server that has not reported for a time; null if all have.</summary>
     public MoveServer? LostServer(MoveState move, TimeSpan silence) =>
@@ -95,7 +95,7 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
     {
         foreach (KeyValuePair<string, Row> client in _clients)
         {
-            if (client.Value.Done < move.Revision && time.GetElapsedTime(client.Value.HeardAt) < (within ?? s_freshTime))
+            if (client.Value.Report.Done < move.Revision && time.GetElapsedTime(client.Value.HeardAt) < (within ?? s_freshTime))
                 return true;
         }
 
@@ -189,8 +189,5 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
         return true;
     }
 
-    private sealed record Row(HostReport Report, long HeardAt)
-    {
-        public long Done => Report.Done;
-    }
+    private sealed record Row(HostReport Report, long HeardAt);
 }

@@ -104,7 +104,7 @@ internal sealed class MoveControl(
             }
             catch (MoveRefusedException) when (++refusals < 3 || refusals <= round)
             {
-                // A server may be starting again.
+                // A server may be starting again. Only refusals in all of the first three rounds are final.
             }
 
             await Task.Delay(TimeSpan.FromSeconds(1), time, cancellation).ConfigureAwait(false);

@@ -34,7 +34,7 @@ internal sealed class MoveLeader(LeaderParts parts)
 
     private readonly CopyServers _servers = new(parts);
     private int _isBusy;
-    private volatile bool _isOperated;
+    private volatile bool _refusesOtherSteps;
     private volatile SwitchRun? _run;
     private volatile string? _refreshError;
     private long? _failedAt;
@@ -119,7 +119,7 @@ internal sealed class MoveLeader(LeaderParts parts)
         // Consul judges the token first, or a caller without rights could keep operators out.
         await parts.Consul.JudgeAsync(request.Token, cancellation).ConfigureAwait(false);
         await EnterAsync(cancellation).ConfigureAwait(false);
-        _isOperated = false;
+        _refusesOtherSteps = false;
         try
         {
             await RefreshAsync(request.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
@@ -376,18 +376,18 @@ internal sealed class MoveLeader(LeaderParts parts)
     {
         for (; !TryEnter(); await Task.Delay(TimeSpan.FromMilliseconds(50), parts.Time, cancellation).ConfigureAwait(false))
         {
-            if (_isOperated || Server.Root.Move is { IsSwitching: true })
+            if (_refusesOtherSteps || Server.Root.Move is { IsSwitching: true })
                 throw new MoveRefusedException("another step of the move is running. Wait for its end; `praetor move status` tells more");
         }
 
-        _isOperated = true;
+        _refusesOtherSteps = true;
     }
 
     private bool TryEnter() => Interlocked.Exchange(ref _isBusy, 1) == 0;
 
     private void Leave()
     {
-        _isOperated = false;
+        _refusesOtherSteps = false;
         Volatile.Write(ref _isBusy, 0);
     }
 }

@@ -53,7 +53,7 @@ internal abstract class MoveCommand : ClientCommand
     }
 
     /// <summary>The flag of the steps that need not wait for everybody.</summary>
-    protected static ListFlag GiveUp() => new("give-up", "Proceeds without this node, peering, datacenter or check. Repeatable.");
+    protected static ListFlag GiveUp() => new("give-up", "Proceeds despite the obstacles of this node or subject. Repeatable.");
 
     /// <summary>The flag for what Consul cannot tell.</summary>
     protected static StringFlag EnvoyVersion() => new("envoy-version", "The version of the oldest Envoy that runs, such as 1.36.4.");
