@@ -58,7 +58,8 @@ internal sealed class AgentCertificates
     {
         try
         {
-            Rpc.Reload(RpcSettings(config, _enrolls));
+            // The name that servers must prove changes only with a restart.
+            Rpc.Reload(RpcSettings(config, _enrolls) with { Datacenter = Rpc.Settings.Datacenter, Domain = Rpc.Settings.Domain });
             Https.Reload(Settings(config, config.Tls.Https, _enrolls));
             Grpc.Reload(config, Settings(config, config.Tls.Grpc, _enrolls));
             return null;

@@ -19,7 +19,8 @@ internal static class ProxyTrial
         Task<DatacenterAnswer> asked =
             copy(request with { Token = setup.Tokens.OfRegistration(proxy.Token, proxy.Source) }, limit).AsTask();
         await ((Task)asked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        DatacenterAnswer answer = asked.IsCompletedSuccessfully ? await asked.ConfigureAwait(false) : DatacenterAnswer.Failed("no answer");
+        DatacenterAnswer answer = asked.IsCompletedSuccessfully ? await asked.ConfigureAwait(false)
+            : DatacenterAnswer.Failed(asked.Exception?.InnerException?.Message ?? "no answer");
         // The copy may be older than a registration, or than its token.
         if (answer is { Status: 404 } or { Status: 403, Kind: FailureKind.UnknownToken })
             return new(Route, proxy.Record.Id, Outcome.Newer, []);

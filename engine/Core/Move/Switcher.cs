@@ -127,7 +127,8 @@ public static class Switcher
             return Write(Abort(move, "Praetor's leader has changed"));
         if (ReasonToAbort(move, attempt, facts) is { } reason)
             return Write(Abort(move, reason));
-        if (!attempt.IsRefreshed && AreHostsDone(move, facts))
+        // The decider does it last, since it may wait long for the others.
+        if (!attempt.IsRefreshed && AreHostsDone(move, facts) && (facts.AreOthersLevel || move.Decider.Length > 0))
             return new SwitchStep(SwitchAction.Refresh);
         if (!IsComplete(move, attempt, facts) || (move.Phase != MovePhase.Fencing && !facts.AreOthersLevel))
             return default;

@@ -13,6 +13,16 @@ public sealed class TlsTests
     private const string ServerName = "server.dc1.consul";
 
     [Fact]
+    public void A_reload_keeps_the_name_that_servers_must_prove()
+    {
+        var certificates = AgentCertificates.Load(Tests.Config.ConfigHarness.Good("{}"));
+
+        Assert.Null(certificates.Reload(Tests.Config.ConfigHarness.Good("""{"domain": "other", "datacenter": "dc2"}""")));
+
+        Assert.Equal(("dc1", "consul"), (certificates.Rpc.Settings.Datacenter, certificates.Rpc.Settings.Domain));
+    }
+
+    [Fact]
     public async Task A_cluster_with_TLS_works_like_one_without()
     {
         using var certificates = new Certificates();
