@@ -23,7 +23,7 @@ public class DroppedTaskTests
         "KeyCache._fetching", "KeyStream._receiving", "LockSession._renewing", "MemoryGuard._collection", "OsServiceProbe._asking",
         "PeeringCertificate._current", "InboundStream._next", "Slot.Reading", "SocketHandover._next", "StateCallers._compiling",
         "Sampler.Settled", "UdpLoop._begun", "Upload._copying",
-        "AbandonedRestores._abort", "ConsulChild._exit", "InertAgent._comparing", "SwitchRun._action",
+        "AbandonedRestores._abort", "ConsulChild._exit", "InertAgent._comparing", "MovingHost._checking", "SwitchRun._action",
     ];
 
     [Fact]

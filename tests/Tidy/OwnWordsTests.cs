@@ -16,7 +16,7 @@ public partial class OwnWordsTests
         ("another agent, a proxy or a peer", "Quorum PeerCalls NodeCalls ProbeRequest"),
         ("a server that was called", "ServerExceptions ServerErrors ServerWrites RemoteCallers AgentRenewal DatacenterRequest"),
         ("the agent that a command asks", "HealthCommand IntentionCreateCommand TopicEvents SetupComposer"),
-        ("Consul, in a move", "ConsulApi LockDelays SingleServer FileComparison FrontHost PassedTokens ChildRestart"),
+        ("Consul, in a move", "ConsulApi LockDelays SingleServer ScratchConsul FileComparison FrontHost PassedTokens ChildRestart"),
         ("clients and Envoy", "StartLine GrpcTls ForeignBytes MetricsProxy AuthorityEndpoints XdsStatus"),
         (".NET and OpenSSL", "ConsulClient CertificateFault TlsDialer BoundedHttp HclJson"),
         ("constants of the source", "LogTemplate"),

@@ -83,7 +83,7 @@ public partial class TreeTests
         string[] allowed =
         [
             "AuthorityDuty", "BackupSchedule", "CallFormat", "CertificateExpiry", "Cluster", "HostEndpoints", "LeafGauges", "LocalAgent",
-            "LocalRegistry", "MetricStore", "MoveLeader", "RotatingFile", "ServerAgeFile", "ServerBackups",
+            "LocalRegistry", "MetricStore", "MoveLeader", "RotatingFile", "ServerAgeFile", "ServerBackups", "ArchiveJobs",
         ];
         Assert.Empty(Sources("api", "engine", "transport").Where(static path => WallClockSum().IsMatch(File.ReadAllText(path)))
             .Select(static path => Path.GetFileNameWithoutExtension(path)).Except(allowed));

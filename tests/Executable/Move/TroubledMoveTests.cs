@@ -31,11 +31,17 @@ public sealed class TroubledMoveTests : IDisposable
         await A_host_that_was_down_takes_over_after_the_finish();
     }
 
+    private TcpListener TakeExtraPort(string node)
+    {
+        var other = new TcpListener(IPAddress.Parse(_cluster.AddressOf(node)), 8305);
+        other.Start();
+        return other;
+    }
+
     private async Task A_taken_extra_port_stops_the_start_but_not_Consul()
     {
-        using (var other = new TcpListener(IPAddress.Parse(_cluster.AddressOf("s3")), 8305))
+        using (TakeExtraPort("s3"))
         {
-            other.Start();
             Array.ForEach([.. Servers, "c1"], node => _cluster.Start(node));
             _cluster.Start("c2", child: null);
             await _cluster.SaysAsync("s3", $"{_cluster.AddressOf("s3")}:8305");
@@ -74,17 +80,20 @@ public sealed class TroubledMoveTests : IDisposable
     private async Task A_copy_without_a_majority_is_formed_anew()
     {
         Array.ForEach(["s2", "s3"], node => _cluster[node].Kill());
-        await _cluster["s1"].WaitAsync(async () => (await _cluster.AskAsync("s1", $"GET {Route}")).Body
-            .Contains("Praetor's servers have no leader", StringComparison.Ordinal), "loss of the leader");
-        foreach (string node in (string[])["s2", "s3"])
+        // The stand-in does not start beside a stored revision, so the fronts must learn none before it runs.
+        using (TcpListener second = TakeExtraPort("s2"), third = TakeExtraPort("s3"))
         {
-            Directory.Delete(_cluster.PathOf(node, "praetor-move/raft"), recursive: true);
-            _cluster.Start(node);
+            foreach (string node in (string[])["s2", "s3"])
+            {
+                Directory.Delete(_cluster.PathOf(node, "praetor-move"), recursive: true);
+                _cluster.Start(node);
+            }
+
+            await _cluster.FormedAsync("c1", "c2");
+            await _cluster.SaysAsync("s1", "is formed anew");
         }
 
-        await _cluster.SaysAsync("s1", "is formed anew");
         await _cluster.StatesAsync("front consul front front front");
-        await _cluster.FormedAsync("c1", "c2");
     }
 
     private async Task A_client_that_has_not_moved_stops_the_switch()
