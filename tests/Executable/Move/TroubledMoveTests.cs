@@ -99,7 +99,7 @@ public sealed class TroubledMoveTests : IDisposable
     private async Task A_client_that_has_not_moved_stops_the_switch()
     {
         await _cluster.ExpectAsync("c1", $"PUT {Route}/switch", 409, "c2: no Praetor reports from there");
-        await _cluster.ExpectAsync("c1", $"GET {Route}", text: "\"Attempt\":0");
+        await _cluster.ExpectAsync("c1", $"GET {Route}", text: "\"Attempt\":1000");
 
         await _cluster.ExpectAsync("c2", "PUT /v1/agent/service/register", body: """{"Name":"web"}""");
         _cluster["c2"].Kill();
@@ -142,7 +142,7 @@ public sealed class TroubledMoveTests : IDisposable
         Assert.True(replies is [{ Status: 200 }, { Status: 409 }] or [{ Status: 409 }, { Status: 200 }],
             $"{replies[0].Body}\n{replies[1].Body}");
         await _cluster.StatesAsync("praetor down praetor praetor praetor");
-        await _cluster.ExpectAsync("c1", $"GET {Route}", text: "\"Attempt\":2");
+        await _cluster.ExpectAsync("c1", $"GET {Route}", text: "\"Attempt\":1002");
         foreach (string step in (string[])["start", "rehearse", "switch"])
             await _cluster.ExpectAsync("c1", $"PUT {Route}/{step}", 409, "Praetor is the authority");
     }
