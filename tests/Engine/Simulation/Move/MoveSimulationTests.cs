@@ -29,22 +29,24 @@ public sealed class MoveSimulationTests
     [InlineData(MoveSabotage.NoConfirmingRead, Unsafe, 130)]
     [InlineData(MoveSabotage.NoCheckOfTermOrVoters, Unsafe, 402)]
     [InlineData(MoveSabotage.SnapshotBehindCommit, Unsafe, 634)]
-    [InlineData(MoveSabotage.QuorumShrinksAfterSnapshot, Unsafe, 15423)]
+    [InlineData(MoveSabotage.QuorumShrinksAfterSnapshot, Unsafe, 249)]
     [InlineData(MoveSabotage.FenceNotStored, Unsafe, 127)]
     [InlineData(MoveSabotage.FenceTimesOut, Unsafe, 37)]
-    [InlineData(MoveSabotage.ReadyAbortsByItself, "^two outcomes", 107)]
+    [InlineData(MoveSabotage.ReadyAbortsByItself, "^two outcomes", 83)]
     [InlineData(MoveSabotage.AttemptOrphaned, "^endless hold", 3)]
     [InlineData(MoveSabotage.ReadsBeforeFreeze, "^two holders", 2)]
-    [InlineData(MoveSabotage.DeposedLeaderReads, "^two holders", 2009)]
+    [InlineData(MoveSabotage.DeposedLeaderReads, "^two holders", 5302)]
     [InlineData(MoveSabotage.RenewsWithoutTimer, "^two holders", 4)]
     [InlineData(MoveSabotage.WatchOutlastsContact, "^two holders", 391)]
     public void Every_sabotage_is_found(MoveSabotage sabotage, string violation, int knownSeed)
     {
+        // That one needs an even number of voters, a long lease and a quick snapshot, which few seeds choose.
+        MoveLayout? layout = sabotage == MoveSabotage.QuorumShrinksAfterSnapshot ? new(4, 0, 1, LeaseMs: 10_000, CopyMs: 0) : null;
         // What is found must be the sabotage, and no fault of the protocol.
-        new MoveScenario(knownSeed).Run();
+        new MoveScenario(knownSeed, layout: layout).Run();
         // Some sabotages also keep switches from succeeding, which is not what is looked for.
         Exception? found = Enumerable.Range(1, 20_000).Prepend(knownSeed)
-            .Select(seed => Record.Exception(() => new MoveScenario(seed, sabotage).Run()))
+            .Select(seed => Record.Exception(() => new MoveScenario(seed, sabotage, layout).Run()))
             .FirstOrDefault(static each => each is not (null or { InnerException.Message: "no switch without faults" }));
 
         Exception cause = Assert.IsType<SimulationException>(found).InnerException!;
