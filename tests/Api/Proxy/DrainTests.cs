@@ -49,7 +49,15 @@ public sealed class DrainTests : ProxyTest
     public async Task A_client_of_http_2_that_ignores_the_warning_is_closed()
     {
         Wire caller = await WarnedOverHttp2Async();
-        Assert.Contains(GoAway + "\0\0\0\u0001", await AsTimePassesAsync(caller.ReadToEndAsync()), StringComparison.Ordinal);
+        Task<string> rest = caller.ReadToEndAsync();
+        // A clock that runs on would reach later limits, which may cut the connection before its last frame is read.
+        await UntilAsync(() =>
+        {
+            if (Time.TimesLeft.Contains(ProxyLimits.IdleWhileDraining))
+                Time.Advance(ProxyLimits.IdleWhileDraining);
+            return rest.IsCompleted;
+        });
+        Assert.Contains(GoAway + "\0\0\0\u0001", await rest, StringComparison.Ordinal);
     }
 
     [Theory]
