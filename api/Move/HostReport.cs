@@ -19,6 +19,9 @@ internal sealed record HostReport(string Node, string Id, string Token, long Kno
     /// <summary>What its last check has found.</summary>
     public Objection[] Objections { get; init; } = [];
 
+    /// <summary>True if it has failed to store the last revision. It then confirms none, so its objections count for each.</summary>
+    public bool IsStuck { get; init; }
+
     /// <summary>Returns a few short objections, those first that cannot be given up.</summary>
     public static Objection[] Bounded(IReadOnlyList<Objection> all) =>
     [
@@ -36,6 +39,7 @@ internal sealed record HostReport(string Node, string Id, string Token, long Kno
         {
             Applied = from.AtEnd ? null : from.OptionalInt(),
             Objections = from.AtEnd ? [] : from.List(3, static (ref each) => new Objection(each.Text(), each.Text(), each.Bool())) ?? [],
+            IsStuck = !from.AtEnd && from.Bool(),
         };
     }
 
@@ -54,6 +58,7 @@ internal sealed record HostReport(string Node, string Id, string Token, long Kno
             writer.Text(objection.Remedy);
             writer.Bool(objection.CanGiveUp);
         });
+        to.Bool(IsStuck);
     });
 
     public override string ToString() => Node;

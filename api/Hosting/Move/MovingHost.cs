@@ -33,6 +33,7 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     private volatile string _note = "";
     private volatile byte[] _counts = [];
     private volatile Objection[] _objections = [];
+    private volatile Objection? _unstored;
     private long _checkedRevision;
     private Task<List<Objection>> _checking = Task.FromResult<List<Objection>>([]);
     private long _done;
@@ -82,7 +83,8 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
         Known?.Revision ?? 0, Math.Min(Volatile.Read(ref _done), Known?.Revision ?? 0), _counts)
     {
         Applied = OwnServer?.Applied ?? 0,
-        Objections = _objections,
+        Objections = _unstored is { } stuck ? [stuck] : _objections,
+        IsStuck = _unstored is not null,
     };
 
     /// <summary>Takes a server's answer to a report. Only the reporter calls it.</summary>
@@ -94,7 +96,7 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
             front?.Hold.NoteContact();
         if (order.Refusal.Length > 0)
             Note(order.Refusal);
-        else if (order.IsNoted && Interlocked.Exchange(ref _note, "").Length > 0)
+        else if (order.IsNoted && _unstored is null && Interlocked.Exchange(ref _note, "").Length > 0)
             MoveLog.TakesPart(log);
         if (order.IsNoted && report.Counts.Length > 0)
             Interlocked.CompareExchange(ref _counts, [], report.Counts);
@@ -106,7 +108,17 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
             && Known is { IsCopy: true } && order.Move.Revision < Known.Revision;
         if (order.Move is not { } move || (move.Revision <= (Known?.Revision ?? 0) && !startsOver))
             return;
-        files.Store(move);
+        try
+        {
+            files.Store(move);
+            _unstored = null;
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            _unstored = new($"it cannot store the move: {cause.Message}", $"Make room in {files.Own}", CanGiveUp: OwnServer is null);
+            throw;
+        }
+
         if (move.Phase != Known?.Phase)
             MoveLog.NewPhase(log, move.Phase, move.Attempt, move.Phase == MovePhase.Copying ? move.Abort : "");
         _order = order.Checks.Length > 0 ? order : order with { Checks = _order.Checks };

@@ -73,11 +73,11 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
     /// <summary>True if a server has a revision in its own copy, or is of a release that does not tell.</summary>
     public bool HasCaughtUp(string id, long revision) => HasServer(id) && !(_servers[id].Report.Applied < revision);
 
-    /// <summary>Returns the objections of the hosts that have carried a revision out.</summary>
+    /// <summary>Returns the objections of the hosts that have carried a revision out, or cannot store it.</summary>
     public List<Obstacle> Objections(long revision) =>
     [
         .. from row in _servers.Values.Concat(_clients.Values)
-           where row.Report.Objections.Length > 0 && row.Report.Done >= revision && IsFresh(row)
+           where row.Report.Objections.Length > 0 && (row.Report.Done >= revision || row.Report.IsStuck) && IsFresh(row)
            from each in row.Report.Objections
            select new Obstacle(row.Report.Node, each.Text, each.Remedy, each.CanGiveUp) { IsOfNode = true, IsObjection = true },
     ];

@@ -96,6 +96,17 @@ public sealed class HostTableTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_host_that_cannot_store_an_attempt_objects_to_it()
+    {
+        await _move.WriteAsync(s_first);
+        var report = new HostReport("c1", "", "c1", 0, 0, []) { IsStuck = true, Objections = [new("no space", "Make room", true)] };
+
+        await _move.Hosts.AnswerAsync(report.Encode(), isServer: false, default);
+
+        Assert.Equal("no space", Assert.Single(_move.Hosts.Objections(revision: 2)).Text);
+    }
+
+    [Fact]
     public void A_report_of_the_last_release_is_read()
     {
         HostReport report = HostReport.Decode([1, (byte)'n', 0, 0, 0, 0, 0]);
