@@ -124,7 +124,7 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
                 compared.Add(new(Services, id, Outcome.Different, [Appears]));
         }
 
-        // Who sees a service sees its checks. The takeover leaves out the default checks that a stored sidecar does not have.
+        // The right to a service covers its checks. The takeover leaves out the default checks that a stored sidecar does not have.
         compared.AddRange(local.Checks.Values
             .Where(each => !checks.ContainsKey(each.Record.CheckId) && !ConsulRegistrations.MayBeImplied(each, local)
                 && (each.Record.ServiceId.Length == 0 ? seesNode : services.ContainsKey(each.Record.ServiceId)))

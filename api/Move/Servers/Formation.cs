@@ -49,7 +49,7 @@ internal sealed class Formation(LeaderParts parts, IRpcClient calls)
             try
             {
                 // No attempt gets beyond its fence without this host. From then on, only the log tells whether Consul may run.
-                bool isLost = HasLog && parts.Server.LeaderId is null
+                bool isLost = HasLog && HostTable.LeaderOf(parts.Server) is null
                     && await parts.Consul.HasLeaderAsync(cancellation).ConfigureAwait(false) && !(known()?.Phase >= MovePhase.Fencing);
                 leaderless = isLost ? leaderless + 1 : 0;
                 if (parts.Server.Root.Move is null && known() is { Phase: < MovePhase.Fencing } move

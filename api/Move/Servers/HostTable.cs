@@ -149,8 +149,11 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
         }.Encode();
     }
 
+    /// <summary>Null if a server has no leader. One that does not vote never forgets its last, so a long silence counts, too.</summary>
+    public static string? LeaderOf(ServerRuntime server) => server.SinceLeaderContact < TimeSpan.FromSeconds(5) ? server.LeaderId : null;
+
     /// <summary>Returns the leader, if that is another server.</summary>
-    public ServerAddress? OtherLeader() => server.Status is var status && server.LeaderId is { } id && id != status.ServerId
+    public ServerAddress? OtherLeader() => server.Status is var status && LeaderOf(server) is { } id && id != status.ServerId
         && status.LeaderAddress.Length > 0 ? new ServerAddress(id, status.LeaderAddress) : null;
 
     private bool IsFresh(Row row) => time.GetElapsedTime(row.HeardAt) < s_freshTime;

@@ -44,7 +44,8 @@ internal sealed class MoveControl(
                 return new MoveAnswer(Formation?.HasLog == false ? 404 : 200, []);
             if (Consul is not null && server.Root.Move is null && request.Verb != MoveVerb.Start && (request.IsRead || !server.HasPeers))
                 return request.Verb == MoveVerb.Status ? MoveStatus.None.AnswerFor(Authorizer.Everything) : throw Refused();
-            if (Formation is not null && server.LeaderId is null && request.Verb == MoveVerb.Start && server.Root.Move?.IsCopy != false)
+            if (Formation is not null && HostTable.LeaderOf(server) is null && request.Verb == MoveVerb.Start
+                && server.Root.Move?.IsCopy != false)
                 await FormAsync(request.Token, cancellation).ConfigureAwait(false);
             if (stopping.IsCancellationRequested)
                 return MoveAnswer.Error(503, "Praetor's agent starts again on this server. Repeat the command");
@@ -98,7 +99,7 @@ internal sealed class MoveControl(
         {
             try
             {
-                if (server.LeaderId is not null || stopping.IsCancellationRequested
+                if (HostTable.LeaderOf(server) is not null || stopping.IsCancellationRequested
                     || await Formation!.TryFormAsync(token, cancellation).ConfigureAwait(false))
                     return;
             }

@@ -117,7 +117,9 @@ internal sealed record MoveStatus(MoveState? Move, List<MovedHost> Hosts, List<O
                 : isFinished ? "finished"
                 : "praetor";
             status.Hosts.Add(new MovedHost(node.Name, node.Address, isServer, state));
-            if (!isFinished && (state == "consul" || (state == "down" && isServer)))
+            // Consul's catalog may still have a server that was replaced before the switch.
+            bool isMissed = state == "down" && Array.Exists(root.Move.OwnServers, each => each.Name == node.Name);
+            if (!isFinished && (state == "consul" || isMissed))
                 status.AddNode(node.Name, "no Praetor runs there", canGiveUp: true, "Start it with PRAETOR_MOVE_FROM");
         }
 
@@ -137,7 +139,7 @@ internal sealed record MoveStatus(MoveState? Move, List<MovedHost> Hosts, List<O
         null => "Run Praetor in front of Consul on all servers. Then run `praetor move start` on one of them",
         MovePhase.Copying => "Consul is the authority. Run `praetor move rehearse`, and then `praetor move switch`",
         MovePhase.Switched => "Praetor is the authority. When you are sure, run `praetor move finish`",
-        MovePhase.Finished => "The move is finished. PRAETOR_MOVE_FROM and the kept Consul can be removed",
+        MovePhase.Finished => "The move is finished. PRAETOR_MOVE_FROM and the kept Consul can be removed from each finished host",
         _ => "A switch is under way. Wait for its outcome",
     };
 

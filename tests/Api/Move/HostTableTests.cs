@@ -1,9 +1,12 @@
+using System.Buffers;
 using Praetor.Api.Move;
 using Praetor.Api.Move.Servers;
 using Praetor.Core.Consensus;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Move;
+using Praetor.Tests.Agent;
 using Praetor.Tests.State;
 
 namespace Praetor.Tests.Move;
@@ -18,6 +21,21 @@ public sealed class HostTableTests : IAsyncLifetime
     public async ValueTask InitializeAsync() => _move = await MoveUnderWay.StartAsync();
 
     public ValueTask DisposeAsync() => _move.DisposeAsync();
+
+    [Fact]
+    public async Task A_server_without_a_vote_gives_up_a_silent_leader()
+    {
+        var time = new ManualTime();
+        await using TestServer follower = await TestServer.StartAsync(new TestServerOptions { HasLeader = false, Time = time });
+        var heartbeat = new ArrayBufferWriter<byte>();
+        RaftMessageCodec.Encode(heartbeat, new RaftMessage(RaftMessageKind.Append, "s0", "s1", 1), []);
+        follower.Runtime.Receive(new Caller("s0", ""), ServerMethod.Raft, heartbeat.WrittenMemory);
+        await AgentHarness.UntilAsync(() => HostTable.LeaderOf(follower.Runtime) == "s0", "no leader");
+
+        time.Advance(TimeSpan.FromSeconds(6));
+
+        Assert.Equal(("s0", null), (follower.Runtime.LeaderId, HostTable.LeaderOf(follower.Runtime)));
+    }
 
     [Fact]
     public async Task A_client_with_the_id_of_a_server_does_not_confirm_for_it()

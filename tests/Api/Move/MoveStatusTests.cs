@@ -60,10 +60,11 @@ public sealed class MoveStatusTests
     [InlineData(MovePhase.Switched, false, "passing", true, "consul", MayGiveUp)]
     [InlineData(MovePhase.Switched, false, "critical", true, "down", Free)]
     [InlineData(MovePhase.Switched, true, "critical", false, "down", MayGiveUp)]
+    [InlineData(MovePhase.Switched, true, "critical", true, "down", Free, true)]
     [InlineData(MovePhase.Finished, true, "passing", false, "finished", Free)]
     [InlineData(MovePhase.Finished, false, "passing", true, "consul", Free)]
     public void After_the_switch_the_catalog_decides(
-        MovePhase phase, bool isServer, string health, bool isAwaited, string state, string effect)
+        MovePhase phase, bool isServer, string health, bool isAwaited, string state, string effect, bool wasReplaced = false)
     {
         var catalog = new StateHarness();
         CheckRecord gossip = StateHarness.Check("serfHealth", health);
@@ -74,7 +75,8 @@ public sealed class MoveStatusTests
             Checks = [isAwaited ? AwaitedAgents.Marked(gossip, new ManualTime().GetUtcNow()) : gossip],
         });
 
-        var status = MoveStatus.After(catalog.Root with { Move = new MoveState { Phase = phase } });
+        MoveServer[] servers = isServer && !wasReplaced ? [new("", "id", "n1", "10.0.0.1:8300", 8301)] : [];
+        var status = MoveStatus.After(catalog.Root with { Move = new MoveState { Phase = phase, Servers = servers } });
 
         Assert.Equal((new MovedHost("n1", "10.0.0.1", isServer, state), effect), (Assert.Single(status.Hosts), EffectOf(status)));
     }

@@ -53,6 +53,10 @@ def switch(weeks):
             if broken := [host.name for host in weeks.servers if TYPO in host.causes]:
                 raise Finding(f"the switch was not refused, although Consul could not have started again on {broken}")
             return shown
+        for host in weeks.servers if weeks.has_lost_majority else []:
+            # Praetor's agent reads the files again when its copy is formed anew.
+            if re.search(rf"{host.name}:.*other values", obstacles) and (host.folder / "needs-restart.json").exists():
+                weeks.crash(host)
         lasting = re.sub(".*no answer in time.*", "", obstacles)
         named = [host for host in weeks.hosts if re.search(rf"^\s*{host.name}:.*([Rr]eload|file)", lasting, re.M)]
         for host in named:

@@ -21,9 +21,10 @@ def make_certificates(folder):
         subprocess.run(f"{command} {options}".split(), cwd=folder, check=True, capture_output=True)
 
     issue("ca", "-keyout ca.key")
+    # After a reload, Consul verifies servers by a changed domain.
     for role, number in ((role, number) for role in ("server", "client") for number in range(CERTIFICATES)):
         issue(f"{role}{number}", f"-keyout {role}{number}.pem -CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE"
-                                 f" -addext subjectAltName=DNS:{role}.dc1.consul,DNS:localhost")
+                                 f" -addext subjectAltName=DNS:{role}.dc1.consul,DNS:{role}.dc1.other,DNS:localhost")
 
 
 def make_servers(options, count):
