@@ -149,7 +149,10 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
         }.Encode();
     }
 
-    /// <summary>Null if a server has no leader. One that does not vote never forgets its last, so a long silence counts, too.</summary>
+    /// <summary>
+    /// Null if a server has no leader. One that does not vote never forgets its last, so silence counts, too. The limit is generous,
+    /// because an import may delay a leader.
+    /// </summary>
     public static string? LeaderOf(ServerRuntime server) => server.SinceLeaderContact < TimeSpan.FromSeconds(5) ? server.LeaderId : null;
 
     /// <summary>Returns the leader, if that is another server.</summary>

@@ -118,7 +118,8 @@ internal sealed record MoveStatus(MoveState? Move, List<MovedHost> Hosts, List<O
                 : "praetor";
             status.Hosts.Add(new MovedHost(node.Name, node.Address, isServer, state));
             // Consul's catalog may still have a server that was replaced before the switch.
-            bool isMissed = state == "down" && Array.Exists(root.Move.OwnServers, each => each.Name == node.Name);
+            bool isMissed = state == "down"
+                && Array.Exists(root.Move.OwnServers, each => each.Name.Equals(node.Name, StringComparison.OrdinalIgnoreCase));
             if (!isFinished && (state == "consul" || isMissed))
                 status.AddNode(node.Name, "no Praetor runs there", canGiveUp: true, "Start it with PRAETOR_MOVE_FROM");
         }

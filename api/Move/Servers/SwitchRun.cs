@@ -111,7 +111,8 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt, MoveR
         TimeSpan patience = TimeSpan.FromMilliseconds(Switcher.ServerPatienceMs);
         bool isSaving = move.Phase == MovePhase.Saving;
         // The objections are read last: each comes with a confirmation.
-        return new SwitchFacts(Since(_begunAt), Since(written.At), parts.Hosts.SilentServer(move)?.Name, parts.Hosts.HasSilentClient(move))
+        return new SwitchFacts(
+            Since(HeldAt ?? _begunAt), Since(written.At), parts.Hosts.SilentServer(move)?.Name, parts.Hosts.HasSilentClient(move))
         {
             LostServer = parts.Hosts.LostServer(move, patience)?.Name,
             HasBusyClient = isSaving && parts.Hosts.HasSilentClient(move, patience),

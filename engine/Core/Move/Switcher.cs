@@ -61,7 +61,7 @@ public sealed record SwitchAttempt(long Number, ConsulRaft Before)
 }
 
 /// <summary>What the leader sees at one moment of an attempt.</summary>
-/// <param name="AttemptMs">Time since the attempt began.</param>
+/// <param name="AttemptMs">Time since the hold began, or before that since the attempt did.</param>
 /// <param name="RevisionMs">Time since the present revision was written.</param>
 /// <param name="SilentServer">A server that has not confirmed the present revision; null if all have.</param>
 /// <param name="HasSilentClient">True if a client that was heard lately has not.</param>
@@ -83,7 +83,7 @@ public readonly record struct SwitchFacts(long AttemptMs, long RevisionMs, strin
 /// <summary>The leader's side of the switch: Consul loses its quorum, and only then gives its last snapshot (README.md). Pure.</summary>
 public static class Switcher
 {
-    /// <summary>An attempt that is not ready by then is aborted.</summary>
+    /// <summary>The time to reach the hold, and again the time for the hold. An attempt that needs more is aborted.</summary>
     public const long DeadlineMs = 120_000;
 
     /// <summary>Time for the servers to confirm a hold or a fence.</summary>

@@ -8,6 +8,7 @@ using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Move;
 using Praetor.Tests.Agent;
 using Praetor.Tests.State;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Move;
 

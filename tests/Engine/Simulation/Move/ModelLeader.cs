@@ -25,6 +25,7 @@ internal sealed class ModelLeader
     private SwitchAttempt? _attempt;
     private ModelEntry? _staged;
     private long _begunMs;
+    private long? _heldMs;
     private long _revisionMs;
     private long _resumesMs;
     private long _calls;
@@ -111,7 +112,7 @@ internal sealed class ModelLeader
         if (write.IsApplied == false)
             yield break;
         before = _world.Sabotage == MoveSabotage.VotersNotCommitted ? before with { LastLogIndex = 0 } : before;
-        (_attempt, _begunMs, _staged) = (new SwitchAttempt(first.Attempt, before), _world.NowMs, null);
+        (_attempt, _begunMs, _heldMs, _staged) = (new SwitchAttempt(first.Attempt, before), _world.NowMs, null, null);
         _joins.Clear();
         foreach (ModelDatacenter other in _world.Datacenters.Where(other => decides && other != _datacenter))
         {
@@ -149,6 +150,7 @@ internal sealed class ModelLeader
         {
             if (_world.Sabotage == MoveSabotage.SnapshotBeforeFence && Move.Phase == MovePhase.Holding)
                 _staged = Consul.Applied;
+            _heldMs ??= next.Phase == MovePhase.Holding ? _world.NowMs : null;
             MoveWrite write = Propose(next, step.Action == SwitchAction.WriteWithCopy ? _staged : null);
             while (write.IsApplied is null)
                 yield return 0;
@@ -230,7 +232,7 @@ internal sealed class ModelLeader
                 hasClient |= _world.NowMs - heardMs < 60_000;
         }
 
-        return new SwitchFacts(_world.NowMs - _begunMs, _world.NowMs - _revisionMs, server, hasClient)
+        return new SwitchFacts(_world.NowMs - (_heldMs ?? _begunMs), _world.NowMs - _revisionMs, server, hasClient)
         {
             LostServer = lost,
             HasBusyClient = isBusy,
