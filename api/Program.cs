@@ -19,7 +19,6 @@ BackgroundTasks.Report = failure =>
     if (failure.IsFatal)
         Environment.Exit(ExitCode.Failure);
 };
-SocketThreads.Choose(io.ProgramName, args);
 int code = await CliApp.RunAsync(args, ConsulCommands.Tree(), io, CancellationToken.None).ConfigureAwait(false);
 if (OperatingSystem.IsWindows())
     WindowsService.End(code);

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text;
+using System.Runtime.CompilerServices;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http;
@@ -122,18 +122,9 @@ internal sealed class PreparedHeaders
         foreach ((string name, string value) in headers)
         {
             if ((name, value) is (HeaderNames.ContentType, ContentTypes.Json))
-            {
                 output.Append("Content-Type: application/json\r\n"u8);
-                continue;
-            }
-
-            int length = name.Length + value.Length + 4;
-            Span<byte> line = output.GetSpan(length)[..length];
-            Encoding.Latin1.GetBytes(name, line);
-            ": "u8.CopyTo(line[name.Length..]);
-            Encoding.Latin1.GetBytes(value, line[(name.Length + 2)..]);
-            "\r\n"u8.CopyTo(line[^2..]);
-            output.Advance(length);
+            else
+                output.Append(name).Append(": "u8).Append(value).Append("\r\n"u8);
         }
     }
 }
@@ -152,10 +143,11 @@ internal readonly record struct ReadHeaders(long Index, bool KnowsLeader, long C
     ];
 
     /// <summary>True for the name of one of them.</summary>
-    public static bool Has(string name)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool Has(string name) => name is ['X' or 'x', ..] && IsListed(name);
+
+    private static bool IsListed(string name)
     {
-        if (name is not ['X' or 'x', ..])
-            return false;
         foreach (Header header in s_names)
         {
             if (header.Is(name))
@@ -184,9 +176,12 @@ internal readonly record struct ReadHeaders(long Index, bool KnowsLeader, long C
     {
         if (Index > 0)
             output.Append("X-Consul-Index: "u8).Append(Index).Append("\r\nX-Consul-Query-Backend: blocking-query\r\n"u8);
-        output.Append(KnowsLeader ? "X-Consul-Knownleader: true\r\n"u8 : "X-Consul-Knownleader: false\r\n"u8);
-        output.Append("X-Consul-Lastcontact: "u8).Append(ContactMs).Append("\r\n"u8);
+        if (KnowsLeader)
+            output.Append("X-Consul-Knownleader: true\r\nX-Consul-Lastcontact: "u8);
+        else
+            output.Append("X-Consul-Knownleader: false\r\nX-Consul-Lastcontact: "u8);
+        output.Append(ContactMs).Append("\r\n"u8);
         if (Consistency is not null)
-            PreparedHeaders.WriteLines([new(HeaderNames.EffectiveConsistency, Consistency)], output);
+            output.Append("X-Consul-Effective-Consistency: "u8).Append(Consistency).Append("\r\n"u8);
     }
 }

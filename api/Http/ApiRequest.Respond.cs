@@ -56,7 +56,8 @@ public sealed partial class ApiRequest
     /// <summary>The socket, if it carries nothing but this answer; otherwise null.</summary>
     internal Socket? OwnSocket => _exchange.OwnSocket;
 
-    private PooledBuffer Rendering => _rendering ??= new PooledBuffer();
+    /// <summary>The buffer for a body, also that of <see cref="BeginJson"/>.</summary>
+    internal PooledBuffer Rendering => _rendering ??= new PooledBuffer(firstBytes: 2048);
 
     /// <summary>Sets a response header to any text. Only before answering.</summary>
     public void SetHeader(string name, string value) => Answer.Set(name, HeaderText.Of(value));
@@ -211,19 +212,6 @@ public sealed partial class ApiRequest
 
     /// <summary>Starts a JSON answer that may be too long for the memory.</summary>
     public StreamedJson StreamJson() => new(this);
-
-    /// <summary>
-    /// Starts an uncompressed answer with a body of exactly this length. Returns the output memory for it: fill it and call
-    /// <see cref="EndInPlace"/>. This saves a copy.
-    /// </summary>
-    internal Span<byte> BeginInPlace(string contentType, int lengthBytes)
-    {
-        SetHead(200, contentType, lengthBytes);
-        return BodyWriter.GetSpan(lengthBytes);
-    }
-
-    /// <summary>Ends an answer of <see cref="BeginInPlace"/>.</summary>
-    internal void EndInPlace(int lengthBytes) => BodyWriter.Advance(lengthBytes);
 
     /// <summary>Answers with a body that is never compressed here.</summary>
     /// <exception cref="NoRoomException">The body is long, and the read must be repeated with <see cref="RepeatAsync"/>.</exception>
@@ -395,9 +383,6 @@ public sealed partial class ApiRequest
             Services.Budgets.Output.Return(reserved);
         }
     }
-
-    /// <summary>Bytes of the body flushed so far.</summary>
-    internal int RenderedBytes => Rendering.Length;
 
     /// <summary>Returns the JSON since <see cref="BeginJson"/>; empty for other results than <see cref="ReadOutcome.Found"/>. Valid until the request ends.</summary>
     internal ReadOnlyMemory<byte> TakeJson(ReadOutcome outcome)

@@ -91,7 +91,7 @@ public sealed partial class ApiRequest
 
     internal int PathLength { get; private set; }
 
-    internal HeaderList RequestHeaders => _exchange.Headers;
+    internal HeaderList RequestHeaders { get; private set; } = null!;
 
     /// <summary>The host that the request names. That of an absolute target overrides the header.</summary>
     internal string Host => AuthorityOf(_exchange.Target.Span) is { } authority
@@ -99,7 +99,7 @@ public sealed partial class ApiRequest
         : _exchange.Host ?? "";
 
     /// <summary>First value of a request header; empty if there is none.</summary>
-    public string Header(string name) => _exchange.Headers.First(name) ?? "";
+    public string Header(string name) => RequestHeaders.First(name) ?? "";
 
     /// <summary>The caller and its rights. A request has none until its route has resolved its token.</summary>
     public Caller Caller { get; internal set; } = Caller.None;
@@ -283,9 +283,9 @@ public sealed partial class ApiRequest
     /// <summary>Starts the next request.</summary>
     internal void Begin(IExchange exchange)
     {
-        _exchange = exchange;
-        Method = exchange.Method;
-        SetTarget(OriginForm(exchange.Target));
+        (_exchange, Method, RequestHeaders) = (exchange, exchange.Method, exchange.Headers);
+        ReadOnlyMemory<char> target = exchange.Target;
+        SetTarget(target.Span is ['/', ..] ? target : OriginForm(target));
         Answer.Clear();
         (_tailLength, _path, _tailText) = (0, null, null);
         Rules = RouteRules.None;

@@ -12,8 +12,8 @@ internal static class GzipEncoding
     /// <summary>True if an Accept-Encoding header names gzip with a weight above 0.</summary>
     public static bool IsAccepted(string? acceptEncoding)
     {
-        if (string.IsNullOrEmpty(acceptEncoding))
-            return false;
+        if (acceptEncoding is null or "identity" or "gzip")
+            return acceptEncoding == "gzip";
         ReadOnlySpan<char> header = acceptEncoding;
         foreach (Range range in header.Split(','))
         {

@@ -1,13 +1,14 @@
 using System.Buffers;
-using System.Globalization;
+using System.Buffers.Text;
+using System.Runtime.CompilerServices;
+using System.Text;
 
 namespace Praetor.Api.Http;
 
 /// <summary>A growing buffer in pooled memory. It can be used again after <see cref="Release"/>. Not thread-safe.</summary>
-public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
+/// <param name="firstBytes">Its first size. The pool is fastest if the buffers that a thread uses together differ in size.</param>
+public sealed class PooledBuffer(int firstBytes = 4096) : IBufferWriter<byte>, IDisposable
 {
-    private const int FirstSizeBytes = 4096;
-
     private byte[] _bytes = [];
 
     /// <summary>Bytes written.</summary>
@@ -40,10 +41,13 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
         return _bytes.AsSpan(Length);
     }
 
-    /// <summary>Adds bytes.</summary>
+    /// <summary>Adds bytes. Inlined, a literal is copied without a call.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public PooledBuffer Append(ReadOnlySpan<byte> bytes)
     {
-        bytes.CopyTo(GetSpan(bytes.Length));
+        if (_bytes.Length - Length < bytes.Length)
+            Grow(bytes.Length);
+        bytes.CopyTo(_bytes.AsSpan(Length, bytes.Length));
         Length += bytes.Length;
         return this;
     }
@@ -51,8 +55,15 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>Adds a number in decimal digits.</summary>
     public PooledBuffer Append(long number)
     {
-        number.TryFormat(GetSpan(20), out int digits, default, CultureInfo.InvariantCulture);
+        Utf8Formatter.TryFormat(number, GetSpan(20), out int digits);
         Length += digits;
+        return this;
+    }
+
+    /// <summary>Adds a byte for each character.</summary>
+    public PooledBuffer Append(string text)
+    {
+        Advance(Encoding.Latin1.GetBytes(text, GetSpan(text.Length)));
         return this;
     }
 
@@ -71,25 +82,31 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>Empties the buffer and returns its memory to the pool.</summary>
     public void Release()
     {
-        byte[] bytes = _bytes;
-        _bytes = [];
-        Length = 0;
-        if (bytes.Length > 0)
-            ArrayPool<byte>.Shared.Return(bytes);
+        if (_bytes.Length == 0)
+            return;
+        ArrayPool<byte>.Shared.Return(_bytes);
+        (_bytes, Length) = ([], 0);
     }
 
     /// <inheritdoc/>
     public void Dispose() => Release();
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void EnsureFree(int sizeHint)
     {
-        int need = Math.Max(sizeHint, 1);
-        if (_bytes.Length - Length >= need)
-            return;
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(FirstSizeBytes, Math.Max(checked(_bytes.Length * 2), Length + need)));
-        _bytes.AsSpan(0, Length).CopyTo(larger);
+        if (_bytes.Length - Length < Math.Max(sizeHint, 1))
+            Grow(sizeHint);
+    }
+
+    private void Grow(int need)
+    {
+        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(firstBytes, Math.Max(checked(_bytes.Length * 2), Length + need)));
         if (_bytes.Length > 0)
+        {
+            Span.CopyTo(larger);
             ArrayPool<byte>.Shared.Return(_bytes);
+        }
+
         _bytes = larger;
     }
 }

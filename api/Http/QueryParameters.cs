@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Praetor.Api.Http.Pipeline;
 
@@ -14,6 +15,9 @@ public sealed class QueryParameters
 
     private ReadOnlyMemory<char> _query;
     private Pair[] _pairs = [];
+
+    /// <summary>Has the bit of each name. A request is asked for dozens that it does not have.</summary>
+    private ulong _names;
 
     /// <summary>One name and value: positions in the query, or the decoded text where it was encoded.</summary>
     private struct Pair
@@ -39,7 +43,7 @@ public sealed class QueryParameters
     }
 
     /// <summary>First value of the name; empty if it is not given.</summary>
-    public string Get(string name) => TryGet(name, out string? value) ? value : "";
+    public string Get(string name) => Find(name) is >= 0 and int at ? Text(ref _pairs[at]) : "";
 
     /// <summary>True if the name is given with a value that is not empty.</summary>
     public bool HasValue(string name) => Find(name) is >= 0 and int at && !ValueSpan(ref _pairs[at]).IsEmpty;
@@ -81,18 +85,20 @@ public sealed class QueryParameters
     {
         if (_pairs.Length > KeptPairs)
             _pairs = [];
-        else
+        else if (Count > 0)
             _pairs.AsSpan(0, Count).Clear();
-        (_query, Count) = (default, 0);
+        (_query, Count, _names) = (default, 0, 0);
     }
 
     /// <summary>Forgets the query, and lets go of all memory.</summary>
-    internal void Release() => (_query, _pairs, Count) = (default, [], 0);
+    internal void Release() => (_query, _pairs, Count, _names) = (default, [], 0, 0);
 
     /// <summary>Parses a query, which must stay unchanged. Returns false for a broken escape or a ';'.</summary>
     internal bool TryParse(ReadOnlyMemory<char> query)
     {
         Clear();
+        if (query.IsEmpty)
+            return true;
         _query = query;
         if (query.Span.Contains(';'))
             return false;
@@ -117,6 +123,7 @@ public sealed class QueryParameters
         if (Count == _pairs.Length)
             Array.Resize(ref _pairs, Math.Max(3, Count * 2));
         _pairs[Count++] = pair;
+        _names |= BitOf(NameSpan(ref pair));
         return true;
     }
 
@@ -134,7 +141,13 @@ public sealed class QueryParameters
         return true;
     }
 
-    private int Find(string name)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong BitOf(ReadOnlySpan<char> name) => 1UL << (name.IsEmpty ? 0 : (5 * name.Length) + name[0]);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private int Find(string name) => (_names & BitOf(name)) == 0 ? -1 : Search(name);
+
+    private int Search(string name)
     {
         for (int i = 0; i < Count; i++)
         {

@@ -10,6 +10,9 @@ internal sealed record ProxyOptions(TimeSpan TcpIdleTimeout)
     /// <summary>Listening sockets of the last process. A listener takes the one with its address, under the lock of the list.</summary>
     public List<Socket> Inherited { get; init; } = [];
 
+    /// <summary>False for the sockets of the runtime also on Linux.</summary>
+    public bool UseEventLoops { get; init; } = true;
+
     /// <summary>Gets each response that the proxy gives itself, before it is sent. Optional.</summary>
     public Action<Answer>? OnAnswer { get; init; }
 }

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Praetor.Api.Proxy;
-using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
@@ -113,7 +113,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, limit.Token);
         try
         {
-            (await Instance.DialAsync(app.Address, app.Port, either.Token).ConfigureAwait(false)).Dispose();
+            (await Link.DialAsync(app.Address, app.Port, useLoops: false, either.Token).ConfigureAwait(false)).Dispose();
             return true;
         }
         catch (Exception error) when (error is SocketException or OperationCanceledException or ArgumentException)

@@ -36,11 +36,10 @@ internal static class KvJson
     public static void WriteHead(GoJsonWriter json, ReadOnlySpan<byte> key, KvEntry entry)
     {
         json.BeginObject();
-        json.Member("LockIndex"u8, entry.LockIndex);
-        json.Name("Key"u8);
-        json.Utf8String(key);
-        json.Member("Flags"u8, entry.Flags);
-        json.Name("Value"u8);
+        json.Template("\"LockIndex\":"u8).Number(entry.LockIndex);
+        json.Template(",\"Key\":"u8).Utf8String(key);
+        json.Template(",\"Flags\":"u8).Number(entry.Flags);
+        json.Template(",\"Value\":"u8);
     }
 
     /// <summary>Everything after the value.</summary>
@@ -49,8 +48,8 @@ internal static class KvJson
         if (entry.Session is { } session)
             json.Member("Session"u8, session);
         json.MemberIfNotEmpty("Lease"u8, Lease.Format(entry.Lease.TtlMs));
-        json.Member("CreateIndex"u8, entry.CreateIndex);
-        json.Member("ModifyIndex"u8, entry.ModifyIndex);
+        json.Template(",\"CreateIndex\":"u8).Number(entry.CreateIndex);
+        json.Template(",\"ModifyIndex\":"u8).Number(entry.ModifyIndex);
         WriterJson.Write(json, writer);
         json.EndObject();
     }

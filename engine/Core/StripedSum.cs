@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Praetor.Core;
 
 /// <summary>Figures that can be added up.</summary>
@@ -20,14 +22,17 @@ public sealed class StripedSum<T>(int usesPerStripe) where T : struct, ISummand<
     private int _lockedUses;
 
     /// <summary>Gives access to some part of the sum, to add to it.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Access Add()
     {
-        if (_stripes.Own is { } own && own.TryTake())
-        {
-            own.Uses++;
-            return new Access(ref own.Part, own, null);
-        }
+        if (_stripes.Own is not { } own || !own.TryTake())
+            return AddLocked();
+        own.Uses++;
+        return new Access(ref own.Part, own, null);
+    }
 
+    private Access AddLocked()
+    {
         lock (_gate)
         {
             if (++_lockedUses < usesPerStripe)

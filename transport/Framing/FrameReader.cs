@@ -19,7 +19,7 @@ public enum FrameRead
 }
 
 /// <summary>
-/// Takes frames from the front of a buffer. Bodies point into the buffer. Allocates nothing, whatever length a header claims: a sender only
+/// Takes frames from the front of a buffer. Bodies point into the buffer. The length that a header claims reserves nothing: a sender only
 /// occupies memory for bytes that it has really sent.
 /// </summary>
 public static class FrameReader
@@ -29,9 +29,10 @@ public static class FrameReader
     {
         body = default;
         header = default;
-        Span<byte> head = stackalloc byte[FrameHeader.SizeBytes];
-        if (!new SequenceReader<byte>(buffer).TryCopyTo(head))
+        if (buffer.Length < FrameHeader.SizeBytes)
             return FrameRead.Incomplete;
+        ReadOnlySpan<byte> head = buffer.FirstSpan;
+        head = head.Length < FrameHeader.SizeBytes ? buffer.Slice(0, FrameHeader.SizeBytes).ToArray() : head[..FrameHeader.SizeBytes];
         if (!FrameHeader.TryRead(head, out header))
             return FrameRead.Malformed;
         if (header.Length < 0 || header.Length > maxBodyBytes)

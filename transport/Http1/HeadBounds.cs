@@ -1,3 +1,6 @@
+using System.Numerics;
+using System.Runtime.Intrinsics;
+
 namespace Praetor.Transport.Http1;
 
 /// <summary>Finds where a head begins and ends, and holds it to its size. A head that arrives in drops costs linear time.</summary>
@@ -53,13 +56,27 @@ internal static class HeadBounds
         return 0;
     }
 
+    /// <summary>Finds the line feed that ends an empty line. It looks at 16 bytes at a time, with the two before them.</summary>
     private static int LenientEnd(ReadOnlySpan<byte> bytes, int at)
     {
-        while (bytes[at..].IndexOf((byte)'\n') is >= 0 and int next)
+        const int Step = 16;
+        Vector128<byte> feed = Vector128.Create((byte)'\n'), back = Vector128.Create((byte)'\r');
+        at = Math.Max(at, 2);
+        for (bool isLong = at <= bytes.Length - Step; isLong && at < bytes.Length; at += Step)
         {
-            at += next + 1;
-            if (bytes[at - 2] == '\n' || (bytes[at - 2] == '\r' && bytes[at - 3] == '\n'))
-                return at;
+            at = Math.Min(at, bytes.Length - Step);
+            ReadOnlySpan<byte> part = bytes.Slice(at - 2, Step + 2);
+            Vector128<byte> before = Vector128.Create(part[1..]);
+            Vector128<byte> followsLine = Vector128.Equals(before, feed)
+                | (Vector128.Equals(before, back) & Vector128.Equals(Vector128.Create(part), feed));
+            if ((followsLine & Vector128.Equals(Vector128.Create(part[2..]), feed)).ExtractMostSignificantBits() is not 0 and uint ends)
+                return at + BitOperations.TrailingZeroCount(ends) + 1;
+        }
+
+        for (; at < bytes.Length; at++)
+        {
+            if (bytes[at] == '\n' && (bytes[at - 1] == '\n' || (bytes[at - 1] == '\r' && bytes[at - 2] == '\n')))
+                return at + 1;
         }
 
         return 0;

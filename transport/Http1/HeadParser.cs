@@ -17,6 +17,8 @@ public sealed class HeadParser(Http1Policy policy)
 
     private Known[] _known = [];
 
+    public Http1Policy Policy => policy;
+
     /// <summary>Reads the head at the beginning of <paramref name="bytes"/>.</summary>
     /// <param name="bytes">All that has arrived and was not consumed.</param>
     /// <param name="searched">The caller keeps it for each connection; 0 at first. It saves a second look at the same bytes.</param>
@@ -64,26 +66,32 @@ public sealed class HeadParser(Http1Policy policy)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool Begins(ReadOnlySpan<byte> bytes, string text)
     {
-        const int Step = 8;
-        ReadOnlySpan<ushort> chars = MemoryMarshal.Cast<char, ushort>(text.AsSpan());
-        if (chars.Length < Step)
+        const uint Step = 8;
+        bytes = bytes[..text.Length];
+        if (bytes.Length < Step)
         {
             int difference = 0;
-            for (int at = 0; at < chars.Length; at++)
-                difference |= bytes[at] ^ chars[at];
+            for (int at = 0; at < bytes.Length; at++)
+                difference |= bytes[at] ^ text[at];
             return difference == 0;
         }
 
         // The last step overlaps the one before it.
-        Vector128<ushort> differences = Differences(bytes[(chars.Length - Step)..], chars[^Step..]);
-        for (int at = 0; at < chars.Length - Step; at += Step)
-            differences |= Differences(bytes[at..], chars[at..]);
+        nuint last = (uint)bytes.Length - Step;
+        Vector128<ushort> differences = Differences(bytes, text, last);
+        for (nuint at = 0; at < last; at += Step)
+            differences |= Differences(bytes, text, at);
         return differences == Vector128<ushort>.Zero;
     }
 
+    /// <summary>Both must have eight elements from that place on.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Vector128<ushort> Differences(ReadOnlySpan<byte> bytes, ReadOnlySpan<ushort> chars) =>
-        Vector128.WidenLower(Vector128.CreateScalar(MemoryMarshal.Read<ulong>(bytes)).AsByte()) ^ Vector128.Create(chars);
+    private static Vector128<ushort> Differences(ReadOnlySpan<byte> bytes, string text, nuint at)
+    {
+        ulong eight = Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref MemoryMarshal.GetReference(bytes), at));
+        ref ushort chars = ref Unsafe.As<char, ushort>(ref Unsafe.AsRef(in text.GetPinnableReference()));
+        return Vector128.WidenLower(Vector128.CreateScalar(eight).AsByte()) ^ Vector128.LoadUnsafe(ref chars, at);
+    }
 
     /// <summary>Returns the length of the first line if it is the usual spelling of <paramref name="known"/>; otherwise 0.</summary>
     private static int LengthIfSame(ReadOnlySpan<byte> lines, Header known)
@@ -91,8 +99,8 @@ public sealed class HeadParser(Http1Policy policy)
         if (known.Name is null)
             return 0;
         int value = known.Name.Length + 2, end = value + known.Value.Length;
-        bool isSame = end + 2 < lines.Length && lines[value - 2] == ':' && lines[value - 1] == ' '
-            && lines[end] == '\r' && lines[end + 1] == '\n' && lines[end + 2] is not ((byte)' ' or (byte)'\t')
+        bool isSame = end + 2 < lines.Length && lines.Slice(value - 2, 2).SequenceEqual(": "u8)
+            && lines.Slice(end, 3) is [(byte)'\r', (byte)'\n', not ((byte)' ' or (byte)'\t')]
             && Begins(lines, known.Name) && Begins(lines[value..], known.Value);
         return isSame ? end + 2 : 0;
     }
@@ -117,7 +125,7 @@ public sealed class HeadParser(Http1Policy policy)
     private void ReadHeaders(ReadOnlySpan<byte> lines, MessageHead head)
     {
         int count = 0, remembered = 0;
-        for (int at = 0; lines[at..] is not ([(byte)'\n'] or [(byte)'\r', (byte)'\n']);)
+        for (int at = 0; at < lines.Length - 2;)
         {
             Known next = count < _known.Length ? _known[count] : default;
             int length = LengthIfSame(lines[at..], next.Header);

@@ -1,9 +1,13 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+
 namespace Praetor.Transport.Http1;
 
 /// <summary>A header. Each character stands for one byte.</summary>
 public readonly record struct Header(string Name, string Value)
 {
-    public bool Is(ReadOnlySpan<char> name) => name.Length == Name.Length && name.Equals(Name, StringComparison.OrdinalIgnoreCase);
+    public bool Is(ReadOnlySpan<char> name) =>
+        name.Length == Name.Length && (name.SequenceEqual(Name) || Ascii.EqualsIgnoreCase(name, Name));
 }
 
 /// <summary>Headers in their order and spelling. Names are compared without case.</summary>
@@ -15,15 +19,18 @@ public sealed class HeaderList
     private Header[] _items = [];
     private int _count;
 
+    /// <summary>Has a bit for the length of each name that was added, so that most searches for a missing one end at once.</summary>
+    private ulong _lengths;
+
     public ReadOnlySpan<Header> All => _items.AsSpan(0, _count);
 
     public void Clear()
     {
         if (_items.Length > MaxKeptItems)
             _items = [];
-        else
+        else if (_count > 0)
             _items.AsSpan(0, _count).Clear();
-        _count = 0;
+        (_count, _lengths) = (0, 0);
     }
 
     public void Add(string name, string value)
@@ -31,6 +38,7 @@ public sealed class HeaderList
         if (_count == _items.Length)
             Array.Resize(ref _items, Math.Max(4, _count * 2));
         _items[_count++] = new Header(name, value);
+        _lengths |= 1UL << name.Length;
     }
 
     /// <summary>Replaces the values of a name; null only removes them.</summary>
@@ -42,22 +50,14 @@ public sealed class HeaderList
     }
 
     /// <summary>Returns the first value of a name; null if there is none.</summary>
-    public string? First(string name)
-    {
-        foreach (Header header in All)
-        {
-            if (header.Is(name))
-                return header.Value;
-        }
-
-        return null;
-    }
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public string? First(string name) => MayHave(name.Length) ? Search(name) : null;
 
     /// <summary>Returns the values of a name, joined; null if there is none.</summary>
     public string? Find(string name, string separator = ",")
     {
         string? found = null;
-        foreach (Header header in All)
+        foreach (Header header in MayHave(name.Length) ? All : default)
         {
             if (header.Is(name))
                 found = found is null ? header.Value : found + separator + header.Value;
@@ -68,7 +68,7 @@ public sealed class HeaderList
 
     public void Remove(ReadOnlySpan<char> name)
     {
-        for (int at = _count - 1; at >= 0; at--)
+        for (int at = MayHave(name.Length) ? _count - 1 : -1; at >= 0; at--)
         {
             if (_items[at].Is(name))
                 RemoveAt(at);
@@ -89,5 +89,18 @@ public sealed class HeaderList
     {
         Array.Copy(_items, at + 1, _items, at, --_count - at);
         _items[_count] = default;
+    }
+
+    private bool MayHave(int length) => (_lengths & (1UL << length)) != 0;
+
+    private string? Search(string name)
+    {
+        foreach (Header header in All)
+        {
+            if (header.Is(name))
+                return header.Value;
+        }
+
+        return null;
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 using Praetor.Transport.Sockets;
@@ -19,7 +20,7 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly Dialer _dialer;
-    private readonly ConcurrentDictionary<(ServerAddress To, Lane Lane, int Number), PeerLink> _links = new();
+    private readonly ConcurrentDictionary<LinkKey, PeerLink> _links = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly ITimer _sweep;
 
@@ -115,10 +116,10 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
 
     private PeerLink LinkTo(ServerAddress to, Lane lane, int number = 0)
     {
-        if (_links.TryGetValue((to, lane, number), out PeerLink? link))
+        if (_links.TryGetValue(new(to, lane, number), out PeerLink? link))
             return link;
         // The connection for overtaking messages is mostly idle. Its end tells nothing about the server.
-        link = _links.GetOrAdd((to, lane, number),
+        link = _links.GetOrAdd(new(to, lane, number),
             new PeerLink(_dialer, to, lane, number, _options, _time, _log, number > 0 ? null : OnLost));
         if (_stopping.IsCancellationRequested)
             link.Close();
@@ -132,17 +133,22 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
         // Both connections use the same network path. After a partition, TCP may delay the calls for minutes, so a new connection is
         // faster.
         for (int number = 0; isBroken && number < _maxCallLinks; number++)
-            _links.GetValueOrDefault((to, Lane.Calls, number))?.Renew("the connection for messages broke");
+            _links.GetValueOrDefault(new LinkKey(to, Lane.Calls, number))?.Renew("the connection for messages broke");
         Unreachable?.Invoke(to.Id);
     }
 
     /// <summary>Closes idle connections and removes servers without one, so that old addresses do not accumulate.</summary>
     private void Sweep()
     {
-        foreach (KeyValuePair<(ServerAddress To, Lane Lane, int Number), PeerLink> link in _links)
+        foreach (KeyValuePair<LinkKey, PeerLink> link in _links)
         {
             if (link.Value.Sweep())
                 _links.TryRemove(link);
         }
+    }
+
+    private readonly record struct LinkKey(ServerAddress To, Lane Lane, int Number)
+    {
+        public override int GetHashCode() => QuickHash.Of(To.Address, (int)Lane + (Number << 8));
     }
 }

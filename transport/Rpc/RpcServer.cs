@@ -74,7 +74,7 @@ public sealed class RpcServer(
         OnAccepted?.Invoke();
         // Until its hello, any connection may be Raft's, and must not wait for a loop that serves requests.
         if (options.UseEventLoops)
-            socket = EpollLoop.Aside?.TryAdd(new LoopSocket(socket.Socket!) { Client = socket.Client, IsAccepted = true }) ?? socket;
+            socket = EpollLoop.Aside?.TryAdd(new LoopSocket(socket.Socket!) { Client = socket.Client, IsLoad = true }) ?? socket;
         var connection = new RpcServerConnection(socket, identity, callee, options, tls, _held, time, Drops, log);
         Task served = _connections[connection] = connection.ServeAsync();
         if (Volatile.Read(ref _isStopped))

@@ -42,6 +42,9 @@ public abstract class AcceptedSocket : IDisposable
     /// <summary>Follows <see cref="WaitAsync"/>. Returns the number of bytes, 0 at the end, or <see cref="Nothing"/>.</summary>
     public abstract ValueTask<int> ReceiveAsync(Memory<byte> buffer);
 
+    /// <summary>Receives without a wait, if bytes are known to be there. Otherwise returns <see cref="Nothing"/>.</summary>
+    internal virtual int ReceiveIfReady(Span<byte> buffer) => Nothing;
+
     /// <summary>Sends two runs of bytes from where they lie. False if the client has gone. After a wait it continues on the pool.</summary>
     public abstract ValueTask<bool> SendAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second = default);
 

@@ -5,7 +5,7 @@ using Praetor.Core.Ports;
 namespace Praetor.Transport.Sockets;
 
 /// <summary>
-/// An event loop of Linux. A process has up to one for each core; they start when connections need them, and never end. Thread-safe.
+/// An event loop of Linux. An agent and its proxies each have up to one for each core. They start when needed, and never end. Thread-safe.
 /// </summary>
 public sealed class EpollLoop : EventLoop
 {
@@ -18,6 +18,7 @@ public sealed class EpollLoop : EventLoop
     private static readonly Lock s_starting = new();
     private static volatile EpollLoop[] s_running = [];
     private static EpollLoop? s_aside;
+    private static EpollLoop[] s_ofProxies = [];
 
     private readonly int _epoll;
     private readonly int _wake;
@@ -39,33 +40,39 @@ public sealed class EpollLoop : EventLoop
     /// <summary>The loops that have started.</summary>
     public static IReadOnlyList<EventLoop> Running => s_running;
 
+    /// <summary>How many loops the proxies of this process may have. They serve nothing else.</summary>
+    public static int MaxOfProxies { get; set; } = Environment.ProcessorCount;
+
     /// <summary>One more loop, which serves no requests and so is never busy with them. Raft's messages arrive on it.</summary>
     internal static EpollLoop? Aside
     {
         get
         {
             lock (s_starting)
-                return s_aside ??= TryStart(static thread => thread.UnsafeStart(), isAside: true);
+                return s_aside ??= TryStart(static thread => thread.UnsafeStart(), aside: "raft lane");
         }
     }
 
-    /// <summary>Its place in <see cref="Running"/>; -1 for <see cref="Aside"/>.</summary>
+    /// <summary>Its place in <see cref="Running"/>; -1 for one that is aside, or of the proxies.</summary>
     internal int Number { get; private init; }
 
     /// <summary>Returns a loop of <see cref="Running"/>, or else the one that has the fewest connections.</summary>
     internal static EpollLoop? At(int number) => number < s_running.Length ? s_running[number] : LeastUsed();
 
     /// <summary>Returns the loop that has the fewest connections. Null if there is none, and none can start.</summary>
-    internal static EpollLoop? LeastUsed()
+    internal static EpollLoop? LeastUsed(bool ofProxies = false)
     {
         lock (s_starting)
         {
+            (EpollLoop[] loops, int most) = ofProxies ? (s_ofProxies, MaxOfProxies) : (s_running, Environment.ProcessorCount);
             EpollLoop? chosen = null;
-            foreach (EpollLoop loop in s_running)
+            foreach (EpollLoop loop in loops)
                 chosen = chosen is null || loop._connections < chosen._connections ? loop : chosen;
-            if (chosen is not { _connections: 0 } && s_running.Length < Environment.ProcessorCount)
-                chosen = TryStart(static thread => thread.UnsafeStart()) ?? chosen;
-            return chosen;
+            if (chosen is { _connections: 0 } || loops.Length >= most
+                || TryStart(static thread => thread.UnsafeStart(), ofProxies ? "proxy loop" : null) is not { } started)
+                return chosen;
+            s_ofProxies = ofProxies ? [.. loops, started] : s_ofProxies;
+            return started;
         }
     }
 
@@ -89,7 +96,7 @@ public sealed class EpollLoop : EventLoop
             _slots[slot] = null;
             _freeSlots.Push(slot);
             _usedSlots--;
-            _connections -= socket.IsAccepted ? 1 : 0;
+            _connections -= socket.IsLoad ? 1 : 0;
         }
     }
 
@@ -112,7 +119,7 @@ public sealed class EpollLoop : EventLoop
     protected override void Wake() => _ = Linux.AddToEvent(_wake, 1);
 
     /// <summary>Null if the process may have no further descriptor or thread. The next connection tries again.</summary>
-    internal static EpollLoop? TryStart(Action<Thread> start, bool isAside = false)
+    internal static EpollLoop? TryStart(Action<Thread> start, string? aside = null)
     {
         if (!IsSupported)
             return null;
@@ -121,9 +128,9 @@ public sealed class EpollLoop : EventLoop
         {
             if (Linux.TryWatch(epoll, wake, Linux.Readable | Linux.EdgeTriggered, WakeId))
             {
-                var loop = new EpollLoop(epoll, wake) { Number = isAside ? -1 : s_running.Length };
-                start(new Thread(loop.Run) { IsBackground = true, Name = isAside ? "raft lane" : "event loop" });
-                s_running = isAside ? s_running : [.. s_running, loop];
+                var loop = new EpollLoop(epoll, wake) { Number = aside is null ? s_running.Length : -1 };
+                start(new Thread(loop.Run) { IsBackground = true, Name = aside ?? "event loop" });
+                s_running = aside is null ? [.. s_running, loop] : s_running;
                 return loop;
             }
         }
@@ -151,7 +158,7 @@ public sealed class EpollLoop : EventLoop
             (added.Loop, added.Id) = (this, ((long)_arrivals++ << 32) | (uint)slot);
             _slots[slot] = added;
             _usedSlots++;
-            _connections += added.IsAccepted ? 1 : 0;
+            _connections += added.IsLoad ? 1 : 0;
         }
 
         const uint Events = Linux.Readable | Linux.Urgent | Linux.Writable | Linux.PeerClosed | Linux.EdgeTriggered;

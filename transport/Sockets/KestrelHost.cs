@@ -44,6 +44,9 @@ public sealed class KestrelHost
     /// <summary>If set, a request whose authority is no host is served, with the host <c>invalid</c>. Otherwise it is reset.</summary>
     public bool TakesAnyAuthority { get; init; }
 
+    /// <summary>False if answers have headers that change each time, such as an index. Kestrel's table of headers is slow then.</summary>
+    public bool CompressesHeaders { get; init; } = true;
+
     /// <summary>False for an authority that Kestrel takes for no host.</summary>
     public static bool IsAuthority(ReadOnlySpan<byte> text) => AnyAuthority.HostOf(text).SequenceEqual(text);
 
@@ -70,6 +73,7 @@ public sealed class KestrelHost
         var options = new KestrelServerOptions
         {
             AddServerHeader = false,
+            AllowResponseHeaderCompression = CompressesHeaders,
             // Proxies end TLS and begin it again.
             AllowAlternateSchemes = true,
             RequestHeaderEncodingSelector = TakesAnyAuthority ? AnyAuthority.For : static _ => Encoding.Latin1,

@@ -6,7 +6,7 @@ namespace Praetor.Transport.Sockets;
 /// <summary>The system calls of the event loops. Values are those of Linux on x64 and arm64.</summary>
 internal static unsafe partial class Linux
 {
-    public const int Interrupted = 4, WouldBlock = 11;
+    public const int Interrupted = 4, WouldBlock = 11, BrokenPipe = 32, Cancelled = 125;
     public const int CloseOnExec = 0x80000, NonBlocking = 0x800;
     public const int DontWait = 0x40, NoSignal = 0x4000;
     public const uint Readable = 1, Urgent = 2, Writable = 4, Failed = 8, HungUp = 0x10, PeerClosed = 0x2000, EdgeTriggered = 1u << 31;

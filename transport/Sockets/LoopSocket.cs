@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Praetor.Core.Ports;
 
 namespace Praetor.Transport.Sockets;
@@ -24,23 +25,25 @@ internal sealed class LoopSocket(Socket socket) : PlainSocket(socket)
 
     public EpollLoop? Loop { get; set; }
 
-    /// <summary>False for a listener and an outgoing connection. They do not count as load of their loop.</summary>
-    public bool IsAccepted { get; init; }
+    /// <summary>True if it counts when a loop is chosen. A listener and a connection to a server do not.</summary>
+    public bool IsLoad { get; init; }
+
+    public Readiness Readable => _readable;
+
+    /// <summary>The errno of a receive that has failed; 0 if none has.</summary>
+    public int ReceiveError { get; private set; }
 
     public override ValueTask WaitAsync(bool onLoop) => _readable.WaitAsync(onLoop);
 
-    public override ValueTask<int> ReceiveAsync(Memory<byte> buffer)
-    {
-        _readable.Clear();
-        int count = Receive(buffer.Span);
-        // A short read has taken all that was there, which saves the call that would only say so.
-        if (count == buffer.Length || count == 0 || _hasEnded || (_hasUrgent && count > 0))
-            _readable.Set();
-        return new(count);
-    }
+    public override ValueTask<int> ReceiveAsync(Memory<byte> buffer) => new(Receive(buffer.Span));
+
+    internal override int ReceiveIfReady(Span<byte> buffer) => _readable.IsSet ? Receive(buffer) : Nothing;
 
     public override ValueTask<bool> SendAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second = default) =>
-        TrySend(ref first, ref second) is { } isSent ? new(isSent) : SendRestAsync(first, second);
+        SendAsync(first, second, CancellationToken.None);
+
+    public ValueTask<bool> SendAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second, CancellationToken cancellation) =>
+        TrySend(ref first, ref second) is { } isSent ? new(isSent) : SendRestAsync(first, second, cancellation);
 
     /// <summary>
     /// For a listener: returns the next connection, on the loop if it had to wait. Linux keeps a connection in the queue even after a
@@ -60,7 +63,7 @@ internal sealed class LoopSocket(Socket socket) : PlainSocket(socket)
 
     /// <summary>Connects. After a connect of the runtime, each packet would also wake the runtime's own thread for sockets.</summary>
     /// <exception cref="SocketException">It has failed.</exception>
-    public async Task ConnectAsync(IPEndPoint to, EpollLoop loop, CancellationToken cancellation)
+    public async Task ConnectAsync(EndPoint to, EpollLoop loop, CancellationToken cancellation)
     {
         (Socket.Blocking, _writable) = (false, new Readiness());
         if (!Linux.TryBeginConnect(Socket.SafeHandle, to.Serialize()) || loop.TryAdd(this) is null)
@@ -106,7 +109,17 @@ internal sealed class LoopSocket(Socket socket) : PlainSocket(socket)
         Volatile.Read(ref _writable)?.Set();
     }
 
-    private unsafe int Receive(Span<byte> buffer)
+    private int Receive(Span<byte> buffer)
+    {
+        _readable.Clear();
+        int count = Take(buffer);
+        // A short read has taken all that was there, which saves the call that would only say so.
+        if (count == buffer.Length || count == 0 || _hasEnded || (_hasUrgent && count > 0))
+            _readable.Set();
+        return count;
+    }
+
+    private unsafe int Take(Span<byte> buffer)
     {
         try
         {
@@ -117,22 +130,26 @@ internal sealed class LoopSocket(Socket socket) : PlainSocket(socket)
                 return (int)count;
             if (Linux.WouldHaveBlocked())
                 return Nothing;
+            ReceiveError = Marshal.GetLastSystemError();
         }
         catch (ObjectDisposedException)
         {
             // Another thread has aborted the connection.
+            ReceiveError = Linux.Cancelled;
         }
 
         MarkGone();
         return 0;
     }
 
-    private async ValueTask<bool> SendRestAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second)
+    private async ValueTask<bool> SendRestAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second, CancellationToken cancellation)
     {
         Readiness writable = _writable ??= new Readiness();
+        using CancellationTokenRegistration waking = writable.SetOn(cancellation);
         while (true)
         {
             writable.Clear();
+            cancellation.ThrowIfCancellationRequested();
             if (TrySend(ref first, ref second) is { } isSent)
                 return isSent;
             await writable.WaitAsync(onLoop: false).ConfigureAwait(false);
@@ -153,6 +170,8 @@ internal sealed class LoopSocket(Socket socket) : PlainSocket(socket)
                 return false;
             }
 
+            if (count == first.Length + second.Length)
+                break;
             (first, second) = count < first.Length ? (first[count..], second) : (second[(count - first.Length)..], default);
         }
 
@@ -160,7 +179,7 @@ internal sealed class LoopSocket(Socket socket) : PlainSocket(socket)
     }
 
     /// <summary>Returns the number of bytes, 0 after a failure, or <see cref="AcceptedSocket.Nothing"/>.</summary>
-    private unsafe int Send(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
+    public unsafe int Send(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
     {
         const int Flags = Linux.DontWait | Linux.NoSignal;
         try

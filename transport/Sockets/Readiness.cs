@@ -14,6 +14,8 @@ internal sealed class Readiness : IValueTaskSource
     private int _state;
     private bool _mayContinueOnLoop;
 
+    public bool IsSet => Volatile.Read(ref _state) == Ready;
+
     /// <summary>Completes when it is set.</summary>
     public ValueTask WaitAsync(bool onLoop)
     {
@@ -32,6 +34,10 @@ internal sealed class Readiness : IValueTaskSource
         _wait.RunContinuationsAsynchronously = !(isLoop && _mayContinueOnLoop);
         _wait.SetResult(true);
     }
+
+    /// <summary>Lets a cancellation end the wait. Look at the token between <see cref="Clear"/> and the wait.</summary>
+    public CancellationTokenRegistration SetOn(CancellationToken cancellation) =>
+        cancellation.UnsafeRegister(static self => ((Readiness)self!).Set(), this);
 
     void IValueTaskSource.GetResult(short token) => _wait.GetResult(token);
 

@@ -28,6 +28,9 @@ public static unsafe partial class SocketHangUp
         }
     }
 
+    /// <summary>True if a receive would not wait. Not on Windows.</summary>
+    internal static bool IsReadable(Socket socket) => Has(socket, (short)Linux.Readable | Gone);
+
     private static bool Has(Socket socket, short events)
     {
         SafeSocketHandle handle = socket.SafeHandle;

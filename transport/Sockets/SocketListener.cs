@@ -136,7 +136,7 @@ public sealed class SocketListener : IDisposable
         try
         {
             IPEndPoint? client = socket.AddressFamily == AddressFamily.Unix ? null : BoundSocket.PeerOf(socket);
-            if (useLoops && EpollLoop.LeastUsed()?.TryAdd(new LoopSocket(socket) { Client = client, IsAccepted = true }) is { } onLoop)
+            if (useLoops && EpollLoop.LeastUsed()?.TryAdd(new LoopSocket(socket) { Client = client, IsLoad = true }) is { } onLoop)
                 return onLoop;
             // Not every platform passes it on from the listener.
             if (client is not null)

@@ -21,12 +21,24 @@ public class SocketStream(AcceptedSocket socket) : AsyncStream
     private protected AcceptedSocket Connection => socket;
 
     /// <summary>With an empty buffer it only waits for bytes.</summary>
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => ReceiveAsync(buffer);
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (buffer.IsEmpty || _readsInRow >= TurnReads - 2 || socket.ReceiveIfReady(buffer.Span) is not (> 0 and int count))
+            return ReceiveAsync(buffer);
+        _readsInRow++;
+        return new(count);
+    }
 
     /// <inheritdoc/>
-    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (!await socket.SendAsync(buffer).ConfigureAwait(false))
+        ValueTask<bool> sending = socket.SendAsync(buffer);
+        return !sending.IsCompletedSuccessfully ? FinishAsync(sending) : sending.Result ? default : FinishAsync(new(false));
+    }
+
+    private static async ValueTask FinishAsync(ValueTask<bool> sending)
+    {
+        if (!await sending.ConfigureAwait(false))
             throw new IOException("the other side has gone");
     }
 

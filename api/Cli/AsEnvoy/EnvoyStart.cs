@@ -7,6 +7,7 @@ using Praetor.Api.Logging;
 using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Cli.AsEnvoy;
 
@@ -31,6 +32,7 @@ internal static partial class EnvoyStart
             return ExitCode.Success;
         }
 
+        EpollLoop.MaxOfProxies = Math.Clamp(arguments.Concurrency ?? int.MaxValue, 1, Environment.ProcessorCount);
         BootstrapFile file;
         ConsulClient client;
         try

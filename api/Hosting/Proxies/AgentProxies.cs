@@ -51,7 +51,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
     private AgentProxies(AgentContext context, SocketHandover? handover, List<Socket> inherited)
     {
         (_context, _available) = (context, context.Config.Mesh.HandoverTime > TimeSpan.Zero ? handover : null);
-        _options = new ProxyOptions(context.Config.Mesh.TcpIdleTimeout) { Inherited = inherited };
+        _options = new(context.Config.Mesh.TcpIdleTimeout) { Inherited = inherited, UseEventLoops = context.Config.Http.UseEventLoops };
         _kept = new KeptSetups(context.Config.DataDirectory, context.LogOf("proxy"));
         _claims = new MetricsClaims(WakeForAll, context.Time);
         PortSettings ports = context.Config.Ports;

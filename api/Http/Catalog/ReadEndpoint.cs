@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
+using Praetor.Core.Codec;
 
 namespace Praetor.Api.Http.Catalog;
 
@@ -41,7 +42,7 @@ internal sealed class ReadEndpoint(QueryMaker make, string meters = "")
         if (meters.Length > 0 && request.Services.Meters is { } counted)
             (_queries ??= counted.QueriesOf(meters)).Count(request);
         ReadOnlySpan<char> target = request.TargetChars;
-        ref Kept? slot = ref _recent[(uint)string.GetHashCode(target) % SlotCount];
+        ref Kept? slot = ref _recent[(uint)QuickHash.Of(target) % SlotCount];
         if (slot?.QueryOf(target) is { } kept)
             return kept.AnswerAsync(request);
         if (!make(request, out BlockingQuery? query, out Refusal refusal))

@@ -97,7 +97,7 @@ internal sealed class Http1Body(Http1Input input, BodyDecoder decoder) : AsyncSt
         {
             while (!IsComplete && !input.IsEmpty && (isDropped || count < target.Length))
             {
-                ReadOnlySpan<byte> bytes = input.Unread.Span;
+                ReadOnlySpan<byte> bytes = input.Span;
                 int used = _decoder.Decode(isDropped ? bytes : bytes[..Math.Min(bytes.Length, target.Length - count)], out Range range);
                 ReadOnlySpan<byte> data = isDropped ? [] : bytes[range];
                 data.CopyTo(target[count..]);

@@ -11,7 +11,7 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
 {
     /// <summary>A parser remembers the last headers. With one for each thread, waiting requests share those strings.</summary>
     [ThreadStatic]
-    private static (Http1Policy Policy, HeadParser Parser) s_parser;
+    private static HeadParser? s_parser;
 
     private readonly RequestHead _head = new();
     private Http1Output? _output;
@@ -58,19 +58,18 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
     /// <exception cref="BadMessageException">It is refused.</exception>
     public bool TryBegin(Http1Input input, ref int searched)
     {
-        if (s_parser.Policy != policy)
-            s_parser = (policy, new HeadParser(policy));
+        HeadParser parser = s_parser?.Policy == policy ? s_parser : s_parser = new HeadParser(policy);
         // The parser passes over some empty lines. Dropped here, any number of them takes no memory.
-        if (input.Unread.Span is [(byte)'\r' or (byte)'\n', ..] bytes)
+        if (input.Span is [(byte)'\r' or (byte)'\n', ..] bytes)
             input.Consume(bytes.Length - bytes.TrimStart("\r\n"u8).Length);
-        int length = s_parser.Parser.Parse(input.Unread.Span, ref searched, _head);
+        int length = parser.Parse(input.Span, ref searched, _head);
         if (length == 0)
             return false;
         if (Target.Span is not ['/', ..] && !IsOtherForm(Target.Span))
             throw new BadMessageException("malformed request target");
         input.Consume(length);
         _input = input;
-        if (_head.IsChunked || ContentLength > input.Unread.Length)
+        if (_head.IsChunked || ContentLength > input.Span.Length)
             Arriving = new Http1Body(input, BodyDecoder.For(_head, policy));
         return true;
     }
@@ -150,7 +149,7 @@ internal sealed class ExchangePools
         }
     }
 
-    public Http1Exchange Rent() => _pools[(uint)Thread.GetCurrentProcessorId() % _pools.Length].Get();
+    public Http1Exchange Rent() => _pools[(uint)Thread.GetCurrentProcessorId() % (uint)_pools.Length].Get();
 
     private sealed class Maker(Func<Http1Exchange> make) : PooledObjectPolicy<Http1Exchange>
     {

@@ -24,10 +24,15 @@ internal sealed class Http1Input(AcceptedSocket socket)
     /// <summary>Valid until the next call of another member.</summary>
     public ReadOnlyMemory<byte> Unread => _buffer.AsMemory(_start, _end - _start);
 
+    /// <inheritdoc cref="Unread"/>
+    public ReadOnlySpan<byte> Span => _buffer.AsSpan(_start, _end - _start);
+
     /// <summary>Returns the place for further bytes. Call <see cref="Add"/> next.</summary>
     /// <param name="leastBytes">Least size of the whole buffer.</param>
     public Memory<byte> Room(int leastBytes = SmallBytes)
     {
+        if (_buffer.Length == 0)
+            _buffer = ArrayPool<byte>.Shared.Rent(leastBytes);
         if (_end < _buffer.Length)
             return _buffer.AsMemory(_end);
         byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(leastBytes, 2 * (_end - _start)));
@@ -55,8 +60,9 @@ internal sealed class Http1Input(AcceptedSocket socket)
     /// <summary>Drops what is unread.</summary>
     public void Release()
     {
-        if (_buffer.Length > 0)
-            ArrayPool<byte>.Shared.Return(_buffer);
+        if (_buffer.Length == 0)
+            return;
+        ArrayPool<byte>.Shared.Return(_buffer);
         (_buffer, _start, _end) = ([], 0, 0);
     }
 }

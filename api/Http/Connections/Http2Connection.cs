@@ -32,6 +32,8 @@ internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollec
     /// <summary>Kestrel parses on the thread that has received. It runs requests on the pool.</summary>
     private static readonly PipeOptions s_input = new(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false);
 
+    private static readonly PipeOptions s_output = new(minimumSegmentSize: 16 * 1024, useSynchronizationContext: false);
+
     private readonly Pipe _input = new(s_input);
     private volatile Action? _requestClose;
     private int _running;
@@ -39,9 +41,15 @@ internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollec
     /// <summary>If set, running requests may finish after the client has closed its side. Otherwise they end at once.</summary>
     public TimeProvider? HalfCloseClock { get; init; }
 
+    /// <summary>
+    /// If set, answers that are ready together leave in one record of TLS. A single one then costs a change of thread, and an abort may
+    /// overtake the last frames.
+    /// </summary>
+    public bool GathersWrites { get; init; }
+
     public PipeReader Input => _input.Reader;
 
-    public PipeWriter Output { get; } = PipeWriter.Create(new SocketStream(socket));
+    public PipeWriter Output { get; private set; } = null!;
 
     public CancellationToken Gone => socket.Gone;
 
@@ -60,8 +68,12 @@ internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollec
 
     public async Task RunAsync()
     {
-        Task receiving = ReceiveAsync();
+        Pipe? gathered = GathersWrites ? new Pipe(s_output) : null;
+        Output = gathered?.Writer ?? PipeWriter.Create(new SocketStream(socket));
+        Task receiving = ReceiveAsync(), sending = gathered is null ? Task.CompletedTask : SendAsync(gathered.Reader);
         await kestrel.ServeAsync(this).ConfigureAwait(false);
+        gathered?.Writer.Complete();
+        await sending.ConfigureAwait(false);
         await _input.Reader.CompleteAsync().ConfigureAwait(false);
         socket.Shutdown(SocketShutdown.Both);
         await receiving.ConfigureAwait(false);
@@ -90,6 +102,13 @@ internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollec
     }
 
     private static TimeSpan Shorter(TimeSpan setting, TimeSpan most) => setting > TimeSpan.Zero && setting < most ? setting : most;
+
+    /// <summary>The receiving side notices a failure, too.</summary>
+    private async Task SendAsync(PipeReader gathered)
+    {
+        await gathered.CopyToAsync(new SocketStream(socket), CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await gathered.CompleteAsync().ConfigureAwait(false);
+    }
 
     /// <summary>At the end of the input Kestrel abandons all requests, so it learns of the end only after they were carried out.</summary>
     private async Task ReceiveAsync()

@@ -23,8 +23,8 @@ internal sealed class Http2Exchange : IExchange
     public Http2Exchange(IFeatureCollection stream, IPEndPoint? client)
     {
         (_stream, Client) = (stream, client);
-        _request = stream.GetRequiredFeature<IHttpRequestFeature>();
-        _life = stream.GetRequiredFeature<IHttpRequestLifetimeFeature>();
+        _request = Feature<IHttpRequestFeature>();
+        _life = Feature<IHttpRequestLifetimeFeature>();
         foreach ((string name, StringValues values) in _request.Headers)
         {
             foreach (string? value in values)
@@ -48,7 +48,7 @@ internal sealed class Http2Exchange : IExchange
     /// </summary>
     public PipeReader Body => ContentLength is null
         ? _buffered ??= PipeReader.Create(_request.Body, new StreamPipeReaderOptions(bufferSize: BufferBytes, leaveOpen: true))
-        : _stream.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
+        : Feature<IRequestBodyPipeFeature>().Reader;
 
     public IPEndPoint? Client { get; }
 
@@ -79,18 +79,29 @@ internal sealed class Http2Exchange : IExchange
     public PipeWriter Start(AnswerHead head)
     {
         HasStarted = true;
-        IHttpResponseFeature response = _stream.GetRequiredFeature<IHttpResponseFeature>();
+        IHttpResponseFeature response = Feature<IHttpResponseFeature>();
         response.StatusCode = head.Status;
-        response.Headers.ContentLength = head.ContentLength;
+        IHeaderDictionary headers = response.Headers;
+        headers.ContentLength = head.ContentLength;
+        ulong lengths = 0;
         foreach ((string name, string value) in head.ToList().All)
-            response.Headers.Append(name, value);
-        IHttpResponseBodyFeature body = _stream.GetRequiredFeature<IHttpResponseBodyFeature>();
+        {
+            // Only a name with the length of an earlier one can have a value already.
+            if (value.Length > 0)
+                headers[name] = (lengths & (1UL << name.Length)) == 0 ? value : StringValues.Concat(headers[name], value);
+            lengths |= 1UL << name.Length;
+        }
+
+        IHttpResponseBodyFeature body = Feature<IHttpResponseBodyFeature>();
         Task started = body.StartAsync();
         return started.IsCompletedSuccessfully ? body.Writer : throw new IOException("the answer could not start", started.Exception);
     }
 
     public void Abort() => _life.Abort();
 
+    /// <summary>Kestrel's stream is its own features, and a cast costs far less than its search.</summary>
+    private T Feature<T>() where T : class => _stream as T ?? _stream.GetRequiredFeature<T>();
+
     /// <summary>Trailers are available from the end of the client's stream on, also if there are none.</summary>
-    private bool HasBodyEnded() => _stream.GetRequiredFeature<IHttpRequestTrailersFeature>().Available;
+    private bool HasBodyEnded() => Feature<IHttpRequestTrailersFeature>().Available;
 }

@@ -34,7 +34,10 @@ public sealed class HttpServer : IAsyncDisposable
         _exchanges = new ExchangePools(services);
         HttpTimeouts? timeouts = services.Options.Timeouts;
         _timers = timeouts is null ? null : new RequestTimers(timeouts, services.Time, services.Log);
-        _kestrel = new KestrelHost(limits => Http2Connection.Limit(limits, services.Options.MaxHeaderBytes, timeouts));
+        _kestrel = new KestrelHost(limits => Http2Connection.Limit(limits, services.Options.MaxHeaderBytes, timeouts))
+        {
+            CompressesHeaders = false,
+        };
         Connections = new AddressLimit(services.Options.MaxConnectionsPerClient);
         _limit = new ConnectionLimit(Connections, services.Time, services.Log);
         _noteHalfClosed = _open.NoteHalfClosed;
@@ -144,6 +147,7 @@ public sealed class HttpServer : IAsyncDisposable
                     socket, (stream, client) => new Http2Exchange(stream, client).AnswerAsync(_application, _timers, _makeRoom), _kestrel)
                 {
                     HalfCloseClock = _services.Time,
+                    GathersWrites = true,
                 }
                 : new Http1Connection(socket, _application, _exchanges, timer = _timers is null ? null : TimerOf(socket, _timers))
                 {

@@ -238,10 +238,11 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
         request.Method is not ("GET" or "HEAD" or "OPTIONS") && request.Header("Sec-Fetch-Site") is ("cross-site" or "same-site") && request.Header(HeaderNames.Token).Length == 0
         && request.Answer.First("Access-Control-Allow-Origin") is null;
 
-    private bool MayWrite(ApiRequest request)
+    private bool MayWrite(ApiRequest request) =>
+        request.Method is "GET" or "HEAD" or "OPTIONS" || _options.AllowWriteFrom.Count == 0 || IsFromWriter(request);
+
+    private bool IsFromWriter(ApiRequest request)
     {
-        if (_options.AllowWriteFrom.Count == 0 || request.Method is "GET" or "HEAD" or "OPTIONS")
-            return true;
         if (request.RemoteAddress is not { } address)
             return false;
         if (address.IsIPv4MappedToIPv6)

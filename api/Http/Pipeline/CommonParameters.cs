@@ -17,7 +17,7 @@ internal static class CommonParameters
         refusal = default;
         bool hasParameters = request.Query.Count > 0;
         return (!(hasParameters || request.Options.DiscoveryMaxStale > TimeSpan.Zero) || TryReadConsistency(request, ref options, out refusal))
-            && TryReadCacheControl(request, ref options, out refusal)
+            && (request.RequestHeaders.First("Cache-Control") is not { } header || TryReadCacheControl(header, ref options, out refusal))
             && (!hasParameters || TryReadWait(request, ref options, out refusal));
     }
 
@@ -28,8 +28,10 @@ internal static class CommonParameters
     public static bool TryReadScopes(ApiRequest request, ScopeRefusals scopes, out Refusal refusal)
     {
         refusal = default;
-        return (scopes != ScopeRefusals.NamespaceAndPartition || TryReadScope(request, "ns", HeaderNames.Namespace, "Namespaces", out refusal))
-            && (scopes == ScopeRefusals.None || TryReadScope(request, "partition", HeaderNames.Partition, "Partitions", out refusal));
+        if (scopes == ScopeRefusals.NamespaceAndPartition && HasScope(request, "ns", HeaderNames.Namespace))
+            return RefuseScope(request, "ns", HeaderNames.Namespace, "Namespaces", out refusal);
+        return scopes == ScopeRefusals.None || !HasScope(request, "partition", HeaderNames.Partition)
+            || RefuseScope(request, "partition", HeaderNames.Partition, "Partitions", out refusal);
     }
 
     /// <summary>Returns the requested datacenter: <c>datacenter</c>, otherwise <c>dc</c>; empty for that of the agent.</summary>
@@ -82,11 +84,9 @@ internal static class CommonParameters
     private static bool IsDiscovery(string path) =>
         path.StartsWith("/v1/catalog", StringComparison.Ordinal) || path.StartsWith("/v1/health", StringComparison.Ordinal);
 
-    private static bool TryReadCacheControl(ApiRequest request, ref QueryOptions options, out Refusal refusal)
+    private static bool TryReadCacheControl(string header, ref QueryOptions options, out Refusal refusal)
     {
         refusal = default;
-        if (request.RequestHeaders.First("Cache-Control") is not { } header)
-            return true;
         (long? maxAge, long? ifError, bool mustRevalidate) = (null, null, false);
         foreach (Range part in header.AsSpan().Split(','))
         {
@@ -139,14 +139,13 @@ internal static class CommonParameters
         return true;
     }
 
-    private static bool TryReadScope(ApiRequest request, string parameter, string header, string feature, out Refusal refusal)
+    private static bool HasScope(ApiRequest request, string parameter, string header) =>
+        request.Header(header).Length > 0 || (request.Query.Count > 0 && request.Query.HasValue(parameter));
+
+    private static bool RefuseScope(ApiRequest request, string parameter, string header, string feature, out Refusal refusal)
     {
-        refusal = default;
-        if (request.Header(header).Length > 0)
-            return Refuse($"Invalid header: \"{header}\" - {feature} are a Consul Enterprise feature", out refusal);
-        if (request.Query.HasValue(parameter))
-            return Refuse($"Invalid query parameter: \"{parameter}\" - {feature} are a Consul Enterprise feature", out refusal);
-        return true;
+        (string kind, string name) = request.Header(header).Length > 0 ? ("header", header) : ("query parameter", parameter);
+        return Refuse($"Invalid {kind}: \"{name}\" - {feature} are a Consul Enterprise feature", out refusal);
     }
 
     private static bool Refuse(string text, out Refusal refusal)

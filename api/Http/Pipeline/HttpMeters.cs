@@ -24,7 +24,9 @@ public sealed class HttpMeters
     private readonly Dictionary<string, CatalogCounters> _catalog;
     private readonly Histogram<double> _requests;
     private readonly Meter _meter;
-    private readonly StateCalls? _calls;
+
+    /// <summary>A server counts its requests as calls, too, because dashboards expect that. The last counts only reads.</summary>
+    private readonly PreparedSeries[]? _calls;
 
     /// <summary>Adds the instruments to a meter.</summary>
     /// <param name="meter">The meter.</param>
@@ -32,7 +34,8 @@ public sealed class HttpMeters
     /// <param name="isServer">True on servers. Client agents forward requests, and count them there.</param>
     public HttpMeters(Meter meter, string node, bool isServer = false)
     {
-        _calls = isServer ? new StateCalls(meter) : null;
+        PreparedSeries Counted(string name) => new(meter.CreateCounter<long>(name));
+        _calls = isServer ? [Counted("client.rpc"), Counted("rpc.request"), Counted("rpc.query")] : null;
         _meter = meter;
         _catalog = s_catalogEndpoints.ToDictionary(static each => each.Key, each => new CatalogCounters(meter, each.Value, node));
         _requests = meter.CreateHistogram<double>("api.http", "ms");
@@ -68,35 +71,35 @@ public sealed class HttpMeters
     /// <summary>A request has ended.</summary>
     internal void Ended(Route route, string method, int status, long begun, bool isWait)
     {
-        if (route.Path.StartsWith("/v1/catalog/", StringComparison.Ordinal)
-            && _catalog.TryGetValue(route.Path, out CatalogCounters? counters))
-            counters.Count(status);
-        if (_calls is not null && !route.Path.StartsWith("/v1/agent/", StringComparison.Ordinal))
-            _calls.Count(isQuery: method is "GET" or "HEAD");
-        double ms = Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
-        KeyValuePair<string, object?> byMethod = new("method", method), byPath = new("path", route.MetricPath);
-        if (isWait)
-            _requests.Record(ms, byMethod, byPath, MetricStore.Wait);
-        else
-            _requests.Record(ms, byMethod, byPath);
+        // The methods of a route are few. Where the handler checks them, they may be any.
+        int at = route.Methods.Length == 1 ? 0 : Array.IndexOf(route.Methods, method) + 1;
+        if (route.Meters[at] is not { } own || own.Owner != this || own.Method != method)
+            route.Meters[at] = own = new OfRoute(this, route, method);
+        own.Count(status, Stopwatch.GetElapsedTime(begun).TotalMilliseconds, isWait);
     }
 
     /// <summary>Counters of queries for instances of one kind: <c>catalog.service</c>, <c>health.connect</c>.</summary>
     internal InstanceQueries QueriesOf(string kind) => new(_meter, kind);
 
-    /// <summary>Counts requests to a server as calls, too, because dashboards expect that.</summary>
-    private sealed class StateCalls(Meter meter)
+    /// <summary>What a request of one route and method adds to.</summary>
+    internal sealed class OfRoute(HttpMeters owner, Route route, string method)
     {
-        private readonly Counter<long> _made = meter.CreateCounter<long>("client.rpc");
-        private readonly Counter<long> _requests = meter.CreateCounter<long>("rpc.request");
-        private readonly Counter<long> _queries = meter.CreateCounter<long>("rpc.query");
+        private readonly PreparedSeries _times = new(owner._requests, new("method", method), new("path", route.MetricPath));
+        private readonly CatalogCounters? _catalog = owner._catalog.GetValueOrDefault(route.Path);
+        private readonly PreparedSeries[] _calls = owner._calls is null || route.Path.StartsWith("/v1/agent/", StringComparison.Ordinal)
+            ? []
+            : owner._calls[..(method is "GET" or "HEAD" ? 3 : 2)];
 
-        public void Count(bool isQuery)
+        public HttpMeters Owner { get; } = owner;
+
+        public string Method { get; } = method;
+
+        public void Count(int status, double ms, bool isWait)
         {
-            _made.Add(1);
-            _requests.Add(1);
-            if (isQuery)
-                _queries.Add(1);
+            _catalog?.Count(status);
+            foreach (PreparedSeries call in _calls)
+                call.Measure(1);
+            _times.Measure(ms, isWait);
         }
     }
 

@@ -44,14 +44,11 @@ internal static class PathRules
     /// <summary>True if the path contains empty, "." or ".." segments.</summary>
     public static bool NeedsCleaning(ReadOnlySpan<char> encodedPath)
     {
-        if (encodedPath.IsEmpty || encodedPath[0] != '/')
+        if (encodedPath.IsEmpty || encodedPath[0] != '/' || encodedPath.IndexOf("//") >= 0)
             return true;
         while (true)
         {
-            int slash = encodedPath.IndexOf("/.");
-            int doubled = encodedPath.IndexOf("//");
-            if (doubled >= 0)
-                return true;
+            int slash = encodedPath.Contains('.') ? encodedPath.IndexOf("/.") : -1;
             if (slash < 0)
                 return false;
             encodedPath = encodedPath[(slash + 2)..];

@@ -79,8 +79,11 @@ public sealed class RequestLimits
     internal bool MayPass(ApiRequest request, Route route, out Refusal refusal)
     {
         refusal = default;
-        if (_mode == RequestLimitMode.Disabled)
-            return true;
+        return _mode == RequestLimitMode.Disabled || TryTake(request, route, ref refusal);
+    }
+
+    private bool TryTake(ApiRequest request, Route route, ref Refusal refusal)
+    {
         bool isRead = request.Method == "GET";
         if ((isRead ? _reads : _writes).TryTake())
             return true;

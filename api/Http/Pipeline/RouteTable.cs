@@ -22,6 +22,9 @@ internal sealed record Route(string Path, string[] Methods, ApiHandler Handler, 
     /// <summary>Methods and path, for the table of clients.</summary>
     public string Name { get; } = $"{(Methods.Length == 0 ? "*" : string.Join(',', Methods))} {Path}";
 
+    /// <summary>Places that <see cref="HttpMeters"/> fills on first use.</summary>
+    public HttpMeters.OfRoute?[] Meters { get; } = new HttpMeters.OfRoute?[Methods.Length + 1];
+
     /// <summary>True if all its requests write.</summary>
     public bool IsWrite => Methods is ["PUT" or "DELETE"];
 
@@ -77,7 +80,7 @@ internal sealed class PathRoutes
 {
     private static readonly string[] s_allowOrder = ["GET", "POST", "PUT", "DELETE"];
 
-    private readonly List<Route> _routes = [];
+    private Route[] _routes = [];
 
     /// <summary>The routes.</summary>
     public IReadOnlyList<Route> All => _routes;
@@ -89,10 +92,10 @@ internal sealed class PathRoutes
     /// <exception cref="InvalidOperationException">One of its methods has a route already.</exception>
     public void Add(Route route)
     {
-        if (_routes.Exists(other => other.Methods.Length == 0 || route.Methods.Length == 0 || other.Methods.Intersect(route.Methods).Any()))
+        if (_routes.Any(other => other.Methods.Length == 0 || route.Methods.Length == 0 || other.Methods.Intersect(route.Methods).Any()))
             throw new InvalidOperationException($"{route.Path} is mapped twice.");
-        _routes.Add(route);
-        Allow = string.Join(',', ["OPTIONS", .. s_allowOrder.Where(method => _routes.Exists(each => each.Methods.Contains(method)))]);
+        _routes = [.. _routes, route];
+        Allow = string.Join(',', ["OPTIONS", .. s_allowOrder.Where(method => _routes.Any(each => each.Methods.Contains(method)))]);
     }
 
     /// <summary>Returns the route of a method, or null. Case matters.</summary>
@@ -194,7 +197,7 @@ public sealed class RouteTable
             start += length + 1;
             if (node.Prefix is not null)
                 best = new RouteMatch(node.Prefix, start, false);
-            if (start == path.Length)
+            if (start == path.Length || node.Children.Length == 0)
                 return best;
         }
     }
@@ -211,10 +214,10 @@ public sealed class RouteTable
 
         public Node GetOrAdd(string segment) => Child(segment) ?? (Children = [.. Children, new Node(segment)])[^1];
 
-        public Node? Find(ReadOnlySpan<char> segment)
+        public Node? Find(ReadOnlySpan<char> segment) => Child(segment) ?? (segment.Contains('%') ? FindDecoded(segment) : null);
+
+        private Node? FindDecoded(ReadOnlySpan<char> segment)
         {
-            if (Children.Length == 0 || !segment.Contains('%'))
-                return Child(segment);
             byte[] decoded = new byte[segment.Length];
             return PercentCoding.TryDecode(segment, decoded, plusIsSpace: false, out int length)
                 ? Child(Encoding.UTF8.GetString(decoded, 0, length))

@@ -31,6 +31,8 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServic
 
     public DeadPeers DeadPeers => services.DeadPeers;
 
+    public bool UseEventLoops => services.Options.UseEventLoops;
+
     public ClusterStats Stats => stats;
 
     public CallCounts Calls { get; } = new();

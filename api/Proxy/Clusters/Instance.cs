@@ -7,7 +7,6 @@ using Praetor.Api.Proxy.Links;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
-using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Proxy.Clusters;
 
@@ -71,48 +70,27 @@ internal sealed class Instance
         Leave();
     }
 
-    /// <summary>Connects a socket. With port 0, the address is the path of a Unix socket.</summary>
-    public static async Task<Socket> DialAsync(string address, int port, CancellationToken cancellation)
-    {
-        EndPoint target = port == 0 ? new UnixDomainSocketEndPoint(address) : SystemResolver.EndPointOf(address, port);
-        Socket socket = target is DnsEndPoint ? new(SocketType.Stream, ProtocolType.Tcp)
-            : new(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
-            return socket;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
-
     /// <summary>Opens a connection, with the cluster's TLS.</summary>
     /// <exception cref="UpstreamException">That failed or took too long.</exception>
     public async Task<Link> ConnectAsync(Version? http, CancellationToken cancellation)
     {
         using var late = new Watchdog(Cluster.Time, ProxyLimits.Of(Cluster.Plan.ConnectTimeoutNs, ProxyLimits.Connect));
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        IDisposable? opened = null;
+        Link? link = null;
         try
         {
-            Socket socket;
             try
             {
-                opened = socket = await DialAsync(Endpoint.Address, Endpoint.Port, either.Token).ConfigureAwait(false);
+                link = await Link.DialAsync(Endpoint.Address, Endpoint.Port, Cluster.UseEventLoops, either.Token).ConfigureAwait(false);
             }
             catch (SocketException) when (Cluster.Plan.SecondAddress is { Length: > 0 } second)
             {
-                opened = socket = await DialAsync(second, Endpoint.Port, either.Token).ConfigureAwait(false);
+                link = await Link.DialAsync(second, Endpoint.Port, Cluster.UseEventLoops, either.Token).ConfigureAwait(false);
             }
 
             if (Endpoint.Port > 0)
-                socket.NoDelay = true;
-            var link = new Link(socket);
-            opened = link;
-            Cluster.DeadPeers.Watch(socket, socket.RemoteEndPoint);
+                link.Socket.NoDelay = true;
+            Cluster.DeadPeers.Watch(link, link.Socket.RemoteEndPoint);
             if (Cluster.Tls is { } tls)
                 await tls.ConnectAsync(link, http, either.Token).ConfigureAwait(false);
             Cluster.Stats.Connections.Add(1);
@@ -120,7 +98,7 @@ internal sealed class Instance
         }
         catch (Exception error) when (Link.IsBreak(error) || error is ArgumentException or FormatException)
         {
-            opened?.Dispose();
+            link?.Dispose();
             cancellation.ThrowIfCancellationRequested();
             Cluster.Stats.ConnectFailures.Add(1);
             throw late.Reason == Expiry.None ? new UpstreamException(Failure.Connect, error.Message, error as AuthenticationException)

@@ -18,11 +18,12 @@ internal static class ClientHello
     /// <summary>Returns the name in lower case; empty if there is none, or if this is not TLS.</summary>
     public static async ValueTask<string> ServerNameAsync(Link link, CancellationToken cancellation)
     {
-        while (await link.FillAsync(cancellation).ConfigureAwait(false))
+        do
         {
             if (ServerName(link.Unread.Span) is { } name)
                 return name;
         }
+        while (await link.FillAsync(cancellation).ConfigureAwait(false));
 
         return "";
     }

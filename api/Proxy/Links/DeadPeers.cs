@@ -26,7 +26,7 @@ internal sealed partial class DeadPeers(TimeProvider time, ILogger log)
 
     private static bool s_lacksLongestPause;
 
-    private readonly List<Socket> _watched = [];
+    private readonly List<Link> _watched = [];
     private readonly LogPace _pace = new(time);
     private int _ticks;
 
@@ -35,37 +35,37 @@ internal sealed partial class DeadPeers(TimeProvider time, ILogger log)
         MemoryMarshal.Read<uint>(info[LastAckAt..]) >= SilentMilliseconds && (info[RetransmitsAt] >= Probes || info[ProbesAt] >= Probes);
 
     /// <summary>Watches a connection until it is closed, unless it stays on this machine.</summary>
-    public void Watch(Socket socket, EndPoint? peer)
+    public void Watch(Link link, EndPoint? peer)
     {
         if (peer is not IPEndPoint { Address: var address } || IPAddress.IsLoopback(address))
             return;
-        KeepAlive.Set(socket, IdleSeconds, IntervalSeconds, Probes);
+        KeepAlive.Set(link.Socket, IdleSeconds, IntervalSeconds, Probes);
         if (!OperatingSystem.IsLinux())
             return;
-        ProbeOften(socket);
+        ProbeOften(link.Socket);
         lock (_watched)
-            _watched.Add(socket);
+            _watched.Add(link);
     }
 
     /// <summary>Call it every second, from one thread at a time.</summary>
     public void Tick()
     {
-        Socket[] open;
+        Link[] open;
         lock (_watched)
         {
-            _watched.RemoveAll(static socket => socket.SafeHandle.IsClosed);
+            _watched.RemoveAll(static link => link.Socket.SafeHandle.IsClosed);
             open = ++_ticks % TicksPerLook == 0 ? [.. _watched] : [];
         }
 
         Span<byte> info = stackalloc byte[InfoBytes];
-        foreach (Socket socket in open)
+        foreach (Link link in open)
         {
             try
             {
-                if (socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, InfoOption, info) < InfoBytes || !IsDead(info))
+                if (link.Socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, InfoOption, info) < InfoBytes || !IsDead(info))
                     continue;
-                EndPoint? peer = socket.RemoteEndPoint;
-                socket.Close(0);
+                EndPoint? peer = link.Socket.RemoteEndPoint;
+                link.Abort();
                 if (_pace.IsDue())
                     Silent(log, peer, SilentMilliseconds / 1000);
             }

@@ -1,17 +1,21 @@
 using System.Buffers;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
+using Praetor.Runtime.Outbound;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Proxy.Links;
 
 /// <summary>A connection, with or without TLS, and the bytes that were read from it but not yet used. One reader and one writer at a time.</summary>
-internal sealed class Link(Socket socket) : IDisposable
+internal sealed class Link(Socket socket, LoopStream? onLoop) : IDisposable
 {
     private const int ReadsPerTurn = 16;
 
-    private Stream _stream = new DirectStream(socket);
+    private readonly LoopStream? _onLoop = onLoop;
+    private Stream _stream = (Stream?)onLoop ?? new NetworkStream(socket, ownsSocket: true);
     private byte[]? _buffer;
     private int _start;
     private int _end;
@@ -21,6 +25,28 @@ internal sealed class Link(Socket socket) : IDisposable
 
     /// <summary>The unused bytes. They stay valid until the next <see cref="FillAsync"/> or <see cref="ReleaseIfEmpty"/>.</summary>
     public ReadOnlyMemory<byte> Unread => _buffer.AsMemory(_start, _end - _start);
+
+    /// <summary>Connects to the first address of a host that answers. With port 0, the host is the path of a Unix socket.</summary>
+    public static async Task<Link> DialAsync(string host, int port, bool useLoops, CancellationToken cancellation)
+    {
+        EndPoint target = port == 0 ? new UnixDomainSocketEndPoint(host) : SystemResolver.EndPointOf(host, port);
+        if (target is not DnsEndPoint)
+            return await DialAsync(target, useLoops, cancellation).ConfigureAwait(false);
+        var failure = new SocketException((int)SocketError.HostNotFound);
+        foreach (IPAddress address in await SystemResolver.ResolveAsync(host, cancellation).ConfigureAwait(false))
+        {
+            try
+            {
+                return await DialAsync(new IPEndPoint(address, port), useLoops, cancellation).ConfigureAwait(false);
+            }
+            catch (SocketException error)
+            {
+                failure = error;
+            }
+        }
+
+        throw failure;
+    }
 
     /// <summary>True for the errors that a peer or a time-out can cause.</summary>
     public static bool IsBreak(Exception error) => error is IOException or SocketException or OperationCanceledException or ObjectDisposedException or AuthenticationException;
@@ -32,8 +58,8 @@ internal sealed class Link(Socket socket) : IDisposable
     public async ValueTask<bool> FillAsync(CancellationToken cancellation)
     {
         ReleaseIfEmpty();
-        // A fast sender never lets the reader wait, and would keep its thread from all other connections.
-        if (++_reads % ReadsPerTurn == 0)
+        // A fast sender never lets the reader wait, and would keep its thread from all other connections. A loop sees to that itself.
+        if (_onLoop is null && ++_reads % ReadsPerTurn == 0)
             await Task.Yield();
         if (_buffer is null)
         {
@@ -99,8 +125,17 @@ internal sealed class Link(Socket socket) : IDisposable
     /// <summary>What TLS has agreed on by ALPN; the default if nothing.</summary>
     public SslApplicationProtocol AgreedProtocol => (_stream as SslStream)?.NegotiatedApplicationProtocol ?? default;
 
-    /// <summary>Puts TLS on top. The caller does the handshake.</summary>
-    public SslStream Secure() => (SslStream)(_stream = new SslStream(AsStream()));
+    /// <summary>Puts TLS on top. Its handshake is long work, and so runs on the thread pool.</summary>
+    public async Task<SslStream> SecureAsync(Func<SslStream, Task> handshake)
+    {
+        var secured = (SslStream)(_stream = new SslStream(AsStream()));
+        _onLoop?.ReadsOnLoop = false;
+        if (!Thread.CurrentThread.IsThreadPoolThread)
+            await Task.Yield();
+        await handshake(secured).ConfigureAwait(false);
+        _onLoop?.ReadsOnLoop = true;
+        return secured;
+    }
 
     /// <summary>Hands the connection to another reader, the unused bytes included.</summary>
     public Stream AsStream()
@@ -112,8 +147,31 @@ internal sealed class Link(Socket socket) : IDisposable
     }
 
     /// <summary>Resets the connection, so that the peer cannot take what it received for complete. Any thread may call this.</summary>
-    public void Abort() => socket.Close(0);
+    public void Abort()
+    {
+        if (_onLoop is null)
+            socket.Close(0);
+        else
+            _onLoop.Abort();
+    }
 
     /// <summary>Closes the connection. A buffer is left to the collector, because a write to another link may still use it.</summary>
     public void Dispose() => _stream.Dispose();
+
+    private static async Task<Link> DialAsync(EndPoint target, bool useLoops, CancellationToken cancellation)
+    {
+        if (useLoops && await LoopStream.ConnectAsync(target, cancellation).ConfigureAwait(false) is { } stream)
+            return new Link(stream.Socket, stream);
+        var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
+            return new Link(socket, null);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
 }

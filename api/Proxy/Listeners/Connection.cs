@@ -23,13 +23,14 @@ internal sealed class Connection : IDisposable
     public Connection(Socket socket, Listener listener)
     {
         _listener = listener;
-        // First, because the runtime takes a socket for disconnected once the question for its original destination has failed.
-        Link = new Link(socket);
         Source = BoundSocket.PeerOf(socket);
-        OriginalDestination = listener.Rules.Plan.IsTransparent ? SocketFacts.OriginalDestination(socket) : null;
-        Destination = OriginalDestination ?? BoundSocket.Plain(socket.LocalEndPoint);
+        Destination = BoundSocket.Plain(socket.LocalEndPoint);
         if (Source is not null)
             socket.NoDelay = true;
+        // Before the question for its original destination: if that fails, the runtime takes the socket for disconnected.
+        Link = new Link(socket, Services.Options.UseEventLoops ? LoopStream.Of(socket) : null);
+        OriginalDestination = listener.Rules.Plan.IsTransparent ? SocketFacts.OriginalDestination(socket) : null;
+        Destination = OriginalDestination ?? Destination;
         Watchdog = new Watchdog(Services.Time, ProxyLimits.Handshake);
     }
 
@@ -83,7 +84,7 @@ internal sealed class Connection : IDisposable
             return Task.CompletedTask;
         // Only callers from the mesh. A visitor of a gateway may be offline for a while, and come back.
         if (Caller is not null || (entrance.Tls is null && ServerName is not null))
-            Services.DeadPeers.Watch(Link.Socket, Source);
+            Services.DeadPeers.Watch(Link, Source);
         entrance.Stats.Connections.Add(1);
         if (entrance.Routes is null)
             return TcpSession.RunAsync(this);
@@ -172,7 +173,7 @@ internal sealed class Connection : IDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, Watchdog.Token);
         try
         {
-            return await Link.Socket.ReceiveAsync(new byte[1], SocketFlags.Peek, either.Token).ConfigureAwait(false) == 0;
+            return !await Link.FillAsync(either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (late.IsCancellationRequested)
         {
@@ -183,7 +184,7 @@ internal sealed class Connection : IDisposable
     private async Task<bool> TrySecureAsync(ServerTls tls)
     {
         // A health check connects and leaves. That is no failed handshake.
-        if (Link.Unread.IsEmpty && await Link.Socket.ReceiveAsync(new byte[1], SocketFlags.Peek, Watchdog.Token).ConfigureAwait(false) == 0)
+        if (Link.Unread.IsEmpty && !await Link.FillAsync(Watchdog.Token).ConfigureAwait(false))
             return false;
         try
         {

@@ -40,7 +40,7 @@ internal sealed class ClientTls(PlanClientTls plan, Credential? credential, Mesh
                 RemoteCertificateValidationCallback = (_, _, chain, errors) =>
                     isVerified = (fault = files is null ? FaultInMesh(chain) : FaultOutside(chain, errors)) is null,
             };
-            await link.Secure().AuthenticateAsClientAsync(options, cancellation).ConfigureAwait(false);
+            await link.SecureAsync(tls => tls.AuthenticateAsClientAsync(options, cancellation)).ConfigureAwait(false);
         }
         catch (Exception error) when (error is not OperationCanceledException)
         {

@@ -12,8 +12,9 @@ internal static class ProviderKeys
 {
     private static readonly TimeSpan s_maxAge = TimeSpan.FromMinutes(5);
 
-    public static KeyCache Of(JwtProvider provider, TimeProvider time, ILogger log) =>
-        new(time, () => ReadAsync(provider, time, log), ProxyLimits.Of(provider.JsonWebKeySet?.Remote?.CacheDurationNs ?? 0, s_maxAge));
+    public static KeyCache Of(JwtProvider provider, TimeProvider time, ILogger log) => new(
+        time, () => Task.Run(() => ReadAsync(provider, time, log)),
+        ProxyLimits.Of(provider.JsonWebKeySet?.Remote?.CacheDurationNs ?? 0, s_maxAge));
 
     private static async Task<VerificationKeys> ReadAsync(JwtProvider provider, TimeProvider time, ILogger log)
     {

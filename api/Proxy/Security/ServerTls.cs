@@ -46,10 +46,10 @@ internal sealed class ServerTls(PlanServerTls plan, string protocol, Credential?
             };
         }
 
-        SslStream stream = link.Secure();
+        SslStream stream;
         try
         {
-            await stream.AuthenticateAsServerAsync(options, cancellation).ConfigureAwait(false);
+            stream = await link.SecureAsync(tls => tls.AuthenticateAsServerAsync(options, cancellation)).ConfigureAwait(false);
         }
         catch (Exception error) when (error is not OperationCanceledException)
         {

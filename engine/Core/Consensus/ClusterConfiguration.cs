@@ -17,6 +17,11 @@ public sealed record ClusterConfiguration(IReadOnlyList<ServerMember> Servers)
     /// <summary>No servers: the log has no configuration yet.</summary>
     public static readonly ClusterConfiguration Empty = new([]);
 
+    private readonly ServerMember[] _servers = [.. Servers];
+
+    /// <summary>The servers.</summary>
+    public IReadOnlyList<ServerMember> Servers { get => _servers; init => _servers = [.. value]; }
+
     /// <summary>Id of the cluster, created at its bootstrap. Empty in configurations written by a release without cluster ids.</summary>
     public string ClusterId { get; init; } = "";
 
@@ -25,10 +30,10 @@ public sealed record ClusterConfiguration(IReadOnlyList<ServerMember> Servers)
     {
         get
         {
-            // No enumerator, here and below: this runs several times for every batch of writes.
+            // No LINQ, here and below: this runs several times for every batch of writes.
             int voters = 0;
-            for (int i = 0; i < Servers.Count; i++)
-                voters += Servers[i].IsVoter ? 1 : 0;
+            foreach (ServerMember server in _servers)
+                voters += server.IsVoter ? 1 : 0;
             return voters;
         }
     }
@@ -39,9 +44,9 @@ public sealed record ClusterConfiguration(IReadOnlyList<ServerMember> Servers)
     /// <summary>True if the id belongs to a voter.</summary>
     public bool IsVoter(string id)
     {
-        for (int i = 0; i < Servers.Count; i++)
+        foreach (ServerMember server in _servers)
         {
-            if (Servers[i].IsVoter && Servers[i].Id == id)
+            if (server.IsVoter && server.Id == id)
                 return true;
         }
 
@@ -54,9 +59,9 @@ public sealed record ClusterConfiguration(IReadOnlyList<ServerMember> Servers)
     /// <summary>True if the id belongs to a server, voter or not.</summary>
     public bool Contains(string id)
     {
-        for (int i = 0; i < Servers.Count; i++)
+        foreach (ServerMember server in _servers)
         {
-            if (Servers[i].Id == id)
+            if (server.Id == id)
                 return true;
         }
 

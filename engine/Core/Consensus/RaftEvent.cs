@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Praetor.Core.Consensus;
 
 /// <summary>Events of a Raft server. The end of a disk write is an event like any other.</summary>
@@ -45,6 +47,10 @@ public enum RaftEventKind : byte
 /// <param name="NowMs">Time of the event.</param>
 public readonly record struct RaftEvent(RaftEventKind Kind, long NowMs)
 {
+    private readonly RaftMessage _message;
+
+    private RaftEvent(long nowMs, in RaftMessage message) : this(RaftEventKind.Message, nowMs) => _message = message;
+
     /// <summary>Snapshots: last index. Writes: number of the write. ConfirmRead: token of the read.</summary>
     public long Number { get; init; }
 
@@ -61,7 +67,8 @@ public readonly record struct RaftEvent(RaftEventKind Kind, long NowMs)
     public ReadOnlyMemory<int> Sizes { get; init; }
 
     /// <summary>The message.</summary>
-    public RaftMessage Message { get; init; }
+    [UnscopedRef]
+    public ref readonly RaftMessage Message => ref _message;
 
     /// <summary>The other server. Optional for a transfer.</summary>
     public string? Peer { get; init; }
@@ -79,7 +86,7 @@ public readonly record struct RaftEvent(RaftEventKind Kind, long NowMs)
     public static RaftEvent Propose(long nowMs, ReadOnlyMemory<int> sizes) => new(RaftEventKind.Propose, nowMs) { Sizes = sizes };
 
     /// <summary>A message has arrived.</summary>
-    public static RaftEvent Received(long nowMs, in RaftMessage message) => new(RaftEventKind.Message, nowMs) { Message = message };
+    public static RaftEvent Received(long nowMs, in RaftMessage message) => new(nowMs, message);
 
     /// <summary>All writes up to <see cref="LogWrite.Number"/> are durable.</summary>
     public static RaftEvent Persisted(long nowMs, long write) => new(RaftEventKind.Persisted, nowMs) { Number = write };

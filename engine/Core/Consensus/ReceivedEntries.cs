@@ -23,8 +23,8 @@ public sealed class ReceivedEntries
     /// <summary>Releases everything, so that the arrays can be reused.</summary>
     public void Clear()
     {
-        Array.Clear(_entries, 0, Count);
-        Array.Clear(_shapes, 0, Count);
+        _entries.AsSpan(0, Count).Clear();
+        _shapes.AsSpan(0, Count).Clear();
         Count = 0;
         MessageBytes = 0;
     }

@@ -41,7 +41,6 @@ public sealed partial class GoJsonWriter
     {
         ArgumentNullException.ThrowIfNull(output);
         _output = output;
-        _buffer = [];
         _start = _position = _end = _depth = 0;
         _pretty = pretty;
         _before = Before.Nothing;
@@ -78,6 +77,24 @@ public sealed partial class GoJsonWriter
         target[utf8Literal.Length + 1] = (byte)'"';
         _position += utf8Literal.Length + 2;
         EndName();
+    }
+
+    /// <summary>
+    /// The compact text before the value of a member, such as <c>,"Key":</c>. It is inlined and copied without a call, which only the
+    /// hottest answers are worth.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public GoJsonWriter Template(ReadOnlySpan<byte> text)
+    {
+        if (_pretty || _end - _position < text.Length)
+        {
+            Name(text[(text[0] == ',' ? 2 : 1)..^2]);
+            return this;
+        }
+
+        text.CopyTo(_buffer.AsSpan(_position, text.Length));
+        (_position, _before) = (_position + text.Length, Before.Name);
+        return this;
     }
 
     /// <summary>Name of a member, escaped as needed.</summary>
@@ -171,6 +188,7 @@ public sealed partial class GoJsonWriter
     }
 
     /// <summary>Colon; the caller has ensured room for it and a space.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void EndName()
     {
         _buffer[_position++] = (byte)':';

@@ -32,7 +32,10 @@ internal readonly struct KeyBlock
         while (low < high)
         {
             int middle = (low + high) >>> 1;
-            if (this[middle].SequenceCompareTo(key) < 0)
+            // The indexer without its checks: see Offset.
+            int start = Offset(middle);
+            ref byte first = ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(_data), start);
+            if (MemoryMarshal.CreateReadOnlySpan(ref first, Offset(middle + 1) - start).SequenceCompareTo(key) < 0)
                 low = middle + 1;
             else
                 high = middle;

@@ -14,7 +14,8 @@ public sealed class AgentCallers(ICallerResolver datacenter, AgentTokens tokens,
 
     /// <inheritdoc/>
     public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
-        secret.Length > 0 && CryptographicOperations.FixedTimeEquals(MemoryMarshal.AsBytes(secret.AsSpan()), MemoryMarshal.AsBytes(tokens[AgentTokens.Recovery].AsSpan()))
+        secret.Length > 0 && secret.Length == tokens.OfRecovery.Length && CryptographicOperations.FixedTimeEquals(
+            MemoryMarshal.AsBytes(secret.AsSpan()), MemoryMarshal.AsBytes(tokens.OfRecovery.AsSpan()))
             ? new ValueTask<Caller>(_recovery)
             : datacenter.ResolveAsync(secret, cancellation);
 }

@@ -59,6 +59,9 @@ public sealed class AgentTokens
     /// <summary>The agent token from auto_config; empty for none. One that the operator sets wins. Secret.</summary>
     public string Received { get; set; } = "";
 
+    /// <summary>The token <see cref="Recovery"/>, with which that of each request is compared. Secret.</summary>
+    public string OfRecovery { get; private set; } = "";
+
     /// <summary>The token for DNS queries. Secret.</summary>
     public string OfDns => Texts.FirstOf(this[Dns], this[Default]);
 
@@ -89,6 +92,7 @@ public sealed class AgentTokens
             }
 
             _tokens = tokens.ToImmutable();
+            OfRecovery = this[Recovery];
         }
 
         RaiseIfChanged(before);
@@ -109,6 +113,7 @@ public sealed class AgentTokens
                 DurableFile.Replace(_path, Encode(changed));
             _changed = changed;
             _tokens = _tokens.SetItem(name, secret);
+            OfRecovery = this[Recovery];
         }
 
         RaiseIfChanged(before);

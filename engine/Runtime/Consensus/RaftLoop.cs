@@ -52,8 +52,13 @@ internal sealed partial class RaftLoop : LoopThread
     private long? _nextTickMs = 0;
     private long _queuedMessageBytes;
 
-    /// <summary>An event with data that only the shell needs.</summary>
-    private readonly record struct Posted(RaftEvent Event, ReceivedEntries? Entries, TaskCompletionSource<string?>? Answer);
+    /// <summary>An event with data that only the shell needs. A property would copy the event at each use.</summary>
+    private readonly struct Posted(in RaftEvent happened, ReceivedEntries? entries, TaskCompletionSource<string?>? answer)
+    {
+        public readonly RaftEvent Event = happened;
+        public readonly ReceivedEntries? Entries = entries;
+        public readonly TaskCompletionSource<string?>? Answer = answer;
+    }
 
     public RaftLoop(Raft raft, IRaftLog log, TimeProvider time, RaftEffectHandlers sinks, Action<Exception> onDeath)
         : base("praetor-raft", onDeath)
@@ -168,7 +173,7 @@ internal sealed partial class RaftLoop : LoopThread
 
     private void Turn()
     {
-        foreach (Posted posted in _events)
+        foreach (ref Posted posted in CollectionsMarshal.AsSpan(_events))
             Step(posted);
         _events.Clear();
         if (_nextTickMs is { } due && NowMs >= due)
@@ -307,7 +312,7 @@ internal sealed partial class RaftLoop : LoopThread
                 Reads.Answer(_effects);
                 break;
             case TurnPart.Send:
-                foreach (RaftMessage message in _effects.Messages)
+                foreach (ref RaftMessage message in CollectionsMarshal.AsSpan(_effects.Messages))
                     Send(message);
                 _effects.VainSnapshots.ForEach(_sinks.SentInVain);
                 foreach (string peer in _effects.Snapshots)
@@ -323,7 +328,7 @@ internal sealed partial class RaftLoop : LoopThread
     private void Write()
     {
         int entry = 0;
-        foreach (LogWrite write in _effects.Writes)
+        foreach (ref LogWrite write in CollectionsMarshal.AsSpan(_effects.Writes))
         {
             // Entries covered by a snapshot may be committed. Their proposers must not retry as if they were not.
             if ((write.ResetTo + 1 ?? write.TruncateFrom) is { } from)

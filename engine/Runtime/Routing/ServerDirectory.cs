@@ -77,7 +77,7 @@ public sealed class ServerDirectory(Func<IReadOnlyList<Member>> members, string 
     public IReadOnlyList<DatacenterServer> All => Current.Servers;
 
     /// <summary>Finds a server by id; null if unknown to gossip.</summary>
-    public DatacenterServer? Find(string id) => Current.Servers.FirstOrDefault(server => server.Id == id);
+    public DatacenterServer? Find(string id) => Array.Find(Current.Servers, server => server.Id == id);
 
     /// <summary>Address of a server; null if unknown to gossip.</summary>
     public string? AddressOf(string id) => Find(id)?.Address;
@@ -99,5 +99,5 @@ public sealed class ServerDirectory(Func<IReadOnlyList<Member>> members, string 
     private bool IsListed(Member member) => member.Status is MemberStatus.Alive or MemberStatus.Leaving or MemberStatus.Failed
         && (datacenter.Length == 0 || member.Tags.GetValueOrDefault("dc") == datacenter);
 
-    private sealed record Listing(IReadOnlyList<Member> Members, IReadOnlyList<DatacenterServer> Servers);
+    private sealed record Listing(IReadOnlyList<Member> Members, DatacenterServer[] Servers);
 }

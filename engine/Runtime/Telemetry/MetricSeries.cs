@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Praetor.Core;
 
 namespace Praetor.Runtime.Telemetry;
@@ -21,19 +22,26 @@ public enum MetricKind
 /// <param name="Min">The least.</param>
 /// <param name="Max">The greatest.</param>
 /// <param name="SumOfSquares">For the deviation.</param>
-public readonly record struct MetricSummary(long Count, double Sum, double Min, double Max, double SumOfSquares)
+public record struct MetricSummary(long Count, double Sum, double Min, double Max, double SumOfSquares)
 {
     /// <summary>Mean; 0 without measurements.</summary>
-    public double Mean => Count == 0 ? 0 : Sum / Count;
+    public readonly double Mean => Count == 0 ? 0 : Sum / Count;
 
     /// <summary>Sample standard deviation; 0 for less than two measurements.</summary>
-    public double Deviation => Count < 2 ? 0 : Math.Sqrt(Math.Max(0, (Count * SumOfSquares) - (Sum * Sum)) / (Count * (double)(Count - 1)));
+    public readonly double Deviation =>
+        Count < 2 ? 0 : Math.Sqrt(Math.Max(0, (Count * SumOfSquares) - (Sum * Sum)) / (Count * (double)(Count - 1)));
 
-    internal MetricSummary With(double value) => With(new MetricSummary(1, value, value, value, value * value));
-
-    internal MetricSummary With(in MetricSummary more) => Count == 0
-        ? more
-        : new(Count + more.Count, Sum + more.Sum, Math.Min(Min, more.Min), Math.Max(Max, more.Max), SumOfSquares + more.SumOfSquares);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal void Add(long count, double sum, double min, double max, double sumOfSquares)
+    {
+        if (Count == 0 || min < Min)
+            Min = min;
+        if (Count == 0 || max > Max)
+            Max = max;
+        Count += count;
+        Sum += sum;
+        SumOfSquares += sumOfSquares;
+    }
 }
 
 /// <summary>One instrument with one set of labels. Any thread may measure and look.</summary>
@@ -90,12 +98,13 @@ public sealed class MetricSeries
 
     internal void Measure(double value, bool isWait)
     {
-        bool isGauge = Kind == MetricKind.Gauge;
-        using StripedSum<Figures>.Access part = isGauge ? _figures.Read() : _figures.Add();
+        using StripedSum<Figures>.Access part = Kind == MetricKind.Gauge ? _figures.Read() : _figures.Add();
         ref Figures figures = ref part.Value;
-        figures.Interval = isGauge ? new MetricSummary(1, value, value, value, 0) : figures.Interval.With(value);
+        if (Kind == MetricKind.Gauge)
+            (figures.Interval, figures.Sum) = (default, 0);
+        figures.Interval.Add(1, value, value, value, Kind == MetricKind.Gauge ? 0 : value * value);
         figures.Count++;
-        figures.Sum = isGauge ? value : figures.Sum + value;
+        figures.Sum += value;
         if (_hasQuantiles)
             (figures.Quantiles ??= new QuantileSketch()).Add(value, isCopied: isWait);
         if (!isWait)
@@ -159,7 +168,8 @@ public sealed class MetricSeries
         {
             if (Count == 0)
                 return;
-            (sum.Interval, sum.Count, sum.Sum) = (sum.Interval.With(Interval), sum.Count + Count, sum.Sum + Sum);
+            sum.Interval.Add(Interval.Count, Interval.Sum, Interval.Min, Interval.Max, Interval.SumOfSquares);
+            (sum.Count, sum.Sum) = (sum.Count + Count, sum.Sum + Sum);
             sum.NoteNew(WorstNew);
             Quantiles?.MoveTo(sum.Quantiles ??= new QuantileSketch());
             this = new Figures { Quantiles = Quantiles };

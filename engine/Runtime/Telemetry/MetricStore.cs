@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
+using Praetor.Core.Codec;
 
 namespace Praetor.Runtime.Telemetry;
 
@@ -20,19 +22,12 @@ public sealed record MetricValue(MetricSeries Series, MetricSummary Summary);
 public sealed record MetricOptions(string Prefix = "consul", string HostName = "", TimeSpan Retention = default, IReadOnlyList<string>? Filters = null, bool KeepsByDefault = true);
 
 /// <summary>
-/// Listens to one <see cref="Meter"/> and keeps what it measures: per interval of ten seconds, and since the start. Any other listener (OpenTelemetry) may listen to the same meter.
-/// Thread-safe.
+/// Listens to one <see cref="Meter"/> and keeps what it measures: per interval of ten seconds, and since the start. Thread-safe.
 /// </summary>
 public sealed class MetricStore : IDisposable
 {
     /// <summary>Length of an interval; they begin at whole multiples of it.</summary>
     public static readonly TimeSpan IntervalLength = TimeSpan.FromSeconds(10);
-
-    /// <summary>
-    /// Marks a time as a wait that the client has asked for, as the last tag. It is no label: the time counts in its series as any other,
-    /// but <see cref="History"/> does not take it for slowness.
-    /// </summary>
-    public static readonly KeyValuePair<string, object?> Wait = new("wait", new object());
 
     /// <summary>Series of one instrument: labels may carry names that clients choose.</summary>
     private const int MaxSeries = 2000;
@@ -45,6 +40,8 @@ public sealed class MetricStore : IDisposable
 
     /// <summary>A minute (config 5.11).</summary>
     private const int KeptIntervals = 6;
+
+    private static readonly ConditionalWeakTable<Meter, MetricStore> s_byMeter = [];
 
     private readonly Meter _meter;
     private readonly TimeProvider _time;
@@ -69,6 +66,7 @@ public sealed class MetricStore : IDisposable
         // Without a series: a filter or the end let the instrument go while the gauges were read.
         _listener.SetMeasurementEventCallback<double>(static (_, value, tags, state) => (state as InstrumentSeries)?.Measure(value, tags));
         _listener.SetMeasurementEventCallback<long>(static (_, value, tags, state) => (state as InstrumentSeries)?.Measure(value, tags));
+        s_byMeter.AddOrUpdate(meter, this);
         _listener.Start();
         // The interval may have ended since the clock was read: a timer takes no time that has passed.
         TimeSpan left = _begun + IntervalLength - time.GetUtcNow();
@@ -145,6 +143,19 @@ public sealed class MetricStore : IDisposable
             foreach ((Instrument instrument, InstrumentSeries series) in _instruments)
                 Listen(_listener, instrument, series);
         }
+    }
+
+    /// <summary>Returns the store that listens to a meter, if one does.</summary>
+    internal static MetricStore? Of(Meter meter) => s_byMeter.TryGetValue(meter, out MetricStore? store) ? store : null;
+
+    /// <summary>Null if the instrument has no room for a further series.</summary>
+    internal MetricSeries? SeriesOf(Instrument instrument, ReadOnlySpan<KeyValuePair<string, object?>> labels) =>
+        _instruments.TryGetValue(instrument, out InstrumentSeries? all) ? all.SeriesOf(labels) : null;
+
+    internal void Measure(MetricSeries series, double value, bool isWait)
+    {
+        series.Measure(value, isWait);
+        Measured?.Invoke(series, value);
     }
 
     private void OnPublished(Instrument instrument, MeterListener listener)
@@ -235,21 +246,21 @@ public sealed class MetricStore : IDisposable
 
         public void Measure(double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
-            bool isWait = !tags.IsEmpty && ReferenceEquals(tags[^1].Value, Wait.Value);
-            if (SeriesOf(isWait ? tags[..^1] : tags) is not { } series)
-                return;
-            series.Measure(value, isWait);
-            store.Measured?.Invoke(series, value);
+            if (((tags.IsEmpty ? _bare : null) ?? SeriesOf(tags)) is { } series)
+                store.Measure(series, value, isWait: false);
         }
 
-        private MetricSeries? SeriesOf(ReadOnlySpan<KeyValuePair<string, object?>> tags)
+        public MetricSeries? SeriesOf(ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
             if (tags.IsEmpty)
                 return _bare ?? Interlocked.CompareExchange(ref _bare, new MetricSeries(kind, name, [], _isCumulative), null) ?? _bare;
             var values = new LabelValues(
                 ValueOf(tags[0]), tags.Length > 1 ? ValueOf(tags[1]) : null, tags.Length > 2 ? ValueOf(tags[2]) : null);
-            if (_series.TryGetValue(values, out MetricSeries? known))
-                return known;
+            return _series.TryGetValue(values, out MetricSeries? known) ? known : TryAdd(values, tags);
+        }
+
+        private MetricSeries? TryAdd(LabelValues values, ReadOnlySpan<KeyValuePair<string, object?>> tags)
+        {
             // Counting takes all locks of the dictionary.
             if (_isFull || (_isFull = _series.Count >= MaxSeries))
                 return null;
@@ -266,5 +277,12 @@ public sealed class MetricStore : IDisposable
     }
 
     /// <summary>Values of up to three labels, in the order in which the instrument gives them.</summary>
-    private readonly record struct LabelValues(string? First, string? Second, string? Third);
+    private readonly record struct LabelValues(string? First, string? Second, string? Third)
+    {
+        public override int GetHashCode()
+        {
+            int hash = Second is null ? QuickHash.Of(First) : QuickHash.Of(Second, QuickHash.Of(First));
+            return Third is null ? hash : QuickHash.Of(Third, hash);
+        }
+    }
 }

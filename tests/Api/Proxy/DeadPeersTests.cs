@@ -25,10 +25,12 @@ public sealed class DeadPeersTests
     [Theory]
     [InlineData("192.0.2.1:21000", 1)]
     [InlineData("127.0.0.1:21000", 0)]
-    public void Only_a_connection_to_another_machine_gets_keep_alive(string peer, int isOn)
+    public async Task Only_a_connection_to_another_machine_gets_keep_alive(string peer, int isOn)
     {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        new DeadPeers(TimeProvider.System, NullLogger.Instance).Watch(socket, IPEndPoint.Parse(peer));
-        Assert.Equal(isOn, socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using Link link = await Link.DialAsync("localhost", ((IPEndPoint)listener.LocalEndpoint).Port, useLoops: true, default);
+        new DeadPeers(TimeProvider.System, NullLogger.Instance).Watch(link, IPEndPoint.Parse(peer));
+        Assert.Equal(isOn, link.Socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
     }
 }

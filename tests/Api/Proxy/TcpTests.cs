@@ -22,9 +22,12 @@ public sealed class TcpTests : ProxyTest
         Assert.False(App.HasCaller);
     }
 
-    [Fact]
-    public async Task Each_direction_ends_by_itself()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Each_direction_ends_by_itself(bool useLoops)
     {
+        Options = new ProxyOptions(TimeSpan.Zero) { UseEventLoops = useLoops };
         await StartAsync("tcp");
         (Wire client, Wire served) = await SessionAsync();
         string much = Random.Shared.GetHexString(1_000_000);

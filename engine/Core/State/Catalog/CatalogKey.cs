@@ -17,6 +17,10 @@ internal static class CatalogKey
     /// <summary>Key of a single name, without a separator: for tables with this name as the only key.</summary>
     public static byte[] Of(string name) => Join([name], separatorAtEnd: false);
 
+    /// <summary>The same in a buffer, if it fits.</summary>
+    public static ReadOnlySpan<byte> Of(string name, Span<byte> buffer) =>
+        Ascii.ToLower(name, buffer, out int length) == OperationStatus.Done && !name.Contains('\0') ? buffer[..length] : Of(name);
+
     /// <summary>Key of two names.</summary>
     public static byte[] Of(string first, string second) => Join([first, second], separatorAtEnd: false);
 

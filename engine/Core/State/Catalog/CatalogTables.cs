@@ -251,7 +251,7 @@ public sealed class CatalogTables
     /// </summary>
     public ServiceView Service(string name)
     {
-        if (TryGetService(CatalogKey.Of(name), out ServiceView? view))
+        if (TryGetService(CatalogKey.Of(name, stackalloc byte[64]), out ServiceView? view))
             return view;
         long index = Indexes.ServiceVanished > 0
             ? Indexes.ServiceVanished

@@ -77,13 +77,26 @@ public sealed class MetricStoreTests : IDisposable
     }
 
     [Fact]
+    public void A_prepared_series_follows_the_filters()
+    {
+        var prepared = new PreparedSeries(_counter);
+        prepared.Measure(1);
+        _store.Filter(["-consul.raft"], keepsByDefault: true);
+        prepared.Measure(10);
+        _store.Filter(null, keepsByDefault: true);
+        prepared.Measure(100);
+
+        Assert.Equal(new MetricSummary(2, 101, 1, 100, 10_001), Assert.Single(_store.Latest.Values).Summary);
+    }
+
+    [Fact]
     public void A_wait_counts_in_its_series_but_is_no_slowness_in_the_history()
     {
         _store.Dispose();
         _store = Store(new MetricOptions(Retention: TimeSpan.FromHours(1)));
         Histogram<double> requests = _meter.CreateHistogram<double>("api.http");
         requests.Record(2);
-        requests.Record(8000, MetricStore.Wait);
+        new PreparedSeries(requests).Measure(8000, isWait: true);
         Next();
 
         MetricLine line = Assert.Single(_store.History.Lines);

@@ -94,7 +94,7 @@ internal sealed class CallProbe(ConsulClient client, ExplainedCall explained, Ti
         using var limit = new CancellationTokenSource(ProxyLimits.Connect, time);
         try
         {
-            using var link = new Link(await Instance.DialAsync(host, port, limit.Token).ConfigureAwait(false));
+            using Link link = await Link.DialAsync(host, port, useLoops: false, limit.Token).ConfigureAwait(false);
             ProbeResult result = await (example?.SendAsync(link, address, cancellation)
                 ?? new FarEnd(link, address, _way.Text("Allowed"), time).ListenAsync(cancellation)).ConfigureAwait(false);
             return (result with { IsReal = true, Via = $"the listener {address} of {_way.Text("Node")}/{_way.Text("ID")}" }, "");

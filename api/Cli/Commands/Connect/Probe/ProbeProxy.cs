@@ -33,7 +33,7 @@ internal sealed class ProbeProxy(ProxySetup setup, PlanWay way, TimeProvider tim
             await proxy.ApplyAsync(setup with { Plan = PlanAt(socket, instance.Endpoint) }).ConfigureAwait(false);
             if ((Error = proxy.Status.Listeners[0].Error).Length > 0)
                 return null;
-            using var link = new Link(await Instance.DialAsync(socket, 0, cancellation).ConfigureAwait(false));
+            using Link link = await Link.DialAsync(socket, 0, useLoops: false, cancellation).ConfigureAwait(false);
             return await request.SendAsync(link, instance.Address, cancellation).ConfigureAwait(false);
         }
         catch (Exception error) when (error is IOException or SocketException or UnauthorizedAccessException)
