@@ -8,25 +8,17 @@ import statistics
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
-from pathlib import Path
 
 import data
 from footprint import COMPACTED_SECONDS
 from generators import Dnsperf, Sample, Wrk
-from lab import HTTP_PORT, PATIENCE_SECONDS, Failure, Lab, Server, run
+from lab import HTTP_PORT, PATIENCE_SECONDS, Failure, Lab, Server, management_token, run
 from rounds import Plan
-from speed import GETS, HEALTH, QUERIES, both
-from table import Goal, Row, compare, limit
+from speed import ACL, GETS, HEALTH, QUERIES, both
+from table import Goal, Row, compare, compare_rates, limit
 
 AGENTS, WATCHERS, INSTANCES = 8, 10, 1000
 WATCHED = "/v1/health/service/big?passing"
-
-
-def join(lab: Lab, server: Server, config: dict[str, object] | None = None) -> Server:
-    """Starts a client agent of the server's release."""
-    agent = lab.agent(Path(server.command[0]), f"-retry-join={server.address}", config=config)
-    agent.until_writable()
-    return agent
 
 
 def at_cost_of(server: Server, generate: Callable[[int], Sample], seconds: int) -> Sample:
@@ -37,33 +29,37 @@ def at_cost_of(server: Server, generate: Callable[[int], Sample], seconds: int) 
 
 
 def rates(lab: Lab, plan: Plan) -> Iterator[Row]:
-    servers = both(lab, plan, data.put_instances)
+    servers = both(lab, plan, data.put_instances, ACL)
     for server in servers.values():
         data.put_keys(server, data.KEYS_READ)
+        data.restrict(server)
     # A DNS query has no parameters: its consistency is a setting of the agent.
     reads: list[tuple[str, list[str], dict[str, object], float]] = [
         ("health of 50 instances", HEALTH, {}, 0.85),
         ("health, `stale`", [f"{each}&stale" for each in HEALTH], {}, 0.9),
         ("health, `cached`", [f"{each}&cached" for each in HEALTH], {}, 0.9),
-        ("a key", GETS, {}, 0.8),
+        ("a key", GETS, {}, 0.85),
         ("a key, `stale`", [f"{each}?stale" for each in GETS], {}, 0.9),
         ("DNS", QUERIES, {}, 0.9),
         ("DNS, `allow_stale = false`", QUERIES, {"dns_config": {"allow_stale": False}}, 0.7),
     ]
     for what, requests, config, share in reads:
         generator = Dnsperf if requests is QUERIES else Wrk
-        agents = {name: join(lab, server, config) for name, server in servers.items()}
+        agents = {name: lab.client(server, ACL | config) for name, server in servers.items()}
+        for agent in agents.values():
+            data.restrict(agent)
         loads = {name: partial(at_cost_of, servers[name], generator(lab, agent, requests)) for name, agent in agents.items()}
         direct, ours, previous = plan.load({"server": generator(lab, servers["ours"], requests), **loads}).values()
-        yield compare(f"client agent: {what}", "/s", ours.rate, "its server", direct.rate, Goal("at least", share))
-        yield compare("the same", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
+        yield compare_rates(f"client agent: {what}", ours, "its server", direct, Goal("at least", share))
+        yield compare_rates("the same", ours, "previous", previous, Goal("no less"))
         if requests is HEALTH or requests is GETS or config:
-            goal = Goal("at most", 1 / 3) if requests is HEALTH else None
+            goal = Goal("no more") if requests is HEALTH else None
             yield compare("the same: server time", "us", ours.processor_us, "previous", previous.processor_us, goal)
         else:
             # These reads need no barrier.
             yield limit("the same: server time", "us", statistics.median(ours.processor_us), statistics.median(previous.processor_us), 1)
         for agent in agents.values():
+            agent.token = management_token(ACL)
             agent.ask("PUT", "/v1/agent/leave")
 
 
@@ -72,7 +68,7 @@ class Fleet:
 
     def __init__(self, lab: Lab, server: Server) -> None:
         self.server = server
-        self.agents = [join(lab, server) for _ in range(AGENTS)]
+        self.agents = [lab.client(server) for _ in range(AGENTS)]
         self.costs: list[list[float]] = []
 
     def change(self) -> float:

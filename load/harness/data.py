@@ -3,7 +3,7 @@
 import base64
 from collections.abc import Iterable, Sequence
 
-from lab import Server
+from lab import Server, create_token
 
 VALUE = "x" * 128
 # Names of equal length give answers of equal length.
@@ -12,6 +12,8 @@ KEYS_READ = KEYS[:1000]
 SERVICES = [f"web{number}" for number in range(10)]
 LIST_PATH = "/v1/kv/list/?recurse"
 OPERATIONS_IN_A_TRANSACTION = 64
+RULES = 'key_prefix "bench/" { policy = "write" } service_prefix "web" { policy = "read" } node_prefix "" { policy = "read" }'
+RULES += ' agent_prefix "" { policy = "read" }'
 
 
 def encode(text: str) -> str:
@@ -48,3 +50,11 @@ def put_instances(server: Server, nodes: int = 500, services: Sequence[str] = SE
             *({"Check": {"Verb": "set", "Check": check | {"Node": node, "Status": "passing"}}} for check in checks),
         ]
     transact(server, operations)
+
+
+def restrict(*agents: Server) -> None:
+    """From now on, requests and DNS queries have a token with the rights that the loads need, and no others."""
+    token = create_token(agents[0], RULES)
+    for agent in agents:
+        agent.ask("PUT", "/v1/agent/token/default", {"Token": token})
+        agent.token = token

@@ -10,6 +10,7 @@ All groups together take about twelve minutes; nothing else should run meanwhile
 The exit code is 0 if all goals are met, 1 if one is missed, and 2 if something could not be measured.
 """
 
+import contextlib
 import http.client
 import os
 import re
@@ -27,12 +28,12 @@ from table import HEAD, Row
 
 # The groups in their order, each with the programs that it needs.
 GROUPS: dict[str, tuple[Callable[[Lab, Plan], Iterator[Row]], list[str]]] = {
-    "get": (speed.get, ["wrk", "nginx", "cc"]),
+    "get": (speed.get, ["wrk", "nginx", "consul"]),
     "allocation": (footprint.allocation, ["wrk"]),
-    "health": (speed.health, ["wrk", "nginx"]),
-    "put": (speed.put, ["wrk", "etcd"]),
-    "https": (speed.https, ["wrk", "openssl"]),
-    "dns": (speed.dns, ["dnsperf"]),
+    "health": (speed.health, ["wrk", "nginx", "consul"]),
+    "put": (speed.put, ["wrk", "etcd", "consul"]),
+    "https": (speed.https, ["wrk", "h2load", "nginx"]),
+    "dns": (speed.dns, ["dnsperf", "consul"]),
     "cluster": (speed.cluster, ["wrk"]),
     "watchers": (speed.watchers, [str(speed.LOAD_PROGRAM)]),
     "isolation": (speed.isolation, ["wrk"]),
@@ -44,7 +45,9 @@ GROUPS: dict[str, tuple[Callable[[Lab, Plan], Iterator[Row]], list[str]]] = {
     "start": (footprint.start, []),
     "failover": (footprint.failover, []),
 }
-INSTALL = "apt-get install -y wrk dnsperf nginx-light etcd-server gcc openssl iproute2 && dotnet build load -c Release"
+# In these, the servers have one core, and the load another.
+APART = ("get", "health", "put", "https", "dns", "cluster", "client")
+INSTALL = "apt-get install -y wrk dnsperf nginx-light etcd-server nghttp2-client openssl iproute2 && dotnet build load -c Release"
 
 
 def whole_number(name: str, default: int) -> int:
@@ -65,7 +68,7 @@ def parse(arguments: list[str]) -> tuple[Plan, list[str]]:
     if unknown := [name for name in groups if name not in GROUPS]:
         raise ValueError(f"unknown group {unknown[0]!r}; the groups are: {' '.join(GROUPS)}")
     if missing := sorted({tool for name in groups for tool in GROUPS[name][1] if not find_tool(tool)}):
-        raise ValueError(f"not found: {', '.join(missing)}\nOn Debian: {INSTALL}")
+        raise ValueError(f"not found: {', '.join(missing)}\nOn Debian: {INSTALL}\nconda-forge has consul.")
     return Plan(ours, previous, whole_number("ROUNDS", 4), whole_number("DURATION", 2)), groups
 
 
@@ -74,7 +77,7 @@ def measure(group: str, plan: Plan, network: str) -> Iterator[Row]:
     print(f"{group}:", file=sys.stderr)
     began = time.monotonic()
     try:
-        with open_lab(network) as lab:
+        with open_lab(network) as lab, lab.apart() if group in APART else contextlib.nullcontext():
             yield from GROUPS[group][0](lab, plan)
     except (Failure, OSError, http.client.HTTPException) as error:
         yield Row(group, str(error).replace("|", "/"), verdict="FAILED")

@@ -1,4 +1,4 @@
-"""Runs wrk and dnsperf. A run with a wrong status, a socket error or a lost query is a failure."""
+"""Runs wrk, h2load and dnsperf. A run with a wrong status, a socket error or a lost query is a failure."""
 
 import contextlib
 import re
@@ -76,6 +76,24 @@ class Wrk:
         if refused or broken or not requests:
             raise Failure(f"{self._server.address} gave {requests:.0f} answers, {refused:.0f} of them errors; {broken:.0f} socket errors")
         return Sample(int(requests), requests / duration_us * 1e6, used / requests * 1e6, p99_us / 1000)
+
+
+class H2load:
+    """Sends the given GETs over HTTP/2 with TLS: four at a time on each of 16 connections."""
+
+    def __init__(self, lab: Lab, server: Server, requests: Sequence[str]) -> None:
+        paths, url = lab.write("".join(f"{request.split()[1]}\n" for request in requests)), f"https://{server.address}:{HTTPS_PORT}"
+        self._server = server
+        self._command = ["h2load", "-c16", "-m4", "-H", f"X-Consul-Token: {server.token}", "-i", str(paths), "-B", url]
+
+    def __call__(self, seconds: int) -> Sample:
+        before = self._server.processor_seconds()
+        report = run([*self._command, f"-D{seconds}"])
+        found = re.search(r"protocol: h2.* 0 failed.*codes: ([1-9]\d*) 2xx, 0 3xx, 0 4xx, 0 5xx", report, re.DOTALL)
+        if found is None:
+            raise Failure(f"{self._server.address} failed over HTTP/2: {report[-900:]!r}")
+        answers = int(found[1])
+        return Sample(answers, answers / seconds, (self._server.processor_seconds() - before) / answers * 1e6)
 
 
 class Dnsperf:

@@ -44,12 +44,14 @@ class Server:
     log: Path
     environment: Mapping[str, str]
     token: str = ""
+    pinning: Sequence[str] = ()
     process: subprocess.Popen[bytes] = field(init=False)
 
     def start(self) -> None:
         inherited = {name: value for name, value in os.environ.items() if not name.startswith(("CONSUL_", "ETCD_"))}
         with self.log.open("ab") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log, env={**inherited, **self.environment}, process_group=0)
+            command = [*self.pinning, *self.command]
+            self.process = subprocess.Popen(command, stdout=log, stderr=log, env={**inherited, **self.environment}, process_group=0)
 
     def kill(self) -> None:
         """Kills the process and its children, such as the workers of nginx."""
@@ -113,7 +115,22 @@ class Lab:
     def __init__(self, folder: Path, network: str) -> None:
         self.folder = folder
         self.servers: list[Server] = []
+        self._pinning: list[str] = []
         self._addresses = (f"{network}.{host}" for host in range(1, 255))
+
+    @contextlib.contextmanager
+    def apart(self) -> Iterator[None]:
+        """Meanwhile, new servers share the first core, and this process has the last one for the load."""
+        cores = os.sched_getaffinity(0)
+        if len(cores) < 2:
+            raise Failure("server and load need a core each")
+        self._pinning = ["taskset", "-c", str(min(cores))]
+        os.sched_setaffinity(0, {max(cores)})
+        try:
+            yield
+        finally:
+            os.sched_setaffinity(0, cores)
+            self._pinning = []
 
     def free_address(self) -> str:
         for address in self._addresses:
@@ -127,7 +144,7 @@ class Lab:
         return Path(file.name)
 
     def start(self, address: str, command: Sequence[object], environment: Mapping[str, str] | None = None) -> Server:
-        server = Server(address, [str(word) for word in command], self.folder / f"{address}.log", environment or {})
+        server = Server(address, [str(word) for word in command], self.folder / f"{address}.log", environment or {}, pinning=self._pinning)
         server.start()
         self.servers.append(server)
         return server
@@ -149,6 +166,13 @@ class Lab:
         server.until_writable()
         return server
 
+    def client(self, server: Server, config: Mapping[str, object] | None = None) -> Server:
+        """Starts a client agent of the server's release, and waits until it has joined."""
+        agent = self.agent(Path(server.command[0]), f"-retry-join={server.address}", "-retry-interval=1s", config=config)
+        agent.token = management_token(config)
+        agent.until_writable()
+        return agent
+
     def cluster(
         self, binary: Path, config: Mapping[str, object] | None = None, environment: Mapping[str, str] | None = None
     ) -> list[Server]:
@@ -161,11 +185,15 @@ class Lab:
             servers[-1].token = management_token(config)
         return leader_first(servers)
 
-    def tls_config(self) -> dict[str, object]:
-        """Settings for HTTPS with a new self-signed certificate. Its key is on P-256, as those of `tls cert create` are."""
+    def certificate(self) -> tuple[Path, Path]:
+        """A new self-signed certificate, and its key. That is on P-256, as those of `tls cert create` are."""
         key, certificate = self.write(""), self.write("")
         request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=load -days 2"
         run([*request.split(), "-keyout", key, "-out", certificate])
+        return certificate, key
+
+    def tls_config(self) -> dict[str, object]:
+        certificate, key = self.certificate()
         return {"ports": {"https": HTTPS_PORT}, "tls": {"https": {"cert_file": str(certificate), "key_file": str(key)}}}
 
 
@@ -179,7 +207,7 @@ def management_token(config: Mapping[str, Any] | None) -> str:
 
 def create_token(server: Server, rules: str) -> str:
     """Returns the secret of a new token with one policy."""
-    policy = server.json("PUT", "/v1/acl/policy", {"Name": "load", "Rules": rules})
+    policy = server.json("PUT", "/v1/acl/policy", {"Name": f"load-{random.getrandbits(64)}", "Rules": rules})
     return str(server.json("PUT", "/v1/acl/token", {"Policies": [{"ID": policy["ID"]}]})["SecretID"])
 
 

@@ -1,10 +1,11 @@
 """The programs that Praetor is compared with."""
 
 import getpass
-import os
+import json
+import uuid
 from pathlib import Path
 
-from lab import HTTP_PORT, Answer, Failure, Lab, Server, find_tool, run
+from lab import HTTP_PORT, HTTPS_PORT, Answer, Failure, Lab, Server, find_tool, run
 
 # nginx writes these headers itself, and two that an agent does not send.
 COMMON_HEADERS = ("Date", "Content-Type", "Content-Length")
@@ -21,8 +22,8 @@ def bare_loop(lab: Lab, answer: Answer) -> Server:
 
 
 def nginx(lab: Lab, answer: Answer) -> Server:
-    """Starts nginx with a worker for each core. It sends the body of the answer, under a head of the same length."""
-    address = lab.free_address()
+    """Starts nginx with one worker, also for TLS. It sends the body of the answer, under a head of the same length."""
+    address, (certificate, key) = lab.free_address(), lab.certificate()
     if len(answer.body) <= MAX_RETURN_BYTES:
         headers = fitted_headers(answer, NGINX_HEADERS)
         location, content = "/", f"return 200 '{answer.body.decode()}';"
@@ -32,13 +33,14 @@ def nginx(lab: Lab, answer: Answer) -> Server:
         location = "~ ^/"
         content = f"open_file_cache max=8; sendfile on; tcp_nopush on; etag off; max_ranges 0; alias {lab.write(answer.body)};"
     config = f"""
-        daemon off; user {getpass.getuser()}; pid nginx.pid; worker_processes {len(os.sched_getaffinity(0))};
+        daemon off; user {getpass.getuser()}; pid nginx.pid;
         events {{ worker_connections 1024; }}
         http {{
             access_log off; server_tokens off; keepalive_requests 1000000000; default_type application/json;
             {" ".join(f"{kind}_temp_path .;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))}
             server {{
-                listen {address}:{HTTP_PORT} reuseport;
+                listen {address}:{HTTP_PORT}; listen {address}:{HTTPS_PORT} ssl http2;
+                ssl_protocols TLSv1.3; ssl_certificate {certificate}; ssl_certificate_key {key};
                 location {location} {{ {" ".join(f"add_header {name} '{value}';" for name, value in headers.items())} {content} }}
             }}
         }}"""
@@ -59,6 +61,18 @@ def verified(server: Server, answer: Answer) -> Server:
     sent = server.ask("GET", "/any")
     if sent.body != answer.body or len(sent.to_bytes()) != len(answer.to_bytes()):
         raise Failure(f"{server.command[0]} sends {len(sent.to_bytes())} bytes, the agent {len(answer.to_bytes())}")
+    return server
+
+
+def consul(lab: Lab) -> Server:
+    """Starts one server of the Consul in PATH, with ACLs and its default durability."""
+    address, secret = lab.free_address(), str(uuid.uuid4())
+    acl = {"enabled": True, "default_policy": "deny", "tokens": {"master": secret, "agent": secret}}
+    config = lab.write(json.dumps({"acl": acl, "disable_update_check": True, "performance": {"raft_multiplier": 1}}), ".json")
+    flags = [f"-bind={address}", f"-client={address}", f"-data-dir={lab.folder / address}", f"-config-file={config}", "-log-level=warn"]
+    server = lab.start(address, ["consul", "agent", "-server", "-bootstrap-expect=1", *flags], {"CHECKPOINT_DISABLE": "1"})
+    server.token = secret
+    server.until_writable()
     return server
 
 

@@ -1,14 +1,17 @@
 """The settings of a run, and its alternating rounds."""
 
+import os
 import sys
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
+from statistics import median
 from typing import TypeVar
 
 from generators import Sample
 
 Target = TypeVar("Target")
+CORES = sorted(os.sched_getaffinity(0))
 
 
 @dataclass(frozen=True)
@@ -18,6 +21,23 @@ class Series:
     rate: list[float]
     processor_us: list[float]
     p99_ms: list[float]
+    # The share of the time in which the servers' core waited while the generator's was busy. Only if they are apart.
+    starved: list[float]
+
+    @property
+    def is_limited_by_load(self) -> bool:
+        return median(self.starved) > 0.1
+
+
+def idle_ticks() -> list[tuple[int, int]]:
+    """For each core: those in which it was idle, and all."""
+    rows = [[int(word) for word in line.split()[1:9]] for line in Path("/proc/stat").read_text().splitlines()[1:] if line.startswith("cpu")]
+    return [(row[3] + row[4], sum(row)) for row in rows]
+
+
+def starved_since(before: list[tuple[int, int]]) -> float:
+    idle = [(now[0] - then[0]) / max(1, now[1] - then[1]) for then, now in zip(before, idle_ticks(), strict=True)]
+    return idle[CORES[0]] if os.sched_getaffinity(0) == {CORES[-1]} and idle[CORES[-1]] < 0.1 else 0
 
 
 @dataclass(frozen=True)
@@ -42,9 +62,11 @@ class Plan:
         """Warms each target up for a second, then loads it once in a round. Each sample also goes to standard error."""
         for generate in generators.values():
             generate(1)
-        results = {name: Series([], [], []) for name in generators}
+        results = {name: Series([], [], [], []) for name in generators}
         for name in self._order(list(generators)):
+            before = idle_ticks()
             sample = generators[name](self.seconds * stretch)
+            results[name].starved.append(starved_since(before))
             results[name].rate.append(sample.rate)
             results[name].processor_us.append(sample.processor_us)
             results[name].p99_ms.append(sample.p99_ms)

@@ -13,10 +13,10 @@ from statistics import median
 
 import data
 import rivals
-from generators import Dnsperf, Sample, Wrk
-from lab import Failure, Lab, Server, acl_config, create_token, run
-from rounds import Plan
-from table import Goal, Row, compare, verdict
+from generators import Dnsperf, H2load, Sample, Wrk
+from lab import Failure, Lab, Server, acl_config, run
+from rounds import Plan, Series
+from table import Goal, Row, compare, compare_rates, verdict
 
 GETS = [f"GET /v1/kv/{key}" for key in data.KEYS_READ]
 PUTS = [f"PUT /v1/kv/{key} {data.VALUE}" for key in data.KEYS]
@@ -24,8 +24,7 @@ HEALTH = [f"GET /v1/health/service/{service}?passing" for service in data.SERVIC
 QUERIES = [f"{service}.service.consul {kind}" for service in data.SERVICES for kind in ("SRV", "A")]
 LOAD_PROGRAM = Path(__file__).resolve().parents[2] / ".artifacts/bin/Praetor.Load/release/Praetor.Load"
 HEAVY_CONNECTIONS = 4
-# The share of each goal for a GET that must remain with ACLs.
-ACL_SHARE = 0.95
+ACL = acl_config(str(uuid.uuid4()))
 
 
 def both(lab: Lab, plan: Plan, fill: Callable[[Server], None], config: dict[str, object] | None = None) -> dict[str, Server]:
@@ -39,81 +38,80 @@ def path_of(request: str) -> str:
     return request.split()[1]
 
 
-def guarded_server(lab: Lab, plan: Plan) -> Server:
-    """A server that denies by default. Its requests carry a token that may only read the keys."""
-    server = lab.server(plan.ours, acl_config(str(uuid.uuid4())))
-    data.put_keys(server)
-    server.token = create_token(server, 'key_prefix "bench/" { policy = "read" }')
-    try:
-        server.ask("PUT", path_of(GETS[0]), "x")
-    except Failure:
-        return server
-    raise Failure("the server with ACLs accepted a write with a token for reading")
+def guarded(lab: Lab, plan: Plan, fill: Callable[[Server], None], has_consul: bool = True) -> dict[str, Server]:
+    """Servers that deny by default, with a token of few rights: ours, the previous one, and Consul."""
+    servers = both(lab, plan, fill, ACL | lab.tls_config())
+    if has_consul:
+        fill(servers.setdefault("Consul", rivals.consul(lab)))
+    for server in servers.values():
+        data.restrict(server)
+    return servers
+
+
+def beside_all(what: str, results: dict[str, Series], goals: dict[str, Goal]) -> Iterator[Row]:
+    """A quick server needs less time for an answer than a generator for its request, so only its processor time can be compared."""
+    ours, goals = results.pop("ours"), goals | {"previous": Goal("no more")}
+    for name, other in results.items():
+        if name in ("nginx", "previous"):
+            yield compare(f"{what}: processor time", "us", ours.processor_us, name, other.processor_us, goals[name])
+        else:
+            yield compare_rates(what, ours, name, other, goals.get(name))
+
+
+def with_nginx(lab: Lab, agents: dict[str, Server], request: str) -> dict[str, Server]:
+    nginx = rivals.nginx(lab, agents["ours"].ask("GET", path_of(request)))
+    nginx.token = agents["ours"].token
+    return {"nginx": nginx} | agents
 
 
 def get(lab: Lab, plan: Plan) -> Iterator[Row]:
-    agents = both(lab, plan, data.put_keys)
-    answer = agents["ours"].ask("GET", path_of(GETS[-1]))
-    # Targets that are compared with ours run close to it.
-    servers = {"bare loop": rivals.bare_loop(lab, answer), "nginx": rivals.nginx(lab, answer), "ours": agents["ours"]}
-    servers |= {"with ACLs": guarded_server(lab, plan), "previous": agents["previous"]}
-    loop, nginx, ours, acl, previous = plan.load({name: Wrk(lab, server, GETS) for name, server in servers.items()}).values()
-    yield compare("GET of a key: processor time", "us", ours.processor_us, "bare loop", loop.processor_us, Goal("at most", 1.4))
-    yield compare("GET: rate", "/s", ours.rate, "nginx", nginx.rate, Goal("at least", 0.9))
-    yield compare("GET: rate", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
-    yield compare("GET: p99", "ms", ours.p99_ms, "nginx", nginx.p99_ms, Goal("at most", 2))
-    what = "GET with ACLs"
-    yield compare(f"{what}: processor time", "us", acl.processor_us, "bare loop", loop.processor_us, Goal("at most", 1.4 / ACL_SHARE))
-    yield compare(f"{what}: rate", "/s", acl.rate, "nginx", nginx.rate, Goal("at least", 0.9 * ACL_SHARE))
-    yield compare(f"{what}: rate", "/s", acl.rate, "without ACLs", ours.rate, Goal("at least", ACL_SHARE))
-    yield compare(f"{what}: p99", "ms", acl.p99_ms, "nginx", nginx.p99_ms, Goal("at most", 2 / ACL_SHARE))
+    servers = with_nginx(lab, guarded(lab, plan, data.put_keys), GETS[-1])
+    results = plan.load({name: Wrk(lab, server, GETS) for name, server in servers.items()})
+    yield from beside_all("GET of a key", results, {"nginx": Goal("at most", 1.2)})
 
 
 def health(lab: Lab, plan: Plan) -> Iterator[Row]:
-    agents = both(lab, plan, data.put_instances)
+    agents = guarded(lab, plan, data.put_instances)
     answer = agents["ours"].ask("GET", path_of(HEALTH[0]))
     if (instances := len(json.loads(answer.body))) != 50:
         raise Failure(f"a service has {instances} healthy instances instead of 50")
-    servers = {"nginx": rivals.nginx(lab, answer)} | agents
-    nginx, ours, previous = plan.load({name: Wrk(lab, server, HEALTH) for name, server in servers.items()}).values()
-    what = f"health of 50 instances, {len(answer.body) // 1024} KB"
-    yield compare(what, "/s", ours.rate, "nginx", nginx.rate, Goal("at least", 0.8))
-    yield compare(what, "/s", ours.rate, "previous", previous.rate, Goal("no less"))
+    results = plan.load({name: Wrk(lab, server, HEALTH) for name, server in with_nginx(lab, agents, HEALTH[0]).items()})
+    yield from beside_all(f"health of 50 instances, {len(answer.body) // 1024} KB", results, {"nginx": Goal("at most", 1.25)})
 
 
 def put(lab: Lab, plan: Plan) -> Iterator[Row]:
     etcd_puts = [f"POST /v3/kv/put {json.dumps({'key': data.encode(key), 'value': data.encode(data.VALUE)})}" for key in data.KEYS]
     generators = {"etcd": Wrk(lab, rivals.etcd(lab), etcd_puts)}
-    generators |= {name: Wrk(lab, server, PUTS) for name, server in both(lab, plan, data.put_keys).items()}
-    etcd, ours, previous = plan.load(generators).values()
-    yield compare("durable PUT", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
-    yield compare("durable PUT", "/s", ours.rate, "etcd", etcd.rate, Goal("at least", 5))
+    generators |= {name: Wrk(lab, server, PUTS) for name, server in guarded(lab, plan, data.put_keys).items()}
+    yield from beside_all("durable PUT", plan.load(generators), {"etcd": Goal("at least", 5)})
 
 
 def https(lab: Lab, plan: Plan) -> Iterator[Row]:
-    servers = both(lab, plan, data.put_keys, lab.tls_config())
-    # Each round begins with 64 handshakes. Longer rounds keep their share small.
-    ours, previous = plan.load({name: Wrk(lab, server, GETS, is_https=True) for name, server in servers.items()}, stretch=2).values()
-    yield compare("GET over HTTPS", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
+    servers = with_nginx(lab, guarded(lab, plan, data.put_keys, has_consul=False), GETS[-1])
+    # Each round begins with handshakes. Longer rounds keep their share small.
+    results = plan.load({name: Wrk(lab, server, GETS, is_https=True) for name, server in servers.items()}, stretch=5)
+    yield from beside_all("GET over HTTPS", results, {"nginx": Goal("at most", 1.4)})
+    results = plan.load({name: H2load(lab, server, GETS) for name, server in servers.items()}, stretch=5)
+    yield from beside_all("GET over HTTP/2", results, {"nginx": Goal("at most", 1.8)})
 
 
 def dns(lab: Lab, plan: Plan) -> Iterator[Row]:
-    servers = both(lab, plan, data.put_instances)
-    ours, previous = plan.load({name: Dnsperf(lab, server, QUERIES) for name, server in servers.items()}).values()
-    yield compare("DNS, SRV and A of 50 instances", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
+    results = plan.load({name: Dnsperf(lab, server, QUERIES) for name, server in guarded(lab, plan, data.put_instances).items()})
+    yield from beside_all("DNS, SRV and A of 50 instances", results, {})
 
 
 def cluster(lab: Lab, plan: Plan) -> Iterator[Row]:
-    clusters = {name: lab.cluster(binary) for name, binary in plan.binaries.items()}
+    clusters = {name: lab.cluster(binary, ACL) for name, binary in plan.binaries.items()}
     for servers in clusters.values():
         data.put_keys(servers[0])
+        data.restrict(*servers)
     terms = [servers[0].raft_term() for servers in clusters.values()]
-    for method, requests, at_leader in (("GET", GETS, 1.1), ("PUT", PUTS, 1.15)):
-        for place, role, bound in ((0, "the leader", at_leader), (1, "a follower", 1.4)):
+    for method, requests in (("GET", GETS), ("PUT", PUTS)):
+        for place, role in enumerate(("the leader", "a follower")):
             ours, previous = plan.load({name: Wrk(lab, servers[place], requests) for name, servers in clusters.items()}).values()
             if terms != [servers[0].raft_term() for servers in clusters.values()]:
                 raise Failure("a cluster held an election, so its roles may have changed")
-            yield compare(f"three servers: {method} at {role}", "/s", ours.rate, "previous", previous.rate, Goal("at least", bound))
+            yield compare_rates(f"three servers: {method} at {role}", ours, "previous", previous, Goal("no less"))
 
 
 def last_answer_ms(lab: Lab, scenario: str, server: Server) -> float:

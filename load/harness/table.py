@@ -5,6 +5,8 @@ from dataclasses import dataclass
 from statistics import median
 from typing import Literal
 
+from rounds import Series
+
 HEAD = "| what | figure | compared with | ratio (range of the rounds) | goal | verdict |\n|---|---|---|---|---|---|"
 # A figure that is to be kept may be this much worse.
 TOLERANCE = 0.03
@@ -58,6 +60,12 @@ def compare(what: str, unit: str, ours: Sequence[float], name: str, others: Sequ
     if goal is None:
         return Row(*cells)
     return Row(*cells, str(goal), "met" if goal.is_met(median(ratios), median(ours), others) else "MISSED")
+
+
+def compare_rates(what: str, ours: Series, name: str, others: Series, goal: Goal | None) -> Row:
+    if ours.is_limited_by_load or others.is_limited_by_load:
+        return Row(what, "the load generator is the limit", name, verdict="FAILED")
+    return compare(what, "/s", ours.rate, name, others.rate, goal)
 
 
 def limit(what: str, unit: str, ours: float, previous: float, bound: float) -> Row:

@@ -1,0 +1,175 @@
+"""Counts the instructions of single requests with ACLs, and compares them with load/budgets.json.
+
+Requests go one at a time, so that no count depends on how they fall into batches. The exit code is 1 if a count is more than 5 % above
+its budget, and 2 if something could not be measured. Needs valgrind, binutils and a C compiler.
+"""
+
+import argparse
+import http.client
+import itertools
+import json
+import socket
+import struct
+import sys
+import time
+import uuid
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+import data
+import rivals
+from callgrind import counted, instructions_of_one, profiles_of
+from lab import HTTP_PORT, PATIENCE_SECONDS, Answer, Failure, Lab, Server, acl_config, choose_network, create_token, open_lab
+from speed import HEALTH
+
+BUDGETS = Path(__file__).resolve().parents[1] / "budgets.json"
+TOLERANCE = 1.05
+# The first samples do not count: a thread gets counters of its own only after a thousand requests.
+REQUESTS, SAMPLES, WARM_UP = 400, 6, 3
+KEYS, SERVICES = data.KEYS[:100], data.SERVICES[:2]
+GETS, PUTS = ([f"{method} /v1/kv/{key}" for key in KEYS] for method in ("GET", "PUT"))
+# Under valgrind, an agent is too slow for the usual time-outs.
+PATIENT = {"performance": {"raft_multiplier": 10}, "gossip_lan": {"probe_interval": "20s", "probe_timeout": "10s"}}
+
+
+@dataclass(frozen=True)
+class Way:
+    """A kind of request, and the processes that are counted for it."""
+
+    what: str
+    send: Callable[[], None]
+    counted: list[str]
+    prepare: Callable[[], object] = lambda: None
+
+
+def over_http(server: Server, requests: Sequence[str]) -> Callable[[], None]:
+    """Sends the headers of Go's client, but asks for no compression."""
+    connection = http.client.HTTPConnection(server.address, HTTP_PORT, timeout=PATIENCE_SECONDS)
+
+    def send() -> None:
+        for request in itertools.islice(itertools.cycle(requests), REQUESTS):
+            method, path = request.split()
+            connection.putrequest(method, path)
+            connection.putheader("User-Agent", "Go-http-client/1.1")
+            connection.putheader("X-Consul-Token", server.token)
+            if method == "PUT":
+                connection.putheader("Content-Length", str(len(data.VALUE)))
+            # The head and the body leave as one packet.
+            connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+            connection.endheaders(uuid.uuid4().hex.ljust(len(data.VALUE)).encode() if method == "PUT" else None)
+            connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
+            answer = connection.getresponse()
+            if (body := answer.read()) in (b"", b"[]", b"false") or answer.status != 200:
+                raise Failure(f"{request} at {server.address}: {answer.status} {body[:200]!r}")
+
+    connection.connect()
+    return send
+
+
+def over_dns(server: Server) -> Callable[[], None]:
+    def send() -> None:
+        with socket.socket(type=socket.SOCK_DGRAM) as asker:
+            asker.settimeout(PATIENCE_SECONDS)
+            asker.connect((server.address, 8600))
+            for number, (service, kind) in zip(range(REQUESTS), itertools.cycle(itertools.product(SERVICES, (1, 33))), strict=False):
+                name = b"".join(bytes([len(label)]) + label.encode() for label in (service, "service", "consul", ""))
+                asker.send(struct.pack(">6H", number, 0, 1, 0, 0, 0) + name + struct.pack(">2H", kind, 1))
+                if asker.recv(4096)[6:8] == bytes(2):
+                    raise Failure(f"{server.address} has no DNS answer for {service}")
+
+    return send
+
+
+def agents(lab: Lab, binary: Path) -> tuple[dict[str, Server], list[Way]]:
+    program, config = counted(lab, binary), acl_config(str(uuid.uuid4())) | PATIENT
+    server = lab.server(program, config)
+    both = {"server": server, "client agent": lab.client(server, config)}
+    data.put_keys(server, KEYS)
+    data.put_instances(server, 50 * len(SERVICES), SERVICES)
+    data.restrict(*both.values())
+    ways = []
+    for where, agent, names in (("", server, ["server"]), (" through a client agent", both["client agent"], list(both))):
+        kinds = (("PUT", PUTS), ("a key", GETS), ("health of 50", HEALTH[: len(SERVICES)]))
+        ways += [Way(what + where, over_http(agent, requests), names) for what, requests in kinds]
+        ways.append(Way(f"DNS{where}", over_dns(agent), names[-1:]))
+    return both, ways
+
+
+def cluster(lab: Lab, binary: Path) -> tuple[dict[str, Server], list[Way]]:
+    leader, follower, third = lab.cluster(counted(lab, binary), acl_config(str(uuid.uuid4())) | PATIENT)
+    transfer = f"/v1/operator/raft/transfer-leader?id={leader.json('GET', '/v1/agent/self')['Config']['NodeID']}"
+    data.restrict(leader)
+
+    def leads() -> bool:
+        """A server stands still for seconds while valgrind translates its code, and so loses the lead."""
+        if leader.json("GET", "/v1/status/leader").startswith(f"{leader.address}:"):
+            return bool(leader.json("PUT", f"/v1/kv/{KEYS[0]}", "x"))
+        third.ask("POST", transfer)
+        return False
+
+    both = {"leader": leader, "follower": follower}
+    return both, [Way("PUT with three servers", over_http(leader, PUTS), list(both), lambda: leader.until("lead", leads, 1))]
+
+
+def sidecars(lab: Lab, binary: Path) -> tuple[dict[str, Server], list[Way]]:
+    agent, program = lab.server(binary, acl_config(str(uuid.uuid4()))), counted(lab, binary)
+    service = rivals.bare_loop(lab, Answer({"Content-Length": str(len(data.VALUE))}, data.VALUE.encode()))
+    agent.ask("PUT", "/v1/config", {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}})
+    agent.ask("PUT", "/v1/config", {"Kind": "service-intentions", "Name": "db", "Sources": [{"Name": "web", "Action": "allow"}]})
+    token = create_token(agent, 'service_prefix "" { policy = "write" } node_prefix "" { policy = "read" }')
+
+    def start(name: str, calls: list[str]) -> Server:
+        address = lab.free_address()
+        proxy = {"DestinationServiceName": name, "LocalServiceAddress": service.address, "LocalServicePort": HTTP_PORT}
+        proxy["Upstreams"] = [{"DestinationName": each, "LocalBindAddress": address, "LocalBindPort": HTTP_PORT} for each in calls]
+        sidecar = {"Kind": "connect-proxy", "Name": f"{name}-proxy", "Address": address, "Port": 21000, "Meta": {"proxy": "external"}}
+        agent.ask("PUT", "/v1/agent/service/register", sidecar | {"Proxy": proxy})
+        environment = {"CONSUL_HTTP_ADDR": f"{agent.address}:{HTTP_PORT}", "CONSUL_HTTP_TOKEN": token}
+        return lab.start(address, [program, "connect", "proxy", f"-proxy-id={name}-proxy", "-log-level=warn"], environment)
+
+    caller = start("web", ["db"])
+    both = {"caller's": caller, "service's": start("db", [])}
+    caller.until("reach the service", lambda: caller.ask("GET", "/"), 0.5)
+    return both, [Way("HTTP through two sidecars", over_http(caller, GETS), list(both))]
+
+
+GROUPS = {group.__name__: group for group in (agents, cluster, sidecars)}
+
+
+def measure(group: str, binary: Path, profiles: Path | None) -> Iterator[tuple[str, int]]:
+    with open_lab(choose_network()) as lab:
+        servers, ways = GROUPS[group](lab, binary)
+        profiles_of(lab, list(servers.values()), lambda: time.sleep(3))
+        for way in ways:
+            samples = []
+            for _ in range(SAMPLES):
+                way.prepare()
+                samples.append(profiles_of(lab, [servers[name] for name in way.counted], way.send))
+            for name, *own in zip(way.counted, *samples[WARM_UP:], strict=True):
+                if profiles:
+                    (profiles / f"{way.what}: {name}").write_text(min(own, key=len))
+                yield f"{way.what}: {name}", instructions_of_one(own, REQUESTS)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="load/budgets.sh", description=__doc__)
+    parser.add_argument("binary", type=lambda text: Path(text).resolve())
+    parser.add_argument("--only", choices=GROUPS, action="append", help="a group to measure; may be repeated")
+    parser.add_argument("--profiles", type=Path, help=f"a folder that gets the profiles of {REQUESTS} requests, for callgrind_annotate")
+    arguments = parser.parse_args()
+    budgets, is_kept = json.loads(BUDGETS.read_text()), True
+    try:
+        for group in arguments.only or GROUPS:
+            for what, count in measure(group, arguments.binary, arguments.profiles):
+                share = count / budgets[what]
+                is_kept &= share <= TOLERANCE
+                print(f"{what:52} {count:9,} {share:5.0%} of its budget{'' if share <= TOLERANCE else ': TOO MANY'}", flush=True)
+    except (Failure, OSError, ValueError, http.client.HTTPException) as error:
+        print(error, file=sys.stderr)
+        return 2
+    return 0 if is_kept else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,67 @@
+"""Counts the instructions that processes execute in user space, with valgrind's callgrind."""
+
+import re
+from collections import Counter
+from collections.abc import Callable, Sequence
+from pathlib import Path
+
+from lab import Failure, Lab, Server, run
+
+# valgrind runs one thread at a time, so none may spin. The collector must not size itself by the machine.
+RUNTIME = "DOTNET_PROCESSOR_COUNT=1 DOTNET_GCHeapHardLimit=20000000 DOTNET_GCgen0size=400000"
+
+
+def counted(lab: Lab, binary: Path) -> Path:
+    """Returns a script that runs the binary under callgrind. Profiles get their names from BINARY.dbg, if that exists."""
+    copy, symbols = lab.folder / binary.name, Path(f"{binary}.dbg")
+    # valgrind reads the symbols of the native compiler, but fails on its debug information.
+    run(["objcopy", "--remove-section=.gnu_debuglink", binary, copy])
+    if symbols.exists():
+        run(["objcopy", "--strip-debug", symbols, f"{copy}.dbg"])
+        run(["objcopy", f"--add-gnu-debuglink={copy}.dbg", copy])
+    options = f"--instr-atstart=no '--callgrind-out-file={lab.folder}/profile.%p' '--vgdb-prefix={lab.folder}/vgdb'"
+    options += " --dump-instr=yes --compress-pos=no"
+    script = lab.write(f"#!/bin/sh\n{RUNTIME} exec valgrind -q --tool=callgrind {options} '{copy}' \"$@\"\n")
+    script.chmod(0o700)
+    return script
+
+
+def profiles_of(lab: Lab, servers: Sequence[Server], work: Callable[[], object]) -> list[str]:
+    """Returns what processes of `counted` execute during some work."""
+
+    def tell(*command: str) -> None:
+        for server in servers:
+            run(["vgdb", f"--vgdb-prefix={lab.folder}/vgdb", f"--pid={server.process.pid}", "-c", *command])
+
+    tell("instrumentation", "on", "-c", "zero")
+    work()
+    tell("dump")
+    return [take_profile(lab, server) for server in servers]
+
+
+def take_profile(lab: Lab, server: Server) -> str:
+    for file in lab.folder.glob(f"profile.{server.process.pid}.*"):
+        profile = file.read_text()
+        file.unlink()
+        if "\ntotals:" in profile:
+            return profile
+    raise Failure(f"callgrind wrote no whole profile of {server.address}")
+
+
+def instructions_of_one(profiles: Sequence[str], requests: int) -> int:
+    """Each machine instruction counts as often as in the profile where it ran least, and only if every third request runs it.
+
+    That leaves out timers and collections, whose share depends on the speed of the machine.
+    """
+    least = executions(profiles[0])
+    for profile in profiles[1:]:
+        least &= executions(profile)
+    return sum(count for count in least.values() if count * 3 >= requests) // requests
+
+
+def executions(profile: str) -> Counter[str]:
+    """By address. The line after a call repeats the cost of the callee."""
+    counts: Counter[str] = Counter()
+    for call, address, count in re.findall(r"^(calls=.*\n)?(0x\w+) \d+ (\d+)", profile, re.MULTILINE):
+        counts[address] += 0 if call else int(count)
+    return counts
