@@ -86,7 +86,8 @@ public sealed class LeafCertificates : IAsyncDisposable
         {
             LeafCertificate? before = leaf.Certificate;
             bool isWaiting = before is not null && index > 0;
-            DatacenterAnswer? refusal = isWaiting || !IsRenewalDue(leaf, roots.Answer.Read(TrustedRoots.Read)) ? null : await RenewAsync(leaf).WaitAsync(cancellation).ConfigureAwait(false);
+            DatacenterAnswer? refusal = isWaiting || !IsRenewalDue(leaf, roots.Answer.Read(TrustedRoots.Read)) ? null
+                : await RenewAsync(leaf, before).WaitAsync(cancellation).ConfigureAwait(false);
             if (isWaiting)
                 await WaitAsync(leaf, index, wait, cancellation).ConfigureAwait(false);
             LeafCertificate? current = leaf.Certificate;
@@ -194,11 +195,14 @@ public sealed class LeafCertificates : IAsyncDisposable
         }
     }
 
-    /// <summary>Renews a certificate, or joins the attempt that runs. Returns null or the refusal. Never throws.</summary>
-    private Task<DatacenterAnswer?> RenewAsync(ManagedLeaf leaf)
+    /// <summary>Renews a certificate unless it was replaced, or joins the attempt that runs. Returns null or the refusal.</summary>
+    private Task<DatacenterAnswer?> RenewAsync(ManagedLeaf leaf, LeafCertificate? seen)
     {
         lock (_gate)
-            return leaf.Renewal ??= Task.Run(() => RequestAsync(leaf));
+        {
+            return ReferenceEquals(leaf.Certificate, seen) ? leaf.Renewal ??= Task.Run(() => RequestAsync(leaf))
+                : Task.FromResult<DatacenterAnswer?>(null);
+        }
     }
 
     private async Task<DatacenterAnswer?> RequestAsync(ManagedLeaf leaf)
@@ -289,7 +293,7 @@ public sealed class LeafCertificates : IAsyncDisposable
             else if (now.UntilEither(leaf.RenewAt) > TimeSpan.Zero)
                 Arm(leaf);
             else
-                RenewAsync(leaf).Detach("leaf renewal");
+                RenewAsync(leaf, leaf.Certificate).Detach("leaf renewal");
         }
     }
 
