@@ -70,7 +70,7 @@ internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollec
     {
         Pipe? gathered = GathersWrites ? new Pipe(s_output) : null;
         Output = gathered?.Writer ?? PipeWriter.Create(new SocketStream(socket));
-        Task receiving = ReceiveAsync(), sending = gathered is null ? Task.CompletedTask : SendAsync(gathered.Reader);
+        Task receiving = ReceiveAsync(), sending = gathered is null ? Task.CompletedTask : GatheredFrames.SendAsync(gathered.Reader, socket);
         await kestrel.ServeAsync(this).ConfigureAwait(false);
         gathered?.Writer.Complete();
         await sending.ConfigureAwait(false);
@@ -102,13 +102,6 @@ internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollec
     }
 
     private static TimeSpan Shorter(TimeSpan setting, TimeSpan most) => setting > TimeSpan.Zero && setting < most ? setting : most;
-
-    /// <summary>The receiving side notices a failure, too.</summary>
-    private async Task SendAsync(PipeReader gathered)
-    {
-        await gathered.CopyToAsync(new SocketStream(socket), CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await gathered.CompleteAsync().ConfigureAwait(false);
-    }
 
     /// <summary>At the end of the input Kestrel abandons all requests, so it learns of the end only after they were carried out.</summary>
     private async Task ReceiveAsync()
