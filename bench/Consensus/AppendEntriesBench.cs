@@ -33,7 +33,9 @@ public class AppendEntriesBench
     public int Encode()
     {
         _output.ResetWrittenCount();
-        RaftMessageCodec.Encode(_output, _message, _entries);
+        RaftMessageCodec.EncodeHead(_output, _message, _entries);
+        foreach (LogEntry entry in _entries)
+            _output.Write(entry.Payload.Span);
         return _output.WrittenCount;
     }
 

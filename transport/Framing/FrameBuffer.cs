@@ -30,16 +30,14 @@ internal sealed class FrameBuffer(ByteBudget? budget = null)
         return true;
     }
 
-    /// <summary>Appends a frame, whose body may have two parts.</summary>
-    public void Append(
-        FrameType type, FrameFlags flags, byte method, uint streamId, ReadOnlySpan<byte> head, ReadOnlySpan<byte> body = default)
+    /// <summary>Appends a frame.</summary>
+    public void Append(FrameType type, FrameFlags flags, byte method, uint streamId, in FrameBody body)
     {
-        int size = FrameHeader.SizeBytes + head.Length + body.Length;
+        int size = FrameHeader.SizeBytes + body.Length;
         _bytes = Grown(_bytes, Length, checked(Length + size));
         Span<byte> frame = _bytes.AsSpan(Length, size);
-        new FrameHeader(head.Length + body.Length, type, flags, method, streamId).Write(frame);
-        head.CopyTo(frame[FrameHeader.SizeBytes..]);
-        body.CopyTo(frame[^body.Length..]);
+        new FrameHeader(body.Length, type, flags, method, streamId).Write(frame);
+        body.CopyTo(frame[FrameHeader.SizeBytes..]);
         Length += size;
     }
 

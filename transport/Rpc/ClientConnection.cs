@@ -76,7 +76,7 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     }
 
     /// <summary>Sends a message; false if it was dropped.</summary>
-    public bool TrySend(byte method, ReadOnlySpan<byte> message)
+    public bool TrySend(byte method, in FrameBody message)
     {
         Volatile.Write(ref _lastUseAt, time.GetTimestamp());
         bool isOpen = WasOpened;

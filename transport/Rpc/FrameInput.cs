@@ -8,7 +8,7 @@ using Praetor.Transport.Framing;
 namespace Praetor.Transport.Rpc;
 
 /// <summary>The receiving side of a connection: one frame after the other. It holds no buffer while idle. Not thread-safe.</summary>
-internal sealed class FrameInput(Stream stream)
+internal sealed class FrameInput(Stream stream, KeptMemory? kept = null)
 {
     /// <summary>Longer bodies are copied, compressed and handled on the thread pool, and never on a loop.</summary>
     public const int MaxLoopBytes = 64 * 1024;
@@ -19,9 +19,9 @@ internal sealed class FrameInput(Stream stream)
     /// <summary>After so many frames in a row, the other connections of a loop go first.</summary>
     private const int TurnFrames = 128;
 
-    private static readonly StreamPipeReaderOptions s_options = new(bufferSize: 16 * 1024, leaveOpen: true, useZeroByteReads: true);
+    private static readonly StreamPipeReaderOptions s_options = OptionsWith(null);
 
-    private readonly PipeReader _reader = PipeReader.Create(stream, s_options);
+    private readonly PipeReader _reader = PipeReader.Create(stream, kept is null ? s_options : OptionsWith(kept));
     private ReadOnlySequence<byte> _rest;
     private ReadOnlySequence<byte> _body;
     private FrameHeader _header;
@@ -40,7 +40,7 @@ internal sealed class FrameInput(Stream stream)
     /// <summary>Called before each wait, with the bytes of the next body that have arrived. It may throw. Optional.</summary>
     public Action<long>? OnWait { get; set; }
 
-    private bool IsCompressed => _header.Flags.HasFlag(FrameFlags.Compressed);
+    private bool IsCompressed => (_header.Flags & FrameFlags.Compressed) != 0;
 
     /// <summary>Encodes a text as a body.</summary>
     public static byte[] BodyOf(string text)
@@ -86,6 +86,16 @@ internal sealed class FrameInput(Stream stream)
     /// <summary>As <see cref="Copy"/>, but valid only until the next frame, and mostly without a copy.</summary>
     public ReadOnlySpan<byte> Borrow(int maxBytes) => !IsCompressed && _body.IsSingleSegment ? _body.FirstSpan : Copy(maxBytes);
 
+    /// <summary>As <see cref="Copy"/>. After <see cref="Keeping"/>, most bodies stay where they were received.</summary>
+    public ReadOnlyMemory<byte> Keep(int maxBytes) =>
+        !IsCompressed && _body.IsSingleSegment && kept?.TryKeep(_body.FirstSpan) == true ? _body.First : Copy(maxBytes);
+
+    /// <summary>Returns the input to go on with, for bodies that outlive their frames. It holds a chunk of memory while idle.</summary>
+    public FrameInput Keeping() => _rest.IsEmpty ? new(stream, new KeptMemory()) : this;
+
     /// <summary>Returns the exception for a current frame that has no place here.</summary>
     public RpcDropException Unexpected() => new(RpcDrop.UnexpectedFrame, $"a frame has no place here ({_header.Type})");
+
+    private static StreamPipeReaderOptions OptionsWith(KeptMemory? memory) =>
+        new(memory, bufferSize: 16 * 1024, leaveOpen: true, useZeroByteReads: true);
 }

@@ -64,20 +64,24 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
     /// frame leaves together with the next ones.
     /// </summary>
     public long TryAppend(
-        FrameType type, byte method, uint streamId, ReadOnlySpan<byte> body, int maxQueuedBytes, int callsUnderWay = 0,
+        FrameType type, byte method, uint streamId, in FrameBody body, int maxQueuedBytes, int callsUnderWay = 0,
         FrameFlags flags = FrameFlags.None)
     {
         if (!_compress || body.Length < CompressedBody.MinBodyBytes)
-            return TryAppend(type, flags, method, streamId, default, body, maxQueuedBytes, callsUnderWay);
+            return TryAppend(type, flags, method, streamId, body, maxQueuedBytes, callsUnderWay);
         // Compression costs time. Do not compress a frame that finds no room now and comes again later.
         if (!WhenRoomAsync(body.Length, maxQueuedBytes).IsCompleted)
             return NotAppended;
+        // LZ4 reads from one place.
+        byte[] joined = body.Head.Length == body.Length ? [] : ArrayPool<byte>.Shared.Rent(body.Length);
+        if (joined.Length > 0)
+            body.CopyTo(joined);
         byte[] compressed = ArrayPool<byte>.Shared.Rent(CompressedBody.MaxCompressedBytes(body.Length));
-        int size = CompressedBody.TryCompress(body, compressed);
+        int size = CompressedBody.TryCompress(joined.Length > 0 ? joined.AsSpan(0, body.Length) : body.Head, compressed);
         flags |= size > 0 ? FrameFlags.Compressed : FrameFlags.None;
-        long at = TryAppend(
-            type, flags, method, streamId, default, size > 0 ? compressed.AsSpan(0, size) : body, maxQueuedBytes, callsUnderWay);
+        long at = TryAppend(type, flags, method, streamId, size > 0 ? new(compressed.AsSpan(0, size)) : body, maxQueuedBytes, callsUnderWay);
         ArrayPool<byte>.Shared.Return(compressed);
+        ArrayPool<byte>.Shared.Return(joined);
         return at;
     }
 
@@ -87,10 +91,10 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
         if (SharedBytes.Behind<PrefixedBytes>(body) is not { Head: var head, Rest: var rest })
             return TryAppend(type, method, streamId, body.Span, int.MaxValue, callsUnderWay);
         if (!_compress || rest.CompressedBehind(head.Length) is not { Length: > 0 } shared)
-            return TryAppend(type, FrameFlags.None, method, streamId, head, rest.GetSpan(), int.MaxValue, callsUnderWay);
+            return TryAppend(type, FrameFlags.None, method, streamId, new(head, [rest.Memory]), int.MaxValue, callsUnderWay);
         byte[] whole = ArrayPool<byte>.Shared.Rent(CompressedBody.MaxCompressedBytes(head.Length) + shared.Length);
         int size = CompressedBody.InsertHead(head, shared, whole);
-        long at = TryAppend(type, FrameFlags.Compressed, method, streamId, default, whole.AsSpan(0, size), int.MaxValue, callsUnderWay);
+        long at = TryAppend(type, FrameFlags.Compressed, method, streamId, new(whole.AsSpan(0, size)), int.MaxValue, callsUnderWay);
         ArrayPool<byte>.Shared.Return(whole);
         return at;
     }
@@ -126,17 +130,16 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
     void IThreadPoolWorkItem.Execute() => WriteAllAsync().Detach("RPC sender");
 
     private long TryAppend(
-        FrameType type, FrameFlags flags, byte method, uint streamId, ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, int maxQueuedBytes,
-        int callsUnderWay)
+        FrameType type, FrameFlags flags, byte method, uint streamId, in FrameBody body, int maxQueuedBytes, int callsUnderWay)
     {
         long at;
         bool isInline;
         lock (_gate)
         {
-            int size = FrameHeader.SizeBytes + head.Length + body.Length;
-            if (_isClosed || !HasRoom(head.Length + body.Length, maxQueuedBytes) || !_pending.TryReserve(size, type == FrameType.Part))
+            int size = FrameHeader.SizeBytes + body.Length;
+            if (_isClosed || !HasRoom(body.Length, maxQueuedBytes) || !_pending.TryReserve(size, type == FrameType.Part))
                 return NotAppended;
-            _pending.Append(type, flags, method, streamId, head, body);
+            _pending.Append(type, flags, method, streamId, body);
             at = _appendedBytes;
             _appendedBytes += size;
             if (_isRunning || _output is null)

@@ -47,18 +47,20 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     public void UseGateways(IGatewayRoutes routes) => _dialer.Gateways = routes;
 
     /// <inheritdoc/>
-    public void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => TrySend(to, method, message);
+    public void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message, ReadOnlySpan<ReadOnlyMemory<byte>> rest = default) =>
+        TrySend(to, method, message, rest);
 
     /// <inheritdoc/>
     public void SendAhead(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message)
     {
         if (to.Address.Length > 0)
-            LinkTo(to, Lane.Messages, number: 1).TryGet()?.TrySend((byte)method, message);
+            LinkTo(to, Lane.Messages, number: 1).TryGet()?.TrySend((byte)method, new FrameBody(message));
     }
 
     /// <summary>As <see cref="Send"/>, but returns false if the message was dropped on this node.</summary>
-    public bool TrySend(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) =>
-        to.Address.Length > 0 && LinkTo(to, Lane.Messages).TryGet() is { } connection && connection.TrySend((byte)method, message);
+    public bool TrySend(
+        ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message, ReadOnlySpan<ReadOnlyMemory<byte>> rest = default) =>
+        to.Address.Length > 0 && LinkTo(to, Lane.Messages).TryGet()?.TrySend((byte)method, new FrameBody(message, rest)) == true;
 
     /// <inheritdoc/>
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(

@@ -133,7 +133,7 @@ internal sealed class RpcServerConnection(
         sender.Attach(accepted.Output, options.Compress && accepted.Hello.Features.HasFlag(Features.Compression), OnBroken);
         _arriving = new ArrivingFrame(share.Arriving);
         _calls = new InboundCalls(accepted, callee, sender, share.Requests, options, drops, log);
-        FrameInput input = accepted.Input;
+        FrameInput input = accepted.Hello.Lane == Lane.Messages ? accepted.Input.Keeping() : accepted.Input;
         input.OnWait = bytesHere =>
         {
             // Refuse a frame by its header, before the rest arrives.
@@ -175,7 +175,7 @@ internal sealed class RpcServerConnection(
             case (Lane.Messages, FrameType.Message) when header.StreamId == 0:
                 if (accepted.Refusal(MethodForm.Message, header.Method) is { } reason)
                     throw new RpcDropException(RpcDrop.NotAllowed, reason);
-                callee.Receive(accepted.Hello.Caller, (ServerMethod)header.Method, input.Copy(options.MaxFrameBytes));
+                callee.Receive(accepted.Hello.Caller, (ServerMethod)header.Method, input.Keep(options.MaxFrameBytes));
                 break;
             case (Lane.Calls, FrameType.Call) when header.StreamId != 0:
                 calls.Start(input, (socket as LoopSocket)?.Loop);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Praetor.Core.Codec;
@@ -25,17 +26,15 @@ public readonly ref struct FieldWriter(IBufferWriter<byte> output)
     public void Bool(bool value) => Byte(value ? (byte)1 : (byte)0);
 
     /// <summary>Writes an unsigned number in 1 to 10 bytes.</summary>
-    public void UInt(ulong value)
-    {
-        Span<byte> span = _output.GetSpan(10);
-        int length = 0;
-        while (value >= 0x80)
-        {
-            span[length++] = (byte)(value | 0x80);
-            value >>= 7;
-        }
+    public void UInt(ulong value) => _output.Advance(Put(value, _output.GetSpan(10), 0));
 
-        span[length++] = (byte)value;
+    /// <summary>Writes several in a row, which is quicker than one by one.</summary>
+    public void UInts(params ReadOnlySpan<ulong> values)
+    {
+        Span<byte> span = _output.GetSpan(10 * values.Length);
+        int length = 0;
+        foreach (ulong value in values)
+            length = Put(value, span, length);
         _output.Advance(length);
     }
 
@@ -137,5 +136,15 @@ public readonly ref struct FieldWriter(IBufferWriter<byte> output)
         var bytes = new ArrayBufferWriter<byte>();
         write(new FieldWriter(bytes));
         return bytes.WrittenSpan.ToArray();
+    }
+
+    /// <summary>Returns the end of the number.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int Put(ulong value, Span<byte> span, int at)
+    {
+        for (; value >= 0x80; value >>= 7)
+            span[at++] = (byte)(value | 0x80);
+        span[at] = (byte)value;
+        return at + 1;
     }
 }

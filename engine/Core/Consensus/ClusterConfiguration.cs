@@ -42,30 +42,24 @@ public sealed record ClusterConfiguration(IReadOnlyList<ServerMember> Servers)
     public int Majority => (VoterCount / 2) + 1;
 
     /// <summary>True if the id belongs to a voter.</summary>
-    public bool IsVoter(string id)
-    {
-        foreach (ServerMember server in _servers)
-        {
-            if (server.IsVoter && server.Id == id)
-                return true;
-        }
-
-        return false;
-    }
+    public bool IsVoter(string id) => Find(id) is { IsVoter: true };
 
     /// <summary>True if this server votes, and no other does.</summary>
     public bool IsOnlyVoter(string id) => VoterCount == 1 && IsVoter(id);
 
     /// <summary>True if the id belongs to a server, voter or not.</summary>
-    public bool Contains(string id)
+    public bool Contains(string id) => Find(id) is not null;
+
+    /// <summary>The server with this id; null if there is none.</summary>
+    public ServerMember? Find(string id)
     {
         foreach (ServerMember server in _servers)
         {
             if (server.Id == id)
-                return true;
+                return server;
         }
 
-        return false;
+        return null;
     }
 
     /// <summary>This configuration without a server.</summary>

@@ -36,7 +36,16 @@ public sealed partial class Raft
         }
     }
 
-    private PeerProgress? Peer(string id) => _peers.Find(peer => peer.Id == id);
+    private PeerProgress? Peer(string id)
+    {
+        foreach (PeerProgress peer in _peers)
+        {
+            if (peer.Id == id)
+                return peer;
+        }
+
+        return null;
+    }
 
     private void Lead(RaftEffects effects)
     {
@@ -242,12 +251,15 @@ public sealed partial class Raft
                 continue;
             long value = of(peer);
             least = Math.Min(least, value);
-            _ranking[count++] = peer.IsRecovering ? long.MinValue : value;
+            value = peer.IsRecovering ? long.MinValue : value;
+            // Sorted by insertion: there are few, and Sort allocates.
+            int at = count++;
+            for (; at > 0 && _ranking[at - 1] > value; at--)
+                _ranking[at] = _ranking[at - 1];
+            _ranking[at] = value;
         }
 
-        Span<long> voters = _ranking.AsSpan(0, count);
-        voters.Sort();
-        return Math.Max(least, voters[count - Servers.Majority]);
+        return Math.Max(least, _ranking[count - Servers.Majority]);
     }
 
     private void OnSnapshotSent(string id, long index, bool isOk)

@@ -31,31 +31,21 @@ public static class RaftMessageCodec
     /// </summary>
     private const int GrantedIfAll = 128;
 
-    /// <summary>Writes a message with its entries.</summary>
-    public static void Encode(IBufferWriter<byte> output, in RaftMessage message, ReadOnlySpan<LogEntry> entries)
+    /// <summary>Writes a message up to the payloads of its entries, which the sender adds from where they lie.</summary>
+    public static void EncodeHead(IBufferWriter<byte> output, in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
         var writer = new FieldWriter(output);
-        writer.Byte(Version);
-        writer.Byte((byte)message.Kind);
         bool isWeakVote = message.Kind != RaftMessageKind.AppendReply && (message.Faults & ServerFaults.Recovering) != 0;
         int granted = !message.IsGranted ? 0 : isWeakVote ? GrantedIfAll : Granted;
         int disk = ((int)message.Faults << FaultsShift) | ((int)message.Verdict << VerdictShift);
+        // A number below 128 is one byte, as the version and the kinds are.
+        writer.UInts(Version, (ulong)message.Kind);
         writer.Byte((byte)(granted | (message.IsTransfer || message.IsLeaving ? TransferOrLeaving : 0) | disk));
-        writer.UInt((ulong)(message.Term - TermOffset(message.Kind, granted)));
-        writer.UInt((ulong)message.Index);
-        writer.UInt((ulong)message.LogTerm);
-        writer.UInt((ulong)(message.Kind == RaftMessageKind.AppendReply ? message.PromiseMs : message.CommitIndex));
-        writer.UInt((ulong)message.Round);
-        writer.UInt((ulong)entries.Length);
-        foreach (LogEntry entry in entries)
-        {
-            writer.UInt((ulong)entry.Term);
-            writer.Byte((byte)entry.Kind);
-            writer.UInt((ulong)entry.Payload.Length);
-        }
-
-        foreach (LogEntry entry in entries)
-            output.Write(entry.Payload.Span);
+        long commitOrPromise = message.Kind == RaftMessageKind.AppendReply ? message.PromiseMs : message.CommitIndex;
+        writer.UInts((ulong)(message.Term - TermOffset(message.Kind, granted)), (ulong)message.Index, (ulong)message.LogTerm,
+            (ulong)commitOrPromise, (ulong)message.Round, (ulong)entries.Length);
+        foreach (ref readonly LogEntry entry in entries)
+            writer.UInts((ulong)entry.Term, (ulong)entry.Kind, (ulong)entry.Payload.Length);
     }
 
     /// <summary>

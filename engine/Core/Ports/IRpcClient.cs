@@ -158,9 +158,9 @@ public interface IRpcClient
 {
     /// <summary>
     /// Sends a message without an answer. Never blocks. Messages to one server keep their order, and are dropped if they cannot be sent.
-    /// The bytes are only used during the call.
+    /// The parts of <paramref name="rest"/> follow the message's beginning. All bytes are only used during the call.
     /// </summary>
-    void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message);
+    void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message, ReadOnlySpan<ReadOnlyMemory<byte>> rest = default);
 
     /// <summary>
     /// Sends a short message that may overtake others. It does not wait behind long ones, because it has a connection of its own. Otherwise as

@@ -10,7 +10,7 @@ internal abstract class LoopThread(string name, Action<Exception> onDeath) : IDi
     private Thread? _thread;
 
     /// <summary>Guards the inbox. After adding an item, release the gate and call <see cref="Wake"/>.</summary>
-    protected object Gate { get; } = new();
+    protected Lock Gate { get; } = new();
 
     /// <summary>Set under <see cref="Gate"/> when the loop must end.</summary>
     protected bool Stopping { get; private set; }
@@ -42,14 +42,14 @@ internal abstract class LoopThread(string name, Action<Exception> onDeath) : IDi
     /// <returns>False if the timeout has passed.</returns>
     protected bool Sleep(int milliseconds = Timeout.Infinite)
     {
-        Monitor.Exit(Gate);
+        Gate.Exit();
         try
         {
             return _parker.Park(milliseconds);
         }
         finally
         {
-            Monitor.Enter(Gate);
+            Gate.Enter();
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Consensus;
@@ -12,7 +13,8 @@ namespace Praetor.Runtime.Consensus;
 internal sealed class RaftLinks(IRpcClient calls, ISnapshotStore snapshots, Func<string, ServerAddress> addressOf, Action<string, long, bool> onSnapshotSent,
     Action<string, Exception> onSnapshotFailed, CancellationToken stopping) : IRaftLinks
 {
-    private readonly ArrayBufferWriter<byte> _message = new(64 * 1024);
+    private readonly ArrayBufferWriter<byte> _head = new(1024);
+    private readonly List<ReadOnlyMemory<byte>> _payloads = [];
     private readonly HashSet<string> _sendingTo = [];
 
     /// <summary>Called with the server's id and the duration in milliseconds after each delivered snapshot.</summary>
@@ -21,13 +23,16 @@ internal sealed class RaftLinks(IRpcClient calls, ISnapshotStore snapshots, Func
     /// <inheritdoc/>
     public void Send(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
-        _message.ResetWrittenCount();
-        RaftMessageCodec.Encode(_message, message, entries);
+        _head.ResetWrittenCount();
+        RaftMessageCodec.EncodeHead(_head, message, entries);
+        foreach (ref readonly LogEntry entry in entries)
+            _payloads.Add(entry.Payload);
         // A heartbeat that matches every log needs no order.
         if (message is { Kind: RaftMessageKind.Append, Index: 0, Count: 0 })
-            calls.SendAhead(addressOf(message.To), ServerMethod.Raft, _message.WrittenSpan);
+            calls.SendAhead(addressOf(message.To), ServerMethod.Raft, _head.WrittenSpan);
         else
-            calls.Send(addressOf(message.To), ServerMethod.Raft, _message.WrittenSpan);
+            calls.Send(addressOf(message.To), ServerMethod.Raft, _head.WrittenSpan, CollectionsMarshal.AsSpan(_payloads));
+        _payloads.Clear();
     }
 
     /// <inheritdoc/>

@@ -77,7 +77,17 @@ public sealed class ServerDirectory(Func<IReadOnlyList<Member>> members, string 
     public IReadOnlyList<DatacenterServer> All => Current.Servers;
 
     /// <summary>Finds a server by id; null if unknown to gossip.</summary>
-    public DatacenterServer? Find(string id) => Array.Find(Current.Servers, server => server.Id == id);
+    public DatacenterServer? Find(string id)
+    {
+        // No closure: each message of Raft asks.
+        foreach (DatacenterServer server in Current.Servers)
+        {
+            if (server.Id == id)
+                return server;
+        }
+
+        return null;
+    }
 
     /// <summary>Address of a server; null if unknown to gossip.</summary>
     public string? AddressOf(string id) => Find(id)?.Address;

@@ -73,7 +73,7 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
     public ConsensusPosition Publish(ConsensusPosition next) => Interlocked.Exchange(ref _now, next);
 
     public string AddressOf(string id) =>
-        id == options.ServerId ? options.RpcAddress : options.AddressOf(id) ?? Now.Servers.Servers.FirstOrDefault(server => server.Id == id)?.Address ?? "";
+        id == options.ServerId ? options.RpcAddress : options.AddressOf(id) ?? Now.Servers.Find(id)?.Address ?? "";
 
     public ServerAddress ServerAddressOf(string id) => new(id, AddressOf(id));
 

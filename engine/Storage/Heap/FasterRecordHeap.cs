@@ -114,14 +114,14 @@ public sealed class FasterRecordHeap : IRecordHeap
         _device.CountWriterStep();
         if (record.Length <= _maxPieceBytes)
         {
-            Write(version, HeapValue.Inline, record, record);
+            Write(version, HeapValue.Inline, record);
         }
         else
         {
             Span<byte> total = stackalloc byte[sizeof(int)];
             BitConverter.TryWriteBytes(total, record.Length);
             WritePieces(version, 0, record);
-            Write(version, HeapValue.Pieces, total, total);
+            Write(version, HeapValue.Pieces, total);
         }
 
         _sizes.Add(version, record.Length);
@@ -311,31 +311,14 @@ public sealed class FasterRecordHeap : IRecordHeap
         while (!rest.IsEmpty)
         {
             ReadOnlySpan<byte> bytes = rest[..Math.Min(rest.Length, _maxPieceBytes)];
-            Write(PieceKey(version, piece++), HeapValue.Inline, bytes, bytes);
+            Write(PieceKey(version, piece++), HeapValue.Inline, bytes);
             rest = rest[bytes.Length..];
         }
 
         return piece;
     }
 
-    private void Write(long key, byte kind, ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> covered)
-    {
-        int length = HeapValue.HeaderBytes + bytes.Length;
-        byte[] value = ArrayPool<byte>.Shared.Rent(length);
-        HeapValue.Write(value, kind, bytes, Log.Crc32C.Of(covered));
-        unsafe
-        {
-            fixed (byte* pinned = value)
-            {
-                SpanByte stored = SpanByte.FromPointer(pinned, length);
-                Status status = _writer.Upsert(ref key, ref stored);
-                if (status.IsPending)
-                    _writer.CompletePending(wait: true);
-            }
-        }
-
-        ArrayPool<byte>.Shared.Return(value);
-    }
+    private void Write(long key, byte kind, ReadOnlySpan<byte> bytes) => HeapValue.Write(_writer, key, kind, bytes, isChecked: true);
 
     /// <summary>
     /// Size of a record in the log: FASTER's header, the id, a length, our header and the content, rounded up to eight bytes. Ignores the

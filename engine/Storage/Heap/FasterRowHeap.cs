@@ -152,7 +152,6 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     private sealed class RowLog
     {
         private readonly SessionPool<Session> _readers;
-        private readonly byte[] _value = GC.AllocateArray<byte>(HeapValue.HeaderBytes + MaxLoggedBytes, pinned: true);
         private readonly long _maxBytes;
 
         public RowLog(long availableBytes)
@@ -186,9 +185,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
         {
             if (Store.Log.TailAddress - Store.Log.BeginAddress > _maxBytes)
                 throw new InsufficientMemoryException("the catalog is larger than the memory");
-            HeapValue.Write(_value, HeapValue.Inline, row, crc: 0);
-            SpanByte value = SpanByte.FromFixedSpan(_value.AsSpan(0, HeapValue.HeaderBytes + row.Length));
-            Writer.Upsert(ref slot, ref value);
+            HeapValue.Write(Writer, slot, HeapValue.Inline, row, isChecked: false);
         }
 
         public ReadOnlySpan<byte> Read(long slot, byte[] buffer)

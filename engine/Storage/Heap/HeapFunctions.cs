@@ -15,10 +15,36 @@ internal static class HeapValue
     public const byte Pieces = 1;
     public const int HeaderBytes = 5;
 
-    public static void Write(Span<byte> value, byte kind, ReadOnlySpan<byte> content, uint crc)
+    /// <summary>Inputs of an upsert, beside the kind. Compaction gives none, and copies whole values.</summary>
+    private const int Content = 0x100, Checked = 0x200;
+
+    /// <summary>Writes a value straight into FASTER's page. One that never goes to disk needs no checksum.</summary>
+    public static unsafe void Write(Session session, long key, byte kind, ReadOnlySpan<byte> content, bool isChecked)
     {
-        value[0] = kind;
-        BinaryPrimitives.WriteUInt32LittleEndian(value[1..], crc);
+        int input = kind | Content | (isChecked ? Checked : 0);
+        HeapOutput unused = default;
+        fixed (byte* pinned = content)
+        {
+            // FASTER takes the record's size from this. The bytes before the content are never read.
+            SpanByte sized = SpanByte.FromPointer(pinned - HeaderBytes, HeaderBytes + content.Length);
+            if (session.Upsert(ref key, ref input, ref sized, ref unused).IsPending)
+                session.CompletePending(wait: true);
+        }
+    }
+
+    /// <summary>Called by FASTER with the place of a new record.</summary>
+    public static void Fill(int input, ref SpanByte source, ref SpanByte target)
+    {
+        if (input == 0)
+        {
+            source.CopyTo(ref target);
+            return;
+        }
+
+        ReadOnlySpan<byte> content = source.AsReadOnlySpan()[HeaderBytes..];
+        Span<byte> value = target.AsSpan();
+        value[0] = (byte)input;
+        BinaryPrimitives.WriteUInt32LittleEndian(value[1..], (input & Checked) == 0 ? 0 : Log.Crc32C.Of(content));
         content.CopyTo(value[HeaderBytes..]);
     }
 
@@ -94,7 +120,7 @@ internal static unsafe class HeapDelivery
 }
 
 /// <summary>
-/// FASTER's callbacks. Reads go to <see cref="HeapDelivery"/>, writes copy the value, and values are never updated in place.
+/// FASTER's callbacks. Reads go to <see cref="HeapDelivery"/>, writes to <see cref="HeapValue"/>. Values are never updated in place.
 /// </summary>
 public struct HeapFunctions : IFunctions<long, SpanByte, int, HeapOutput, Empty>
 {
@@ -115,7 +141,7 @@ public struct HeapFunctions : IFunctions<long, SpanByte, int, HeapOutput, Empty>
     /// <inheritdoc/>
     public readonly bool SingleWriter(ref long key, ref int input, ref SpanByte src, ref SpanByte dst, ref HeapOutput output, ref UpsertInfo upsertInfo, WriteReason reason)
     {
-        src.CopyTo(ref dst);
+        HeapValue.Fill(input, ref src, ref dst);
         return true;
     }
 

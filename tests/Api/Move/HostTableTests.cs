@@ -29,7 +29,7 @@ public sealed class HostTableTests : IAsyncLifetime
         var time = new ManualTime();
         await using TestServer follower = await TestServer.StartAsync(new TestServerOptions { HasLeader = false, Time = time });
         var heartbeat = new ArrayBufferWriter<byte>();
-        RaftMessageCodec.Encode(heartbeat, new RaftMessage(RaftMessageKind.Append, "s0", "s1", 1), []);
+        RaftMessageCodec.EncodeHead(heartbeat, new RaftMessage(RaftMessageKind.Append, "s0", "s1", 1), []);
         follower.Runtime.Receive(new Caller("s0", ""), ServerMethod.Raft, heartbeat.WrittenMemory);
         await AgentHarness.UntilAsync(() => HostTable.LeaderOf(follower.Runtime) == "s0", "no leader");
 

@@ -11,7 +11,9 @@ public class RaftMessageCodecTests
     private static byte[] Encode(RaftMessage message, params LogEntry[] entries)
     {
         var output = new ArrayBufferWriter<byte>();
-        RaftMessageCodec.Encode(output, message, entries);
+        RaftMessageCodec.EncodeHead(output, message, entries);
+        foreach (LogEntry entry in entries)
+            output.Write(entry.Payload.Span);
         return output.WrittenSpan.ToArray();
     }
 

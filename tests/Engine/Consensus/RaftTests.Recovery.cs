@@ -75,7 +75,7 @@ public partial class RaftTests
         var bytes = new ArrayBufferWriter<byte>();
         var vote = new RaftMessage(kind, "s2", "s1", 2) { IsGranted = true, Faults = ServerFaults.Recovering };
 
-        RaftMessageCodec.Encode(bytes, vote, []);
+        RaftMessageCodec.EncodeHead(bytes, vote, []);
 
         RaftMessage read = RaftMessageCodec.Decode(new Caller("s2", ""), "s1", bytes.WrittenMemory, new ReceivedEntries());
         Assert.Equal((0, itsTerm), (bytes.WrittenSpan[2] & 1, bytes.WrittenSpan[3]));

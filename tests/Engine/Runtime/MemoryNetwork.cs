@@ -44,7 +44,14 @@ internal sealed class MemoryNetwork
 
         public void SendAhead(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => Send(to, method, message);
 
-        public void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => network.Reach(from, to.Id)?.Receive(Caller, method, message.ToArray());
+        public void Send(
+            ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message, ReadOnlySpan<ReadOnlyMemory<byte>> rest = default)
+        {
+            List<byte> whole = [.. message];
+            foreach (ReadOnlyMemory<byte> part in rest)
+                whole.AddRange(part.Span);
+            network.Reach(from, to.Id)?.Receive(Caller, method, whole.ToArray());
+        }
 
         public async ValueTask<ReadOnlyMemory<byte>> CallAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation)
         {

@@ -31,6 +31,25 @@ public class MessageTests
         }
     }
 
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(50_000, false)]
+    [InlineData(50_000, true)]
+    public async Task The_parts_of_a_message_arrive_as_one(int partBytes, bool isRandom)
+    {
+        await using RpcPair pair = await RpcPair.StartAsync();
+        // Only an open connection compresses.
+        pair.Client.Send(pair.To, ServerMethod.Raft, [1]);
+        await pair.Callee.Received.WaitAsync(TestContext.Current.CancellationToken);
+        byte[] part = new byte[partBytes];
+        new Random(1).NextBytes(part.AsSpan(0, isRandom ? partBytes : 10));
+
+        pair.Client.Send(pair.To, ServerMethod.Raft, [7], [part, default, part]);
+
+        await pair.Callee.Received.WaitAsync(TestContext.Current.CancellationToken);
+        Assert.Equal([7, .. part, .. part], pair.Callee.Messages.Last().Message);
+    }
+
     [Fact]
     public async Task The_queue_is_bounded_while_connecting()
     {

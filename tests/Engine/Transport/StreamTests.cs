@@ -80,8 +80,8 @@ public class StreamTests
         await raw.WriteAsync(Wire.Opening(Wire.NewHello(Lane.AgentStream) with { IsServer = false }));
         Assert.Equal(FrameType.Welcome, (await Wire.ReadFrameAsync(raw))!.Value.Header.Type);
         var frames = new FrameBuffer();
-        frames.Append(FrameType.StreamOpen, FrameFlags.None, (byte)ServerMethod.Snapshot, 0, [1]);
-        frames.Append(FrameType.StreamEnd, FrameFlags.None, 0, 0, []);
+        frames.Append(FrameType.StreamOpen, FrameFlags.None, (byte)ServerMethod.Snapshot, 0, new([1]));
+        frames.Append(FrameType.StreamEnd, FrameFlags.None, 0, 0, default);
 
         await raw.WriteAsync(frames.Memory);
 

@@ -83,7 +83,7 @@ public sealed class LoadingServerTests : IAsyncLifetime
         await SendSnapshotAsync();
         await AgentHarness.UntilAsync(() => _server.Runtime.AppliedIndex == _leader.Root.Index, "the snapshot is not loaded");
         var heartbeat = new ArrayBufferWriter<byte>();
-        RaftMessageCodec.Encode(heartbeat, new RaftMessage(RaftMessageKind.Append, "s0", "s1", 1), []);
+        RaftMessageCodec.EncodeHead(heartbeat, new RaftMessage(RaftMessageKind.Append, "s0", "s1", 1), []);
         _server.Runtime.Receive(s_leader, ServerMethod.Raft, heartbeat.WrittenMemory);
         await AgentHarness.UntilAsync(() => _server.Runtime.HasHadLeader, "no leader");
     }

@@ -42,7 +42,7 @@ public sealed class LeaderlessReportTests
         await Agent.AgentHarness.UntilAsync(() => server.HasPeers, "no server set");
 
         var answer = new ArrayBufferWriter<byte>();
-        RaftMessageCodec.Encode(answer, new RaftMessage(RaftMessageKind.PreVoteReply, "b", "a", 0), []);
+        RaftMessageCodec.EncodeHead(answer, new RaftMessage(RaftMessageKind.PreVoteReply, "b", "a", 0), []);
         network.Of("b").Send(new ServerAddress("a", ""), ServerMethod.Raft, answer.WrittenSpan);
 
         Assert.Equal((true, false), (server.HasHeardFrom("b", TimeSpan.FromMinutes(1)), server.HasHeardFrom("c", TimeSpan.FromMinutes(1))));

@@ -264,7 +264,8 @@ public sealed class ReplicationRunTests
 
         public void Dispose() => _stop.Cancel();
 
-        public void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => throw new NotSupportedException();
+        public void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message, ReadOnlySpan<ReadOnlyMemory<byte>> rest) =>
+            throw new NotSupportedException();
 
         public void SendAhead(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => throw new NotSupportedException();
 

@@ -21,7 +21,8 @@ internal sealed class ScriptedCalls : IRpcClient
 
     public void SendAhead(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => throw new NotSupportedException();
 
-    public void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => throw new NotSupportedException();
+    public void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message, ReadOnlySpan<ReadOnlyMemory<byte>> rest) =>
+        throw new NotSupportedException();
 
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation)
     {

@@ -114,7 +114,8 @@ public sealed class LeaderWatchTests : IRpcClient, IDisposable
         return new(answer.WrittenMemory);
     }
 
-    void IRpcClient.Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => throw new NotSupportedException();
+    void IRpcClient.Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message, ReadOnlySpan<ReadOnlyMemory<byte>> rest) =>
+        throw new NotSupportedException();
 
     void IRpcClient.SendAhead(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => throw new NotSupportedException();
 

@@ -36,7 +36,8 @@ internal sealed class SimulatedWan(SimulatedHost from, SimulatedDatacenter prima
         };
     }
 
-    public void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => throw new NotSupportedException();
+    public void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message, ReadOnlySpan<ReadOnlyMemory<byte>> rest) =>
+        throw new NotSupportedException();
 
     public void SendAhead(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => throw new NotSupportedException();
 
