@@ -1,32 +1,36 @@
 """Counts the instructions of single requests with ACLs, and compares them with load/budgets.json.
 
-Requests go one at a time, so that no count depends on how they fall into batches. The exit code is 1 if a count is more than 5 % above
-its budget, and 2 if something could not be measured. Needs valgrind, binutils and a C compiler.
+Each request finds the processes at rest, so that no count depends on how work falls into batches. The exit code is 1 if a count is more
+than 5 % above its budget, and 2 if something could not be measured. Needs valgrind, binutils and a C compiler.
 """
 
 import argparse
+import functools
 import http.client
 import itertools
 import json
+import os
 import socket
 import struct
 import sys
 import time
 import uuid
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
+from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
 import data
 import rivals
 from callgrind import counted, instructions_of_one, profiles_of
-from lab import HTTP_PORT, PATIENCE_SECONDS, Answer, Failure, Lab, Server, acl_config, choose_network, create_token, open_lab
+from lab import HTTP_PORT, PATIENCE_SECONDS, Answer, Failure, Lab, Server, acl_config, choose_network, create_token, open_lab, run
 from speed import HEALTH
 
 BUDGETS = Path(__file__).resolve().parents[1] / "budgets.json"
 TOLERANCE = 1.05
-# The first samples do not count: a thread gets counters of its own only after a thousand requests.
-REQUESTS, SAMPLES, WARM_UP = 400, 6, 3
+REQUESTS, SAMPLES = 400, 2
+# A thread gets counters of its own only after a thousand requests.
+WARM_UP = 1100
 KEYS, SERVICES = data.KEYS[:100], data.SERVICES[:2]
 GETS, PUTS = ([f"{method} /v1/kv/{key}" for key in KEYS] for method in ("GET", "PUT"))
 # Under valgrind, an agent is too slow for the usual time-outs.
@@ -38,45 +42,45 @@ class Way:
     """A kind of request, and the processes that are counted for it."""
 
     what: str
-    send: Callable[[], None]
+    send: Callable[[], object]
     counted: list[str]
     prepare: Callable[[], object] = lambda: None
 
 
 def over_http(server: Server, requests: Sequence[str]) -> Callable[[], None]:
     """Sends the headers of Go's client, but asks for no compression."""
-    connection = http.client.HTTPConnection(server.address, HTTP_PORT, timeout=PATIENCE_SECONDS)
+    connection, endless = http.client.HTTPConnection(server.address, HTTP_PORT, timeout=PATIENCE_SECONDS), itertools.cycle(requests)
 
     def send() -> None:
-        for request in itertools.islice(itertools.cycle(requests), REQUESTS):
-            method, path = request.split()
-            connection.putrequest(method, path)
-            connection.putheader("User-Agent", "Go-http-client/1.1")
-            connection.putheader("X-Consul-Token", server.token)
-            if method == "PUT":
-                connection.putheader("Content-Length", str(len(data.VALUE)))
-            # The head and the body leave as one packet.
-            connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
-            connection.endheaders(uuid.uuid4().hex.ljust(len(data.VALUE)).encode() if method == "PUT" else None)
-            connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
-            answer = connection.getresponse()
-            if (body := answer.read()) in (b"", b"[]", b"false") or answer.status != 200:
-                raise Failure(f"{request} at {server.address}: {answer.status} {body[:200]!r}")
+        method, path = next(endless).split()
+        connection.putrequest(method, path)
+        connection.putheader("User-Agent", "Go-http-client/1.1")
+        connection.putheader("X-Consul-Token", server.token)
+        if method == "PUT":
+            connection.putheader("Content-Length", str(len(data.VALUE)))
+        # The head and the body leave as one packet.
+        connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+        connection.endheaders(uuid.uuid4().hex.ljust(len(data.VALUE)).encode() if method == "PUT" else None)
+        connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
+        answer = connection.getresponse()
+        if (body := answer.read()) in (b"", b"[]", b"false") or answer.status != 200:
+            raise Failure(f"{method} {path} at {server.address}: {answer.status} {body[:200]!r}")
 
     connection.connect()
     return send
 
 
 def over_dns(server: Server) -> Callable[[], None]:
+    asker, endless = socket.socket(type=socket.SOCK_DGRAM), itertools.cycle(itertools.product(SERVICES, (1, 33)))
+    asker.settimeout(PATIENCE_SECONDS)
+    asker.connect((server.address, 8600))
+
     def send() -> None:
-        with socket.socket(type=socket.SOCK_DGRAM) as asker:
-            asker.settimeout(PATIENCE_SECONDS)
-            asker.connect((server.address, 8600))
-            for number, (service, kind) in zip(range(REQUESTS), itertools.cycle(itertools.product(SERVICES, (1, 33))), strict=False):
-                name = b"".join(bytes([len(label)]) + label.encode() for label in (service, "service", "consul", ""))
-                asker.send(struct.pack(">6H", number, 0, 1, 0, 0, 0) + name + struct.pack(">2H", kind, 1))
-                if asker.recv(4096)[6:8] == bytes(2):
-                    raise Failure(f"{server.address} has no DNS answer for {service}")
+        service, kind = next(endless)
+        name = b"".join(bytes([len(label)]) + label.encode() for label in (service, "service", "consul", ""))
+        asker.send(struct.pack(">6H", 1, 0, 1, 0, 0, 0) + name + struct.pack(">2H", kind, 1))
+        if asker.recv(4096)[6:8] == bytes(2):
+            raise Failure(f"{server.address} has no DNS answer for {service}")
 
     return send
 
@@ -137,19 +141,38 @@ def sidecars(lab: Lab, binary: Path) -> tuple[dict[str, Server], list[Way]]:
 GROUPS = {group.__name__: group for group in (agents, cluster, sidecars)}
 
 
-def measure(group: str, binary: Path, profiles: Path | None) -> Iterator[tuple[str, int]]:
+def run_last(servers: Sequence[Server], core: int) -> None:
+    """From now on this process shares a core with the servers, and runs only while they have nothing to do."""
+    for server in servers:
+        run(["taskset", "--all-tasks", "--pid", "--cpu-list", core, server.process.pid])
+    os.sched_setaffinity(0, {core})
+    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+
+
+def repeat(way: Way, times: int) -> None:
+    for _ in range(times):
+        way.send()
+
+
+def measure(group: str, binary: Path, profiles: Path | None) -> dict[str, int]:
+    """Needs a process of its own, because it cannot take back its priority."""
+    counts, cores = {}, sorted(os.sched_getaffinity(0))
     with open_lab(choose_network()) as lab:
         servers, ways = GROUPS[group](lab, binary)
         profiles_of(lab, list(servers.values()), lambda: time.sleep(3))
+        run_last(lab.servers, cores[0 if group == "agents" else -1])
         for way in ways:
+            way.prepare()
+            repeat(way, WARM_UP)
             samples = []
             for _ in range(SAMPLES):
                 way.prepare()
-                samples.append(profiles_of(lab, [servers[name] for name in way.counted], way.send))
-            for name, *own in zip(way.counted, *samples[WARM_UP:], strict=True):
+                samples.append(profiles_of(lab, [servers[name] for name in way.counted], functools.partial(repeat, way, REQUESTS)))
+            for name, *own in zip(way.counted, *samples, strict=True):
                 if profiles:
                     (profiles / f"{way.what}: {name}").write_text(min(own, key=len))
-                yield f"{way.what}: {name}", instructions_of_one(own, REQUESTS)
+                counts[f"{way.what}: {name}"] = instructions_of_one(own, REQUESTS)
+    return counts
 
 
 def main() -> int:
@@ -159,12 +182,16 @@ def main() -> int:
     parser.add_argument("--profiles", type=Path, help=f"a folder that gets the profiles of {REQUESTS} requests, for callgrind_annotate")
     arguments = parser.parse_args()
     budgets, is_kept = json.loads(BUDGETS.read_text()), True
+    # A wait for a disk would let the next request in.
+    os.environ.setdefault("TMPDIR", "/dev/shm")
+    work = functools.partial(measure, binary=arguments.binary, profiles=arguments.profiles)
     try:
-        for group in arguments.only or GROUPS:
-            for what, count in measure(group, arguments.binary, arguments.profiles):
-                share = count / budgets[what]
-                is_kept &= share <= TOLERANCE
-                print(f"{what:52} {count:9,} {share:5.0%} of its budget{'' if share <= TOLERANCE else ': TOO MANY'}", flush=True)
+        with ProcessPoolExecutor(2, max_tasks_per_child=1) as pool:
+            for counts in pool.map(work, arguments.only or GROUPS):
+                for what, count in counts.items():
+                    share = count / budgets[what]
+                    is_kept &= share <= TOLERANCE
+                    print(f"{what:52} {count:9,} {share:5.0%} of its budget{'' if share <= TOLERANCE else ': TOO MANY'}", flush=True)
     except (Failure, OSError, ValueError, http.client.HTTPException) as error:
         print(error, file=sys.stderr)
         return 2

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from lab import Failure, Lab, Server, run
 
-# valgrind runs one thread at a time, so none may spin. The collector must not size itself by the machine.
-RUNTIME = "DOTNET_PROCESSOR_COUNT=1 DOTNET_GCHeapHardLimit=20000000 DOTNET_GCgen0size=400000"
+# valgrind runs one thread at a time, so none may spin. The youngest generation has 256 MB, so that no collection runs.
+RUNTIME = "DOTNET_PROCESSOR_COUNT=1 DOTNET_GCHeapHardLimit=80000000 DOTNET_GCgen0size=10000000"
 
 
 def counted(lab: Lab, binary: Path) -> Path:
@@ -51,7 +51,7 @@ def take_profile(lab: Lab, server: Server) -> str:
 def instructions_of_one(profiles: Sequence[str], requests: int) -> int:
     """Each machine instruction counts as often as in the profile where it ran least, and only if every third request runs it.
 
-    That leaves out timers and collections, whose share depends on the speed of the machine.
+    That leaves out timers, whose share depends on the speed of the machine.
     """
     least = executions(profiles[0])
     for profile in profiles[1:]:
