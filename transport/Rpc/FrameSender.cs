@@ -79,7 +79,8 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
         byte[] compressed = ArrayPool<byte>.Shared.Rent(CompressedBody.MaxCompressedBytes(body.Length));
         int size = CompressedBody.TryCompress(joined.Length > 0 ? joined.AsSpan(0, body.Length) : body.Head, compressed);
         flags |= size > 0 ? FrameFlags.Compressed : FrameFlags.None;
-        long at = TryAppend(type, flags, method, streamId, size > 0 ? new(compressed.AsSpan(0, size)) : body, maxQueuedBytes, callsUnderWay);
+        long at = TryAppend(type, flags, method, streamId, size > 0 ? new(compressed.AsSpan(0, size)) : body, maxQueuedBytes,
+            callsUnderWay);
         ArrayPool<byte>.Shared.Return(compressed);
         ArrayPool<byte>.Shared.Return(joined);
         return at;

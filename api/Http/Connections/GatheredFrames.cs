@@ -4,7 +4,9 @@ using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Connections;
 
-/// <summary>Sends what Kestrel has written for a connection of HTTP/2, so that frames that are ready together share a record of TLS.</summary>
+/// <summary>
+/// Sends what Kestrel has written for a connection of HTTP/2, so that frames that are ready together share a record of TLS.
+/// </summary>
 internal static class GatheredFrames
 {
     private const int ResetType = 3;

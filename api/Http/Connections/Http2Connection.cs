@@ -70,7 +70,8 @@ internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollec
     {
         Pipe? gathered = GathersWrites ? new Pipe(s_output) : null;
         Output = gathered?.Writer ?? PipeWriter.Create(new SocketStream(socket));
-        Task receiving = ReceiveAsync(), sending = gathered is null ? Task.CompletedTask : GatheredFrames.SendAsync(gathered.Reader, socket);
+        Task receiving = ReceiveAsync();
+        Task sending = gathered is null ? Task.CompletedTask : GatheredFrames.SendAsync(gathered.Reader, socket);
         await kestrel.ServeAsync(this).ConfigureAwait(false);
         gathered?.Writer.Complete();
         await sending.ConfigureAwait(false);
