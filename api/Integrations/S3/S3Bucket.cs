@@ -13,7 +13,9 @@ internal sealed class S3Bucket(S3Settings settings, CloudClient cloud) : IObject
     /// <summary>One part is in memory at a time. With S3's 10,000 parts, an object can have 80 GB.</summary>
     public const int PartBytes = 8 << 20;
 
+    private const int MaxParts = 10_000;
     private const int MaxPages = 1000;
+    private const int MaxListed = 100_000;
 
     /// <summary>A process that stops waits this long for the removal of its parts.</summary>
     private static readonly TimeSpan s_abortLimit = TimeSpan.FromSeconds(5);
@@ -28,7 +30,7 @@ internal sealed class S3Bucket(S3Settings settings, CloudClient cloud) : IObject
         Run("list", prefix + "*", () =>
         {
             string next = "";
-            for (int pages = 0; pages < MaxPages; pages++)
+            for (int pages = 0; pages < MaxPages && found.Count <= MaxListed; pages++)
             {
                 string query = $"?{next}list-type=2&prefix={Uri.EscapeDataString(prefix)}";
                 XmlTree page = XmlTree.Parse(Send(new(HttpMethod.Get, "", "ListBucket", query), cancellation));
@@ -43,13 +45,16 @@ internal sealed class S3Bucket(S3Settings settings, CloudClient cloud) : IObject
                 next = $"continuation-token={Uri.EscapeDataString(Need(page, "NextContinuationToken"))}&";
             }
 
-            throw new IOException($"the list has more than {MaxPages} pages. Use another prefix");
+            string limit = found.Count > MaxListed ? $"{MaxListed} keys" : $"{MaxPages} pages";
+            throw new IOException($"the list has more than {limit}. Use another prefix");
         });
         return found;
     }
 
     public void Upload(string key, Stream content, CancellationToken cancellation) => Run("upload", key, () =>
     {
+        if (content.Length > (long)MaxParts * PartBytes)
+            throw new IOException($"it has {content.Length} bytes, and an object can have {MaxParts} parts of {PartBytes >> 20} MiB");
         content.Position = 0;
         byte[] buffer = new byte[Math.Min(content.Length, PartBytes)];
         if (content.Length <= PartBytes)

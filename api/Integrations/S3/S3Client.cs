@@ -31,7 +31,8 @@ internal sealed class S3Client(S3Settings settings, CloudClient cloud)
             {
                 return await SendOnceAsync(request, access, cancellation).ConfigureAwait(false);
             }
-            catch (Exception failed) when (attempt < Attempts && failed is HttpRequestException or S3RefusalException { IsPassing: true })
+            catch (Exception failed) when (attempt < Attempts
+                && failed is HttpRequestException or BrokenBodyException or S3RefusalException { IsPassing: true })
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(250 * attempt), cloud.Time, cancellation).ConfigureAwait(false);
             }
@@ -41,7 +42,7 @@ internal sealed class S3Client(S3Settings settings, CloudClient cloud)
                 _access = null;
                 throw;
             }
-            catch (Exception failed) when (failed is HttpRequestException or HttpIOException or OperationCanceledException)
+            catch (Exception failed) when (failed is HttpRequestException or BrokenBodyException or OperationCanceledException)
             {
                 cancellation.ThrowIfCancellationRequested();
                 string cause = failed is OperationCanceledException ? "the store is too slow" : failed.GetBaseException().Message;
@@ -62,22 +63,45 @@ internal sealed class S3Client(S3Settings settings, CloudClient cloud)
         Stream body = await response.Content.ReadAsStreamAsync(either.Token).ConfigureAwait(false);
         if (response.IsSuccessStatusCode && request.Output is { } output)
         {
+            // What an earlier attempt has delivered is passed over, so the object must be the same.
+            string version = response.Headers.NonValidated.TryGetValues("ETag", out var sent) ? sent.ToString() : "";
+            if ((request.Version ??= version) != version && request.CopiedBytes > 0)
+                throw new IOException("the object was replaced while it was read");
             byte[] buffer = new byte[64 * 1024];
-            long copied = 0;
-            while (copied < request.MaxBytes && await body.ReadAsync(buffer, either.Token).ConfigureAwait(false) is > 0 and var read)
+            Task<int> ReadAsync() => OfBodyAsync(body.ReadAsync(buffer, either.Token).AsTask());
+            for (long at = 0; at < request.MaxBytes && await ReadAsync().ConfigureAwait(false) is > 0 and var read;)
             {
-                await output.WriteAsync(buffer.AsMemory(0, read), cancellation).ConfigureAwait(false);
-                copied += read;
-                if (copied % BytesPerLimit < read)
+                int known = (int)Math.Clamp(request.CopiedBytes - at, 0, read);
+                await output.WriteAsync(buffer.AsMemory(known, read - known), cancellation).ConfigureAwait(false);
+                request.CopiedBytes += read - known;
+                if ((at += read) % BytesPerLimit < read)
                     late.CancelAfter(CloudClient.Limit);
             }
 
             return "";
         }
 
-        string text = Encoding.UTF8.GetString(await BoundedHttp.ReadAsync(body, MaxAnswerBytes, either.Token).ConfigureAwait(false) ?? []);
+        byte[]? bytes = await OfBodyAsync(BoundedHttp.ReadAsync(body, MaxAnswerBytes, either.Token)).ConfigureAwait(false);
+        if (bytes is null && response.IsSuccessStatusCode)
+            throw new IOException($"the response has more than {MaxAnswerBytes >> 20} MB. Check the endpoint");
+        string text = Encoding.UTF8.GetString(bytes ?? []);
         if (!response.IsSuccessStatusCode || S3RefusalException.ErrorIn(text) is not null)
             throw S3RefusalException.Of(response, text, request.Permission, access.Region);
         return message.Method == HttpMethod.Put && response.Headers.NonValidated.TryGetValues("ETag", out var tag) ? tag.ToString() : text;
     }
+
+    /// <summary>Tells a failure of the connection from one of the output.</summary>
+    private static async Task<T> OfBodyAsync<T>(Task<T> reading)
+    {
+        try
+        {
+            return await reading.ConfigureAwait(false);
+        }
+        catch (IOException broken)
+        {
+            throw new BrokenBodyException(broken);
+        }
+    }
+
+    private sealed class BrokenBodyException(IOException cause) : IOException(cause.Message, cause);
 }

@@ -4,12 +4,13 @@ using Praetor.Api.Integrations.CloudCredentials;
 namespace Praetor.Api.Integrations.S3;
 
 /// <summary>An error response of a store, with the way out. Only its code and region are quoted: the rest may echo the request.</summary>
-internal sealed class S3RefusalException(int status, string message) : IOException(message)
+internal sealed class S3RefusalException(int status, string code, string message) : IOException(message)
 {
     public int Status => status;
 
     /// <summary>The same request may succeed a moment later.</summary>
-    public bool IsPassing => status is 429 or 500 or 502 or 503 or 504;
+    public bool IsPassing => status is 429 or 500 or 502 or 503 or 504
+        || code is "InternalError" or "RequestTimeout" or "SlowDown" or "ServiceUnavailable";
 
     /// <summary>Explains the response to a request that needs a permission.</summary>
     public static S3RefusalException Of(HttpResponseMessage response, string body, string permission, string signedRegion)
@@ -28,13 +29,14 @@ internal sealed class S3RefusalException(int status, string message) : IOExcepti
             "SignatureDoesNotMatch" => "Check the secret access key",
             "ExpiredToken" or "InvalidToken" => "Renew the session token",
             "RequestTimeTooSkewed" => "Correct the clock of this machine",
+            "RequestTimeout" => "The upload has stalled. Check the network",
             "InvalidObjectState" => "Fetch the object from cold storage first",
             _ when status == 507 || code.Contains("Quota", StringComparison.Ordinal) => "The store is full. Free space there",
             _ when status == 403 => $"Check the credentials, which need the permission s3:{permission}",
             _ when status is 200 or 429 or >= 500 => "The store is failing, full or overloaded. See its log",
             _ => "Check the endpoint, the region and the encryption settings",
         };
-        return new S3RefusalException(status, $"{$"the store answered {status} {code}".TrimEnd()}. {advice}");
+        return new S3RefusalException(status, code, $"{$"the store answered {status} {code}".TrimEnd()}. {advice}");
     }
 
     /// <summary>The error in a body; else null. The end of a multipart upload can fail after the status 200.</summary>

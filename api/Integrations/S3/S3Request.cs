@@ -22,6 +22,12 @@ internal sealed class S3Request(HttpMethod method, string key, string permission
     /// <summary>The most that <see cref="Output"/> takes.</summary>
     public long MaxBytes { get; init; } = long.MaxValue;
 
+    /// <summary>What <see cref="Output"/> has got in all attempts.</summary>
+    public long CopiedBytes { get; set; }
+
+    /// <summary>The ETag of the first response to a download.</summary>
+    public string? Version { get; set; }
+
     /// <summary>Time that the store may work, beside the usual limit.</summary>
     public TimeSpan Work { get; init; }
 

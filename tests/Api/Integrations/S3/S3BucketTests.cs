@@ -65,6 +65,68 @@ public sealed class S3BucketTests
         Assert.Contains("too slow", (await Assert.ThrowsAsync<IOException>(() => listing)).Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("200 OK", "InternalError")]
+    [InlineData("400 Bad Request", "RequestTimeout")]
+    public async Task A_failure_that_passes_gets_another_attempt(string status, string code)
+    {
+        string error = $"<Error><Code>{code}</Code></Error>";
+
+        await ServeAsync([Response(status, error, error.Length), Response("200 OK", "", 0)], bucket => bucket.Delete("k", Token));
+    }
+
+    [Fact]
+    public async Task A_download_that_breaks_off_goes_on_behind_what_it_has()
+    {
+        using var output = new MemoryStream();
+
+        await ServeAsync([Response("200 OK", "abc", 6), Response("200 OK", "abcdef", 6)], bucket => bucket.Download("k", output, 0, Token));
+
+        Assert.Equal("abcdef"u8.ToArray(), output.ToArray());
+    }
+
+    [Fact]
+    public async Task A_download_does_not_go_on_with_another_object()
+    {
+        string[] responses = [Response("200 OK", "abc", 6), Response("200 OK", "uvwxyz", 6, tag: "2")];
+
+        IOException error = await Assert.ThrowsAsync<IOException>(
+            () => ServeAsync(responses, bucket => bucket.Download("k", Stream.Null, 0, Token)));
+
+        Assert.Contains("was replaced", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_listing_that_is_too_long_says_so()
+    {
+        await using FakeAgent store = new FakeAgent().Answer("GET /b/", new string(' ', 5 << 20));
+        IOException error = await Assert.ThrowsAnyAsync<IOException>(() => RunAsync(store.Address, "", bucket => bucket.List("", Token)));
+        Assert.Contains("more than 4 MB", error.Message, StringComparison.Ordinal);
+    }
+
+    private static string Response(string status, string body, int length, string tag = "1") =>
+        $"HTTP/1.1 {status}\r\nETag: \"{tag}\"\r\nContent-Length: {length}\r\n\r\n{body}";
+
+    /// <summary>Each response goes to a connection of its own, and all must be asked for.</summary>
+    private static async Task ServeAsync(string[] responses, Action<S3Bucket> work)
+    {
+        using var store = new TcpListener(IPAddress.Loopback, 0);
+        store.Start();
+        Task working = RunAsync($"{store.LocalEndpoint}", "", work);
+        foreach (string response in responses)
+        {
+            Task<Socket> accepting = store.AcceptSocketAsync(Token).AsTask();
+            Assert.Same(accepting, await Task.WhenAny(accepting, working));
+            await using var connection = new NetworkStream(await accepting, ownsSocket: true);
+            using var request = new StreamReader(connection);
+            while (await request.ReadLineAsync(Token) is { Length: > 0 })
+                continue;
+            await connection.WriteAsync(System.Text.Encoding.ASCII.GetBytes(response), Token);
+        }
+
+        await working;
+    }
+
     private static Task RunAsync(string address, string keys, Action<S3Bucket> work, TimeProvider? time = null)
     {
         S3Settings settings = Settings($"s3_endpoint=http://{address} sts_endpoint=http://{address} {keys}");
