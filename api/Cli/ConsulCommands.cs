@@ -11,6 +11,7 @@ using Praetor.Api.Cli.Commands.Connect.Redirect;
 using Praetor.Api.Cli.Commands.Entries;
 using Praetor.Api.Cli.Commands.Health;
 using Praetor.Api.Cli.Commands.Init;
+using Praetor.Api.Cli.Commands.Init.Rotation;
 using Praetor.Api.Cli.Commands.Intentions;
 using Praetor.Api.Cli.Commands.Kv;
 using Praetor.Api.Cli.Commands.Move;
@@ -53,7 +54,7 @@ public static class ConsulCommands
         new("debug", "Records a debugging archive for operators", () => new DebugCommand()),
         new("doctor", "Finds what is wrong in the cluster, and tells the remedy", () => new DoctorCommand()),
         new("event", "Fire a new event", () => new EventCommand()),
-        new("evict", "Shuts a stolen host out of a cluster of init", () => new EvictCommand()),
+        new("evict", "Shuts a stolen host out of a cluster", () => new EvictCommand()),
         new("exec", "Executes a command on Consul nodes", () => new ExecCommand()),
         new("force-leave", "Forces a member of the cluster to enter the \"left\" state", () => new ForceLeaveCommand()),
         new("health", "Shows which services and nodes fail, and why", () => new HealthCommand()),
@@ -95,9 +96,12 @@ public static class ConsulCommands
         new("operator usage instances", "Display service instance usage information", () => new UsageInstancesCommand()),
         .. PeeringCommands.All,
         new("reload", "Triggers the agent to reload configuration files", () => new ReloadCommand()),
-        new("rotate", "Replaces a secret of a cluster of init", RotateCommand.Group),
+        new("rotate", "Replaces a secret of a cluster", RotateCommand.Group),
+        new("rotate abandon", "Gives up a change that has not ended", () => new JournalCommand(abandons: true)),
         new("rotate ca", "Replaces the CA of the agents", () => new RotateCommand("ca")),
         new("rotate gossip", "Replaces the gossip key", () => new RotateCommand("gossip")),
+        new("rotate mesh-ca", "Replaces the root of the mesh at once", () => new MeshRootCommand()),
+        new("rotate status", "Shows a change that has not ended", () => new JournalCommand(abandons: false)),
         new("rotate tokens", "Replaces the tokens that agents share", () => new RotateCommand("tokens")),
         new("rtt", "Estimates network round trip time between nodes", () => new RttCommand()),
         new("services", "Interact with services", ServicesGroup.Group),

@@ -90,6 +90,7 @@ public sealed class AclSettings(ConfigReader keys)
     public bool EnableKeyListPolicy { get; } = keys.Flag("acl.enable_key_list_policy");
     public bool EnableTokenReplication { get; } = keys.Flag("acl.enable_token_replication");
     public bool EnableTokenPersistence { get; } = keys.Flag("acl.enable_token_persistence");
+    public bool PrefersConfiguredTokens { get; } = keys.Flag("acl.prefer_configured_tokens");
     /// <summary>Tokens by name. Secret.</summary>
     public IReadOnlyDictionary<string, string> Tokens { get; } = keys.Map("acl.tokens");
     /// <summary>Tokens that a new cluster begins with. Secret.</summary>

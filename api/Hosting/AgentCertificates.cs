@@ -29,6 +29,9 @@ internal sealed class AgentCertificates
     /// <summary>TLS of the gRPC port.</summary>
     public GrpcCertificate Grpc { get; }
 
+    /// <summary>True if the last reload has refused the files.</summary>
+    public bool AreRefused { get; private set; }
+
     /// <summary>TLS of all interfaces, as it is now.</summary>
     public TlsContext[] All() => [Rpc, Https, Grpc.Tls ?? Rpc];
 
@@ -59,13 +62,16 @@ internal sealed class AgentCertificates
         try
         {
             // The name that servers must prove changes only with a restart.
-            Rpc.Reload(RpcSettings(config, _enrolls) with { Datacenter = Rpc.Settings.Datacenter, Domain = Rpc.Settings.Domain });
+            TlsSettings rpc = RpcSettings(config, _enrolls) with { Datacenter = Rpc.Settings.Datacenter, Domain = Rpc.Settings.Domain };
+            Rpc.ReloadIfTrusted(rpc, config.Server);
             Https.Reload(Settings(config, config.Tls.Https, _enrolls));
             Grpc.Reload(config, Settings(config, config.Tls.Grpc, _enrolls));
+            AreRefused = false;
             return null;
         }
         catch (TlsSettingsException refused)
         {
+            AreRefused = true;
             return refused.Message;
         }
     }

@@ -134,7 +134,7 @@ internal sealed class AgentContext(AgentSetup setup)
     public Task ApplyAsync(AgentConfig config)
     {
         _current = config;
-        Tokens.Configure(config.Acl.Tokens);
+        Tokens.Configure(config.Acl.Tokens, config.Acl.PrefersConfiguredTokens);
         return TellPartsAsync();
     }
 

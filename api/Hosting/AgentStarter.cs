@@ -109,7 +109,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         RenewCertificate();
         whenWhole?.Invoke(http.Server);
         _autoReload.Start(reload.RunAsync);
-        SecretsTag.Start(context, certificates.Rpc, datacenter.Pools);
+        SecretsTag.Start(context, certificates, datacenter.Pools);
         proxies?.PassOnAtStop();
         _isServing = true;
         return new AgentHost(context, http, leave, reload, telemetry.Store) { Proxies = proxies };

@@ -137,7 +137,7 @@ internal sealed class ClientAgent : IDatacenter
         };
     }
 
-    public ServerReporter? ServeDoctor(Func<Authorizer, TimeSpan?, AgentFacts> own) => null;
+    public ServerReporter? ServeDoctor(Func<Authorizer, TimeSpan?, AgentFacts> own, Transport.Tls.TlsContext tls) => null;
 
     public IDnsListener ListenDns(DnsServerOptions options) =>
         DnsForwarder.Start(options, _servers, _views, LastKnownCaller, _context.Time, _context.LogOf("agent.dns"));

@@ -71,7 +71,7 @@ internal interface IDatacenter
     ApiServices ServeState(RouteTable routes, RouteTable state, HttpOptions options);
 
     /// <summary>Starts to answer the doctors of all agents, with this one's facts. Null on a client agent.</summary>
-    ServerReporter? ServeDoctor(Func<Authorizer, TimeSpan?, AgentFacts> own);
+    ServerReporter? ServeDoctor(Func<Authorizer, TimeSpan?, AgentFacts> own, Transport.Tls.TlsContext tls);
 
     /// <summary>Binds the DNS listeners and starts to answer.</summary>
     IDnsListener ListenDns(DnsServerOptions options);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
@@ -47,7 +48,8 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     public void UseGateways(IGatewayRoutes routes) => _dialer.Gateways = routes;
 
     /// <inheritdoc/>
-    public void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message, ReadOnlySpan<ReadOnlyMemory<byte>> rest = default) =>
+    public void Send(
+        ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message, ReadOnlySpan<ReadOnlyMemory<byte>> rest = default) =>
         TrySend(to, method, message, rest);
 
     /// <inheritdoc/>
@@ -102,6 +104,20 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, cancellation);
         using DialedConnection dialed = await _dialer.DialAsync(to, method is ServerMethod.HttpStream or ServerMethod.CopyKeys ? Lane.AgentStream : Lane.Stream, _options.DialTimeout, either.Token).ConfigureAwait(false);
         await new OutboundStream(dialed, to, _options, _time).SendAsync((byte)method, header, body, reply, either.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>Opens a new connection and closes it. Returns why one side refuses the other; null also if the server is silent.</summary>
+    public async Task<string?> TryHandshakeAsync(ServerAddress to, TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
+            using DialedConnection dialed = await _dialer.DialAsync(to, Lane.Calls, timeout, cancellation).ConfigureAwait(false);
+            return null;
+        }
+        catch (ServerCallException failed)
+        {
+            return failed.InnerException is AuthenticationException or InvalidDataException ? failed.InnerException.Message : null;
+        }
     }
 
     /// <summary>Closes all connections. Pending calls fail.</summary>

@@ -41,6 +41,11 @@ public sealed class TlsContext
     /// <summary>True if this node has a certificate.</summary>
     public bool HasCertificate => Volatile.Read(ref _material).Certificate is not null;
 
+    /// <summary>The name of the CA at the end of the chain in <c>cert_file</c>; null without that file.</summary>
+    public string? IssuerOfFile => Volatile.Read(ref _material) is { Settings.CertFile.Length: > 0, Certificate: { } own }
+        ? (own.IntermediateCertificates is [.., var top] ? top : own.TargetCertificate).Issuer
+        : null;
+
     /// <summary>Loads the files that the settings name.</summary>
     /// <exception cref="TlsSettingsException">A file is missing or invalid, or the settings contradict each other. The text is for
     /// operators.</exception>
@@ -54,6 +59,23 @@ public sealed class TlsContext
         lock (_gate)
             Combine(files, _received);
     }
+
+    /// <summary>As <see cref="Reload"/>, but keeps a working certificate if nodes with the same CAs would refuse the new one.</summary>
+    /// <exception cref="TlsSettingsException">As for <see cref="Load"/>, or they would refuse it.</exception>
+    public void ReloadIfTrusted(TlsSettings settings, bool isServer)
+    {
+        TlsMaterial files = TlsMaterial.Load(settings);
+        lock (_gate)
+        {
+            if (files.OwnFault(isServer) is { } fault && _files.Certificate is not null && _files.OwnFault(isServer) is null)
+                throw new TlsSettingsException(
+                    $"Other agents would refuse {settings.CertFile}, so the former one stays in use: {fault.Text}");
+            Combine(files, _received);
+        }
+    }
+
+    /// <summary>Returns why nodes with the same CAs would refuse the certificate of the files, or null.</summary>
+    public CertificateFault? OwnFault(bool isServer) => Volatile.Read(ref _files).OwnFault(isServer);
 
     /// <summary>Uses what the servers have sent for new connections, also after a reload.</summary>
     /// <exception cref="CryptographicException">It is malformed. Nothing has changed.</exception>

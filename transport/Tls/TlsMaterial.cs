@@ -66,6 +66,21 @@ internal sealed class TlsMaterial
     public CertificateFault? FaultAsOperators(X509Certificate? certificate, X509Chain? sent, Oid purpose) =>
         FaultOf(_authorities, certificate, sent, purpose, out bool isOfMesh) ?? (isOfMesh ? s_ofMesh : null);
 
+    /// <summary>Judges the own certificate as a node with the same CAs and settings would. Null if there is nothing to judge.</summary>
+    public CertificateFault? OwnFault(bool isServer)
+    {
+        if (Certificate is not { TargetCertificate: { } own } || _authorities.Count == 0 || !Settings.IsOutgoing)
+            return null;
+        using var sent = new X509Chain { ChainPolicy = OfflineTrust.Policy([]) };
+        foreach (X509Certificate2 intermediate in Certificate.IntermediateCertificates)
+            sent.ChainPolicy.ExtraStore.Add(intermediate);
+        bool isMisnamed = isServer && Settings.VerifyServerHostname
+            && !own.MatchesHostname(Settings.ServerHostname, allowCommonName: false);
+        return (isServer ? FaultAsOperators(own, sent, ServerPurpose) : null)
+            ?? (Settings.VerifyIncoming || !isServer ? FaultAsOperators(own, sent, ClientPurpose) : null)
+            ?? (isMisnamed ? CertificateFault.OtherName(own, Settings.ServerHostname) : null);
+    }
+
     /// <summary>Returns null if a CA has issued the certificate for this purpose. Those sent with it may be intermediates.</summary>
     public static CertificateFault? FaultOf(X509Certificate2Collection authorities, X509Certificate? certificate, X509Chain? sent,
         Oid purpose, out bool isOfMesh, KnownIntermediates? known = null)

@@ -38,6 +38,8 @@ internal static class StartRehearsal
             return refusal;
         warnings.AddRange(UnsupportedSettings.Warnings(config));
         var paths = new ConfiguredPaths(config);
+        if (CertificateWarning(config) is { } ofCertificate)
+            warnings.Add(ofCertificate);
         warnings.AddRange(Obstacles(config).Concat(paths.OfStart()).OfType<string>().Distinct().Select(OnThisMachine));
         warnings.AddRange(paths.Others().OfType<string>().Distinct()
             .Select(static fault => $"A path is unusable on this machine: {fault}"));
@@ -76,7 +78,6 @@ internal static class StartRehearsal
 
     private static IEnumerable<string?> Obstacles(AgentConfig config)
     {
-        yield return CertificateObstacle(config);
         AddressSettings addresses = config.Addresses;
         yield return ForeignAddress(config, addresses.Bind);
         yield return ForeignAddress(config, addresses.SerfLan.Address);
@@ -84,16 +85,17 @@ internal static class StartRehearsal
             yield return listener.EndPoint is { } own ? ForeignAddress(config, own.Address) : null;
     }
 
-    private static string? CertificateObstacle(AgentConfig config)
+    private static string? CertificateWarning(AgentConfig config)
     {
         try
         {
-            _ = AgentCertificates.Load(config);
-            return null;
+            return AgentCertificates.Load(config).Rpc.OwnFault(config.Server) is { } fault
+                ? $"Agents with the same CAs would refuse this certificate: {fault.Text}"
+                : null;
         }
         catch (AgentStartException unusable)
         {
-            return unusable.Message;
+            return OnThisMachine(unusable.Message);
         }
     }
 

@@ -86,6 +86,7 @@ internal static partial class AgentSchema
 
     private static IEnumerable<ConfigField> Acl() => Block("acl",
         Bools("enabled", "enable_key_list_policy", "enable_token_replication", "enable_token_persistence", "msp_disable_bootstrap"),
+        Bools("prefer_configured_tokens"),
         Strings("default_policy", "down_policy", "token_ttl", "policy_ttl", "role_ttl"),
         Blocks("initial_tokens", new ConfigBlock(Strings("name", "secret", "rules"), Bools("management"))),
         Block("tokens",

@@ -10,7 +10,7 @@ internal static class ReloadableKeys
         "limits.rpc_max_conns_per_client", "limits.request_limits", "limits.fairness", "dns_config", "recursors", "config_entries.bootstrap", "raft_snapshot_threshold", "raft_snapshot_interval", "raft_trailing_logs",
         "limits.grpc_max_conns_per_client",
         "performance.raft_multiplier", "cache", "telemetry.prefix_filter", "discard_check_output", "enable_debug", "xds.update_max_per_second", "ui_config", "kv_replication",
-        "limits.state",
+        "limits.state", "acl.prefer_configured_tokens",
     ];
 
     /// <summary>What of those blocks is fixed.</summary>

@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Doctor;
 using Praetor.Core.Ports;
+using Praetor.Transport.Rpc;
 
 namespace Praetor.Api.Hosting.Doctor;
 
@@ -11,13 +12,16 @@ internal static class AgentDoctor
     {
         DoctorGauges gauges = context.Setup.Gauges;
         var facts = new OwnFacts(context, certificates, datacenter.Pools, reload, gauges);
-        ServerReporter? reporter = datacenter.ServeDoctor(facts.For);
+        ServerReporter? reporter = datacenter.ServeDoctor(facts.For, certificates.Rpc);
         string id = context.Config.NodeId;
         return new DoctorEndpoint(() => new Examination(id, () => datacenter.Pools.LanMembers, CallAsync, rights => facts.For(rights, null),
             new PortProbes(context.Config.NodeName, NodeCalls.OptionsOf(context.Config).SourceAddress, gauges, context.Time),
             gauges, context.Time)
         {
             Symptoms = reporter is null ? new OwnSymptoms(context, datacenter).OfClientAsync : null,
+            Handshake = datacenter.Calls is RpcClient calls && certificates.Rpc.Settings.IsOutgoing
+                ? (to, cancellation) => calls.TryHandshakeAsync(to, gauges.ServerPatience / 2, cancellation)
+                : null,
         });
 
         ValueTask<ReadOnlyMemory<byte>> CallAsync(ServerAddress to, byte[] token, CancellationToken cancellation) =>

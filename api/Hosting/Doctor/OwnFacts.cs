@@ -65,9 +65,7 @@ internal sealed class OwnFacts(
     /// <summary>Of the trusted CAs, the last to end among those that have signed the agent's certificate, or else among all.</summary>
     private static X509Certificate2? AuthorityOf(TlsContext tls)
     {
-        string? issuer = tls.Settings.CertFile.Length > 0 && tls.Certificate is { } own
-            ? (own.IntermediateCertificates is [.., var top] ? top : own.TargetCertificate).Issuer
-            : null;
+        string? issuer = tls.IssuerOfFile;
         X509Certificate2? best = null;
         foreach (X509Certificate2 authority in tls.Authorities)
         {

@@ -15,6 +15,7 @@ using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
+using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Hosting.Doctor;
 
@@ -38,7 +39,7 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
             .. RegistrationTroubles.Own(context, name, rights)];
     }
 
-    public async Task<List<Symptom>> OfServerAsync(ServerRuntime server, Authorizer rights)
+    public async Task<List<Symptom>> OfServerAsync(ServerRuntime server, TlsContext tls, Authorizer rights)
     {
         string name = context.Config.NodeName;
         List<Symptom> found = [.. OfGossip(name, rights), .. RegistrationTroubles.Own(context, name, rights)];
@@ -54,9 +55,11 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
         found.AddRange(await OfTokensAsync(name).ConfigureAwait(false));
         if (server.Root.Catalog.FindNode(name) is { } node && WrongAddressOf(node) is { } wrong)
             found.Add(new(SymptomKind.Redirected, name, GoQuote.Quote(wrong[..Math.Min(wrong.Length, 255)])));
+        if (server.IsReadyLeader && await ChangeEntry.JudgeAsync(server).ConfigureAwait(false) is { } unfinished)
+            found.Add(unfinished);
         IEnumerable<Symptom> ofClients = Stopped(context.StoppedByClock, SymptomKind.StoppedByClock)
             .Concat(Stopped(context.StoppedByToken, SymptomKind.StoppedByToken))
-            .Concat(server.IsReadyLeader ? JudgeClients(server.Root) : [])
+            .Concat(server.IsReadyLeader ? JudgeMembers(server.Root, tls) : [])
             .Concat(server.IsReadyLeader
                 ? RegistrationTroubles.OfClients(_pools.LanMembers, server.Root.Catalog, rights).Take(MaxOfClients) : [])
             .Concat(server.IsReadyLeader ? OutdatedEnvoys(server, rights).Take(MaxOfClients) : []);
@@ -75,13 +78,14 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
             .Concat(reports.Of(service).Where(static each => each.Facts.Lag.Length > 0).Select(each => Of(each, each.Facts.Lag))));
     }
 
-    private IEnumerable<Symptom> JudgeClients(StateRoot root)
+    private IEnumerable<Symptom> JudgeMembers(StateRoot root, TlsContext tls)
     {
         AgentConfig config = context.Config;
         AclTables? acl = config is { IsPrimary: true, Acl.Enabled: true } ? root.Acl : null;
         IEnumerable<Symptom> replaced =
             config.DevMode ? [] : KnownCluster.Judge(_pools.LanMembers, root, config.Mesh.Entries.Count, context.Time.GetUtcNow());
-        return ClientSecrets.Judge(_pools.LanMembers, _pools.Lan.Keys, acl).Take(MaxOfClients).Concat(replaced.Take(Thresholds.NamedNodes))
+        return new MemberSecrets(_pools.LanMembers, _pools.Lan.Keys, acl, tls).Judge().GroupBy(static each => $"{each.Kind} {each.Detail}")
+            .SelectMany(static alike => alike.Take(Thresholds.NamedNodes)).Concat(replaced.Take(Thresholds.NamedNodes))
             .Concat(AwaitedAgents.InUse(root).Take(Thresholds.NamedNodes).Select(each => new Symptom(SymptomKind.AwaitedAgent, each)));
     }
 

@@ -53,7 +53,7 @@ internal static class RegistrationTroubles
                 .Select(entry => Read(entry, member.Name, catalog, rights)))
             .OfType<Symptom>();
 
-    private static string EntryOf(LocalTrouble trouble) => $"{CodeOf(trouble.Kind)}:{SecretsTag.MarkOf(trouble.Id)}";
+    private static string EntryOf(LocalTrouble trouble) => $"{CodeOf(trouble.Kind)}:{UsedSecrets.MarkOf(trouble.Id)}";
 
     private static string CodeOf(SymptomKind kind) => ((int)kind).ToString(CultureInfo.InvariantCulture);
 
@@ -72,13 +72,13 @@ internal static class RegistrationTroubles
     {
         foreach (ServiceRecord service in catalog.ServicesOfNode(node))
         {
-            if (SecretsTag.MarkOf(service.Id) == mark && rights.ServiceRead(service.Name))
+            if (UsedSecrets.MarkOf(service.Id) == mark && rights.ServiceRead(service.Name))
                 return $"service {GoQuote.Quote(service.Id)}";
         }
 
         foreach (CheckRecord check in catalog.ChecksOfNode(node))
         {
-            if (SecretsTag.MarkOf(check.CheckId) == mark && CatalogRights.MayRead(rights, check))
+            if (UsedSecrets.MarkOf(check.CheckId) == mark && CatalogRights.MayRead(rights, check))
                 return LocalTrouble.NameOfCheck(check.CheckId, check.ServiceId);
         }
 

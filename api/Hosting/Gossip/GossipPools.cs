@@ -33,7 +33,7 @@ internal sealed class GossipPools
     private readonly AgentContext _context;
     private readonly Lock _tags = new();
     private string _clusterId;
-    private string _secrets = "";
+    private UsedSecrets? _secrets;
     private string _clusterChanged = "";
     private string _troubles = "";
 
@@ -114,10 +114,10 @@ internal sealed class GossipPools
             Wan?.Loop.SetTags(wan.Tags);
     }
 
-    /// <summary>Publishes the <see cref="SecretsTag"/>.</summary>
-    public void PublishSecrets(string marks)
+    /// <summary>Publishes the tags of <see cref="SecretsTag"/>.</summary>
+    public void PublishSecrets(UsedSecrets used)
     {
-        if (Interlocked.Exchange(ref _secrets, marks) != marks)
+        if (Interlocked.Exchange(ref _secrets, used) != used)
             PublishInLan();
     }
 
@@ -141,10 +141,12 @@ internal sealed class GossipPools
         {
             (Member lan, _) = _context.Config.Server ? ServerOf(_context.Config, _clusterId) : (ClientOf(_context.Config), null);
             var tags = new SortedList<string, string>(lan.Tags.ToDictionary(), StringComparer.Ordinal);
-            if (_secrets.Length > 0 && !_context.Config.Server)
-                OwnMember.WithIfRoom(tags, ClientSecrets.Tag, ClientSecrets.TagOf(_context.Tokens));
-            if (_secrets.Length > 0)
-                OwnMember.WithIfRoom(tags, SecretsTag.Name, _secrets);
+            // The marks alone would be read as those of an older release.
+            if (_secrets is { } used
+                && OwnMember.WithIfRoom(tags, UsedSecrets.DetailsTag, used.Details).ContainsKey(UsedSecrets.DetailsTag))
+                OwnMember.WithIfRoom(tags, UsedSecrets.MarksTag, used.Marks);
+            if (_secrets is not null && _context.Config is { Server: false, Acl.Enabled: true })
+                OwnMember.WithIfRoom(tags, UsedSecrets.OlderTag, _secrets.Older);
             if (_clusterChanged.Length > 0)
                 OwnMember.WithIfRoom(tags, KnownCluster.Tag, _clusterChanged);
             if (_troubles.Length > 0)

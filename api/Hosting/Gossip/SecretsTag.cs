@@ -1,44 +1,50 @@
-using System.Security.Cryptography;
-using System.Text;
+using Praetor.Api.Config;
+using Praetor.Runtime.Acl;
 using Praetor.Transport.Tls;
+using static Praetor.Api.Hosting.Gossip.UsedSecrets;
 
 namespace Praetor.Api.Hosting.Gossip;
 
-/// <summary>
-/// The tag by which a rotation sees that a member uses a new secret (cli 13.2). It lists short hashes of the configured gossip key, the
-/// agent and DNS tokens, the trusted CAs, and the issuer of the agent's certificate. Only agents that are set up as by init have it.
-/// </summary>
+/// <summary>Publishes this agent's <see cref="UsedSecrets"/>, by which rotations and the doctor see what it runs with.</summary>
 internal static class SecretsTag
 {
-    public const string Name = "uses";
-
-    private const int MaxAuthorities = 8;
-
-    public static string MarkOf(string secret) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(secret)), 0, 5);
-
-    public static bool Has(string tag, string secret) => tag.Contains(MarkOf(secret), StringComparison.Ordinal);
-
-    /// <summary>Keeps the tag up to date until the agent stops.</summary>
-    public static void Start(AgentContext context, TlsContext tls, GossipPools pools)
+    /// <summary>Keeps the tags up to date until the agent stops. An agent without any secret has none.</summary>
+    public static void Start(AgentContext context, AgentCertificates certificates, GossipPools pools)
     {
-        if (context.Config is not { AutoReload: true, Acl.Enabled: true, EncryptKey.Length: > 0, Tls.VerifyServerHostname: true })
+        if (!context.Config.Acl.Enabled && pools.Lan.Keys.Count == 0 && !certificates.Rpc.Settings.IsOutgoing)
             return;
         context.RunInBackground("secrets tag", async cancellation =>
         {
             while (true)
             {
-                pools.PublishSecrets(string.Join(',', InUse(context, tls).Select(MarkOf)));
+                pools.PublishSecrets(new(string.Join(',', InUse(context, certificates.Rpc).Select(MarkOf)),
+                    DetailsOf(context, certificates)));
                 await Task.Delay(TimeSpan.FromSeconds(1), context.Time, cancellation).ConfigureAwait(false);
             }
         });
     }
 
+    private static bool IsRandom(string token) => Guid.TryParse(token, out _);
+
     private static IEnumerable<string> InUse(AgentContext context, TlsContext tls) =>
     [
         context.Current.EncryptKey,
-        // A token that a person has chosen could be guessed from its hash.
-        .. new[] { context.Tokens.OfAgent, context.Tokens.OfDns }.Where(static token => Guid.TryParse(token, out _)),
+        .. new[] { context.Tokens.OfAgent, context.Tokens.OfDns }.Where(IsRandom),
         .. tls.Authorities.Select(static each => each.ExportCertificatePem()).Distinct().TakeLast(MaxAuthorities),
-        tls.Settings.CertFile.Length > 0 ? tls.Certificate!.TargetCertificate.Issuer : "",
+        tls.IssuerOfFile ?? "",
     ];
+
+    private static string DetailsOf(AgentContext context, AgentCertificates certificates)
+    {
+        (AgentConfig config, AgentTokens own, Transport.Tls.TlsSettings tls) = (context.Current, context.Tokens, certificates.Rpc.Settings);
+        string[] tokens = [.. TokenNames.Select(name => !context.Config.Acl.Enabled ? ""
+            : name != InitialManagement ? own[name]
+            : config.Server ? config.Acl.Tokens.GetValueOrDefault(name, "") : "")];
+        static string If(bool holds, char trait) => holds ? $"{trait}" : "";
+        return string.Concat(tokens.Select(token => IsRandom(token) ? $"{ClaimOf(context.Config.NodeName, token)}," : ","))
+            + If(tls.IsOutgoing, VerifiesServers) + If(tls.CertFile != tls.KeyFile, HasKeyFile) + If(certificates.AreRefused, RefusesFiles)
+            + (context.Config.Acl.EnableTokenPersistence ? If(own.HasChanges || config.Acl.PrefersConfiguredTokens, HasPersistedToken)
+                : If(own.HasChanges, HasUnsavedToken))
+            + If(Array.Exists(tokens, static token => token.Length > 0 && !IsRandom(token)), HasChosenToken);
+    }
 }

@@ -99,7 +99,7 @@ internal sealed class InertAgent(ConsulApi consul, ChildHttp http, Func<ChildDns
                 || !new MoveFiles(context.Config.Keys.Text("data_dir")).TryCopyNewTokens())
                 return;
             forget();
-            context.Tokens.Configure(context.Current.Acl.Tokens);
+            context.Tokens.Configure(context.Current.Acl.Tokens, context.Current.Acl.PrefersConfiguredTokens);
         }
     }
 

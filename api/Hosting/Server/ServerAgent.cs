@@ -232,11 +232,11 @@ internal sealed class ServerAgent : IDatacenter
         return ServicesOf(options, budgets, local, () => _context.Tokens[AgentTokens.Default]);
     }
 
-    public ServerReporter ServeDoctor(Func<Authorizer, TimeSpan?, AgentFacts> own)
+    public ServerReporter ServeDoctor(Func<Authorizer, TimeSpan?, AgentFacts> own, Transport.Tls.TlsContext tls)
     {
         var reporter = new ServerReporter(_server, _tokens.Callers, _callee.Syncs, () => _duties.Backups.Status, own, _context.Time)
         {
-            Symptoms = rights => new OwnSymptoms(_context, this).OfServerAsync(_server, rights),
+            Symptoms = rights => new OwnSymptoms(_context, this).OfServerAsync(_server, tls, rights),
         };
         _callee.Serve(ServerMethod.Doctor, reporter.AnswerAsync);
         return reporter;

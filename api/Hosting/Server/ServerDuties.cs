@@ -119,7 +119,8 @@ internal sealed class ServerDuties
         Run("history", _history.RunAsync);
         if (config.Acl.Enabled)
         {
-            var duty = new AclDuty(_server, config.Acl.Tokens.GetValueOrDefault("initial_management", ""), _context.Time, _context.LogOf("agent.server.acl"))
+            string InitialManagement() => _context.Current.Acl.Tokens.GetValueOrDefault(UsedSecrets.InitialManagement, "");
+            var duty = new AclDuty(_server, InitialManagement, _context.Time, _context.LogOf("agent.server.acl"))
             {
                 IsPrimary = config.IsPrimary,
                 InitialTokens = config.Acl.InitialTokens,

@@ -26,6 +26,7 @@ internal static class AuthorityEndpoints
         routes.Map("GET", "/v1/connect/ca/roots", RootsAsync, RouteRules.Read with { IsPublic = true });
         routes.Map("GET", "/v1/connect/ca/configuration", GetConfigurationAsync, settings);
         routes.Map("PUT", "/v1/connect/ca/configuration", PutConfigurationAsync, settings);
+        routes.Map("DELETE", "/v1/connect/ca/trust", DropRootsAsync, settings);
         routes.Map("PUT", "/v1/internal/connect/sign", SignAsync, RouteRules.State);
     }
 
@@ -91,6 +92,13 @@ internal static class AuthorityEndpoints
         await request.Services.Authority.ConfigureAsync(
             stored => new AuthorityConfiguration(body.Provider, AuthoritySettings.FromClient(body.Settings, stored is null ? default : stored.Settings.Span), body.ForceWithoutCrossSigning),
             request.Caller.AccessorId, CancellationToken.None).ConfigureAwait(false);
+        await request.RespondEmptyAsync().ConfigureAwait(false);
+    }
+
+    private static async ValueTask DropRootsAsync(ApiRequest request)
+    {
+        await request.Services.Authority.DropRootsAsync(request.Query.Has("replace"), request.Caller.AccessorId, CancellationToken.None)
+            .ConfigureAwait(false);
         await request.RespondEmptyAsync().ConfigureAwait(false);
     }
 

@@ -30,6 +30,9 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
     /// <summary>Returns the faults that a client agent sees. Those of a server are in its report.</summary>
     public Func<Authorizer, Task<List<Symptom>>>? Symptoms { get; init; }
 
+    /// <summary>Returns why a new connection to a server is refused, or null. Open ones hide a broken trust. Optional.</summary>
+    public Func<ServerAddress, CancellationToken, Task<string?>>? Handshake { get; init; }
+
     /// <summary>Lets the ports be tried while the servers are asked.</summary>
     public void BeginProbes() => ports.ClosedAsync(Present()).Detach("port probes");
 
@@ -117,7 +120,12 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
         {
             ReadOnlyMemory<byte> answer = await call(to, token, deadline).ConfigureAwait(false);
             var report = ServerReport.Decode(answer.Span);
-            return server with { Report = report, Facts = report.Facts, Asked = asked, Answered = gauges.Now(time) };
+            server = server with { Report = report, Facts = report.Facts, Asked = asked, Answered = gauges.Now(time) };
+            // A caller without a token that counts must not cause handshakes.
+            Task<string?>? fresh = report.Facts is null || to.Id == ownId ? null : Handshake?.Invoke(to, deadline);
+            await ((Task?)fresh ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            string? refusal = fresh is { IsCompletedSuccessfully: true } ? await fresh.ConfigureAwait(false) : null;
+            return server with { RefusedHandshake = GoQuote.Printable(refusal ?? "") };
         }
         catch (ServerErrorException unknown) when (unknown.Message.EndsWith("is not known", StringComparison.Ordinal))
         {

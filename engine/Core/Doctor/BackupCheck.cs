@@ -19,7 +19,8 @@ internal static class BackupCheck
         servers.RemoveAll(without.Contains);
         if ((servers.Find(server => server.Id == newest?.Id) ?? servers.FirstOrDefault()) is not { Facts: { } facts } speaker)
             return;
-        bool isLate = facts.BackupIntervalMs > 0
+        // Only the leader knows of the newest backup. Another server does not count what lies on one that is down.
+        bool isLate = speaker.Report?.LeaderId == speaker.Id && facts.BackupIntervalMs > 0
             && facts.BackupAgeMs > (facts.BackupIntervalMs * Thresholds.BackupLateIntervals) + Thresholds.BackupGraceMs;
         if (isLate || facts.BackupError.Length > 0)
         {

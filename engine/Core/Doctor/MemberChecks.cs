@@ -7,7 +7,9 @@ internal static class MemberChecks
     {
         List<SeenAgent> others = [.. agents.Where(agent => !quorum.Misses(agent))];
         List<SeenAgent> alive = others.FindAll(static agent => !agent.HasFailed && !agent.IsForeign);
-        if (others.FindAll(static agent => agent.HasFailed) is { Count: > 0 } failed)
+        bool HasMissedRotation(SeenAgent agent) =>
+            quorum.Newest?.Facts?.Symptoms.Contains(new Symptom(SymptomKind.MissedRotation, agent.Name)) == true;
+        if (others.FindAll(agent => agent.HasFailed && !HasMissedRotation(agent)) is { Count: > 0 } failed)
         {
             found.Warn(Topics.Members, failed, $"{Words.Count(failed.Count, "agent has", "agents have")} failed in gossip.",
                 "Start them, and read their logs. If they run, open their gossip port (8301) for TCP and UDP. "
@@ -55,6 +57,13 @@ internal static class MemberChecks
                 found.Warn(Topics.Ports, [agent],
                     $"The server port {agent.Address} does not answer this agent: {agent.Silence.TrimEnd('.')}.",
                     "If the server runs, open that port for TCP from all agents, and check the certificates of both sides.");
+            }
+
+            if (agent.RefusedHandshake.Length > 0)
+            {
+                found.Add(true, Topics.Certificates, [agent],
+                    $"Only the open connection works from this agent to {agent.Address}: {agent.RefusedHandshake.TrimEnd('.')}.",
+                    SymptomChecks.RepairTrust);
             }
 
             if (agent.ClosedPort > 0)

@@ -208,6 +208,14 @@ internal sealed class Quorum
 
         // Autopilot removes a dead server, after which none is missing. A new one that does not vote yet will fill the gap.
         int peers = Newest!.Report!.Peers.Count;
+        List<SeenAgent> joining = _servers.FindAll(server =>
+            server.HasAnswered && Newest.Report.Peers.Any(peer => peer.Id == server.Id && !peer.IsVoter));
+        if (joining.Count > 0 && _voters.Count < Expected())
+        {
+            found.Warn(Topics.Quorum, joining, $"Not voting yet: {Labels(joining)}. {outlook}",
+                "Stop no server now. A new one votes when it has caught up, and has been stable for some seconds.");
+        }
+
         if (_missing.Count == 0 && (peers == 2 || peers < Expected()))
         {
             found.Warn(Topics.Quorum, [],

@@ -35,6 +35,9 @@ public sealed record SeenAgent(string Name, string Id)
     /// <summary>Why a server gave no answer; empty if it gave one.</summary>
     public string Silence { get; init; } = "";
 
+    /// <summary>Why a new connection to a server that has answered is refused; empty if it is not.</summary>
+    public string RefusedHandshake { get; init; } = "";
+
     /// <summary>A server has answered that it does not know the question.</summary>
     public bool IsOlder { get; init; }
 

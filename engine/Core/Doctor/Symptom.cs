@@ -44,6 +44,21 @@ public enum SymptomKind : byte
 
     /// <summary>An Envoy of the node is not up to date. The detail names it, and says why.</summary>
     OutdatedEnvoy = 13,
+
+    /// <summary>The node does not trust the CA of a server's certificate.</summary>
+    LacksAuthority = 14,
+
+    /// <summary>The leader does not trust the CA of the node's certificate.</summary>
+    UnknownIssuer = 15,
+
+    /// <summary>The node's last reload has refused its files of TLS.</summary>
+    RefusedFiles = 16,
+
+    /// <summary>The node has failed, and its last secrets are no longer valid.</summary>
+    MissedRotation = 17,
+
+    /// <summary>A change of init, rotate or evict has not ended. The detail says which, and since when.</summary>
+    UnfinishedChange = 18,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

@@ -3,9 +3,13 @@ namespace Praetor.Core.Doctor;
 /// <summary>Findings about dead secrets, hosts that pass for servers, hosts of an earlier cluster, registrations and Envoys.</summary>
 internal static class SymptomChecks
 {
+    public const string RepairTrust = $"Restart no agent yet. {Sync} Otherwise correct ca_file and cert_file, and reload.";
+
+    private const string Sync = "Run `praetor init -sync` beside the directory of `init`, or repeat the last rotation with its -out "
+        + "(runbooks/rotate.md).";
     private const string Stolen = "follow runbooks/stolen-host.md (`praetor evict NAME`).";
-    private const string RenewToken = "In a cluster from `init`, run `praetor rotate tokens` if it was revoked, or `praetor init -sync` "
-        + "to create it again (runbooks/rotate.md). Otherwise put a valid token into acl.tokens.";
+    private const string RenewToken = $"{Sync} If you have revoked the token, run `praetor rotate tokens` in place of that. "
+        + "Otherwise put a valid token into acl.tokens.";
 
     /// <summary>Reports the members that cannot be verified, and returns the others: nothing else that the first say counts.</summary>
     public static List<SeenAgent> WithoutUnverified(IReadOnlyList<SeenAgent> agents, FindingList found)
@@ -44,8 +48,29 @@ internal static class SymptomChecks
             case SymptomKind.StaleKey:
                 found.Warn(Topics.Encryption, node,
                     "The configured gossip key is not in the keyring: with an empty data directory, the agent could not join.",
-                    "Set encrypt to the key of `praetor keyring -list-primary`; in a cluster from `init`, run `praetor rotate gossip` "
-                    + "(runbooks/rotate.md). If the agent has never joined, restart it.");
+                    $"{Sync} Otherwise set encrypt to the key of `praetor keyring -list-primary`. "
+                    + "If the agent has never joined, restart it.");
+                break;
+            case SymptomKind.LacksAuthority:
+                found.Add(true, Topics.Certificates, node,
+                    "These agents lack the CA of a server's certificate: their next connection to it fails.", RepairTrust);
+                break;
+            case SymptomKind.UnknownIssuer:
+                found.Add(true, Topics.Certificates, node,
+                    "The leader lacks the CA of these agents' certificates: their next connection fails.", RepairTrust);
+                break;
+            case SymptomKind.RefusedFiles:
+                found.Add(true, Topics.Certificates, node,
+                    "A reload has refused the files of TLS, and a restart would use them. The agent's log has the cause.", RepairTrust);
+                break;
+            case SymptomKind.MissedRotation:
+                found.Warn(Topics.Members, node, "Failed agents have missed a rotation, and cannot return with their old secrets.",
+                    "Unless the host was stolen, run `praetor init -sync -also=NAME`, or give it its files from the last -out. Then "
+                    + "delete serf/*.keyring in its data directory, and restart the agent. Remove one that is gone with `force-leave`.");
+                break;
+            case SymptomKind.UnfinishedChange:
+                found.Warn(Topics.Settings, [], $"{symptom.Detail}, and has not ended: old and new secrets may both be valid.",
+                    "Run the same command again. `praetor rotate status` shows it, and `praetor rotate abandon` gives it up.");
                 break;
             case SymptomKind.Undecryptable:
                 found.Warn(Topics.Encryption, node, $"Gossip from {symptom.Detail} cannot be decrypted: that host uses another key.",

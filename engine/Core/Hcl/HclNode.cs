@@ -1,7 +1,14 @@
 namespace Praetor.Core.Hcl;
 
 /// <summary>A value in a source.</summary>
-public abstract record HclNode(HclPosition Position);
+public abstract record HclNode(HclPosition Position)
+{
+    /// <summary>Index of its first character in the text. Only <see cref="HclParser"/> sets it.</summary>
+    public int Start { get; internal set; }
+
+    /// <summary>Index behind its last character.</summary>
+    public int End { get; internal set; }
+}
 
 /// <summary>Text.</summary>
 public sealed record HclString(HclPosition Position, string Value) : HclNode(Position);

@@ -74,10 +74,10 @@ public sealed class HclParser
                 case HclTokenKind.Eof:
                     return keys.Count == 0 ? null : throw NoValue(keys, token);
                 case HclTokenKind.Ident:
-                    keys.Add(new HclString(token.Position, token.Text));
+                    keys.Add(Placed(new HclString(token.Position, token.Text), token));
                     continue;
                 case HclTokenKind.String:
-                    keys.Add(new HclString(token.Position, HclText.Unquote(token.Text)));
+                    keys.Add(Placed(new HclString(token.Position, HclText.Unquote(token.Text)), token));
                     continue;
                 case HclTokenKind.Assign:
                     if (keys.Count > 1)
@@ -90,7 +90,7 @@ public sealed class HclParser
                 case HclTokenKind.LeftBrace:
                     if (keys.Count == 0)
                         throw Wrong(token, $"expected: IDENT | STRING got: {token.KindName}");
-                    return new HclItem(keys, Object(token));
+                    return new HclItem(keys, Placed(Object(token), token));
                 case HclTokenKind.RightBrace when keys.Count > 0:
                     throw NoValue(keys, token);
                 default:
@@ -102,7 +102,16 @@ public sealed class HclParser
     private static HclException NoValue(List<HclString> keys, HclToken token) => Wrong(token, $"key '{string.Join(' ', keys.Select(static key => key.Value))}' expected start of object ('{{') or assignment ('=')");
 
     /// <summary>Null at the end of the text.</summary>
-    private HclNode? Value(HclToken token, bool isAssigned)
+    private HclNode? Value(HclToken token, bool isAssigned) => Unplaced(token, isAssigned) is { } node ? Placed(node, token) : null;
+
+    /// <summary>The node reaches from a token to the current one.</summary>
+    private T Placed<T>(T node, HclToken first) where T : HclNode
+    {
+        (node.Start, node.End) = (first.Start, _token.Start + _token.Text.Length);
+        return node;
+    }
+
+    private HclNode? Unplaced(HclToken token, bool isAssigned)
     {
         switch (token.Kind)
         {

@@ -30,7 +30,7 @@ internal sealed class HclScanner(string text)
         string word = text[Math.Min(start, text.Length)..Math.Min(_at, text.Length)];
         if (kind == HclTokenKind.Ident && word is "true" or "false")
             kind = HclTokenKind.Bool;
-        return new HclToken(kind, position, word);
+        return new HclToken(kind, position, word, start);
     }
 
     private HclTokenKind Other(int c)

@@ -24,7 +24,7 @@ internal enum HclTokenKind
 }
 
 /// <summary>A piece of text with its place.</summary>
-internal readonly record struct HclToken(HclTokenKind Kind, HclPosition Position, string Text)
+internal readonly record struct HclToken(HclTokenKind Kind, HclPosition Position, string Text, int Start)
 {
     /// <summary>The kind as errors name it.</summary>
     public string KindName => Kind switch

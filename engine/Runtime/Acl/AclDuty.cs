@@ -10,10 +10,10 @@ namespace Praetor.Runtime.Acl;
 /// Duty of the leader: creates the built-in policies, the anonymous token and the configured management token, and deletes expired tokens (acl 1, 2, 5.2).
 /// </summary>
 /// <param name="server">The server.</param>
-/// <param name="initialManagement">acl.tokens.initial_management; empty for none. Secret.</param>
+/// <param name="initialManagement">Returns acl.tokens.initial_management, which a reload may replace; empty for none. Secret.</param>
 /// <param name="time">Clock.</param>
 /// <param name="log">Log.</param>
-public sealed class AclDuty(ServerRuntime server, string initialManagement, TimeProvider time, ILogger log)
+public sealed class AclDuty(ServerRuntime server, Func<string> initialManagement, TimeProvider time, ILogger log)
 {
     /// <summary>Tokens that one command deletes.</summary>
     private const int MaxTogether = 1000;
@@ -92,12 +92,12 @@ public sealed class AclDuty(ServerRuntime server, string initialManagement, Time
         bool isNew = tables.BootstrapIndex == 0;
         foreach (CommandBuffer command in isNew ? InitialToken.Commands(InitialTokens, tables, now) : [])
             yield return command;
-        if (isFirst && initialManagement.Length > 0 && tables.FindSecret(initialManagement) is null)
+        if (isFirst && initialManagement() is [_, ..] secret && tables.FindSecret(secret) is null)
         {
             var token = new AclToken
             {
                 AccessorId = Guid.NewGuid().ToString(),
-                SecretId = initialManagement,
+                SecretId = secret,
                 Description = "Initial Management Token",
                 PolicyIds = [AclBuiltIn.GlobalManagement.Id],
                 CreateTime = now,

@@ -65,8 +65,13 @@ public sealed class AgentTokens
     /// <summary>The token for DNS queries. Secret.</summary>
     public string OfDns => Texts.FirstOf(this[Dns], this[Default]);
 
-    /// <summary>Applies the tokens of a configuration. Tokens from the file take precedence; other changes at runtime are lost.</summary>
-    public void Configure(IReadOnlyDictionary<string, string> configured)
+    /// <summary>True if a token that was set at runtime is in use.</summary>
+    public bool HasChanges => _changed.Any(each => this[each.Key] == each.Value);
+
+    /// <summary>Applies the tokens of a configuration. Changes at runtime are lost, unless they are persisted.</summary>
+    /// <param name="configured">The tokens.</param>
+    /// <param name="isPreferred">True if they take precedence over the persisted ones.</param>
+    public void Configure(IReadOnlyDictionary<string, string> configured, bool isPreferred = false)
     {
         ImmutableDictionary<string, string> before = _tokens;
         lock (_gate)
@@ -85,7 +90,7 @@ public sealed class AgentTokens
             {
                 if (configured.GetValueOrDefault(name, "") is not { Length: > 0 } secret)
                     continue;
-                if (tokens.ContainsKey(name))
+                if (tokens.ContainsKey(name) && !isPreferred)
                     AclLog.PersistedTokenWins(_log, name);
                 else
                     tokens[name] = secret;

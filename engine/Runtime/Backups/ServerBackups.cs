@@ -39,7 +39,8 @@ public sealed class ServerBackups
         _targets = Array.ConvertAll(plans, plan => new Target(new BackupSchedule(plan, time, log)));
         _failed = meter.CreateCounter<long>("backup.failed");
         _failed.Add(0);
-        meter.CreateObservableGauge("backup.age", () => Status.Age?.TotalSeconds ?? double.NaN);
+        // Without a leader, the newest backup may be on a server that does not answer.
+        meter.CreateObservableGauge("backup.age", () => (server.LeaderId is null ? null : Status.Age?.TotalSeconds) ?? double.NaN);
         meter.CreateObservableGauge("backup.interval", () => Status is { Age: not null } now ? now.Interval.TotalSeconds : double.NaN);
     }
 

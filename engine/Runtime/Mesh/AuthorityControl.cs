@@ -55,6 +55,29 @@ public sealed class AuthorityControl(ServerRuntime server, IReadOnlyDictionary<s
         }
     }
 
+    /// <summary>Ends the trust in all former roots at once (mesh 1.4). The built-in provider can first make a new one.</summary>
+    /// <exception cref="AuthorityRefusedException">It cannot.</exception>
+    public async Task DropRootsAsync(bool replacesActive, string accessorId, CancellationToken cancellation)
+    {
+        StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
+        CertificateAuthority current = root.CertificateAuthority;
+        if (current is not { Configuration: { } configuration, ActiveRoot: { } active })
+            throw new AuthorityRefusedException(Local.TrustedRoots.NotReady);
+        if (replacesActive && Signer.IsOfSecondary(current))
+            throw new AuthorityRefusedException("the root is that of the primary datacenter: replace it there, then drop the old one here");
+        if (replacesActive && configuration is not { Provider: BuiltInAuthority.Name, Values.PrivateKey.Length: 0 })
+            throw new AuthorityRefusedException("the settings of the CA decide its root: set those of a new one, then drop the old one");
+        CertificateAuthority next = replacesActive
+            ? await NextAsync(current with { Roots = [] }, configuration, cancellation).ConfigureAwait(false)
+            : current with { Roots = [active] };
+        var command = new SetCertificateAuthority(next, current.Index);
+        CommandResult result = await server.ProposeAsync(root.Encode(command, accessorId), cancellation).ConfigureAwait(false);
+        if (!result.IsApplied)
+            throw new AuthorityRefusedException(result.Refusal ?? Busy);
+        if (replacesActive)
+            AuthorityLog.NewRoot(log, configuration.Provider, next.ActiveRoot!.Id, active.Id);
+    }
+
     /// <summary>Drops roots that no valid certificate needs any more, and renews intermediates that have passed half of their life.</summary>
     /// <exception cref="AuthorityRefusedException">The provider does not work.</exception>
     public async Task MaintainAsync(CancellationToken cancellation)

@@ -9,7 +9,7 @@ public sealed class ReferenceTests
         + "aws-web-identity-token-file aws-sts-endpoint aws-s3-region aws-s3-endpoint aws-s3-force-path-style";
 
     private const string Client = "ca-file ca-path client-cert client-key http-addr tls-server-name token token-file";
-    private const string Change = "dir dry-run skip ssh timeout";
+    private const string Change = "dir dry-run format skip ssh timeout";
     private const string Server = "datacenter stale";
 
     /// <summary>Command | groups of flags | flags of its own.</summary>
@@ -109,14 +109,15 @@ public sealed class ReferenceTests
         { "debug", "C", "archive capture duration interval output since" },
         { "doctor", "C S", "format skip" },
         { "event", "C S", "name node service tag" },
-        { "evict", "", Change },
+        { "evict", "C", $"{Change} id out" },
         { "exec", "C S", "node prefix service shell tag verbose wait wait-repl" },
         { "force-leave", "C P", "prune wan" },
         { "health", "C S", "peer" },
         { "info", "C", "" },
         {
-            "init", "",
-            $"{Change} add-client add-server beside-package datacenter readdress-server remove-server replace-server servers sync"
+            "init", "C",
+            $"{Change} add-client add-server adopt also beside-package datacenter readdress-server remove-server "
+            + "replace-server servers sync"
         },
         { "intention", "group", "" },
         { "intention check", "C S N", "" },
@@ -182,9 +183,12 @@ public sealed class ReferenceTests
         { "peering read", "C P", "format name" },
         { "reload", "C", "" },
         { "rotate", "group", "" },
-        { "rotate ca", "", $"{Change} prepare" },
-        { "rotate gossip", "", Change },
-        { "rotate tokens", "", $"{Change} all" },
+        { "rotate abandon", "C", "dir format out" },
+        { "rotate ca", "C", $"{Change} id out prepare" },
+        { "rotate gossip", "C", $"{Change} id out" },
+        { "rotate mesh-ca", "C S", "keep-active" },
+        { "rotate status", "C", "dir format out" },
+        { "rotate tokens", "C", $"{Change} all id out" },
         { "rtt", "C", "wan" },
         { "services", "group", "" },
         { "services deregister", "C S N", "id" },

@@ -200,6 +200,8 @@ public sealed class ReferenceTests
         new("acl.enable_key_list_policy", ConfigType.Bool, static c => c.Acl.EnableKeyListPolicy, "false", "true"),
         new("acl.enable_token_replication", ConfigType.Bool, static c => c.Acl.EnableTokenReplication, "false", "true"),
         new("acl.enable_token_persistence", ConfigType.Bool, static c => c.Acl.EnableTokenPersistence, "false", "true"),
+        new("acl.prefer_configured_tokens", ConfigType.Bool, static c =>
+            c.Acl.PrefersConfiguredTokens, "false", "true", IsReloadable: true),
         new("acl.initial_tokens", ConfigType.BlockList, static c => c.Acl.InitialTokens.Count, "0",
             """[{"name":"m","secret":"0f6d2c0e-5b1a-4c58-9f0b-2f4d1a7c9e11","management":true}]""",
             Context: "\"server\":true,\"acl\":{\"enabled\":true}"),

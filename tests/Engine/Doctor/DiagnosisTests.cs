@@ -50,7 +50,7 @@ public sealed class DiagnosisTests
         ["a server is far behind"] = (Faulty("s1", "s4", ServerFaults.FarBehind), "warning quorum s4: Far behind the leader"),
         ["a new server does not catch up"] = (agent => Faulty("s1", "s5", ServerFaults.FarBehind | ServerFaults.Recovering)(Reporting(
             report => report with { Peers = [.. report.Peers.Select(peer => peer with { IsVoter = peer.Id != "s5" })] })(agent)!),
-            "warning quorum s5: Far behind the leader"),
+            "warning quorum s5: Far behind the leader|warning quorum s5: Not voting yet"),
         ["snapshots fail"] = (Faulty("s1", "s1", ServerFaults.SnapshotsFail), "warning quorum s1: (s1:8300). 1 more may fail"),
         ["the majority needs a server that has lost data"] = (agent => Faulty("s3", "s3", ServerFaults.Recovering)(
             Reporting(report => report with { LeaderId = "" })(Gone("s4 s5")(agent)!)!), "critical quorum s4 s5 s3: cannot vote until"),
@@ -111,6 +111,17 @@ public sealed class DiagnosisTests
         ["a snapshot agent makes them"] = (Facts("s1 s2 s3 s4 s5", s_well with { MakesBackups = false, HasBackupAgent = true }), ""),
         ["backups are late"] = (Facts("s1 s2", s_well with { BackupAgeMs = 3 * Hour, BackupError = "full" }),
             "critical backups s1: for 3h0m0s. The last backup failed: full"),
+        ["only a follower thinks so"] = (agent => Facts("s2 s3 s4 s5", s_well with { BackupAgeMs = 3 * Hour })(
+            Only("s1", static leader => Silent(leader) with { Silence = "" })(agent)!), ""),
+        ["a server does not vote yet"] = (Reporting(report => report with
+        {
+            Peers = [.. report.Peers.Select(peer => peer with { IsVoter = peer.Id != "s5" })],
+        }), "warning quorum s5: Not voting yet"),
+        ["a new connection is refused"] = (Only("s2", static agent => agent with { RefusedHandshake = "x509: unknown" }),
+            "critical certificates s2: Only the open connection works"),
+        ["a failed agent has missed a rotation"] =
+            (agent => Facts("s1", s_well with { Symptoms = [new(SymptomKind.MissedRotation, "c2")] })(
+            Only("c2", static failed => failed with { HasFailed = true })(agent)!), "warning members c2: missed a rotation"),
         ["a restore is due"] = (Facts("s1", s_well with { Unrestored = "a.snap" }), "critical backups s1: a.snap"),
         ["a move is left to finish"] = (Reporting(report => ServerReport.Decode((report with { AwaitsFinish = true }).Encode())),
             "warning move : is not finished"),

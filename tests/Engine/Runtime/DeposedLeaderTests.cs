@@ -89,7 +89,8 @@ public sealed class DeposedLeaderTests : IAsyncLifetime
         await WriteAsync(Next, new DeleteTokens([token.AccessorId]).Encode());
         await WriteAsync(Next, new SetToken(token, AclWrite.Put).Encode());
 
-        await DecideAsync(() => _ = new AclDuty(Old, "", _time, NullLogger.Instance) { IsPrimary = false }.RunAsync(_end.Token));
+        await DecideAsync(() =>
+            _ = new AclDuty(Old, static () => "", _time, NullLogger.Instance) { IsPrimary = false }.RunAsync(_end.Token));
 
         Assert.NotNull(Next.Root.Acl.FindToken(token.AccessorId));
     }

@@ -92,7 +92,7 @@ public sealed class ServerSetUpTests : IAsyncLifetime
     {
         var setUp = new ServerSetUp(_server, _time);
         setUp.Hold();
-        var duty = new AclDuty(_server, "root", _time, NullLogger.Instance) { Finished = setUp.AddStep() };
+        var duty = new AclDuty(_server, static () => "root", _time, NullLogger.Instance) { Finished = setUp.AddStep() };
         setUp.Exempt(() => _ = Task.WhenAll(duty.RunAsync(_end.Token), setUp.RunAsync(_end.Token)));
     }
 

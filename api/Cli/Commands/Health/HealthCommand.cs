@@ -87,7 +87,8 @@ internal sealed class HealthCommand : ClientCommand
             text.Line("There is no leader: nothing can be written, and what follows may be out of date.");
         Severity worst = call.Arguments switch
         {
-            [] => HealthOverview.Print(text, rows, topics.RowsOf(Failing), troubles),
+            [] => await HealthOverview.PrintAsync(text, rows, topics.RowsOf(Failing), troubles,
+                () => AllWellAsync(client, topics.HasLeader, call.Io.ProgramName, cancellation)).ConfigureAwait(false),
             ["service", _] => new HealthDetails(text, troubles).PrintService(rows),
             _ => new HealthDetails(text, troubles).PrintNode(rows),
         };
@@ -102,6 +103,16 @@ internal sealed class HealthCommand : ClientCommand
     {
         call.Io.Fail(CliOutput.Plain(message));
         return NagiosCode.Unknown;
+    }
+
+    /// <summary>Checks can pass in a cluster that is broken. A token without operator:read learns nothing of that.</summary>
+    private static async Task<string> AllWellAsync(ConsulClient client, bool hasLeader, string program, CancellationToken cancellation)
+    {
+        using JsonDocument? json = !hasLeader ? null
+            : (await client.GetAsync(new ApiQuery("/v1/operator/doctor"), cancellation).ConfigureAwait(false)).ReadJson(out _);
+        return hasLeader && json?.RootElement.Field("Findings").Elements().Any(static each => each.Text("Severity") == "critical") != true
+            ? "Nothing needs attention"
+            : $"No check fails, but the cluster has a critical finding: run {program} doctor";
     }
 
     private static async Task<bool> SeesNoServiceAsync(ConsulClient client, CancellationToken cancellation)

@@ -12,14 +12,16 @@ internal static class HealthOverview
     /// <summary>Above every share of instances: a failed node explains the rest.</summary>
     private const double NodeShare = 2;
 
-    /// <summary>Prints it, and returns the worst that there is.</summary>
-    public static Severity Print(HealthText text, List<TopicRow> services, List<TopicRow> failing, List<ProxyTrouble> troubles)
+    /// <summary>Prints it, and returns the worst that there is. <paramref name="allWell"/> gives the first line if nothing fails.</summary>
+    public static async Task<Severity> PrintAsync(
+        HealthText text, List<TopicRow> services, List<TopicRow> failing, List<ProxyTrouble> troubles, Func<Task<string>> allWell)
     {
         List<Entry> all = [.. OfServices(services, troubles), .. OfNodes(failing)];
         all.Sort(static (a, b) => b.Share != a.Share ? b.Share.CompareTo(a.Share)
             : Math.Abs(b.Since) != Math.Abs(a.Since) ? Math.Abs(b.Since).CompareTo(Math.Abs(a.Since))
             : string.CompareOrdinal(a.Name, b.Name));
-        text.Line(Headline(all.FindAll(static each => each.Harm != Paused)));
+        List<Entry> urgent = all.FindAll(static each => each.Harm != Paused);
+        text.Line(urgent.Count > 0 ? Headline(urgent) : await allWell().ConfigureAwait(false));
         string[] lines = HealthText.Align(all.ConvertAll<string[]>(each => [each.Name, each.Places, text.Age(each.Since), each.Why]));
         Severity worst = Severity.Passing;
         foreach (string harm in new[] { Down, Partly, Mesh, Warnings, Paused })
@@ -46,7 +48,7 @@ internal static class HealthOverview
         string names = HealthText.Join(" and ",
             services > 0 ? HealthText.Count(services, "service", "services") : "",
             nodes > 0 ? HealthText.Count(nodes, "node", "nodes") : "");
-        return urgent.Count == 0 ? "Nothing needs attention" : $"{names} {(urgent.Count == 1 ? "needs" : "need")} attention";
+        return $"{names} {(urgent.Count == 1 ? "needs" : "need")} attention";
     }
 
     private static List<Entry> OfServices(List<TopicRow> rows, List<ProxyTrouble> troubles)

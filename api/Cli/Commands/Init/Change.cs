@@ -1,50 +1,64 @@
-using System.Collections.Concurrent;
+using Praetor.Api.Hosting.Gossip;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
 
 /// <summary>The steps of one command. After an interruption all run again, so each must be safe to repeat after the later ones.</summary>
-internal sealed class Change(CliIo io, string shown, ClusterDirectory directory, ClusterApi api, CancellationToken cancellation)
+internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterApi api, CancellationToken cancellation)
 {
-    private const int MachinesAtOnce = 16;
-
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(500);
 
     private readonly List<Step> _steps = [];
     private bool _isConnected;
+    private bool _isNumbered;
 
     public CliIo Io => io;
 
-    /// <summary>The directory as the operator calls it.</summary>
+    /// <summary>The folder as the operator calls it.</summary>
     public string Shown => shown;
 
-    public ClusterDirectory Directory => directory;
+    public WorkFolder Folder => folder;
+
+    /// <summary>The folder, for the commands that have no -out.</summary>
+    public ClusterDirectory Directory => (ClusterDirectory)folder;
 
     public ClusterApi Api => api;
 
     public CancellationToken Cancellation => cancellation;
 
-    public Journal Journal { get; } = new(directory, api);
+    public Journal Journal { get; } = new(folder, api);
 
     /// <summary>The words that continue it.</summary>
     public required string Command { get; init; }
+
+    public required ChangeReport Report { get; init; }
 
     /// <summary>Null if the operator copies the files.</summary>
     public required RemoteFiles? Remote { get; init; }
 
     public required HashSet<string> Skipped { get; init; }
 
-    public required TimeSpan Timeout { get; init; }
+    /// <summary>Members that are not alive, and get their files over ssh all the same.</summary>
+    public HashSet<string> Also { get; set; } = [];
 
-    /// <summary>Members whose files were not changed, with the reason.</summary>
-    public SortedDictionary<string, string> Missed { get; } = new(StringComparer.Ordinal);
+    /// <summary>The node that gets no files at all; empty for none.</summary>
+    public string Evicted { get; set; } = "";
 
-    /// <summary>What to do about them.</summary>
-    public string Remedy { get; set; } =
-        $"Copy their folders from the directory {shown} to {Installed} again, for the user consul.";
+    /// <summary>Null if the operator has given none.</summary>
+    public required TimeSpan? Timeout { get; init; }
 
-    /// <summary>Lines for the end.</summary>
-    public List<string> Notes { get; } = [];
+    /// <summary>True if the folder remembers the end of this command, so that a repeat replaces nothing.</summary>
+    public required bool IsRemembered { get; init; }
+
+    /// <summary>True if it only checks and mends what an earlier run has ended.</summary>
+    public bool IsRepeat { get; set; }
+
+    public bool WasDone => IsRemembered && Journal.Command.Length == 0 && folder.Lines(Done).Contains(Command);
+
+    public List<string> Notes => Report.Notes;
+
+    /// <summary>The flag that names the folder.</summary>
+    public string Place => folder is OutFolder ? $"-out={shown}" : $"-dir={shown}";
 
     public void Add(string text, Func<Task> run) => _steps.Add(new(text, run));
 
@@ -58,90 +72,101 @@ internal sealed class Change(CliIo io, string shown, ClusterDirectory directory,
     public async Task<List<ListedMember>> ConnectAsync(string avoided = "", bool takesRetired = false)
     {
         if (Journal.Command is { Length: > 0 } begun && begun != Command)
-            throw new IOException($"Another change has begun. Finish it first: {io.ProgramName} {begun} -dir={shown}");
+        {
+            throw new IOException($"Another change has begun. Finish it first: {io.ProgramName} {begun} {Place}\n"
+                + $"If that cannot wait, run: {io.ProgramName} rotate abandon {Place}");
+        }
+
         await api.ConnectAsync(avoided);
-        foreach (string token in (string[])[api.Token, .. takesRetired || Journal.Command.Length > 0 ? directory.Retired : []])
+        string[] tokens = [api.Token, folder.Read(ManagementToken), .. takesRetired || Journal.Command.Length > 0 ? folder.Retired : []];
+        foreach (string token in tokens.Where((token, at) => at == 0 || token.Length > 0).Distinct())
         {
             if (await api.FindAsync("/v1/operator/autopilot/configuration", token) is null)
                 continue;
             (api.Token, _isConnected) = (token, true);
+            await Journal.CheckAsync(io.ProgramName);
             return await api.MembersAsync();
         }
 
-        throw new IOException($"The cluster refuses {shown}/{ManagementToken}. Use the newest copy of the directory, or put a management "
-            + $"token into that file. After a restore, run {io.ProgramName} init -sync.");
+        throw new IOException(folder is OutFolder ? "The cluster refuses the token. Pass a management token in -token or CONSUL_HTTP_TOKEN."
+            : $"The cluster refuses {shown}/{ManagementToken}. Use the newest copy of the directory, or put a management token into that "
+                + $"file. After a restore, run {io.ProgramName} init -sync. "
+                + $"An outdated copy is refreshed by {io.ProgramName} init -adopt.");
     }
 
-    public async Task RunAsync(bool isDryRun)
+    /// <summary>Refuses to begin with a member that would never be seen with a new secret, or that a reload would break.</summary>
+    public void NeedReports(IEnumerable<ListedMember> members, bool writesTokens = false, bool writesCertificates = false)
+    {
+        Refuse(static used => !used.IsReported, "do not report which secrets they use", "Upgrade them.");
+        if (Journal.Command.Length > 0)
+            return;
+        Refuse(used => !writesCertificates && used.Has(UsedSecrets.RefusesFiles), "refuse their files of TLS, and so each reload",
+            folder is OutFolder ? "Correct those files." : $"Run {io.ProgramName} init -sync.");
+        Refuse(used => !writesTokens && used.Has(UsedSecrets.HasUnsavedToken), "would lose a token that was set through the API",
+            "Rotate the tokens first, which puts them into files.");
+
+        void Refuse(Func<UsedSecrets, bool> isUnfit, string fault, string remedy)
+        {
+            string names = string.Join(", ",
+                members.Where(each => !IsAway(each) && isUnfit(each.Secrets)).Select(static each => each.Name));
+            if (names.Length > 0)
+                throw new IOException($"These members {fault}: {CliOutput.Plain(names)}. {remedy} Or leave them out with -skip.");
+        }
+    }
+
+    /// <summary>Returns the exit code.</summary>
+    public async Task<int> RunAsync(bool isDryRun)
     {
         if (isDryRun)
         {
-            _steps.ForEach(step => io.Out.WriteLine($"==> {step.Text}"));
-            io.Out.WriteLine("Dry run: nothing was changed.");
-            return;
+            _steps.ForEach(step => Report.Step(step.Text));
+            Notes.Clear();
+            Notes.Add("Dry run: nothing was changed.");
+            return Report.End("dry-run");
         }
 
-        if (_isConnected)
-            await Journal.BeginAsync(Command);
+        _isNumbered = _isConnected && !IsRepeat;
+        if (_isNumbered)
+            await Journal.BeginAsync(Command, io.ProgramName, io.Time.GetUtcNow());
         foreach (Step step in _steps)
         {
-            io.Out.WriteLine($"==> {step.Text}");
+            Report.Step(step.Text);
             await step.Run();
+            if (_isNumbered)
+                await Journal.NeedOwnAsync();
         }
 
-        if (_isConnected)
+        if (_isNumbered && IsRemembered)
+            folder.AddLines(Done, [Command]);
+        if (_isNumbered)
             await Journal.EndAsync();
-        Notes.ForEach(note => io.Out.WriteLine(note));
-        if (Missed.Count > 0)
-            io.Out.WriteLine($"Not reached:{Lines(Missed)}\n{Remedy}");
-    }
-
-    /// <summary>Edits the directory, and the files of the live members.</summary>
-    /// <param name="edit">The edit.</param>
-    /// <param name="isInUse">Tells whether a member runs with it. Without it, the edit is for the next start, and nothing waits.</param>
-    public async Task SpreadAsync(FileEdit edit, Func<ListedMember, bool>? isInUse = null)
-    {
-        directory.Edit(edit);
-        if (Remote is null)
-            io.Out.WriteLine($"    Copy the changed files of {shown} to their machines now, and reload the agents.");
-        ILookup<string, KnownAgent> agents = directory.Agents.ToLookup(static agent => agent.Node);
-        ConcurrentDictionary<string, string?> errors = new(StringComparer.Ordinal);
-        var limit = new ParallelOptions { MaxDegreeOfParallelism = MachinesAtOnce, CancellationToken = cancellation };
-        await UntilAsync(async () =>
-        {
-            List<ListedMember> behind = (await api.MembersAsync()).FindAll(member => isInUse?.Invoke(member) != true);
-            foreach (ListedMember away in behind.Where(IsAway))
-                Missed[away.Name] = away.IsAlive ? "skipped" : "failed";
-            behind.RemoveAll(IsAway);
-            await Parallel.ForEachAsync(behind.Where(member => Remote is not null && !errors.ContainsKey(member.Name)), limit,
-                async (each, ended) => errors[each.Name] = await Remote!.EditAsync(each, agents[each.Name].FirstOrDefault(), edit, ended));
-            SortedDictionary<string, string> failed = isInUse is null ? Missed : new(StringComparer.Ordinal);
-            foreach (ListedMember member in behind.Where(member => errors.GetValueOrDefault(member.Name) is not null))
-                failed[member.Name] = errors[member.Name]!;
-            const string Way = "The old secrets still work. Fix these members, or leave them out with -skip.";
-            return isInUse is null || behind.Count == 0 ? null
-                : failed.Count > 0 ? throw new IOException($"Cannot change the files of these members (see -ssh):{Lines(failed)}\n{Way}")
-                : $"Not using the new files: {CliOutput.Plain(string.Join(", ", behind.Select(static member => member.Name)))}. Look for a "
-                    + $"failed reload in their logs, and for the old secret in another file or from acl set-agent-token.\n{Way}";
-        });
+        return Report.End(IsRepeat ? "unchanged" : "done");
     }
 
     /// <summary>Repeats an attempt until it returns no complaint. The time counts from the end of the first.</summary>
     public async Task UntilAsync(Func<Task<string?>> attempt)
     {
+        if (await LastComplaintAsync(attempt, Timeout ?? TimeSpan.FromMinutes(2)) is { } complaint)
+            throw new IOException(complaint);
+    }
+
+    /// <summary>The same, but it returns the complaint that is left.</summary>
+    public async Task<string?> LastComplaintAsync(Func<Task<string?>> attempt, TimeSpan patience)
+    {
         long? begun = null;
         while (await attempt() is { } complaint)
         {
-            if (io.Time.GetElapsedTime(begun ??= io.Time.GetTimestamp()) >= Timeout)
-                throw new IOException(complaint);
+            if (io.Time.GetElapsedTime(begun ??= io.Time.GetTimestamp()) >= patience)
+                return complaint;
             await Task.Delay(s_poll, io.Time, cancellation);
+            if (_isNumbered)
+                await Journal.NeedOwnAsync();
         }
+
+        return null;
     }
 
-    public bool IsAway(ListedMember member) => !member.IsAlive || Skipped.Contains(member.Name);
-
-    private static string Lines(SortedDictionary<string, string> reasons) =>
-        string.Concat(reasons.Keys.Select(name => $"\n  {CliOutput.Plain(name)}: {reasons[name]}"));
+    public bool IsAway(ListedMember member) => !member.IsAlive || Skipped.Contains(member.Name) || member.Name == Evicted;
 
     private sealed record Step(string Text, Func<Task> Run);
 }

@@ -5,6 +5,11 @@ namespace Praetor.Api.Cli.Commands.Init;
 /// <summary>Gives clients tokens of their own nodes, in place of the shared one.</summary>
 internal static class ClientTokens
 {
+    public const string AgentKey = HostEdit.Tokens + "agent";
+
+    /// <summary>Returns a new secret as HCL.</summary>
+    public static string NewAgentToken() => AgentFile.Quote(NewCluster.NewSecret());
+
     public static async Task AddAsync(Change change, string list)
     {
         ClusterDirectory directory = change.Directory;
@@ -18,13 +23,13 @@ internal static class ClientTokens
         nodes = [.. nodes.Select(node => known.TryGetValue(node, out string? spelled) ? spelled : node)];
         if (!known.IsSupersetOf(nodes))
             change.Notes.Add($"Not members yet: {string.Join(", ", nodes.Except(known))}");
-        Rotations.NeedReports(change, members.Where(member => nodes.Contains(member.Name)));
+        change.NeedReports(members.Where(member => nodes.Contains(member.Name)));
         Dictionary<string, string> secrets = [];
         change.Add($"Make files, token and policy for {string.Join(", ", nodes)}", async () =>
         {
             foreach (string node in nodes.Where(node => !Directory.Exists(directory.PathOf(Nodes, node))))
             {
-                string text = AgentFile.Set(ClusterDirectory.TextIn(directory.PathOf(Clients)), "agent", $"\"{NewCluster.NewSecret()}\"");
+                string text = AgentFile.Set(ClusterDirectory.TextIn(directory.PathOf(Clients)), AgentKey, NewAgentToken());
                 directory.Add(directory.PathOf(Nodes, node), directory.PathOf(Clients), $"{text}\nnode_name = \"{node}\"\n", keyPair: null);
             }
 
@@ -34,9 +39,9 @@ internal static class ClientTokens
                 await change.Api.CreateAsync(agent.Token);
             }
         });
-        change.Add("Wait until the running clients use their tokens", () => change.SpreadAsync(
-            (agent, _, text) => agent is { IsServer: false } ? AgentFile.Set(text, "agent", $"\"{agent.Token.Secret}\"") : text,
-            member => !secrets.TryGetValue(member.Name, out string? own) || member.Uses(own)));
+        change.Add("Wait until the running clients use their tokens", () => new Spreading(change,
+            member => new HostEdit { Settings = { [AgentKey] = AgentFile.Quote(secrets[member.Name]) } },
+            member => !secrets.TryGetValue(member.Name, out string? own) || member.Secrets.Uses(own)).RunAsync());
         change.Notes.Add($"A new machine gets {change.Shown}/{Nodes}/NAME in place of {change.Shown}/{Clients}.");
         change.Notes.Add($"When no client needs the shared token, replace it: {change.Io.ProgramName} rotate tokens");
     }

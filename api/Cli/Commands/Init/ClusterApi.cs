@@ -9,34 +9,62 @@ using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
 
-/// <summary>A member of the LAN pool that has not left. Secrets is its <see cref="SecretsTag"/>.</summary>
-internal sealed record ListedMember(string Name, string Address, bool IsAlive, string Secrets)
+/// <summary>A member of the LAN pool.</summary>
+internal sealed record ListedMember(string Name, string Address, bool IsAlive, UsedSecrets Secrets)
 {
     public bool IsServer { get; init; }
 
-    public bool Uses(string secret) => SecretsTag.Has(Secrets, secret);
+    public bool HasLeft { get; init; }
+
+    /// <summary>The port of a server.</summary>
+    public int Port { get; init; }
+
+    public string Datacenter { get; init; } = "";
 }
 
-/// <summary>Asks the servers of a directory over HTTPS, with its CA and its management token. Failures are IOException.</summary>
-internal sealed class ClusterApi(ClusterDirectory directory, TimeProvider time, CancellationToken cancellation)
+/// <summary>Asks the cluster. Failures are IOException.</summary>
+/// <param name="folder">Its CA takes the place of the given one.</param>
+/// <param name="given">The agent to ask. Null for the servers of the directory, over HTTPS.</param>
+/// <param name="time">Clock.</param>
+/// <param name="cancellation">Interrupts the requests.</param>
+internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, TimeProvider time, CancellationToken cancellation)
 {
+    public const int Port = 8501;
+
+    /// <summary>In the folder: the certificate and key that follow those of -client-cert in a rotation of the CA.</summary>
+    public const string CallerPair = "cli.pem";
+
     private static readonly TimeSpan s_greeting = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
 
     private KnownAgent? _server;
 
     /// <summary>The token of all requests. Secret.</summary>
-    public string Token { get; set; } = directory.Read(ManagementToken);
+    public string Token { get; set; } = given?.Token ?? folder?.Read(ManagementToken) ?? "";
+
+    /// <summary>Null if each server is asked on its own port.</summary>
+    public ClientSettings? Given => given;
 
     public static ApiAnswer Checked(ApiAnswer answer) => answer.Error is { } error ? throw new IOException(error) : answer;
 
     /// <summary>Chooses a server that knows a leader. One that goes away, or is stolen, must not get the token.</summary>
     public async Task ConnectAsync(string avoided)
     {
-        List<string> errors = [];
-        foreach (KnownAgent server in directory.Servers.Where(server => !server.Is(avoided)))
+        if (given is not null)
         {
-            if (await ProblemOfAsync(server) is not { } problem)
+            string way = $"Name another agent with {(folder is ClusterDirectory ? "init -adopt " : "")}-http-addr.";
+            if (Uri.TryCreate($"http://{given.Address.Split("://")[^1]}", UriKind.Absolute, out Uri? url) && url.IdnHost is [_, ..] host
+                && (host == avoided || (folder as ClusterDirectory)?.Servers.Exists(each => each.Is(avoided) && each.Is(host)) == true))
+                throw new IOException($"{given.Address} is {avoided} itself, which must not get the token. {way}");
+            if (await AskForLeaderAsync(null) is { } problem)
+                throw new IOException($"{given.Address} does not answer with a leader: {problem}\nStart it. Or: {way}");
+            return;
+        }
+
+        List<string> errors = [];
+        foreach (KnownAgent server in ((ClusterDirectory)folder!).Servers.Where(server => !server.Is(avoided)))
+        {
+            if (await AskForLeaderAsync(server) is not { } problem)
             {
                 _server = server;
                 return;
@@ -46,18 +74,19 @@ internal sealed class ClusterApi(ClusterDirectory directory, TimeProvider time, 
         }
 
         throw new IOException($"No server of the directory answers with a leader:{string.Concat(errors)}\n"
-            + "Start the servers, or open port 8501. If their certificates are unknown, -dir names the directory of another cluster.");
+            + "Start the servers, or open port 8501. If their certificates are unknown, -dir names the directory of another cluster.\n"
+            + "If it is an outdated copy, fetch tls/ca.pem from a server, and run init -adopt with that as -ca-file.");
     }
 
-    /// <summary>Returns null if a server answers now, and knows a leader.</summary>
-    public async Task<string?> ProblemOfAsync(KnownAgent server)
-    {
-        ApiAnswer leader = await SendAsync(server, HttpMethod.Get, "/v1/status/leader", null, "", s_greeting);
-        return leader.Error ?? (leader.Body.AsSpan().StartsWith("\"\""u8) ? "no leader" : null);
-    }
+    /// <summary>Returns null if a server answers now, and knows a leader. Where only one agent can be asked, gossip decides.</summary>
+    public async Task<string?> ProblemOfAsync(KnownAgent server) => given is null ? await AskForLeaderAsync(server)
+        : (await MembersAsync()).Exists(member => member.Name == server.Node && member.IsAlive) ? null
+        : "it is not alive";
 
     public Task<ApiAnswer> SendAsync(HttpMethod method, string target, byte[]? body = null, string? token = null, KnownAgent? to = null) =>
-        SendAsync(to ?? _server!, method, target, body, token ?? Token, s_patience);
+        to is not null && given is not null
+            ? throw new IOException($"The directory knows no address of the API of {to.Node}. Run the command leave there first.")
+            : SendAsync(to ?? _server, method, target, body, token ?? Token, s_patience);
 
     public async Task WriteAsync(HttpMethod method, string target, JsonNode? body = null) =>
         Checked(await SendAsync(method, target, body is null ? null : Encoding.UTF8.GetBytes(body.ToJsonString())));
@@ -74,27 +103,62 @@ internal sealed class ClusterApi(ClusterDirectory directory, TimeProvider time, 
             ? JsonNode.Parse(Checked(found).Body)?.AsObject()
             : null;
 
-    public async Task<List<ListedMember>> MembersAsync()
+    /// <summary>Returns the members that are alive or have failed, and if wanted those that have left.</summary>
+    public async Task<List<ListedMember>> MembersAsync(bool withLeft = false)
     {
         const int Alive = 1, Failed = 4;
         List<ListedMember> members = [];
         foreach (JsonElement each in (await GetAsync("/v1/agent/members")).Elements())
         {
-            if (each.Number("Status") is not (Alive or Failed))
-                continue;
             JsonElement tags = each.Field("Tags");
-            var member = new ListedMember(each.Text("Name"), each.Text("Addr"), each.Number("Status") == Alive, tags.Text(SecretsTag.Name));
-            members.Add(member with { IsServer = tags.Text("role") == "consul" });
+            var used = UsedSecrets.Of(name => tags.Text(name) is [_, ..] value ? value : null);
+            members.Add(new ListedMember(each.Text("Name"), each.Text("Addr"), each.Number("Status") == Alive, used)
+            {
+                IsServer = tags.Text("role") == "consul",
+                HasLeft = each.Number("Status") is not (Alive or Failed),
+                Port = ushort.TryParse(tags.Text("port"), out ushort port) ? port : 0,
+                Datacenter = tags.Text("dc"),
+            });
         }
 
-        return members;
+        return members.FindAll(member => withLeft || !member.HasLeft);
+    }
+
+    /// <summary>Returns the gossip key that most members send with; null if gossip is not encrypted.</summary>
+    public async Task<string?> GossipKeyAsync()
+    {
+        if (!await IsEncryptedAsync())
+            return null;
+        (string? best, long most) = (null, 0);
+        foreach (JsonElement pool in (await GetAsync("/v1/operator/keyring?local-only=true")).Elements())
+        {
+            foreach (JsonMember key in pool.Field("PrimaryKeys").Members())
+                (best, most) = key.Value.GetInt64() > most ? (key.Name, key.Value.GetInt64()) : (best, most);
+        }
+
+        return best;
+    }
+
+    public async Task<bool> IsEncryptedAsync() => (await GetAsync("/v1/agent/self")).At("Stats", "serf_lan").Text("encrypted") == "true";
+
+    public async Task<bool> IsFederatedAsync() => (await GetAsync("/v1/catalog/datacenters")).GetArrayLength() > 1;
+
+    /// <summary>Returns null if a server, or else the given agent, knows one.</summary>
+    public async Task<string?> AskForLeaderAsync(KnownAgent? server)
+    {
+        ApiAnswer leader = await SendAsync(server, HttpMethod.Get, "/v1/status/leader", null, "", s_greeting);
+        return leader.Error ?? (leader.Body.AsSpan().StartsWith("\"\""u8) ? "no leader" : null);
     }
 
     /// <summary>Each request has its own connection, because the CA and the token may change between two.</summary>
-    private async Task<ApiAnswer> SendAsync(KnownAgent to, HttpMethod method, string target, byte[]? body, string token, TimeSpan patience)
+    private async Task<ApiAnswer> SendAsync(KnownAgent? to, HttpMethod method, string target, byte[]? body, string token, TimeSpan patience)
     {
-        string address = $"https://{new IPEndPoint(GoAddress.Parse(to.Address), 8501)}";
-        var settings = new ClientSettings { Address = address, CaFile = directory.PathOf(Authority), Token = token };
+        ClientSettings settings = (given ?? new() { Address = $"https://{new IPEndPoint(GoAddress.Parse(to!.Address), Port)}" })
+            with { Token = token };
+        if (given is null || folder?.Read(Authority).Length > 0)
+            settings = settings with { CaFile = folder!.PathOf(Authority), CaPath = null };
+        if (folder?.Read(CallerPair).Length > 0)
+            settings = settings with { ClientCertificate = folder.PathOf(CallerPair), ClientKey = folder.PathOf(CallerPair) };
         if (ConsulClient.Create(settings, out ConsulClient made) is { } error)
             throw new IOException(error);
         using ConsulClient client = made;
@@ -106,7 +170,7 @@ internal sealed class ClusterApi(ClusterDirectory directory, TimeProvider time, 
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return new ApiAnswer(0, [], $"{address} does not answer");
+            return new ApiAnswer(0, [], $"{settings.Address} does not answer");
         }
     }
 }

@@ -22,12 +22,14 @@ internal sealed record KnownAgent(string Folder, bool IsServer, string Node, str
     public bool Is(string name) => new[] { Node, Address, Path.GetFileName(Folder) }.Contains(name, StringComparer.OrdinalIgnoreCase);
 }
 
-/// <summary>Returns the new text of one of <see cref="Edited"/>. The agent is null for a client without its own folder.</summary>
-internal delegate string FileEdit(KnownAgent? agent, string file, string text);
-
-/// <summary>The directory of a cluster that init has made. Each member reads the disk anew, and throws IOException at damage.</summary>
-internal sealed class ClusterDirectory(string path)
+/// <summary>
+/// The directory of a cluster that init has made or adopted. Each member reads the disk, and throws IOException at damage.
+/// </summary>
+internal sealed class ClusterDirectory(string path) : WorkFolder(path)
 {
+    /// <summary>True if the hosts have files of their own, and not those of the directory.</summary>
+    public bool IsAdopted => File.Exists(PathOf(Adopted));
+
     public List<KnownAgent> Servers => AgentsIn(ClusterFiles.Servers);
 
     /// <summary>The servers, and the clients with their own tokens.</summary>
@@ -43,49 +45,34 @@ internal sealed class ClusterDirectory(string path)
             .DistinctBy(static token => token.Name),
     ];
 
-    /// <summary>Secrets of deleted tokens, which a restore can bring back.</summary>
-    public string[] Retired => Read(RetiredTokens).Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-
     public static string FileIn(string folder) =>
         Path.Join(folder, File.Exists(Path.Join(folder, BesidePackage)) ? BesidePackage : Configuration);
 
     public static string TextIn(string folder) => File.ReadAllText(FileIn(folder));
 
-    public string PathOf(params string[] parts) => Path.Join([path, .. parts]);
-
-    /// <summary>Returns a file without the space around it; empty if it does not exist.</summary>
-    public string Read(string name) => File.Exists(PathOf(name)) ? File.ReadAllText(PathOf(name)).Trim() : "";
-
-    /// <summary>Keeps other commands out until the result is disposed.</summary>
-    public FileStream Hold()
+    public override string? TokenOf(ListedMember member, string name) => name switch
     {
-        try
-        {
-            return new FileStream(PathOf("lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
-        }
-        catch (IOException taken) when (File.Exists(PathOf("lock")))
-        {
-            throw new IOException("Another command is using this directory. Wait for its end.", taken);
-        }
-    }
+        _ when member is { IsServer: true, HasLeft: true } => null,
+        AgentTokens.Agent => AgentFile.Get(TextIn(FolderOf(member)), HostEdit.Tokens + name),
+        AgentTokens.Dns => AgentFile.Get(TextIn(PathOf(Clients)), HostEdit.Tokens + name),
+        _ => null,
+    };
 
     public InitialToken Token(string name) => Tokens.Find(token => token.Name == name)
         ?? throw new IOException($"{FileIn(Servers[0].Folder)} lacks the block initial_tokens named {name}, as init wrote it.");
 
-    public void Retire(IEnumerable<string> secrets) => Write(PathOf(RetiredTokens), string.Join('\n', Retired.Union(secrets)) + "\n");
-
-    /// <summary>Edits the files of all agents.</summary>
-    public void Edit(FileEdit edit)
+    /// <summary>Edits the configuration of all agents. The agent is null for the clients without folders of their own.</summary>
+    public void Edit(Func<KnownAgent?, string, string> edit)
     {
         foreach (KnownAgent? agent in (KnownAgent?[])[null, .. Agents])
-        {
-            foreach (string file in Edited)
-            {
-                string place = Path.Join(agent?.Folder ?? PathOf(Clients), file);
-                if (File.Exists(place) && File.ReadAllText(place) is var text && edit(agent, file, text) is var next && next != text)
-                    Write(place, next);
-            }
-        }
+            EditFile(FileIn(agent?.Folder ?? PathOf(Clients)), text => edit(agent, text));
+    }
+
+    /// <summary>Edits the CAs that all agents trust.</summary>
+    public void EditTrusted(Func<string, string> edit)
+    {
+        foreach (string folder in Agents.Select(static agent => agent.Folder).Prepend(PathOf(Clients)))
+            EditFile(Path.Join(folder, Trusted), edit);
     }
 
     /// <summary>Makes the folder of a new agent from that of another, with the operator's own files. It appears whole.</summary>
@@ -102,9 +89,9 @@ internal sealed class ClusterDirectory(string path)
     }
 
     /// <summary>Retires an agent's token, and takes its folder away.</summary>
-    public void Remove(KnownAgent agent)
+    public void Remove(KnownAgent agent, bool retiresToken = true)
     {
-        Retire([agent.Token.Secret]);
+        Retire(retiresToken ? [agent.Token.Secret] : []);
         string place = PathOf(agent.IsServer ? ClusterFiles.Removed : Unfinished, Path.GetFileName(agent.Folder));
         Delete(place);
         Move(agent.Folder, place);
@@ -115,7 +102,8 @@ internal sealed class ClusterDirectory(string path)
     public string KeyPairOf(NewServer server, TimeProvider time)
     {
         string commonName = $"server.{AgentFile.Get(TextIn(PathOf(Clients)), "datacenter")}.consul";
-        using X509Certificate2 root = X509Certificate2.CreateFromPem(Read(Authority), Read(AuthorityKey));
+        using X509Certificate2 root = Signer()
+            ?? throw new IOException($"{AuthorityKey} is not the key of the CA. Put that key there, or make a new CA with rotate ca.");
         return NewKeyPair(root, commonName, server.Names(commonName), time);
     }
 
@@ -132,6 +120,16 @@ internal sealed class ClusterDirectory(string path)
             Directory.Delete(folder, recursive: true);
     }
 
+    private static void EditFile(string place, Func<string, string> edit)
+    {
+        if (File.Exists(place) && File.ReadAllText(place) is var text && edit(text) is var next && next != text)
+            Write(place, next);
+    }
+
+    private string FolderOf(ListedMember member) => (member.IsServer ? Servers.Find(server => server.Node == member.Name)?.Folder
+        : OutFolder.IsName(member.Name) && Directory.Exists(PathOf(Nodes, member.Name)) ? PathOf(Nodes, member.Name)
+        : PathOf(Clients)) ?? throw new IOException($"The directory lacks the server {CliOutput.Plain(member.Name)}. Run init -adopt.");
+
     private static string NodeOf(KnownAgent agent) => agent.Node;
 
     private List<KnownAgent> AgentsIn(string kind) => Directory.Exists(PathOf(kind))
@@ -140,13 +138,13 @@ internal sealed class ClusterDirectory(string path)
 
     private static KnownAgent AgentIn(string folder, bool isServer)
     {
-        string text = TextIn(folder);
+        Core.Hcl.HclObject text = AgentFile.Parse(TextIn(folder));
         string Needed(string key) => AgentFile.Get(text, key) is { Length: > 0 } value
             ? value
             : throw new IOException($"{FileIn(folder)} lacks the line {key} = \"...\", as init wrote it.");
         string node = Needed("node_name"), address = isServer ? Needed("bind_addr") : "";
         return isServer && ConfigReader.ParseAddress(address) is null
             ? throw new IOException($"bind_addr in {FileIn(folder)} must be the server's IP address.")
-            : new KnownAgent(folder, isServer, node, address, NewCluster.AgentToken(node, Needed("agent")));
+            : new KnownAgent(folder, isServer, node, address, NewCluster.AgentToken(node, Needed(HostEdit.Tokens + AgentTokens.Agent)));
     }
 }

@@ -20,8 +20,15 @@ internal static class ClusterFiles
     public const string Nodes = "nodes";
     public const string Removed = "removed";
     public const string RetiredTokens = "retired.tokens";
+    public const string RetiredAuthorities = "retired-ca.pem";
     public const string Serial = "serial";
     public const string Unfinished = "unfinished";
+
+    /// <summary>The rotations that have ended, with their ids.</summary>
+    public const string Done = "done";
+
+    /// <summary>Exists if init has not made the cluster. It has the address of the API, and then the name in its certificate.</summary>
+    public const string Adopted = "adopted";
 
     /// <summary>Where the directory of an agent goes.</summary>
     public const string Installed = "/etc/consul.d";
@@ -37,9 +44,6 @@ internal static class ClusterFiles
 
     /// <summary>In the directory of a server. Certificate and key share a file, so that one is never replaced without the other.</summary>
     public const string KeyPair = "tls/server.pem";
-
-    /// <summary>The files of an agent that a change may edit.</summary>
-    public static IReadOnlyList<string> Edited { get; } = [Configuration, BesidePackage, Trusted, KeyPair];
 
     /// <summary>The flag that names the directory.</summary>
     public static StringFlag Flag(string help) => new("dir", help, unset: "cluster");
@@ -62,12 +66,12 @@ internal static class ClusterFiles
             : $"{certificate.ExportCertificatePem()}\n{key.ExportECPrivateKeyPem()}\n";
     }
 
-    /// <summary>The same with the names of the certificate in a file.</summary>
-    public static string Renewed(X509Certificate2 root, string path, TimeProvider time, long days = AgentAuthority.DefaultAgentDays)
+    /// <summary>The same with the names of another certificate.</summary>
+    public static string Renewed(
+        X509Certificate2 root, X509Certificate2 old, TimeProvider time, long days = AgentAuthority.DefaultAgentDays)
     {
-        using X509Certificate2 old = CertificateIn(path);
         X509Extension names = old.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault()
-            ?? throw new IOException($"The certificate in {path} names no server. Fetch that file from the server.");
+            ?? throw new IOException($"The certificate of {old.Subject} has no alternative names. Replace it by hand.");
         return NewKeyPair(root, old.GetNameInfo(X509NameType.SimpleName, forIssuer: false), names, time, days);
     }
 

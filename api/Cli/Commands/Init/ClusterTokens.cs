@@ -1,24 +1,66 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using Praetor.Api.Client;
+using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.Acl;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Cli.Commands.Init;
 
-/// <summary>Creates and deletes the tokens of a directory in its cluster. Each call can be repeated.</summary>
+/// <summary>A token that exists in the cluster.</summary>
+internal sealed record LiveToken(string Secret, string Accessor, string Description, long Index)
+{
+    public string Mark { get; } = UsedSecrets.MarkOf(Secret);
+
+    public bool IsManagement { get; init; }
+
+    /// <summary>The nodes of its node identities.</summary>
+    public required string[] Nodes { get; init; }
+
+    /// <summary>True if init has made it with this name, or a rotation as the successor of such a token.</summary>
+    public bool IsOfInit(string name) => Description == name && Accessor == KeptTokens.AccessorOf(Secret);
+}
+
+/// <summary>Lists, creates and deletes the tokens of a cluster. Each call can be repeated.</summary>
 internal static class ClusterTokens
 {
+    /// <summary>Returns all tokens; none if access control is off.</summary>
+    public static async Task<List<LiveToken>> TokensAsync(this ClusterApi api)
+    {
+        if (await api.SendAsync(HttpMethod.Get, "/v1/acl/tokens") is not { Status: not 401 } answer)
+            return [];
+        using JsonDocument json = JsonDocument.Parse(ClusterApi.Checked(answer).Body);
+        List<LiveToken> tokens = [];
+        foreach (JsonElement each in json.RootElement.Elements())
+        {
+            tokens.Add(new(each.Text("SecretID"), each.Text("AccessorID"), each.Text("Description"), each.Number("CreateIndex"))
+            {
+                IsManagement = each.Field("Policies").Elements().Any(static policy => policy.Text("ID") == AclBuiltIn.GlobalManagement.Id),
+                Nodes = [.. each.Field("NodeIdentities").Elements().Select(static identity => identity.Text("NodeName"))],
+            });
+        }
+
+        return tokens.Exists(static token => token.Secret == "<hidden>")
+            ? throw new IOException("This token cannot read the secrets of others. Use a management token.")
+            : tokens;
+    }
+
     public static Task<JsonObject?> TokenAsync(this ClusterApi api, string secret) => api.FindAsync("/v1/acl/token/self", secret);
 
     public static Task<JsonObject?> PolicyAsync(this ClusterApi api, string name) =>
         api.FindAsync($"/v1/acl/policy/name/{Uri.EscapeDataString(name)}");
 
-    /// <summary>Creates a token with the permissions that its predecessor has now, or else with a policy of its name.</summary>
+    /// <summary>
+    /// Creates a token with the permissions that its predecessor has now, or else with a policy of its name, if it has one.
+    /// </summary>
     public static async Task CreateAsync(this ClusterApi api, InitialToken token, string? predecessor = null)
     {
         if (await api.TokenAsync(token.Secret) is not null)
             return;
         JsonObject? fields = predecessor is null ? null : await api.TokenAsync(predecessor);
+        if (fields is null && token.Name.Length == 0)
+            return;
         if (fields is null)
         {
             if (token.Rules is not null && await api.PolicyAsync(token.Name) is null)
@@ -38,12 +80,13 @@ internal static class ClusterTokens
             await api.WriteAsync(HttpMethod.Delete, $"/v1/acl/policy/{policy["ID"]}");
     }
 
+    /// <summary>Deletes tokens, and checks that the cluster no longer has them.</summary>
     public static async Task DeleteAsync(this ClusterApi api, IEnumerable<string> secrets)
     {
-        foreach (string secret in secrets)
-        {
-            if (await api.TokenAsync(secret) is { } token)
-                await api.WriteAsync(HttpMethod.Delete, $"/v1/acl/token/{token["AccessorID"]}");
-        }
+        HashSet<string> gone = [.. secrets];
+        foreach (LiveToken token in (await api.TokensAsync()).Where(token => gone.Contains(token.Secret)))
+            await api.WriteAsync(HttpMethod.Delete, $"/v1/acl/token/{token.Accessor}");
+        if ((await api.TokensAsync()).Find(token => gone.Contains(token.Secret)) is { } left)
+            throw new IOException($"The token with the accessor {left.Accessor} was deleted, and exists again.");
     }
 }

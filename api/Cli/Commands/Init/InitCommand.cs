@@ -19,15 +19,19 @@ internal sealed class InitCommand : ChangeCommand
     private readonly StringFlag _datacenter;
     private readonly BoolFlag _besidePackage;
     private readonly BoolFlag _sync;
+    private readonly StringFlag _also;
+    private readonly BoolFlag _adopt;
     private readonly List<ChangeFlag> _changes = [];
 
     /// <summary>Declares the flags.</summary>
-    public InitCommand()
+    public InitCommand() : base(hasOut: false)
     {
         _servers = Declare(new StringFlag("servers", "Host names or addresses of the servers, separated by commas. Usually 3 or 5."));
         _datacenter = Declare(new StringFlag("datacenter", "Name of the datacenter.", unset: "dc1"));
         _besidePackage = Declare(new BoolFlag("beside-package", $"Writes {BesidePackage}, and not the package's {Configuration}."));
-        _sync = Declare(new BoolFlag("sync", "Gives the cluster the tokens and the list of servers of the directory, as after a restore."));
+        _sync = Declare(new BoolFlag("sync", "Gives the cluster and its members the secrets and the servers of the directory."));
+        _also = Declare(new StringFlag("also", "With -sync: members that are down, and get their files, too. Separated by commas."));
+        _adopt = Declare(new BoolFlag("adopt", "Builds or refreshes the directory from the running cluster at -http-addr."));
         Offer("add-server", "Servers to add, separated by commas.", ServerChanges.AddAsync);
         Offer("remove-server", "Server to remove. If it runs, it leaves first.", ServerChanges.RemoveAsync);
         Offer("replace-server", "Lost server to set up anew, or OLD=NEW for another host in its place.", ServerChanges.ReplaceAsync);
@@ -52,6 +56,8 @@ internal sealed class InitCommand : ChangeCommand
         can be repeated.
 
             $ consul init -add-server s4.example.com,s5.example.com -dry-run
+
+        With a management token and -ca-file, -adopt builds that directory for any running cluster.
         """;
 
     /// <inheritdoc/>
@@ -59,18 +65,28 @@ internal sealed class InitCommand : ChangeCommand
     {
         List<ChangeFlag> asked = _changes.FindAll(change => change.Flag.IsSet(call.Flags));
         int count = asked.Count + (_sync.Get(call.Flags) ? 1 : 0);
-        if (count == 0 && !HasChangeFlags(call))
+        bool adopts = _adopt.Get(call.Flags), hasAlso = _also.IsSet(call.Flags), isPlain = count == 0 && !HasChangeFlags(call) && !hasAlso;
+        bool isOfNew = _servers.IsSet(call.Flags) || _datacenter.IsSet(call.Flags) || _besidePackage.IsSet(call.Flags);
+        if (isPlain && !adopts && !HasClientFlags(call) && !HasFormat(call))
             return CreateAsync(call, cancellation);
-        if (count != 1 || _servers.IsSet(call.Flags) || _datacenter.IsSet(call.Flags) || _besidePackage.IsSet(call.Flags))
+        if (isPlain && adopts && !isOfNew && call.Arguments.Count == 0)
+            return ReportAsync(call, report => new Adoption(call.Io, DirectoryOf(call), SettingsOf(call), report, cancellation).RunAsync());
+        if (count != 1 || isOfNew || adopts || (hasAlso && asked.Count > 0))
         {
             return Task.FromResult(call.Io.Fail("Give either the flags of a new cluster (-servers, -datacenter, -beside-package), "
-                + "or one change such as -add-server, with -dry-run, -ssh, -skip or -timeout."));
+                + "or one change such as -add-server, with -dry-run, -ssh, -skip or -timeout. "
+                + "-also needs -sync, and -adopt stands alone."));
         }
 
         return call.TooMany(0) is { } surplus ? Task.FromResult(call.Io.Fail(surplus))
             : asked is [var (name, flag, plan)] && flag.Get(call.Flags) is var value
                 ? ChangeAsync(call, $"init -{name} {Word(value)}", change => plan(change, value), cancellation)
-                : ChangeAsync(call, "init -sync", ServerChanges.SyncAsync, cancellation);
+                : ChangeAsync(call, "init -sync", change =>
+                {
+                    change.Also = [.. _also.Get(call.Flags)
+                        .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)];
+                    return ServerChanges.SyncAsync(change, IsDryRun(call));
+                }, cancellation);
     }
 
     private async Task<int> CreateAsync(CliCall call, CancellationToken cancellation)

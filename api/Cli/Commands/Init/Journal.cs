@@ -1,76 +1,108 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Api.Hosting.Doctor;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
 
 /// <summary>
-/// Lets one change run at a time, and go on after an interruption. Changes are numbered: the directory has the number of its last one,
-/// and a key of the cluster has that of the cluster's last one, followed by its owner and command while it runs. So a second operator
-/// and an outdated copy of the directory are both refused.
+/// Lets one change run at a time, and go on after an interruption. Changes are numbered: the folder has the number of its last one,
+/// and the cluster's <see cref="ChangeEntry"/> that of the cluster's last one. So a second operator and an outdated copy are both refused.
 /// </summary>
-internal sealed class Journal(ClusterDirectory directory, ClusterApi api)
+internal sealed class Journal(WorkFolder folder, ClusterApi api)
 {
-    private const string Key = "praetor/init";
+    /// <summary>The command that has begun here and not ended; empty for none.</summary>
+    public string Command => folder.Read(Path.Join(Unfinished, "command"));
 
-    /// <summary>The command that has begun and not ended; empty for none.</summary>
-    public string Command => directory.Read(Path.Join(Unfinished, "command"));
+    /// <summary>Null for a new folder of -out, which cannot be outdated.</summary>
+    private long? Last => long.TryParse(folder.Read(Serial), CultureInfo.InvariantCulture, out long number) ? number
+        : folder is OutFolder ? null : 0;
 
-    private long Last => NumberIn(directory.Read(Serial));
+    /// <summary>Returns the cluster's entry, and the index for a change of it.</summary>
+    public static async Task<(long Index, ChangeEntry Entry)> ReadAsync(ClusterApi api)
+    {
+        ApiAnswer stored = await api.SendAsync(HttpMethod.Get, $"/v1/kv/{ChangeEntry.Key}");
+        if (stored.IsNotFound)
+            return (0, ChangeEntry.Of([], 0));
+        using JsonDocument json = JsonDocument.Parse(ClusterApi.Checked(stored).Body);
+        JsonElement entry = json.RootElement[0];
+        return (entry.Number("ModifyIndex"),
+            ChangeEntry.Of(Convert.FromBase64String(entry.Text("Value")), (ulong)entry.Number("Flags")));
+    }
 
-    private string Number => Kept("number", () => $"{Last + 1}");
+    /// <summary>Ends the cluster's entry, if it is still at that index.</summary>
+    public static Task<bool> ReleaseAsync(ClusterApi api, long index, ChangeEntry entry) =>
+        PutAsync(api, $"?cas={index}", $"{entry.Number}");
 
     /// <summary>Returns a value that stays the same until the change has ended, such as a new secret.</summary>
     public string Kept(string name, Func<string> make)
     {
-        string path = directory.PathOf(Unfinished, $"{name}.kept");
+        string path = folder.PathOf(Unfinished, $"{name}.kept");
         if (!File.Exists(path))
             Write(path, make());
         return File.ReadAllText(path);
     }
 
-    public async Task BeginAsync(string command)
-    {
-        ApiAnswer stored = await api.SendAsync(HttpMethod.Get, $"/v1/kv/{Key}?raw");
-        string[] words = (stored.IsNotFound ? "0" : Encoding.UTF8.GetString(ClusterApi.Checked(stored).Body)).Split(' ', 3);
-        // A lower number is that of a restored snapshot.
-        if (NumberIn(words[0]) > Last && (words.Length < 3 || words[1] != directory.Read(Path.Join(Unfinished, "owner.kept"))))
-        {
-            throw new IOException((words is [_, _, var running]
-                ? $"\"{running}\" has begun in another copy of this directory. Finish it there, and use that copy from now on."
-                : "Another copy of this directory has changed the cluster, so this one is outdated. Use that copy.")
-                + $" Only if it is lost, delete the key {Key}.");
-        }
+    /// <summary>Returns such a value if it was made; otherwise empty.</summary>
+    public string Find(string name) => folder.Read(Path.Join(Unfinished, $"{name}.kept"));
 
-        if (!await PutAsync($"?cas={(stored.IsNotFound ? 0 : stored.Index)}", $"{Number} {Kept("owner", NewCluster.NewSecret)} {command}"))
+    public bool Owns(ChangeEntry entry) => entry.Owner.Length > 0 && entry.Owner == Find("owner");
+
+    /// <summary>Refuses a folder that does not know the last change of the cluster. Returns as <see cref="ReadAsync"/>.</summary>
+    public async Task<(long Index, ChangeEntry Entry)> CheckAsync(string program)
+    {
+        (long index, ChangeEntry entry) = await ReadAsync(api);
+        // A lower number is that of a restored snapshot.
+        if (Owns(entry) || (Last is { } last ? entry.Number <= last : entry.Command.Length == 0))
+            return (index, entry);
+        throw new IOException(entry.Command.Length > 0
+            ? $"\"{CliOutput.Plain(entry.Command)}\" has begun in another copy of this directory. Finish it there, and use that copy from "
+                + $"now on. If it is lost, run: {program} rotate abandon"
+            : "Another copy of this directory has changed the cluster, so this one is outdated. Use that copy. "
+                + (folder is OutFolder ? "If it is lost, give -out a new folder." : $"If it is lost, run: {program} init -adopt"));
+    }
+
+    public async Task BeginAsync(string command, string program, DateTimeOffset now)
+    {
+        (long index, ChangeEntry entry) = await CheckAsync(program);
+        // From here on, a new folder can be outdated.
+        if (Last is null)
+            Write(folder.PathOf(Serial), $"{entry.Number}\n");
+        string number = Kept("number", () => $"{Last + 1}"), begun = Kept("begun", () => $"{now.ToUnixTimeSeconds()}");
+        if (!await PutAsync(api, $"?cas={index}&flags={begun}", $"{number} {Kept("owner", NewCluster.NewSecret)} {command}"))
         {
             if (Command.Length == 0)
                 Clear();
             throw new IOException("Another operator has just begun a change. Wait for its end, and use their copy of this directory.");
         }
 
-        Write(directory.PathOf(Unfinished, "command"), command);
+        Write(folder.PathOf(Unfinished, "command"), command);
     }
+
+    /// <summary>Stops a command whose change was abandoned meanwhile. Returns the index of the cluster's entry.</summary>
+    public async Task<long> NeedOwnAsync() => await ReadAsync(api) is var (index, entry) && Owns(entry) ? index
+        : throw new IOException("This change has been abandoned, or a snapshot was restored.");
 
     public async Task EndAsync()
     {
-        Write(directory.PathOf(Serial), Number + "\n");
-        await PutAsync("", Number);
+        long index = await NeedOwnAsync();
+        Write(folder.PathOf(Serial), Find("number") + "\n");
+        await PutAsync(api, $"?cas={index}", Find("number"));
         Clear();
     }
 
-    private static long NumberIn(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out long number) ? number : 0;
-
     /// <summary>Renames first, so that no later change finds a part of the values.</summary>
-    private void Clear()
+    public void Clear()
     {
-        string ended = directory.PathOf($"{Unfinished}.old");
+        string ended = folder.PathOf($"{Unfinished}.old");
         ClusterDirectory.Delete(ended);
-        ClusterDirectory.Move(directory.PathOf(Unfinished), ended);
+        if (Directory.Exists(folder.PathOf(Unfinished)))
+            ClusterDirectory.Move(folder.PathOf(Unfinished), ended);
         ClusterDirectory.Delete(ended);
     }
 
-    private async Task<bool> PutAsync(string query, string value) =>
-        ClusterApi.Checked(await api.SendAsync(HttpMethod.Put, $"/v1/kv/{Key}{query}", Encoding.UTF8.GetBytes(value))).IsTrue;
+    private static async Task<bool> PutAsync(ClusterApi api, string query, string value) =>
+        ClusterApi.Checked(await api.SendAsync(HttpMethod.Put, $"/v1/kv/{ChangeEntry.Key}{query}", Encoding.UTF8.GetBytes(value))).IsTrue;
 }

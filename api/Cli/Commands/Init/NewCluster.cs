@@ -125,7 +125,7 @@ internal sealed class NewCluster(string datacenter, List<NewServer> servers)
         # A change of the keyring needs a token, which the servers check.
         encrypt_verify_changes = true
 
-        # Changed files of this directory and renewed certificates take effect by themselves.
+        # Changed files of this directory and renewed certificates take effect by themselves. A changed tls/ca.pem needs a reload.
         auto_reload_config = true
 
         connect {

@@ -4,37 +4,42 @@ using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
 
-/// <summary>Edits the files of init on a machine, through a command that gives a root shell there. Secrets travel in its input.</summary>
+/// <summary>Edits an agent's files on its machine, through a command that gives a root shell there. Secrets travel in its input.</summary>
 /// <param name="ssh">The command, with %h for the host and %a for its address.</param>
 /// <param name="time">Clock.</param>
 internal sealed class RemoteFiles(string ssh, TimeProvider time)
 {
     private const string FileMark = "praetor-file";
-    private const int MaxOutputBytes = 1 << 20;
+    private const string PlaceMark = "praetor-place=";
+    private const int MaxOutputBytes = 16 << 20;
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_beforeSecondAttempt = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns why the files could not be edited, or null.</summary>
-    public async Task<string?> EditAsync(ListedMember member, KnownAgent? agent, FileEdit edit, CancellationToken cancellation)
+    public async Task<string?> EditAsync(ListedMember member, KnownAgent? server, HostEdit edit, CancellationToken cancellation)
     {
         // A member chooses its own name and address. Those of a server come from the directory.
-        (string host, string address) = agent is { IsServer: true } ? (agent.Host, agent.Address) : (member.Name, member.Address);
+        (string host, string address) = server is not null ? (server.Host, server.Address) : (member.Name, member.Address);
         if (!IsWord(host) || !IsWord(address))
             return "its node name is no host name";
         string command = ssh.Replace("%h", host, StringComparison.Ordinal).Replace("%a", address, StringComparison.Ordinal);
         try
         {
-            string[] lines = await RunAsync(command, $$"""
-                for f in {{string.Join(' ', Edited)}}; do
-                  if [ -f $f ]; then text=$(base64 $f); echo {{FileMark}} $f $text; fi
-                done
-                """, cancellation);
-            string writes = string.Concat(lines.Select(line => WriteOf(line, agent, edit)));
-            // Agents do not watch the file of the CA, but read it at each reload.
-            await RunAsync(command, $"{writes}touch -c {Configuration} {BesidePackage}", cancellation);
+            string[] lines = await RunAsync(command, $"echo {PlaceMark}$PWD\n{Reading("*.hcl *.json")}", cancellation);
+            string place = Array.Find(lines, static line => line.StartsWith(PlaceMark, StringComparison.Ordinal)) ?? PlaceMark + Installed;
+            var files = new HostFiles(FilesIn(lines), place[PlaceMark.Length..]);
+            if (files.OfTls(edit) is [_, ..] paths)
+                files.Add(FilesIn(await RunAsync(command, Reading(string.Join(' ', paths.Select(Word))), cancellation)));
+            string writes = string.Concat(files.Edited(edit).Select(file => WriteOf(file.Path, file.Text, files.Setting("data_dir"))));
+            // Agents do not watch the file of the CA, but read it at each reload. One that is down has nothing to reload.
+            string reload = files.Setting("auto_reload_config") == "true" ? $"touch -c {Word($"./{files.First}")}"
+                : edit.NeedsReload && member.IsAlive ? "systemctl reload consul" : "";
+            await RunAsync(command, writes + reload, cancellation);
             return null;
         }
-        catch (Exception failure) when (failure is IOException or FormatException or ChildStartException)
+        catch (Exception failure) when (failure is IOException or FormatException or ChildStartException or TimeoutException
+            or System.Security.Cryptography.CryptographicException)
         {
             return failure.Message;
         }
@@ -43,30 +48,57 @@ internal sealed class RemoteFiles(string ssh, TimeProvider time)
     private static bool IsWord(string text) =>
         text is [not '-', ..] && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' or ':');
 
-    /// <summary>The new file gets the owner and mode of the old one, and replaces it whole.</summary>
-    private static string WriteOf(string line, KnownAgent? agent, FileEdit edit)
+    /// <summary>A file is replaced whole, and keeps its owner and mode. A new one belongs to the owner of the agent's data.</summary>
+    private static string WriteOf(string path, string text, string data) => $"""
+        f={Word(path.StartsWith('/') ? path : $"./{path}")}; new=$(mktemp "$(dirname "$f")/.new.XXXXXX")
+        if [ -e "$f" ]; then cp -p "$f" "$new"; else chown "$(stat -L -c %u:%g {(data.StartsWith('/') ? Word(data) : ".")})" "$new"; fi
+        echo {Convert.ToBase64String(Encoding.Latin1.GetBytes(text))} | base64 -d >"$new"; sync "$new"; mv "$new" "$f"
+
+        """;
+
+    /// <summary>Returns a script that prints those of some files that exist.</summary>
+    private static string Reading(string words) => $"""
+        for f in {words}; do
+          if [ -f "$f" ]; then text=$(base64 <"$f"); echo {FileMark} $(printf %s "$f" | base64) : $text; fi
+        done
+        """;
+
+    /// <summary>Latin-1 keeps every byte.</summary>
+    private static List<HostFile> FilesIn(string[] lines) =>
+    [
+        .. from line in lines
+           where line.StartsWith(FileMark, StringComparison.Ordinal)
+           let parts = Array.ConvertAll(line[FileMark.Length..].Split(':', 2), Convert.FromBase64String)
+           select new HostFile(Encoding.UTF8.GetString(parts[0]), Encoding.Latin1.GetString(parts[^1])),
+    ];
+
+    /// <summary>A jump host may drop a connection. Each script can be repeated.</summary>
+    private async Task<string[]> RunAsync(string command, string script, CancellationToken cancellation)
     {
-        if (line.Split(' ', 3) is not [FileMark, var file, var content] || !Edited.Contains(file))
-            return "";
-        // Latin-1 keeps every byte.
-        string text = Encoding.Latin1.GetString(Convert.FromBase64String(content)), next = edit(agent, file, text);
-        return next == text ? "" : $"new=$(mktemp tls/new.XXXXXX); cp -p {file} $new; "
-            + $"echo {Convert.ToBase64String(Encoding.Latin1.GetBytes(next))} | base64 -d >$new; sync $new; mv $new {file}\n";
+        try
+        {
+            return await RunOnceAsync(command, script, cancellation);
+        }
+        catch (IOException)
+        {
+            await Task.Delay(s_beforeSecondAttempt, time, cancellation);
+            return await RunOnceAsync(command, script, cancellation);
+        }
     }
 
-    private async Task<string[]> RunAsync(string command, string script, CancellationToken cancellation)
+    private async Task<string[]> RunOnceAsync(string command, string script, CancellationToken cancellation)
     {
         const string EndMark = "praetor-end";
         using var timer = new CancellationTokenSource(s_patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
-        // A shell runs nothing of a block that is cut off.
-        byte[] input = Encoding.UTF8.GetBytes($"{{\nset -e +x\ncd {Installed}\n{script}\necho {EndMark}\n}}\n");
+        // A shell runs nothing of a block that is cut off. A banner may lack its line break.
+        byte[] input = Encoding.UTF8.GetBytes($"{{\nset -e +x\necho\ncd {Installed}\n{script}\necho\necho {EndMark}\n}}\n");
         await using ChildProcess child = ChildProcess.Start(ChildCommand.InSystemShell(command) with { Input = input });
-        byte[] output = new byte[MaxOutputBytes];
         try
         {
-            int length = await child.Output.ReadAtLeastAsync(output, output.Length, throwOnEndOfStream: false, either.Token);
-            string[] lines = Encoding.UTF8.GetString(output, 0, length).Split('\n', StringSplitOptions.TrimEntries);
+            byte[] output = await Runtime.Outbound.BoundedHttp.ReadAsync(child.Output, MaxOutputBytes, either.Token)
+                ?? throw new FormatException($"the files in {Installed} have more than {MaxOutputBytes >> 20} MB");
+            string[] lines = Encoding.UTF8.GetString(output).Split('\n', StringSplitOptions.TrimEntries);
             int code = await child.WaitForExitAsync(either.Token);
             // The content of a file is in no message.
             string? last = lines.LastOrDefault(static line => line.Length is > 0 and < 200 && line.Split(' ')[0] != FileMark);
@@ -74,7 +106,7 @@ internal sealed class RemoteFiles(string ssh, TimeProvider time)
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new IOException($"{command} did not end in time");
+            throw new TimeoutException($"{command} did not end in time. It cannot ask questions: -o BatchMode=yes shows them as errors");
         }
     }
 }

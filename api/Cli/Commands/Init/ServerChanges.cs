@@ -73,8 +73,8 @@ internal static class ServerChanges
         {
             Write(Path.Join(old.Folder, KeyPair), directory.KeyPairOf(next, change.Io.Time));
             // Its own file is the last to lose the old address, which a repetition needs.
-            directory.Edit((agent, _, text) => agent?.Node == old.Node ? text : AgentFile.Swap(text, old.Address, address));
-            directory.Edit((_, _, text) => AgentFile.Swap(text, old.Address, address));
+            directory.Edit((agent, text) => agent?.Node == old.Node ? text : AgentFile.Swap(text, old.Address, address));
+            directory.Edit((_, text) => AgentFile.Swap(text, old.Address, address));
             if (Path.GetFileName(old.Folder) != next.Folder)
                 ClusterDirectory.Move(old.Folder, directory.PathOf(Servers, next.Folder));
         });
@@ -100,17 +100,30 @@ internal static class ServerChanges
         change.Notes.Add($"Its certificate is still valid. On {old.Host}, disable consul.service, and empty {Installed} and /opt/consul.");
     }
 
-    /// <summary>Undoes what the restore of an older snapshot has done to tokens and servers.</summary>
-    public static async Task SyncAsync(Change change)
+    /// <summary>
+    /// Undoes what the restore of an older snapshot has done to tokens and servers, and what old files have done to hosts.
+    /// </summary>
+    public static async Task SyncAsync(Change change, bool isDryRun)
     {
+        if (!isDryRun && change.Journal.Command is "" or "init -sync")
+            await Repairs.OfServersAsync(change);
         await change.ConnectAsync(takesRetired: true);
         await NeedKnownVotersAsync(change, []);
+        List<ListedMember> members = await change.Api.MembersAsync(withLeft: true);
+        if (change.Also.FirstOrDefault(name => !members.Exists(member => member.Name == name)) is { } unknown)
+            throw new IOException($"{unknown} is no member. Set its host up as a new one.");
         change.Add("Create the tokens that the cluster lacks, and delete retired ones", async () =>
         {
             foreach (InitialToken token in change.Directory.Tokens)
                 await change.Api.CreateAsync(token);
             change.Api.Token = change.Directory.Token("management").Secret;
+            // An agent that refuses its files of TLS takes nothing else.
+            await Repairs.OfCertificatesAsync(change);
+            if (change.Report.Broken.Count > 0)
+                return;
+            await new MemberTokens(change, []).SpreadAsync();
             await change.Api.DeleteAsync(change.Directory.Retired);
+            await Repairs.OfGossipKeyAsync(change);
         });
         AddUpdates(change);
     }
@@ -144,7 +157,9 @@ internal static class ServerChanges
         (ClusterDirectory directory, ClusterApi api) = (change.Directory, change.Api);
         change.Add("Update min_quorum and the policy of the clients", async () =>
         {
-            if (await api.PolicyAsync(NewCluster.ClientsToken) is { } policy)
+            // In an adopted cluster, a policy of that name may be the operator's own.
+            bool isOfInit = !directory.IsAdopted || (await api.TokensAsync()).Exists(static each => each.IsOfInit(NewCluster.ClientsToken));
+            if (isOfInit && await api.PolicyAsync(NewCluster.ClientsToken) is { } policy)
             {
                 policy["Rules"] = AgentFile.Protecting((string?)policy["Rules"] ?? "", directory.Servers, directory.Removed);
                 await api.WriteAsync(HttpMethod.Put, $"/v1/acl/policy/{policy["ID"]}", policy);
@@ -160,14 +175,17 @@ internal static class ServerChanges
         change.Add("Write the list of servers into all files", () =>
         {
             (List<KnownAgent> servers, List<KnownAgent> removed) = (directory.Servers, directory.Removed);
-            return change.SpreadAsync((agent, _, text) => AgentFile.WithServers(text, agent is { IsServer: true }, servers, removed));
+            string Edited(string text, bool isServer) => AgentFile.WithServers(text, isServer, servers, removed);
+            directory.Edit((agent, text) => Edited(text, agent is { IsServer: true }));
+            return new Spreading(change,
+                member => new HostEdit { OwnFile = text => Edited(text, servers.Exists(server => server.Node == member.Name)) }).RunAsync();
         });
     }
 
     /// <summary>Removes a node that no longer runs from gossip and Raft. The leader may do either at the same time.</summary>
     public static Task ForgetAsync(Change change, string node) => change.UntilAsync(async () =>
     {
-        change.Missed.Remove(node);
+        change.Report.Missed.Remove(node);
         foreach (JsonElement peer in (await change.Api.GetAsync(Peers)).Field("Servers").Elements())
         {
             string target = $"/v1/operator/raft/peer?id={Uri.EscapeDataString(peer.Text("ID"))}";
@@ -193,7 +211,8 @@ internal static class ServerChanges
             {
                 KnownAgent model = directory.Servers[0];
                 string text = ClusterDirectory.TextIn(model.Folder).Replace(NewCluster.Title(model.Host), NewCluster.Title(server.Host));
-                text = AgentFile.Set(AgentFile.Set(text, "node_name", $"\"{server.Node}\""), "agent", $"\"{NewCluster.NewSecret()}\"");
+                text = AgentFile.Set(text, "node_name", AgentFile.Quote(server.Node));
+                text = AgentFile.Set(text, ClientTokens.AgentKey, ClientTokens.NewAgentToken());
                 text = AgentFile.Swap(text, model.Address, address);
                 directory.Add(folder, model.Folder, text, directory.KeyPairOf(server, change.Io.Time));
             }
@@ -231,7 +250,7 @@ internal static class ServerChanges
             if (peer.IsSet("Voter") && !known.Exists(server => server.Node == peer.Text("Node") || server.Address.Equals(address)))
             {
                 throw new IOException($"The cluster has the server {peer.Text("Node")}, and {change.Shown} does not. Use the newest "
-                    + $"copy of the directory. If you have added it by hand, copy its {Installed} into {change.Shown}/{Servers}.");
+                    + $"copy of the directory. If you have added it by hand, run: {change.Io.ProgramName} init -adopt");
             }
         }
     }

@@ -56,12 +56,18 @@ export function findings(place) {
 }
 
 /** @param {Finding} finding */
-const isCritical = finding => finding.Severity === 'critical';
+export const isCritical = finding => finding.Severity === 'critical';
+
+/**
+ * Findings put commands between backticks.
+ * @param {string} text
+ */
+const withCode = text => text.split('`').map((part, at) => at % 2 ? html`<code>${part}</code>` : html`${part}`);
 
 /** @param {Finding} each */
 const item = each => html`<li>${status(each.Severity)}<div>
   <p><b>${each.Topic}</b>${origin({ dc: each.dc, peer: '' })} <span class="dim">${someOf(each.Nodes ?? [])}</span></p>
-  <p>${each.Text}</p><p class="dim">Remedy: ${each.Remedy}</p>
+  <p>${withCode(each.Text)}</p><p class="dim">Remedy: ${withCode(each.Remedy)}</p>
   ${each.Topic === 'move' && each.dc === facts.datacenter
     && html`<p><a href=${`${root}operator/move/ui/`}>Show the move</a></p>`}</div></li>`;
 

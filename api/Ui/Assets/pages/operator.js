@@ -43,7 +43,7 @@ const basics = cluster => cluster && readings.health.failure ? html`<p>Voters: $
 
 const servers = cluster => readings.health.view('servers', found => html`<p>${found.FailureTolerance > 0 ? `The cluster can lose ${count(found.FailureTolerance, 'more server')}.` : found.Servers.length === 1 ? 'This is the only server: while it is down, nothing can be written.' : html`<b class="warn">The cluster can lose no server.</b>`}</p>
   <div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Server</th><th>Role</th><th>Last contact</th><th>Behind</th><th>Version</th><th>Stable for</th><th title="99 of 100 writes were on disk in this time, over the last minutes">Disk</th><td></td></tr></thead><tbody>${found.Servers.toSorted((a, b) => a.Name.localeCompare(b.Name)).map(server => html`<tr><td>${status(server.Healthy ? 'passing' : 'critical')}</td><td>${toNode(server.Name)}</td>
-    <td>${server.Leader ? 'leader' : server.Voter ? 'voter' : 'no voter'}</td>
+    <td>${server.Leader ? 'leader' : server.Voter ? 'voter' : 'non-voter'}</td>
     <td>${server.Leader ? '-' : server.LastContact.replace(/\.\d+/, '')}</td>
     <td>${server.Leader || !server.LastIndex ? '-' : number(Math.max(...found.Servers.map(each => each.LastIndex)) - server.LastIndex)}</td>
     <td title=${`API of Consul ${server.Version}`}>${server.PraetorVersion || `API ${server.Version}`}</td>

@@ -1,7 +1,7 @@
 // Is it us? What broke, when, and what changed just before?
 import { datacenter, facts, token } from '../core/api.js';
 import { isTroubled } from '../core/banners.js';
-import { findings, findingsCard } from '../core/doctor.js';
+import { findings, findingsCard, isCritical } from '../core/doctor.js';
 import { count, number } from '../core/format.js';
 import { okOf, troubledTopic, unread, withReports } from '../core/health.js';
 import { html, keyed } from '../core/html.js';
@@ -51,10 +51,11 @@ const ofHarm = (title, found) => found.length > 0 && html`<h3>${title}</h3>
     All ${number(found.length)}</a></p>`}`;
 
 /** Maintenance is planned, and needs no attention. */
-function headline(all) {
+function headline(all, isBroken) {
   const urgent = all.filter(each => each.harm !== 'maintenance'), nodes = urgent.filter(each => each.isNode).length;
   const names = [urgent.length > nodes && count(urgent.length - nodes, 'service'), nodes && count(nodes, 'node')].filter(Boolean);
-  return urgent.length ? `${names.join(' and ')} ${urgent.length === 1 ? 'needs' : 'need'} attention` : 'Nothing needs attention';
+  return urgent.length ? `${names.join(' and ')} ${urgent.length === 1 ? 'needs' : 'need'} attention`
+    : isBroken ? 'The cluster needs attention' : 'Nothing needs attention';
 }
 
 /** What is red in the lists. */
@@ -64,7 +65,11 @@ const servers = cluster => html`<section class="card"><h2>Servers</h2>
   <p>${cluster.leader ? `${cluster.leader} leads.` : html`<b class="bad">There is no leader.</b>`}
   ${!cluster.leader ? '' : cluster.servers?.length === 1 ? 'It is the only server: while it is down, nothing can be written.' : cluster.tolerance === undefined ? '' : cluster.tolerance > 0 ? `The cluster can lose ${count(cluster.tolerance, 'more server')}.` : html`<b class="warn">The cluster can lose no server.</b>`}
   ${cluster.writeTime === undefined ? '' : `Writes take ${cluster.writeTime} ms (median).`}</p>
-  <ul class="list">${(cluster.servers ?? []).map(server => html`<li>${server.healthy === undefined ? html`${status('unknown', 'not known')} ${server.name}` : html`${status(server.healthy ? 'passing' : 'critical')} ${toNode(server.name)}`} <span class="dim">${server.name === cluster.leader ? cluster.leaderSince ? html`leader for ${ago(cluster.leaderSince)}` : 'leader' : server.voter ? 'voter' : 'no voter'}</span></li>`)}</ul></section>`;
+  <ul class="list">${(cluster.servers ?? []).map(server => html`<li>${server.healthy === undefined
+    ? html`${status('unknown', 'not known')} ${server.name}`
+    : html`${status(server.healthy ? 'passing' : 'critical')} ${toNode(server.name)}`} <span class="dim">${server.name === cluster.leader
+    ? cluster.leaderSince ? html`leader for ${ago(cluster.leaderSince)}` : 'leader'
+    : server.voter ? 'voter' : 'non-voter'}</span></li>`)}</ul></section>`;
 
 const figure = (title, to, value, bad = 0) => html`<div><dt>${to === null ? title : html`<a href=${link(to)}>${title}</a>`}</dt><dd>${number(value ?? 0)}${bad ? html`<small class="bad">${number(bad)} failing</small>` : ''}</dd></div>`;
 
@@ -88,7 +93,7 @@ const allWell = (cluster, found) => facts.aclsEnabled && !cluster?.seesAll
   ? html`<p class="banner">${token.secret ? 'No failures among the services and nodes that your token can read. Others may be hidden.'
     : 'Sign in to see all services and nodes. The anonymous token sees no failures.'}
     <a href=${linkWith({ resource: 'service', access: 'read' }, 'acls', 'explain')}>Show permissions</a></p>`
-  : isTroubled() ? html`<p class="dim">No failing check is known.</p>`
+  : isTroubled() || found.some(isCritical) ? html`<p class="dim">No failing check is known.</p>`
   : html`<p class="banner ok">${status('passing')} ${found.length ? 'All checks pass.' : 'Everything passes.'}</p>`;
 
 const recent = ({ topic, query }) => html`<section class="card"><div class="title"><h2>Recent changes</h2><span class="gap"></span>${kindChips('')}</div>${shown(topic('changes'), 'changes', ({ rows }) => rows.length
@@ -106,9 +111,10 @@ export const page = {
     const { topic, query } = place;
     const cluster = topic('cluster').value, all = troubles(place), found = findings(place);
     const nodes = failing(all).filter(each => each.isNode).length, services = failing(all).length - nodes;
+    const isBroken = found.some(isCritical);
     return html`<h1 class="hidden">Overview</h1>
       ${shown(topic('failing'), 'failing checks', () => shown(topic(troubledTopic(place)), 'services', () => all.length
-        ? html`<section class="card"><h2>${headline(all)}</h2>
+        ? html`<section class="card"><h2>${headline(all, isBroken)}</h2>
             ${Object.entries(harms).map(([harm, title]) => ofHarm(title, all.filter(each => each.harm === harm)))}</section>${unread()}`
         : unread() || allWell(cluster, found)))}
       ${findingsCard(found)}

@@ -53,7 +53,7 @@ public sealed class ChangeTests
         cluster.Copy("cluster", "copy", static text => text);
         await cluster.RefusalAsync("rotate tokens", "false");
 
-        Assert.EndsWith("consul rotate tokens -dir=cluster\n", await cluster.RefusalAsync("rotate gossip"), StringComparison.Ordinal);
+        Assert.Contains("consul rotate tokens -dir=cluster\n", await cluster.RefusalAsync("rotate gossip"), StringComparison.Ordinal);
         Assert.Contains("has begun in another copy", await cluster.RefusalAsync("rotate tokens -dir=copy"), StringComparison.Ordinal);
     }
 
@@ -77,14 +77,47 @@ public sealed class ChangeTests
     }
 
     [Fact]
-    public void A_token_block_that_cannot_be_read_is_not_overlooked() => Assert.Throws<FormatException>(static () =>
-        AgentFile.Tokens(NewCluster.Block(NewCluster.AgentToken("a", "s")).Replace("\"s\"", "\"s\" # note", StringComparison.Ordinal)));
+    public async Task A_dry_run_from_an_outdated_copy_is_refused()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        cluster.Copy("cluster", "copy", static text => text);
+        await cluster.ChangeAsync("init -add-client=c7");
+
+        Assert.Contains("init -adopt", await cluster.RefusalAsync("rotate gossip -dir=copy -dry-run"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_unfinished_change_is_a_finding_until_it_is_abandoned()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        await cluster.RefusalAsync("rotate tokens", "false");
+        (string findings, (int code, string shown)) = (await cluster.FindingsAsync(), await cluster.RunAsync("rotate", "status"));
+
+        Assert.Equal(0, (await cluster.RunAsync("rotate", "abandon")).Code);
+
+        Assert.Contains("`praetor rotate tokens` has begun at 2", findings, StringComparison.Ordinal);
+        Assert.Equal((3, true), (code, shown.StartsWith("\"rotate tokens\" has begun", StringComparison.Ordinal)));
+        Assert.DoesNotContain("has begun", await cluster.FindingsAsync(), StringComparison.Ordinal);
+        await cluster.ChangeAsync("init -add-client=c7");
+    }
+
+    [Theory]
+    [InlineData("printf 'Authorized use only'; SSH")]
+    [InlineData("[ -e dropped.%a ] || { touch dropped.%a; exit 255; }; SSH")]
+    public async Task Neither_a_banner_nor_a_dropped_connection_stops_a_change(string ssh)
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        ssh = ssh.Replace("dropped", cluster.PathOf("dropped"), StringComparison.Ordinal)
+            .Replace("SSH", cluster.Ssh, StringComparison.Ordinal);
+
+        Assert.Equal(0, (await cluster.RunAsync("rotate", "gossip", $"-ssh={ssh}")).Code);
+    }
 
     [Theory]
     [InlineData("a;b")]
     [InlineData("-oProxyCommand")]
     [InlineData("$(a)")]
     public async Task A_node_name_never_becomes_part_of_a_command(string name) => Assert.Equal("its node name is no host name",
-        await new RemoteFiles("false", TimeProvider.System).EditAsync(new(name, "127.0.0.1", true, ""), null, static (_, _, text) => text,
+        await new RemoteFiles("false", TimeProvider.System).EditAsync(new(name, "127.0.0.1", true, new("", "")), null, new HostEdit(),
             TestContext.Current.CancellationToken));
 }

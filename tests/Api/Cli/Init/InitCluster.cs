@@ -87,7 +87,38 @@ internal sealed class InitCluster(string gossip) : IAsyncDisposable
         Server.UntilAsync(async () => holds((await AskAsync(path)).Body), path);
 
     /// <summary>Returns a setting of the client's machine.</summary>
-    public string AtClient(string key) => AgentFile.Get(ClusterDirectory.TextIn(PathOf(Address(11))), key);
+    public string AtClient(string key) =>
+        AgentFile.Get(ClusterDirectory.TextIn(PathOf(Address(11))), key is "agent" or "dns" ? $"acl.tokens.{key}" : key);
+
+    /// <summary>Flags that reach the server without the directory.</summary>
+    public string[] Flags => [$"-http-addr={Address(1)}:8500", $"-token={Files.Read(ClusterFiles.ManagementToken)}"];
+
+    public async Task<string> FindingsAsync() => (await AskAsync("/v1/operator/doctor")).Body;
+
+    public Task UntilFoundAsync(string words) =>
+        UntilAsync("/v1/operator/doctor", findings => findings.Contains(words, StringComparison.Ordinal));
+
+    /// <summary>Puts a copy of its files back on a machine, as configuration management does.</summary>
+    public void PutBack(string copy, int number) => Copy(copy, Address(number), static text => text);
+
+    /// <summary>Runs a command with -out to its end, and distributes the files whenever it waits. Returns the rounds.</summary>
+    public async Task<int> DistributeAsync(params string[] words)
+    {
+        string[] flags = [.. Flags, $"-ca-file={PathOf("cluster/consul-agent-ca.pem")}", "-out=out", "-format=json"];
+        for (int rounds = 0; ; rounds++)
+        {
+            (int code, string printed) = await RunAsync([.. words, .. flags]);
+            Assert.True(code is 0 or 3, printed);
+            if (code == 0)
+                return rounds;
+            foreach (JsonElement host in JsonDocument.Parse(printed).RootElement.GetProperty("Hosts").EnumerateArray())
+            {
+                string address = host.GetProperty("Address").GetString()!;
+                Copy(host.GetProperty("Folder").GetString()![_top.Path.Length..], address, static text => text);
+                File.SetLastWriteTimeUtc(ClusterDirectory.FileIn(PathOf(address)), DateTime.UtcNow);
+            }
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -12,7 +12,10 @@ namespace Praetor.Tests.Cli.Init;
 public sealed class InitCommandTests : IDisposable
 {
     private const string Three = "-servers=10.0.0.1,10.0.0.2,10.0.0.3";
-    private const string FirstPair = "cluster/servers/10.0.0.1/tls/server.pem";
+
+    /// <summary>A renewal asks the servers, and no test listens at these addresses.</summary>
+    private const string Silent = "-servers=127.9.0.1,127.9.0.2,127.9.0.3";
+    private const string FirstPair = "cluster/servers/127.9.0.1/tls/server.pem";
 
     private readonly TemporaryDirectory _directory = new();
 
@@ -137,7 +140,7 @@ public sealed class InitCommandTests : IDisposable
     [Fact]
     public async Task A_renewal_replaces_only_keys_and_certificates_and_keeps_the_names()
     {
-        await RunAsync("init", Three);
+        await RunAsync("init", Silent);
         Dictionary<string, string> before = Contents();
         using X509Certificate2 old = X509Certificate2.CreateFromPemFile(PathOf(FirstPair));
 
@@ -147,13 +150,13 @@ public sealed class InitCommandTests : IDisposable
         Assert.Equal(Enumerable.Repeat("server.pem", 3), Contents().Except(before).Select(static file => Path.GetFileName(file.Key)));
         Assert.Equal((old.Subject, old.Issuer, 400), (renewed.Subject, renewed.Issuer, DaysOf(renewed)));
         Assert.NotEqual(old.GetPublicKeyString(), renewed.GetPublicKeyString());
-        Assert.True(renewed.MatchesHostname("10.0.0.1") && renewed.MatchesHostname("server.dc1.consul"));
+        Assert.True(renewed.MatchesHostname("127.9.0.1") && renewed.MatchesHostname("server.dc1.consul"));
     }
 
     [Fact]
     public async Task No_certificate_outlives_the_CA()
     {
-        await RunAsync("init", Three);
+        await RunAsync("init", Silent);
 
         string warning = (await RunAsync("tls", "cert", "renew", "-days=2000000000")).Error;
 
@@ -164,12 +167,12 @@ public sealed class InitCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("servers/10.0.0.3/tls/server.pem", "management.token", "holds no certificate")]
+    [InlineData("servers/127.9.0.3/tls/server.pem", "management.token", "holds no certificate")]
     [InlineData("consul-agent-ca-key.pem", "management.token", "cannot sign for")]
-    [InlineData("consul-agent-ca-key.pem", "servers/10.0.0.3/tls/server.pem", "cannot sign for")]
+    [InlineData("consul-agent-ca-key.pem", "servers/127.9.0.3/tls/server.pem", "cannot sign for")]
     public async Task A_damaged_file_stops_the_renewal_before_anything_changes(string damaged, string source, string error)
     {
-        await RunAsync("init", Three);
+        await RunAsync("init", Silent);
         File.Copy(PathOf($"cluster/{source}"), PathOf($"cluster/{damaged}"), overwrite: true);
         Dictionary<string, string> before = Contents();
 

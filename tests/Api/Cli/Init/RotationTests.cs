@@ -40,8 +40,8 @@ public sealed class RotationTests
     {
         await using InitCluster cluster = await InitCluster.StartAsync();
         string old = cluster.Files.Read(ClusterFiles.Authority), calls = cluster.PathOf("calls");
-        // A step takes two calls to the server's machine. Every third fails, from the first on.
-        string ssh = $"[ %h = c1 ] || {{ echo >>{calls}; [ $(expr $(wc -l <{calls}) % 3) != 1 ]; }} && {cluster.Ssh}";
+        // A step takes three calls to the server's machine. Before those, a call and its second attempt fail.
+        string ssh = $"[ %h = c1 ] || {{ echo >>{calls}; [ $(expr \\( $(wc -l <{calls}) - 1 \\) % 5) -ge 2 ]; }} && {cluster.Ssh}";
 
         for (int step = 0; step < 3; step++)
             await cluster.RefusalAsync("rotate ca", ssh);
@@ -75,12 +75,14 @@ public sealed class RotationTests
     }
 
     [Fact]
-    public async Task A_member_that_is_left_out_is_named_by_this_rotation_and_the_next()
+    public async Task A_member_that_is_left_out_is_named_by_this_rotation_and_mended_by_the_next()
     {
         await using InitCluster cluster = await InitCluster.StartAsync();
 
         Assert.Contains("Not reached:\n  c1: skipped", await cluster.ChangeAsync("rotate tokens -skip=c1"), StringComparison.Ordinal);
-        Assert.Contains("c1: has missed an earlier rotation", await cluster.ChangeAsync("rotate tokens"), StringComparison.Ordinal);
+        await cluster.ChangeAsync("rotate tokens");
+
+        Assert.True(await cluster.AcceptsAsync(cluster.AtClient("agent")) && await cluster.AcceptsAsync(cluster.AtClient("dns")));
     }
 
     [Fact]

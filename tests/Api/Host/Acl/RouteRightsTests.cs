@@ -108,6 +108,7 @@ public sealed class RouteRightsTests
         GET /v1/connect/intentions/match|?by=destination&name=named||intention:read named
         GET /v1/connect/ca/configuration|||operator:write
         PUT /v1/connect/ca/configuration||{"Provider":"consul"}|operator:write
+        DELETE /v1/connect/ca/trust|||operator:write
         GET /v1/connect/ca/roots|||200 *
         GET /v1/coordinate/datacenters|||200 *
         GET /v1/coordinate/node/{rest}|named||node:read named

@@ -16,6 +16,7 @@ public sealed partial class ConformanceTests
         GET /v1/connect/ca/roots||200|{"ActiveRootID":"
         GET /v1/connect/ca/configuration||200|{"Provider":"consul"
         PUT /v1/connect/ca/configuration|{"Provider": "x"}|500|could not initialize provider: unknown CA provider "x"
+        DELETE /v1/connect/ca/trust||200|=
         GET /v1/agent/connect/ca/roots||200|{"ActiveRootID":"
         GET /v1/agent/connect/ca/leaf/conf-web||200|{"SerialNumber":"
         # intentions

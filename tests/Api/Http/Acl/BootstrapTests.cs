@@ -73,7 +73,7 @@ public sealed class BootstrapTests : IDisposable
         await server.JsonAsync("GET", "/v1/acl/policies");
 
         using var end = new CancellationTokenSource();
-        _ = new AclDuty(server.Server.Runtime, "configured", time, NullLogger.Instance).RunAsync(end.Token);
+        _ = new AclDuty(server.Server.Runtime, static () => "configured", time, NullLogger.Instance).RunAsync(end.Token);
 
         Assert.Equal(403, (await early).Status);
         await end.CancelAsync();

@@ -5,7 +5,7 @@ using Praetor.Api.Cli.Commands.Tls;
 using Praetor.Api.Cli.Flags;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
-namespace Praetor.Api.Cli.Commands.Init;
+namespace Praetor.Api.Cli.Commands.Init.Rotation;
 
 /// <summary>tls cert renew (cli 13).</summary>
 internal sealed class RenewCommand : CliCommand
@@ -30,9 +30,7 @@ internal sealed class RenewCommand : CliCommand
         """;
 
     /// <inheritdoc/>
-    public override Task<int> RunAsync(CliCall call, CancellationToken cancellation) => Task.FromResult(Run(call));
-
-    private int Run(CliCall call)
+    public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         (CliIo io, string directory) = (call.Io, Path.TrimEndingDirectorySeparator(_directory.Get(call.Flags)));
         long days = _days.IsSet(call.Flags) ? _days.Get(call.Flags) : AgentAuthority.DefaultAgentDays;
@@ -47,13 +45,30 @@ internal sealed class RenewCommand : CliCommand
                 : [];
             Array.Sort(folders, StringComparer.Ordinal);
             return folders.Length > 0
-                ? Renew(io, directory, folders, days)
+                ? await OutdatedAsync(new(io.PathOf(directory)), io, cancellation) is { } outdated ? io.Fail(outdated)
+                    : Renew(io, directory, folders, days)
                 : io.Fail($"There is no server in {Path.Join(directory, Servers)}. Name the directory that init has created, with -dir.");
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or FormatException or CryptographicException)
         {
             return io.Fail($"{failure.Message}\nNo file is half written. Remove the cause, and run the command again.");
         }
+    }
+
+    /// <summary>Returns a refusal if a server answers with a certificate of a newer CA than the directory's.</summary>
+    private static async Task<string?> OutdatedAsync(ClusterDirectory directory, CliIo io, CancellationToken cancellation)
+    {
+        if (directory.IsAdopted)
+            return $"The hosts do not have the files of this directory. Renew their certificates with: {io.ProgramName} rotate ca";
+        List<X509Certificate2> known = [.. directory.Authorities, .. directory.RetiredAuthorities];
+        X509Certificate2?[] presented =
+            await Task.WhenAll(directory.Servers.Select(server => Pem.FetchAsync(server.Address, ClusterApi.Port, io.Time, cancellation)));
+        // While the CA is replaced by hand, the servers have older certificates than the new CA.
+        return known.Count > 0
+            && presented.Any(each => each?.NotBefore > known[0].NotBefore && !known.Exists(ca => ca.Subject == each.Issuer))
+            ? "The servers have certificates of another CA, and agents would refuse those of this directory. Use its newest copy. "
+                + $"If that is lost, run: {io.ProgramName} init -adopt"
+            : null;
     }
 
     private static int Renew(CliIo io, string directory, string[] folders, long days)
@@ -72,7 +87,7 @@ internal sealed class RenewCommand : CliCommand
         {
             using var signer = X509Certificate2.CreateFromPemFile(rootFile, keyFile);
             // All are made before the first is written, so that a damaged file changes nothing.
-            renewed = [.. folders.Select(folder => Renewed(signer, Path.Join(folder, KeyPair), io.Time, days))];
+            renewed = [.. folders.Select(folder => Renewed(signer, CertificateIn(Path.Join(folder, KeyPair)), io.Time, days))];
         }
         catch (Exception broken) when (broken is CryptographicException or ArgumentException)
         {

@@ -1,0 +1,93 @@
+using Praetor.Api.Hosting.Gossip;
+using Praetor.Runtime.Acl;
+
+namespace Praetor.Api.Cli.Commands.Init;
+
+/// <summary>
+/// Gives each member the tokens that it should have: the successor of one that is replaced, and the folder's token in place of one that
+/// is deleted or retired. The others stay.
+/// </summary>
+/// <param name="change">The change.</param>
+/// <param name="successors">New secrets, by the old ones.</param>
+internal sealed class MemberTokens(Change change, Dictionary<string, string> successors)
+{
+    private readonly HashSet<string> _seen = [];
+    private Dictionary<string, string> _live = [];
+    private HashSet<string> _retired = [];
+    private List<ListedMember> _members = [];
+
+    /// <summary>True to take a deleted initial_management token out of the files, because the next leader would create it again.</summary>
+    public bool ClearsInitialManagement { get; init; }
+
+    /// <summary>Waits until all live members have them, and reports those for which no token is known.</summary>
+    public async Task SpreadAsync()
+    {
+        _seen.Clear();
+        _retired = [.. change.Folder.Retired];
+        bool IsServed(ListedMember member) => (member.Secrets.IsReported || successors.Count == 0)
+            && Changes(member, withOthers: member.Secrets.Has(UsedSecrets.HasUnsavedToken)).Count == 0;
+        await new Spreading(change, EditOf, IsServed) { Prepare = LearnAsync }.RunAsync();
+        foreach (ListedMember member in _members.Where(member => !change.IsAway(member)))
+        {
+            foreach ((string name, string mark) in member.Secrets.Tokens)
+            {
+                if (name is AgentTokens.Replication or UsedSecrets.InitialManagement || Wanted(member, name, mark) is not null)
+                    continue;
+                change.Report.Broken[member.Name] = !_live.ContainsKey(mark)
+                    ? $"its {name} token does not exist. Put a valid one into acl.tokens"
+                    : throw new IOException($"{CliOutput.Plain(member.Name)} would lose its {name} token, and can be given no other. "
+                        + "Put a valid one into acl.tokens, upgrade it, or leave it out with -skip.");
+            }
+        }
+    }
+
+    /// <summary>Lists the tokens again when a member shows one that was not seen before.</summary>
+    private async Task LearnAsync(List<ListedMember> members)
+    {
+        _members = members;
+        if (_seen.IsSupersetOf(members.SelectMany(static member => member.Secrets.Tokens.Values)))
+            return;
+        _seen.UnionWith(members.SelectMany(static member => member.Secrets.Tokens.Values));
+        _live = (await change.Api.TokensAsync()).DistinctBy(static token => token.Mark)
+            .ToDictionary(static token => token.Mark, static token => token.Secret);
+    }
+
+    /// <summary>Null if no valid one is known.</summary>
+    private string? Wanted(ListedMember member, string name, string mark)
+    {
+        string? Valid(string? secret) => secret is not null && successors.GetValueOrDefault(secret, secret) is var next
+            && _live.ContainsKey(UsedSecrets.MarkOf(next)) && !_retired.Contains(next) ? next : null;
+        string? named = _live.GetValueOrDefault(mark) ?? successors.Keys.FirstOrDefault(old => UsedSecrets.MarkOf(old) == mark);
+        // Only who holds a token gets its successor.
+        return Valid(named is not null && successors.ContainsKey(named) && !member.Secrets.Holds(member.Name, named) ? null : named)
+            ?? Valid(change.Folder.TokenOf(member, name))
+            ?? (name == UsedSecrets.InitialManagement && ClearsInitialManagement ? "" : null);
+    }
+
+    private Dictionary<string, string> Changes(ListedMember member, bool withOthers)
+    {
+        Dictionary<string, string> settings = [];
+        foreach ((string name, string mark) in member.Secrets.Tokens)
+        {
+            if (Wanted(member, name, mark) is { } secret
+                && (UsedSecrets.MarkOf(secret) != mark || (withOthers && member.Secrets.Holds(member.Name, secret))))
+                settings[HostEdit.Tokens + name] = AgentFile.Quote(secret);
+        }
+
+        return settings;
+    }
+
+    private HostEdit EditOf(ListedMember member)
+    {
+        // Tokens from the API give way to those of the files, and a file of -out replaces that of an earlier folder. So it needs them all.
+        bool isPersisted = member.Secrets.Has(UsedSecrets.HasPersistedToken);
+        Dictionary<string, string> settings =
+            Changes(member, withOthers: isPersisted || member.Secrets.Has(UsedSecrets.HasUnsavedToken) || change.Folder is OutFolder);
+        if (isPersisted)
+            settings[HostEdit.PreferConfigured] = "true";
+        // A client could ask for any of them by its name.
+        List<InitialToken> initial = change.Folder is ClusterDirectory directory
+            && directory.Servers.Exists(server => server.Node == member.Name) ? directory.Tokens : [];
+        return new() { Settings = settings, OwnFile = text => AgentFile.WithSecrets(AgentFile.Swap(text, successors), initial) };
+    }
+}

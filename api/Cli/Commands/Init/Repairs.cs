@@ -1,0 +1,126 @@
+using System.Security.Cryptography.X509Certificates;
+using Praetor.Api.Hosting.Gossip;
+using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
+
+namespace Praetor.Api.Cli.Commands.Init;
+
+/// <summary>
+/// Gives valid secrets to members that have old ones: from files that were put back, or from before they were switched off.
+/// </summary>
+internal static class Repairs
+{
+    /// <summary>The only step of a command that has ended before.</summary>
+    public static void AddForRepeat(Change change)
+    {
+        change.IsRepeat = true;
+        change.Add("Check that all members use valid secrets", async () =>
+        {
+            await OfCertificatesAsync(change);
+            await new MemberTokens(change, []).SpreadAsync();
+            await OfGossipKeyAsync(change);
+        });
+        change.Notes.Add("This has been done before, and no secret was replaced now. To do it again, give a new -id.");
+    }
+
+    /// <summary>The keyring decides, because it is what a new member needs.</summary>
+    public static async Task OfGossipKeyAsync(Change change)
+    {
+        string? key = null;
+        // No keyring is listed while a member that has just stopped counts as alive.
+        await change.UntilAsync(async () =>
+        {
+            try
+            {
+                key = await change.Api.GossipKeyAsync();
+                return null;
+            }
+            catch (IOException unlisted)
+            {
+                return unlisted.Message;
+            }
+        });
+        if (key is not null)
+            await SpreadGossipKeyAsync(change, key, member => !member.Secrets.HasKey || member.Secrets.Uses(key));
+    }
+
+    public static Task SpreadGossipKeyAsync(Change change, string key, Func<ListedMember, bool> isInUse)
+    {
+        (change.Folder as ClusterDirectory)?.Edit((_, text) => AgentFile.Set(text, HostEdit.Encrypt, AgentFile.Quote(key)));
+        return new Spreading(change, _ => new HostEdit { Settings = { [HostEdit.Encrypt] = AgentFile.Quote(key) } }, isInUse).RunAsync();
+    }
+
+    /// <summary>Gives members the CAs of the folder, and a certificate of its CA if they have another.</summary>
+    public static async Task OfCertificatesAsync(Change change)
+    {
+        (List<X509Certificate2> all, List<X509Certificate2> retired) = (change.Folder.Authorities, change.Folder.RetiredAuthorities);
+        List<ListedMember> members = await change.Api.MembersAsync();
+        // Otherwise the folder is wrong, and not the cluster.
+        if (!members.Exists(member => member.IsServer && IsOf(member, [.. all, .. retired])))
+            return;
+        List<X509Certificate2> wanted = [.. all.Where((each, at) => at == 0 || members.Exists(member => member.Secrets.Uses(each)))];
+        using X509Certificate2? signer = change.Folder.Signer();
+        bool NeedsPair(ListedMember member) => member.Secrets.HasCertificateFile
+            && ((!IsOf(member, all) && (member.IsServer || IsOf(member, retired))) || member.Secrets.Has(UsedSecrets.RefusesFiles));
+        if (signer is null && members.Find(member => !change.IsAway(member) && NeedsPair(member)) is { } needy)
+        {
+            change.Report.Broken[needy.Name] = $"it needs a certificate, and {change.Shown} lacks the key of the CA. "
+                + $"Run {change.Io.ProgramName} rotate ca, which makes a new one";
+            return;
+        }
+
+        HostEdit EditOf(ListedMember member) => new()
+        {
+            Trusted = text => Pem.Edit(text, retired, wanted),
+            // The folder of -out has the member's last pair.
+            KeyPair = NeedsPair(member) && signer is not null && change.Folder is ClusterDirectory directory
+                ? present => PairFor(directory, member.Name, signer, present, change.Io.Time)
+                : null,
+        };
+        await new Spreading(change, EditOf, member => !member.Secrets.Has(UsedSecrets.VerifiesServers) || !(NeedsPair(member)
+            || member.Secrets.Has(UsedSecrets.RefusesFiles) || wanted.Exists(member.Secrets.Lacks) || retired.Exists(member.Secrets.Uses)))
+            .RunAsync();
+    }
+
+    /// <summary>Servers with certificates of a retired CA must not get the token, so they are mended before any is asked.</summary>
+    public static async Task OfServersAsync(Change change)
+    {
+        (ClusterDirectory directory, TimeProvider time) = (change.Directory, change.Io.Time);
+        using X509Certificate2? signer = directory.Signer();
+        if (change.Remote is null || signer is null || change.Api.Given is not null || directory.RetiredAuthorities is not [_, ..] retired)
+            return;
+        async Task<bool> IsOutdatedAsync(KnownAgent server) =>
+            await Pem.FetchAsync(server.Address, ClusterApi.Port, time, change.Cancellation)
+            is { } presented && retired.Exists(each => each.Subject == presented.Issuer);
+        foreach (KnownAgent server in directory.Servers)
+        {
+            if (!await IsOutdatedAsync(server))
+                continue;
+            var edit = new HostEdit
+            {
+                Trusted = text => Pem.Edit(text, retired, [directory.Authorities[0]]),
+                KeyPair = present => PairFor(directory, server.Node, signer, present, time),
+            };
+            var member = new ListedMember(server.Node, server.Address, IsAlive: true, new("", ""));
+            if (await change.Remote.EditAsync(member, server, edit, change.Cancellation) is null)
+                await change.UntilAsync(async () => await IsOutdatedAsync(server) ? $"{server.Node} keeps its old certificate." : null);
+        }
+    }
+
+    /// <summary>Returns a new pair with the names of the directory's certificate for a node, or else of the one that it has.</summary>
+    public static string PairFor(ClusterDirectory? directory, string node, X509Certificate2 signer, string? present, TimeProvider time)
+    {
+        KnownAgent? server = directory?.Servers.Find(each => each.Node == node);
+        using X509Certificate2 model = server is not null && File.Exists(Path.Join(server.Folder, KeyPair))
+            ? CertificateIn(Path.Join(server.Folder, KeyPair))
+            : X509Certificate2.CreateFromPem(present);
+        // A host chooses what its files have.
+        return server is null && model.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+            .SelectMany(static names => names.EnumerateDnsNames()).Append(model.GetNameInfo(X509NameType.SimpleName, forIssuer: false))
+            .Any(static name => name.ToUpperInvariant().TrimEnd('.').Split('.') is [.., "SERVER" or "*", _, _] or ["*", _])
+            ? throw new FormatException("it is no server, but its certificate names one. Give it a client's, as rotate ca -out does")
+            : Renewed(signer, model, time);
+    }
+
+    public static bool IsOf(ListedMember member, List<X509Certificate2> authorities) =>
+        authorities.Exists(each => member.Secrets.IsIssuedBy(each.Subject));
+}

@@ -1,0 +1,151 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Praetor.Api.Client;
+using Praetor.Api.Hosting.Gossip;
+using Praetor.Runtime.Acl;
+using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
+
+namespace Praetor.Api.Cli.Commands.Init.Rotation;
+
+/// <summary>evict (cli 13.2).</summary>
+internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
+{
+    public override string Usage => "evict [options] NODE";
+
+    public override string Description => """
+        Shuts a stolen host out of a cluster. Block the host in your firewall first: a member receives each new gossip
+        key. The command removes the node, deletes its tokens, and replaces the secrets in its files. It ends with what
+        it cannot prevent. After an interruption, or exit code 3 with -out, run the same command again.
+        """;
+
+    public override Task<int> RunAsync(CliCall call, CancellationToken cancellation) => call.Arguments is [{ Length: > 0 } node]
+        ? ChangeAsync(call, $"evict {Word(node)}", change => PlanAsync(change, node), cancellation)
+        : Task.FromResult(call.Io.Fail("Name one node, as the command members lists it."));
+
+    private static async Task PlanAsync(Change change, string name)
+    {
+        (ClusterDirectory? directory, ClusterApi api) = (change.Folder as ClusterDirectory, change.Api);
+        KnownAgent? agent = directory?.Agents.Concat(directory.Removed).FirstOrDefault(each => each.Is(name));
+        List<ListedMember> members = await change.ConnectAsync(avoided: name);
+        ListedMember? member = (await api.MembersAsync(withLeft: true))
+            .Find(each => each.Name.Equals(agent?.Node ?? name, StringComparison.OrdinalIgnoreCase));
+        if (change.WasDone && member is null)
+        {
+            Repairs.AddForRepeat(change);
+            return;
+        }
+
+        // It gets no files even if it returns.
+        string node = change.Evicted = member?.Name ?? agent?.Node ?? name;
+        JsonElement listed = await api.GetAsync($"/v1/catalog/node/{Uri.EscapeDataString(node)}");
+        if (agent is null && member is null && listed.ValueKind == JsonValueKind.Null && change.Journal.Command.Length == 0)
+            throw new IOException($"There is no node {node}. If it has left, block its host, and run rotate tokens, then rotate gossip.");
+        string?[] addresses = [member?.Address, agent?.Address];
+        if (members.Find(each => each.IsAlive && addresses.Contains(each.Address)) is { } alive)
+        {
+            throw new IOException($"{alive.Name} is still alive, and would receive the new gossip key. Block {alive.Address} for all "
+                + "machines, and run this again when the command members shows it as failed.");
+        }
+
+        bool isServer = agent is { IsServer: true } || member is { IsServer: true } || change.Journal.Find("role") == "server";
+        if (isServer && directory is not null && agent is null)
+            throw new IOException($"{change.Shown} lacks the server {node}. Run: {change.Io.ProgramName} init -adopt");
+        change.NeedReports(members, writesTokens: !isServer);
+        // What it has reported is gone with the member.
+        var used = new UsedSecrets("", change.Journal.Find("tokens") is [_, ..] kept ? kept : member?.Secrets.Details ?? "");
+        string own = NewCluster.AgentToken(node, "").Name;
+        HashSet<string> stolen = change.Journal.Find("stolen") is [_, ..] marks ? [.. marks.Split(',')] :
+        [
+            .. used.Tokens.Values, .. (await api.TokensAsync()).Where(token => token.Nodes.Contains(node) || token.IsOfInit(own)
+                || token.Secret == agent?.Token.Secret).Select(static token => token.Mark),
+            .. directory is { IsAdopted: false } ? [] : Unreported(change, members, new(node, "", IsAlive: false, used)),
+        ];
+        change.Add($"Delete the tokens of the node {node}", async () =>
+        {
+            change.Journal.Kept("role", () => isServer ? "server" : "client");
+            change.Journal.Kept("tokens", () => used.Details);
+            change.Journal.Kept("stolen", () => $"{string.Join(',', stolen)},");
+            string services = change.Journal.Kept("services", () => string.Join(", ", listed.Field("Services").Members()
+                .Select(static service => service.Value.Text("Service")).Except(["consul"])));
+            change.Notes.AddRange(Limits(node, services, isServer, used));
+            await DeleteTokensAsync(change, agent, stolen);
+        });
+        if (isServer)
+            await AddServerAsync(change, agent, members);
+        await new TokenRotation(change, isForAll: isServer) { Stolen = stolen }.AddAsync();
+        change.Add($"Remove {node} from the members and the catalog", async () =>
+        {
+            if ((await api.MembersAsync()).Exists(each => each.Name == node && each.IsAlive))
+                throw new IOException($"{node} is alive again, and would receive the new gossip key. Block it for all machines.");
+            if ((await api.TokensAsync()).Find(token => stolen.Contains(token.Mark)) is { } left)
+                throw new IOException($"{node} has the token with the accessor {left.Accessor}, which still works.");
+            await ServerChanges.ForgetAsync(change, node);
+            await api.WriteAsync(HttpMethod.Put, "/v1/catalog/deregister", new JsonObject { ["Node"] = node });
+        });
+        if (!await GossipRotation.TryAddAsync(change))
+            change.Notes.Add("Gossip is not encrypted, so only the firewall keeps it from joining.");
+    }
+
+    /// <summary>What a host may have beyond its report: the tokens of its last files, and those that clients share.</summary>
+    private static IEnumerable<string> Unreported(Change change, List<ListedMember> members, ListedMember evicted) =>
+        UsedSecrets.TokenNames.Select(name => (change.Folder as OutFolder)?.TokenOf(evicted, name)).OfType<string>()
+            .Select(UsedSecrets.MarkOf).Concat(
+                from mark in members.Where(static each => !each.IsServer).SelectMany(static each => each.Secrets.Tokens.Values).Distinct()
+                where members.Where(each => each.Secrets.Details.Contains(mark, StringComparison.Ordinal)).Skip(1).Any()
+                select mark);
+
+    private static async Task AddServerAsync(Change change, KnownAgent? agent, List<ListedMember> members)
+    {
+        if (agent is null)
+        {
+            change.Add($"Remove {change.Evicted} from Raft and gossip", () => ServerChanges.ForgetAsync(change, change.Evicted));
+        }
+        else
+        {
+            await ServerChanges.AddRemovalAsync(change, agent);
+            ServerChanges.AddUpdates(change);
+        }
+
+        // With its certificate, it could read new tokens.
+        if (await change.Api.IsFederatedAsync())
+            change.Notes.Add("Its server certificate stays valid, because other datacenters share the CA. Replace the CA by hand.");
+        else if (!members.Exists(static member => member.IsServer && member.Secrets.HasCertificateFile))
+            change.Notes.Add("The servers have no certificates, so only the firewall keeps it from acting as one.");
+        else
+            await new AuthorityRotation(change).AddAsync(onlyPrepares: false);
+    }
+
+    /// <summary>Deletes the tokens that no other member uses. Shared ones first get successors.</summary>
+    private static async Task DeleteTokensAsync(Change change, KnownAgent? agent, HashSet<string> stolen)
+    {
+        (string node, ClusterDirectory? directory) = (change.Evicted, change.Folder as ClusterDirectory);
+        List<ListedMember> others = (await change.Api.MembersAsync(withLeft: true)).FindAll(member => member.Name != node);
+        HashSet<string> shared =
+            [.. others.SelectMany(static member => member.Secrets.Tokens.Values), UsedSecrets.MarkOf(change.Api.Token)];
+        List<LiveToken> live = await change.Api.TokensAsync();
+        string own = NewCluster.AgentToken(node, "").Name;
+        List<InitialToken> listed = directory?.Tokens.FindAll(token => token.Name != own) ?? [];
+        string[] secrets = [.. live.Where(token => stolen.Contains(token.Mark) && !shared.Contains(token.Mark)
+            && !listed.Exists(each => each.Secret == token.Secret || token.IsOfInit(each.Name))).Select(static token => token.Secret)];
+        change.Folder.Retire(secrets);
+        await change.Api.DeleteAsync(secrets);
+        (change.Folder as OutFolder)?.Remove(node);
+        if (agent is not { IsServer: false })
+            return;
+        await change.Api.DeleteWithPolicyAsync(agent.Token);
+        directory!.Remove(agent);
+    }
+
+    private static IEnumerable<string> Limits(string node, string services, bool isServer, UsedSecrets used)
+    {
+        yield return $"{node} is shut out. Keep it blocked. These risks remain:";
+        yield return isServer
+            ? "  It has all data, all other tokens and the key of the mesh's CA. Replace those, and the credentials for backups."
+            : "  It keeps what it has read. What it has written stays.";
+        if (used.Details.Length == 0 || used.Has(UsedSecrets.HasChosenToken))
+            yield return "  It has not reported all tokens of its agent. Delete those that you gave to this host alone.";
+        yield return $"  The tokens of its programs work until you delete them. Its services: {(services.Length > 0 ? services : "none")}";
+        yield return isServer ? "  It can make mesh certificates until you run rotate mesh-ca."
+            : "  Its mesh certificates are valid until they expire, by default for 72 hours. Only intentions can deny them.";
+    }
+}

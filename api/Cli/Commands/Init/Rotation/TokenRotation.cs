@@ -1,0 +1,128 @@
+using Praetor.Api.Hosting.Gossip;
+using Praetor.Runtime.Acl;
+using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
+
+namespace Praetor.Api.Cli.Commands.Init.Rotation;
+
+/// <summary>The steps that replace tokens. What the members report decides which, beside the list of the directory.</summary>
+/// <param name="change">The change.</param>
+/// <param name="isForAll">Also the management token, and those of single agents.</param>
+internal sealed class TokenRotation(Change change, bool isForAll)
+{
+    private readonly ClusterDirectory? _directory = change.Folder as ClusterDirectory;
+    private readonly Dictionary<string, string> _successors = [];
+
+    /// <summary>Marks of tokens that a stolen host has. Null unless one is evicted.</summary>
+    public HashSet<string>? Stolen { get; init; }
+
+    public async Task AddAsync()
+    {
+        // Lines of an old secret, its successor, and their name in the directory.
+        string plan = change.Journal.Find("successors") is [_, ..] kept ? kept : await PlanAsync();
+        if (plan.Length == 0 && Stolen is null)
+            throw new IOException("No member uses a token of the cluster.");
+        string title = _directory is null ? "Create a successor for each token that agents use"
+            : isForAll ? "Create a successor for each token of init" : "Create new tokens for clients and DNS";
+        change.Add(title, () => CreateAsync(change.Journal.Kept("successors", () => plan)));
+        var members = new MemberTokens(change, _successors) { ClearsInitialManagement = isForAll };
+        change.Add("Write the tokens into all files, and wait until the members use them", () =>
+        {
+            foreach (string file in (string[])[ManagementToken, MetricsToken])
+            {
+                string used = file == ManagementToken && _directory is null ? change.Api.Token : change.Folder.Read(file);
+                if (_successors.TryGetValue(used, out string? next))
+                    Write(change.Folder.PathOf(file), next + "\n");
+            }
+
+            change.Api.Token = _successors.GetValueOrDefault(change.Api.Token, change.Api.Token);
+            if (_directory is null && change.Api.Token == change.Folder.Read(ManagementToken))
+                change.Notes.Add($"Your own token is replaced by {change.Shown}/{ManagementToken}.");
+            _directory?.Edit((_, text) => AgentFile.Swap(text, _successors));
+            change.Folder.Retire(_successors.Keys);
+            return members.SpreadAsync();
+        });
+        change.Add("Delete the old tokens", async () =>
+        {
+            await change.Api.DeleteAsync(change.Folder.Retired);
+            await members.SpreadAsync();
+        });
+        if (isForAll && _directory is not null)
+            change.Notes.Add($"Give Prometheus the new {change.Shown}/{MetricsToken}.");
+        if (_directory is not { IsAdopted: false } && await change.Api.IsFederatedAsync())
+            change.Notes.Add("Agents of other datacenters that have shared these tokens need their successors.");
+    }
+
+    private async Task<string> PlanAsync()
+    {
+        (List<LiveToken> live, List<ListedMember> members) =
+            (await change.Api.TokensAsync(), await change.Api.MembersAsync(withLeft: true));
+        members.RemoveAll(member => member.Name == change.Evicted);
+        HashSet<string> used = [.. members.SelectMany(MarksOf)], retired = [.. change.Folder.Retired];
+        Dictionary<string, string> lines = [];
+        foreach (InitialToken token in _directory?.Tokens ?? [])
+        {
+            // The members may use another generation than the directory has.
+            List<string> generations = [token.Secret, .. live.Where(each => each.IsOfInit(token.Name)).Select(static each => each.Secret)];
+            bool isStolen = generations.Exists(secret => Stolen?.Contains(UsedSecrets.MarkOf(secret)) == true);
+            if (!IsOfEvicted(token) && (isForAll || isStolen || token.Name is NewCluster.ClientsToken or "dns"))
+                Replace(generations, token.Name);
+        }
+
+        bool takesAll = Stolen is not null ? isForAll : _directory is null || (isForAll && _directory.IsAdopted);
+        foreach (LiveToken token in live.Where(token => !lines.ContainsKey(token.Secret)))
+        {
+            bool isOwn = token.Secret == change.Api.Token, isStolen = Stolen?.Contains(token.Mark) == true;
+            bool isDue = used.Contains(token.Mark) ? takesAll || isStolen || retired.Contains(token.Secret)
+                : isOwn && (isStolen || (takesAll && isForAll));
+            if (!isDue)
+                continue;
+            if ((token.IsManagement || isOwn) && !isForAll && Stolen is null)
+            {
+                throw new IOException($"Agents use the management token with the accessor {token.Accessor}. Give them tokens of their own, "
+                    + "or add -all to replace it for all its users.");
+            }
+
+            Replace([token.Secret], "");
+        }
+
+        if (Stolen is null && members.Find(static member => member.IsAlive && member.Secrets.Has(UsedSecrets.HasChosenToken)) is { } odd)
+            change.Notes.Add($"A token that is no UUID stays, such as one of {CliOutput.Plain(odd.Name)}. Replace it by hand.");
+        return string.Join('\n', lines.Values);
+
+        void Replace(List<string> secrets, string name)
+        {
+            string next = NewCluster.NewSecret();
+            secrets.ForEach(old => lines.TryAdd(old, $"{old} {next} {name}"));
+        }
+    }
+
+    /// <summary>Its own token gets no successor.</summary>
+    private bool IsOfEvicted(InitialToken token) => change.Evicted.Length > 0
+        && token.Name == NewCluster.AgentToken(change.Evicted, "").Name;
+
+    /// <summary>The tokens that a member uses, and those that the folder of -out has for it.</summary>
+    private IEnumerable<string> MarksOf(ListedMember member) => member.Secrets.Tokens.Keys
+        .Where(name => isForAll || Stolen is not null || name != UsedSecrets.InitialManagement)
+        .SelectMany(name => new[]
+        {
+            member.Secrets.Tokens[name], UsedSecrets.MarkOf((change.Folder as OutFolder)?.TokenOf(member, name) ?? ""),
+        });
+
+    private async Task CreateAsync(string plan)
+    {
+        (HashSet<string> live, List<InitialToken> named) =
+            ([.. (await change.Api.TokensAsync()).Select(static token => token.Secret)], _directory?.Tokens ?? []);
+        string[][] lines = [.. plan.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => $"{line} ".Split(' '))];
+        foreach (IGrouping<string, string[]> same in lines.GroupBy(static line => line[1]))
+        {
+            string name = same.First()[2];
+            if (!live.Contains(same.Key))
+            {
+                await change.Api.CreateAsync(new(name, same.Key, named.Find(token => token.Name == name)?.Rules),
+                    same.Select(static line => line[0]).FirstOrDefault(live.Contains));
+            }
+        }
+
+        Array.ForEach(lines, line => _successors[line[0]] = line[1]);
+    }
+}

@@ -1,0 +1,92 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Praetor.Runtime.Acl;
+
+namespace Praetor.Api.Hosting.Gossip;
+
+/// <summary>What a member tells of its secrets in two gossip tags, as short hashes (cli 13.2). Immutable.</summary>
+/// <param name="Marks">Its configured gossip key; its agent and DNS tokens; the CAs that it trusts; the issuer of its certificate.</param>
+/// <param name="Details">Each of its <see cref="TokenNames"/> as a <see cref="ClaimOf"/>, and then its traits as letters.</param>
+internal sealed record UsedSecrets(string Marks, string Details)
+{
+    public const string MarksTag = "uses";
+    public const string DetailsTag = "uses_tokens";
+
+    /// <summary>The agent and DNS tokens of a client, for the doctor of release 0.3.0.</summary>
+    public const string OlderTag = "uses_acl";
+    public const string InitialManagement = "initial_management";
+    public const int MaxAuthorities = 8;
+
+    /// <summary>It calls servers with TLS.</summary>
+    public const char VerifiesServers = 't';
+
+    /// <summary>Its certificate and its key are two files.</summary>
+    public const char HasKeyFile = 'k';
+
+    /// <summary>Its last reload has refused the files of TLS.</summary>
+    public const char RefusesFiles = 'r';
+
+    /// <summary>It has a token from the API that outlasts a reload, or prefers its files to such tokens.</summary>
+    public const char HasPersistedToken = 'p';
+
+    /// <summary>It uses one that a reload would drop.</summary>
+    public const char HasUnsavedToken = 'v';
+
+    /// <summary>It uses a token that is no UUID. That has no mark, because it could be guessed from its hash.</summary>
+    public const char HasChosenToken = 'x';
+
+    private const int MarkLength = 10;
+
+    /// <summary>The keys of <c>acl.tokens</c> that name tokens of the cluster. Wire format.</summary>
+    public static IReadOnlyList<string> TokenNames { get; } =
+        [AgentTokens.Agent, AgentTokens.Dns, AgentTokens.Default, AgentTokens.Replication, AgentTokens.FileRegistration, InitialManagement];
+
+    public bool IsReported => Marks.Length > 0;
+
+    /// <summary>The marks of its tokens, by name.</summary>
+    public Dictionary<string, string> Tokens =>
+        TokenNames.Zip(Details.Split(','), static (name, mark) => (string[])[name, mark]).Where(static pair => pair[1].Length > 0)
+            .ToDictionary(static pair => pair[0], static pair => pair[1][..Math.Min(MarkLength, pair[1].Length)]);
+
+    /// <summary>The marks of the CAs that it trusts.</summary>
+    public IEnumerable<string> Authorities => Marks.Split(',').Skip(1).SkipLast(1).Except(Tokens.Values);
+
+    public string Older => string.Join(',', new[] { AgentTokens.Agent, AgentTokens.Dns }
+        .Select(name => Tokens.GetValueOrDefault(name) ?? Tokens.GetValueOrDefault(AgentTokens.Default)));
+
+    public bool HasKey => IsReported && !Marks.StartsWith(MarkOf(""), StringComparison.Ordinal);
+
+    /// <summary>False for a client with <c>auto_encrypt</c>, too.</summary>
+    public bool HasCertificateFile => IsReported && !IsIssuedBy("");
+
+    public static string MarkOf(string secret) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(secret)), 0, MarkLength / 2);
+
+    /// <summary>Every member sees all marks, so a second hash shows that this node knows the secret.</summary>
+    public static string ClaimOf(string node, string secret) => MarkOf(secret) + MarkOf($"{node} {secret}")[..6];
+
+    /// <summary>
+    /// Release 0.3.0 names two tokens, without claims: in a tag of clients. A server's are guessed from their places in a setup of init.
+    /// </summary>
+    public static UsedSecrets Of(Func<string, string?> tag)
+    {
+        string marks = tag(MarksTag) ?? "";
+        string older = tag(OlderTag) ?? (marks.Split(',') is [_, var agent, var dns, _, _, ..] ? $"{agent},{dns}" : ",");
+        return new(marks, tag(DetailsTag) ?? (marks.Length > 0 ? $"{older},,,,,{VerifiesServers}" : ""));
+    }
+
+    public bool Has(char trait) => Details.AsSpan(Details.LastIndexOf(',') + 1).Contains(trait);
+
+    public bool Holds(string node, string token) => Details.Contains(ClaimOf(node, token), StringComparison.Ordinal);
+
+    public bool Uses(string secret) => Marks.Contains(MarkOf(secret), StringComparison.Ordinal);
+
+    public bool Uses(X509Certificate2 authority) => Uses(authority.ExportCertificatePem());
+
+    /// <summary>True if it verifies servers, and certainly not with this CA. A long list of CAs is cut.</summary>
+    public bool Lacks(X509Certificate2 authority) =>
+        Has(VerifiesServers) && !Uses(authority) && Marks.AsSpan().Count(',') <= MaxAuthorities;
+
+    public bool IsIssuedBy(string subject) => Marks.EndsWith(MarkOf(subject), StringComparison.Ordinal);
+}

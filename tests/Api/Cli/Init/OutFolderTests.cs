@@ -1,0 +1,125 @@
+using System.Text.Json;
+using Praetor.Api.Cli.Commands.Init;
+
+namespace Praetor.Tests.Cli.Init;
+
+/// <summary>rotate and evict without the directory and without ssh (cli 13.2).</summary>
+public sealed class OutFolderTests
+{
+    [Fact]
+    public async Task A_rotation_waits_for_the_files_and_leaves_the_old_token_valid_until_then()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+
+        (int code, string printed) = await cluster.RunAsync(["rotate", "tokens", "-out=out", .. cluster.Flags]);
+
+        Assert.Equal((3, true), (code, await cluster.AcceptsAsync(cluster.AtClient("agent"))));
+        Assert.Contains("  out/hosts/c1: zz-tokens.hcl\n", printed, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task After_the_files_are_distributed_only_the_new_tokens_work()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+
+        await cluster.DistributeAsync("rotate", "tokens");
+
+        string next = AgentFile.Get(File.ReadAllText(cluster.PathOf("out/hosts/c1/zz-tokens.hcl")), "acl.tokens.agent");
+        Assert.Equal((false, true), (await cluster.AcceptsAsync(cluster.AtClient("agent")), await cluster.AcceptsAsync(next)));
+    }
+
+    [Fact]
+    public async Task A_token_that_was_set_through_the_API_gives_way_to_its_successor()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        string old = cluster.AtClient("agent");
+        await cluster.Client.SendAsync("PUT", "/v1/agent/token/agent", $$"""{"Token": "{{old}}"}""",
+            header: $"X-Consul-Token: {cluster.Files.Read(ClusterFiles.ManagementToken)}");
+        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains(",tp\"", StringComparison.Ordinal));
+
+        await cluster.DistributeAsync("rotate", "tokens");
+
+        Assert.False(await cluster.AcceptsAsync(old));
+        Assert.DoesNotContain("token does not exist", await cluster.FindingsAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_new_CA_leaves_no_trust_in_the_old_one()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+
+        await cluster.DistributeAsync("rotate", "ca");
+
+        string trusted = File.ReadAllText(cluster.PathOf($"{cluster.Address(11)}/tls/ca.pem"));
+        Assert.Equal(File.ReadAllText(cluster.PathOf("out/consul-agent-ca.pem")), trusted);
+        Assert.NotEqual(cluster.Files.Authorities[0], Assert.Single(Pem.Read(trusted)));
+        Assert.DoesNotContain("certificates", await cluster.FindingsAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_repeat_changes_nothing_until_it_has_another_id()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        await cluster.DistributeAsync("rotate", "gossip");
+        string KeyNow() => File.ReadAllText(cluster.PathOf("out/hosts/c1/zz-gossip.hcl"));
+        string key = KeyNow();
+
+        string printed = (await cluster.RunAsync(["rotate", "gossip", "-out=out", "-format=json", .. cluster.Flags])).Printed;
+        string afterRepeat = KeyNow();
+        await cluster.DistributeAsync("rotate", "gossip", "-id=second");
+
+        Assert.Equal(("unchanged", key), (JsonDocument.Parse(printed).RootElement.GetProperty("Status").GetString(), afterRepeat));
+        Assert.NotEqual(key, KeyNow());
+    }
+
+    [Fact]
+    public async Task An_abandoned_change_does_not_go_on()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        string[] rotate = ["rotate", "gossip", "-out=out", .. cluster.Flags];
+        Assert.Equal(3, (await cluster.RunAsync(rotate)).Code);
+        Assert.Equal(0, (await cluster.RunAsync(["rotate", "abandon", .. cluster.Flags])).Code);
+
+        (int code, string printed) = await cluster.RunAsync(rotate);
+
+        Assert.Equal((1, true), (code, printed.Contains("this one is outdated", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_CA_file_that_lacks_one_of_a_servers_CAs_is_refused()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        File.Copy(cluster.PathOf("cluster/consul-agent-ca.pem"), cluster.PathOf("first.pem"));
+        await cluster.ChangeAsync("rotate ca -prepare");
+
+        (int code, string printed) =
+            await cluster.RunAsync(["rotate", "ca", "-out=out", $"-ca-file={cluster.PathOf("first.pem")}", .. cluster.Flags]);
+
+        Assert.Equal((1, true), (code, printed.Contains("trusts a CA that -ca-file lacks", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task An_evicted_host_gets_no_files_and_keeps_no_token()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync(detectsFailures: true);
+        await cluster.Client.DisposeAsync();
+        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains("\"Status\":4", StringComparison.Ordinal));
+
+        await cluster.DistributeAsync("evict", "c1");
+
+        Assert.False(await cluster.AcceptsAsync(cluster.AtClient("agent")) || await cluster.AcceptsAsync(cluster.AtClient("dns")));
+        Assert.False(Directory.Exists(cluster.PathOf("out/hosts/c1")));
+    }
+
+    [Fact]
+    public async Task The_root_of_the_mesh_is_replaced_without_a_former_one()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        string old = (await cluster.JsonAsync("/v1/connect/ca/roots")).GetProperty("ActiveRootID").GetString()!;
+
+        Assert.Equal(0, (await cluster.RunAsync(["rotate", "mesh-ca", .. cluster.Flags])).Code);
+
+        JsonElement root = Assert.Single((await cluster.JsonAsync("/v1/connect/ca/roots")).GetProperty("Roots").EnumerateArray());
+        Assert.NotEqual(old, root.GetProperty("ID").GetString());
+    }
+}
