@@ -10,9 +10,9 @@ source "$(dirname "$0")/../Neighbours/common.sh"
 servers=(s1 s2 s3)
 export top=$PWD unit
 
-# ssh [-o OPTION]... HOST WORD...
+# ssh [-o OPTION | -FLAG]... HOST WORD...
 ssh() {
-  while [ "$1" = -o ]; do shift 2; done
+  while [[ $1 == -* ]]; do if [ "$1" = -o ]; then shift 2; else shift; fi; done
   local host=$1
   shift
   nsenter --target "$(<"$top/$host.machine")" --net --mount --uts \
@@ -48,7 +48,7 @@ unset -f praetor
 
 # What the package installs. Overlays keep it inside the namespaces of this script.
 install_package() {
-  local directory
+  local directory program
   mkdir layers
   mount -t tmpfs tmpfs layers
   for directory in /etc /opt /usr/bin; do
@@ -58,9 +58,11 @@ install_package() {
   id consul || useradd --system --no-log-init --home-dir /opt/consul consul
   install -m 755 "$PRAETOR_BINARY" /usr/bin/praetor
   ln -sf praetor /usr/bin/consul
-  rm -f /usr/bin/ssh
-  printf '#!/bin/bash\n%s\nssh "$@"\n' "$(declare -f ssh)" >/usr/bin/ssh
-  chmod +x /usr/bin/ssh
+  for program in ssh systemctl; do
+    rm -f "/usr/bin/$program"
+    printf '#!/bin/bash\n%s\n%s "$@"\n' "$(declare -f "$program")" "$program" >"/usr/bin/$program"
+    chmod +x "/usr/bin/$program"
+  done
   mkdir -p /etc/consul.d /opt/consul /etc/dnsmasq.d
   printf '%s\n' '127.0.0.1 localhost' '10.0.0.1 s1' '10.0.0.2 s2' '10.0.0.3 s3' '10.0.0.4 s4' '10.0.0.5 s5' '10.0.0.11 c1' \
     '10.0.0.12 c2' '10.0.0.100 store' >hosts
@@ -121,8 +123,8 @@ does_as_shown() {
   bash -eo pipefail "$1" >step.out 2>&1 </dev/null || code=$?
   cat step.out
   [ "$code" = "${wanted:-0}" ] || return 1
-  if grep -qxF ... "$1.shown"; then
-    [ "$(comm -23 <(comparable "$1.shown") <(comparable step.out) | uniq)" = ... ]
+  if grep -qx ' *\.\.\.' "$1.shown"; then
+    [ "$(comm -23 <(comparable "$1.shown") <(comparable step.out) | tr -d ' ' | uniq)" = ... ]
   else
     diff <(comparable "$1.shown") <(comparable step.out)
   fi

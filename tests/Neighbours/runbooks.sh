@@ -145,6 +145,13 @@ lost_majority() {
   check "keys, tokens and DNS work at both clients" data_is_back
 }
 
+note_root() { at c1 GET 'connect/ca/roots?pem=true' >old-root.pem; }
+
+has_left_root() {
+  openssl s_client -connect c1:21000 -showcerts </dev/null 2>/dev/null | sed -n '/BEGIN CERT/,/END CERT/p' >presented.pem
+  test -s presented.pem && fails openssl verify -CAfile old-root.pem -untrusted presented.pem presented.pem && is 'hello from api' call
+}
+
 rotate() {
   local section begun
   start_load
@@ -157,6 +164,9 @@ rotate() {
   check "a server keeps its certificate when a copy breaks off" survives_torn_copy
   stop_load
   check "a restarted client joins with its new files" restart c2
+  check "the root of the mesh is noted" note_root
+  follow runbooks/rotate Mesh
+  check "calls pass with certificates that the old root has not signed" eventually has_left_root
   follow runbooks/rotate Check
 }
 
