@@ -164,7 +164,7 @@ internal sealed class AgentContext(AgentSetup setup)
         AclSettings acl = setup.Config.Acl;
         bool isKept = acl.EnableTokenPersistence && setup.Config.DataDirectory.Length > 0;
         var tokens = new AgentTokens(isKept ? Path.Combine(setup.Config.DataDirectory, "acl-tokens.json") : "", setup.Loggers.CreateLogger("agent"));
-        tokens.Configure(acl.Tokens);
+        tokens.Configure(acl.Tokens, acl.PrefersConfiguredTokens);
         return tokens;
     }
 

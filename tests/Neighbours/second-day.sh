@@ -28,8 +28,9 @@ configure_consul() {
       [ "$host" = c1 ] && echo 'auto_encrypt { tls = true }' ||
         echo 'cert_file = "/etc/consul.d/agent.pem", key_file = "/etc/consul.d/agent-key.pem"'
       [ "$role" = client ] || echo "server = true, bootstrap_expect = 3, verify_incoming_rpc = true, auto_encrypt { allow_tls = true }
-        addresses { https = \"0.0.0.0\" }, ports { https = 8501 }, acl { tokens { master = \"$management\" } }"
+        addresses { https = \"0.0.0.0\" }, ports { https = 8501 }"
     } >"$host/etc/consul.d/consul.hcl"
+    [ "$role" = client ] || echo "acl { tokens { master = \"$management\" } }" >"$host/etc/consul.d/master.hcl"
     ssh "$host" chown -R consul: /etc/consul.d
   done
 }
@@ -38,6 +39,12 @@ node_token() {
   local rules="node \"$1\" { policy = \"write\" } service_prefix \"\" { policy = \"read\" }"
   praetor acl policy create "-name=node-$1" "-rules=$rules" >/dev/null
   praetor acl token create "-policy-name=node-$1" -format=json | jq -er .SecretID
+}
+
+# A client of Consul 1.7.3 can crash while it starts. The unit then starts it again.
+keeps_running() {
+  if has_ended "$1"; then ssh "$1" systemctl start --no-block consul; fi
+  secret=$management has_synced "$1"
 }
 
 # Servers get their tokens through the API, and clients in a file. DNS uses the default token, which all share.
@@ -54,10 +61,11 @@ start_consul() {
   for host in c1 c2; do
     echo "acl { tokens { agent = \"$(<"$host.token")\", default = \"$(<default.token)\" } }" >"$host/etc/consul.d/tokens.hcl"
     ssh "$host" systemctl start --no-block consul
+    eventually keeps_running "$host"
   done
 }
 
-all_are_fronts() { is 5 grep -c ' front ' <<<"$(praetor move status)"; }
+all_are_fronts() { secret=$management at s1 GET operator/move | jq -e '., ([.Hosts[] | select(.State == "front")] | length == 5)'; }
 
 move_from_consul() {
   export CONSUL_HTTP_ADDR=https://s1:8501 CONSUL_CACERT=consul-agent-ca.pem CONSUL_HTTP_TOKEN=$management PRAETOR_MOVE_FROM=$consul

@@ -44,6 +44,22 @@ public sealed class OutFolderTests
     }
 
     [Fact]
+    public async Task A_token_from_the_API_does_not_return_at_a_restart()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        await cluster.Client.SendAsync("PUT", "/v1/agent/token/agent", $$"""{"Token": "{{cluster.AtClient("agent")}}"}""",
+            header: $"X-Consul-Token: {cluster.Files.Read(ClusterFiles.ManagementToken)}");
+        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains(",tp\"", StringComparison.Ordinal));
+        await cluster.DistributeAsync("rotate", "tokens");
+        await cluster.Client.DisposeAsync();
+
+        await cluster.StartAsync(11, "clients",
+            $"node_name = \"c1\" bind_addr = \"{cluster.Address(11)}\" node_meta {{ life = \"second\" }}");
+
+        await cluster.UntilAsync("/v1/catalog/node/c1", static node => node.Contains("second", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_new_CA_leaves_no_trust_in_the_old_one()
     {
         await using InitCluster cluster = await InitCluster.StartAsync();
