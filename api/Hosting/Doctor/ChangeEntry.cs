@@ -13,7 +13,7 @@ namespace Praetor.Api.Hosting.Doctor;
 /// <param name="Number">The number of the last change that has begun.</param>
 /// <param name="Owner">Tells the folder from which it runs. Empty after its end.</param>
 /// <param name="Command">Empty after its end.</param>
-/// <param name="BegunSeconds">Unix time; 0 if it is not known.</param>
+/// <param name="BegunSeconds">Unix time; 0 if it is not known, or the change has ended without being abandoned.</param>
 internal sealed record ChangeEntry(long Number, string Owner, string Command, ulong BegunSeconds)
 {
     public const string Key = "praetor/init";
@@ -27,7 +27,7 @@ internal sealed record ChangeEntry(long Number, string Owner, string Command, ul
     {
         string[] words = Encoding.UTF8.GetString(value).Trim().Split(' ', 3);
         long number = long.TryParse(words[0], System.Globalization.CultureInfo.InvariantCulture, out long read) ? read : 0;
-        return words is [_, var owner, var command] ? new(number, owner, command, flags) : new(number, "", "", 0);
+        return words is [_, var owner, var command] ? new(number, owner, command, flags) : new(number, "", "", flags);
     }
 
     /// <summary>Returns the symptom of a change that has not ended, or null. It leaves out the arguments, which may name a node.</summary>

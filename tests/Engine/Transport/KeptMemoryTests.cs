@@ -35,11 +35,13 @@ public class KeptMemoryTests
         long allocated = AllocatedBytes.InSteadyState(() =>
         {
             for (int i = 0; i < 10; i++)
-                taken += input.NextAsync(BodyBytes) is { IsCompletedSuccessfully: true, Result: true } ? input.Keep(BodyBytes).Length : 0;
+                taken += IsThere(input.NextAsync(BodyBytes)) ? input.Keep(BodyBytes).Length : 0;
         });
 
         Assert.Equal((50 * BodyBytes, 0), (taken, allocated));
     }
+
+    private static bool IsThere(ValueTask<bool> next) => next.IsCompletedSuccessfully && next.Result;
 
     private sealed class Arriving(byte[][] bodies, int bytesOfRead)
         : MemoryStream([.. bodies.SelectMany(static body => FrameHeader.Frame(FrameType.Message, 1, body))])

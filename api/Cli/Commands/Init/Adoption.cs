@@ -59,7 +59,8 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
         if (!_live.Exists(static token => token.IsOfInit(NewCluster.ClientsToken)) || _directory.IsAdopted)
             Write(_directory.PathOf(Adopted), $"{scheme}{settings.Address}\n{settings.TlsServerName}\n");
         Write(_directory.PathOf(Serial), $"{last.Number}\n");
-        report.Notes.AddRange([$"{shown} now describes the cluster, with its {servers.Count} servers. It cannot know:", .. Unknown()]);
+        string counted = servers.Count == 1 ? "server" : $"{servers.Count} servers";
+        report.Notes.AddRange([$"{shown} now describes the cluster, with its {counted}. It cannot know:", .. Unknown()]);
         return report.End("done");
     }
 

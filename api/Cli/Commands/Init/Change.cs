@@ -71,12 +71,6 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
     /// <summary>Finds a server, and a management token: after a restore, a retired one may be the only one.</summary>
     public async Task<List<ListedMember>> ConnectAsync(string avoided = "", bool takesRetired = false)
     {
-        if (Journal.Command is { Length: > 0 } begun && begun != Command)
-        {
-            throw new IOException($"Another change has begun. Finish it first: {io.ProgramName} {begun} {Place}\n"
-                + $"If that cannot wait, run: {io.ProgramName} rotate abandon {Place}");
-        }
-
         await api.ConnectAsync(avoided);
         string[] tokens = [api.Token, folder.Read(ManagementToken), .. takesRetired || Journal.Command.Length > 0 ? folder.Retired : []];
         foreach (string token in tokens.Where((token, at) => at == 0 || token.Length > 0).Distinct())
@@ -84,6 +78,13 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
             if (await api.FindAsync("/v1/operator/autopilot/configuration", token) is null)
                 continue;
             (api.Token, _isConnected) = (token, true);
+            await Journal.ForgetAbandonedAsync();
+            if (Journal.Command is { Length: > 0 } begun && begun != Command)
+            {
+                throw new IOException($"Another change has begun. Finish it first: {io.ProgramName} {begun} {Place}\n"
+                    + $"If that cannot wait, run: {io.ProgramName} rotate abandon {Place}");
+            }
+
             await Journal.CheckAsync(io.ProgramName);
             return await api.MembersAsync();
         }

@@ -66,7 +66,7 @@ internal abstract class ChangeCommand : FolderCommand
             {
                 return report.Wait(waiting.Members, (OutFolder)folder, shown);
             }
-            catch (Exception failure) when (IsExpected(failure) && change.Journal.Command == change.Command)
+            catch (Exception failure) when (IsExpected(failure) && change.Journal.Command == change.Command && !change.Journal.IsRefused)
             {
                 return report.Fail(failure.Message + "\nTo go on, run the same command again.");
             }

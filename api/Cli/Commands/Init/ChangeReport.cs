@@ -82,7 +82,7 @@ internal sealed class ChangeReport(CliIo io, bool isJson)
             ["Steps"] = Texts(_steps),
             ["Hosts"] = new JsonArray(hosts ?? []),
             ["NotReached"] = new JsonArray([.. Missed.Keys.Select(Miss)]),
-            ["Notes"] = Texts(_hasEnded ? Notes : []),
+            [nameof(Notes)] = Texts(_hasEnded ? Notes : []),
             ["Error"] = error,
         };
         if (isJson)

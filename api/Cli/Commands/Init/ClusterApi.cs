@@ -57,7 +57,11 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
                 && (host == avoided || (folder as ClusterDirectory)?.Servers.Exists(each => each.Is(avoided) && each.Is(host)) == true))
                 throw new IOException($"{given.Address} is {avoided} itself, which must not get the token. {way}");
             if (await AskForLeaderAsync(null) is { } problem)
-                throw new IOException($"{given.Address} does not answer with a leader: {problem}\nStart it. Or: {way}");
+            {
+                throw new IOException($"{given.Address} does not answer with a leader: {problem}\n"
+                    + $"If its certificate is unknown, name its present CA in -ca-file or CONSUL_CACERT. If it is down: {way}");
+            }
+
             return;
         }
 

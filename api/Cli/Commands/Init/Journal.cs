@@ -32,9 +32,22 @@ internal sealed class Journal(WorkFolder folder, ClusterApi api)
             ChangeEntry.Of(Convert.FromBase64String(entry.Text("Value")), (ulong)entry.Number("Flags")));
     }
 
-    /// <summary>Ends the cluster's entry, if it is still at that index.</summary>
+    /// <summary>Abandons the cluster's entry, if it is still at that index. Unlike one that has ended, it keeps its time.</summary>
     public static Task<bool> ReleaseAsync(ClusterApi api, long index, ChangeEntry entry) =>
-        PutAsync(api, $"?cas={index}", $"{entry.Number}");
+        PutAsync(api, $"?cas={index}&flags={entry.BegunSeconds}", $"{entry.Number}");
+
+    /// <summary>True once <see cref="CheckAsync"/> has refused the folder.</summary>
+    public bool IsRefused { get; private set; }
+
+    /// <summary>Forgets this folder's change if it was abandoned, and is the cluster's last. Only this folder knows its secrets.</summary>
+    public async Task ForgetAbandonedAsync()
+    {
+        if (Command.Length == 0 || (await ReadAsync(api)).Entry is not { Command: "" } entry
+            || $"{entry.Number} {entry.BegunSeconds}" != $"{Find("number")} {Find("begun")}")
+            return;
+        Write(folder.PathOf(Serial), $"{entry.Number}\n");
+        Clear();
+    }
 
     /// <summary>Returns a value that stays the same until the change has ended, such as a new secret.</summary>
     public string Kept(string name, Func<string> make)
@@ -57,11 +70,13 @@ internal sealed class Journal(WorkFolder folder, ClusterApi api)
         // A lower number is that of a restored snapshot.
         if (Owns(entry) || (Last is { } last ? entry.Number <= last : entry.Command.Length == 0))
             return (index, entry);
+        IsRefused = true;
         throw new IOException(entry.Command.Length > 0
             ? $"\"{CliOutput.Plain(entry.Command)}\" has begun in another copy of this directory. Finish it there, and use that copy from "
                 + $"now on. If it is lost, run: {program} rotate abandon"
+            : folder is OutFolder ? "Another folder has changed the cluster, so this one is outdated. Give -out that one, or a new one."
             : "Another copy of this directory has changed the cluster, so this one is outdated. Use that copy. "
-                + (folder is OutFolder ? "If it is lost, give -out a new folder." : $"If it is lost, run: {program} init -adopt"));
+                + $"If it is lost, run: {program} init -adopt");
     }
 
     public async Task BeginAsync(string command, string program, DateTimeOffset now)

@@ -89,16 +89,30 @@ public sealed class OutFolderTests
     }
 
     [Fact]
-    public async Task An_abandoned_change_does_not_go_on()
+    public async Task A_change_that_was_abandoned_elsewhere_begins_anew()
     {
         await using InitCluster cluster = await InitCluster.StartAsync();
-        string[] rotate = ["rotate", "gossip", "-out=out", .. cluster.Flags];
-        Assert.Equal(3, (await cluster.RunAsync(rotate)).Code);
+        string KeyNow() => File.ReadAllText(cluster.PathOf("out/hosts/c1/zz-gossip.hcl"));
+        Assert.Equal(3, (await cluster.RunAsync(["rotate", "gossip", "-out=out", .. cluster.Flags])).Code);
+        string abandoned = KeyNow();
         Assert.Equal(0, (await cluster.RunAsync(["rotate", "abandon", .. cluster.Flags])).Code);
 
-        (int code, string printed) = await cluster.RunAsync(rotate);
+        await cluster.DistributeAsync("rotate", "gossip");
 
-        Assert.Equal((1, true), (code, printed.Contains("this one is outdated", StringComparison.Ordinal)));
+        Assert.NotEqual(abandoned, KeyNow());
+    }
+
+    [Fact]
+    public async Task The_tokens_of_a_lost_folder_end_with_the_next_rotation()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        int count = (await cluster.JsonAsync("/v1/acl/tokens")).GetArrayLength();
+        Assert.Equal(3, (await cluster.RunAsync(["rotate", "tokens", "-out=lost", .. cluster.Flags])).Code);
+        Assert.Equal(0, (await cluster.RunAsync(["rotate", "abandon", .. cluster.Flags])).Code);
+
+        await cluster.DistributeAsync("rotate", "tokens");
+
+        Assert.Equal(count, (await cluster.JsonAsync("/v1/acl/tokens")).GetArrayLength());
     }
 
     [Fact]

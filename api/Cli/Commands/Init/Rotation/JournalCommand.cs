@@ -28,6 +28,7 @@ internal sealed class JournalCommand(bool abandons) : FolderCommand(hasOut: true
         await api.ConnectAsync("");
         (long index, ChangeEntry entry) = await Journal.ReadAsync(api);
         Journal? journal = folder is null ? null : new(folder, api);
+        await (journal?.ForgetAbandonedAsync() ?? Task.CompletedTask);
         string command = CliOutput.Plain(entry.Command.Length > 0 ? entry.Command : journal?.Command ?? "");
         if (command.Length == 0)
         {

@@ -1,3 +1,5 @@
+using System.Text;
+using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Runtime.Acl;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
@@ -9,6 +11,9 @@ namespace Praetor.Api.Cli.Commands.Init.Rotation;
 /// <param name="isForAll">Also the management token, and those of single agents.</param>
 internal sealed class TokenRotation(Change change, bool isForAll)
 {
+    /// <summary>The marks of the old and new tokens of rotations that have not ended. The folder of such a one may be lost.</summary>
+    private const string Pending = $"/v1/kv/{ChangeEntry.Key}-tokens";
+
     private readonly ClusterDirectory? _directory = change.Folder as ClusterDirectory;
     private readonly Dictionary<string, string> _successors = [];
 
@@ -43,7 +48,7 @@ internal sealed class TokenRotation(Change change, bool isForAll)
         });
         change.Add("Delete the old tokens", async () =>
         {
-            await change.Api.DeleteAsync(change.Folder.Retired);
+            await DeleteAsync();
             await members.SpreadAsync();
         });
         if (isForAll && _directory is not null)
@@ -57,7 +62,8 @@ internal sealed class TokenRotation(Change change, bool isForAll)
         (List<LiveToken> live, List<ListedMember> members) =
             (await change.Api.TokensAsync(), await change.Api.MembersAsync(withLeft: true));
         members.RemoveAll(member => member.Name == change.Evicted);
-        HashSet<string> used = [.. members.SelectMany(MarksOf)], retired = [.. change.Folder.Retired];
+        HashSet<string> marks = [.. live.Select(static token => token.Mark)], retired = [.. change.Folder.Retired];
+        HashSet<string> used = [.. members.SelectMany(member => MarksOf(member, marks))];
         Dictionary<string, string> lines = [];
         foreach (InitialToken token in _directory?.Tokens ?? [])
         {
@@ -100,19 +106,39 @@ internal sealed class TokenRotation(Change change, bool isForAll)
     private bool IsOfEvicted(InitialToken token) => change.Evicted.Length > 0
         && token.Name == NewCluster.AgentToken(change.Evicted, "").Name;
 
-    /// <summary>The tokens that a member uses, and those that the folder of -out has for it.</summary>
-    private IEnumerable<string> MarksOf(ListedMember member) => member.Secrets.Tokens.Keys
+    /// <summary>The tokens that a member uses. For a dead one, that which the folder of -out has for it.</summary>
+    private IEnumerable<string> MarksOf(ListedMember member, HashSet<string> live) => member.Secrets.Tokens.Keys
         .Where(name => isForAll || Stolen is not null || name != UsedSecrets.InitialManagement)
-        .SelectMany(name => new[]
-        {
-            member.Secrets.Tokens[name], UsedSecrets.MarkOf((change.Folder as OutFolder)?.TokenOf(member, name) ?? ""),
-        });
+        .Select(name => live.Contains(member.Secrets.Tokens[name]) ? member.Secrets.Tokens[name]
+            : UsedSecrets.MarkOf((change.Folder as OutFolder)?.TokenOf(member, name) ?? ""));
+
+    private async Task<string[]> PendingAsync() =>
+        await change.Api.SendAsync(HttpMethod.Get, $"{Pending}?raw") is { IsNotFound: false } found
+            ? Encoding.UTF8.GetString(ClusterApi.Checked(found).Body).Split(',')
+            : [];
+
+    /// <summary>Deletes the old tokens, and those of abandoned rotations that nothing uses.</summary>
+    private async Task DeleteAsync()
+    {
+        HashSet<string> pending = [.. await PendingAsync()];
+        pending.ExceptWith((await change.Api.MembersAsync(withLeft: true)).Where(member => member.Name != change.Evicted)
+            .SelectMany(static member => member.Secrets.Tokens.Values));
+        pending.ExceptWith((_directory?.Tokens ?? []).Select(static token => token.Secret).Concat(_successors.Values)
+            .Append(change.Api.Token).Select(UsedSecrets.MarkOf));
+        List<LiveToken> unused = (await change.Api.TokensAsync()).FindAll(token => pending.Contains(token.Mark));
+        change.Folder.Retire(unused.Where(token => isForAll || !token.IsManagement).Select(static token => token.Secret));
+        await change.Api.DeleteAsync(change.Folder.Retired);
+        if (isForAll || !unused.Exists(static token => token.IsManagement))
+            await change.Api.WriteAsync(HttpMethod.Delete, Pending);
+    }
 
     private async Task CreateAsync(string plan)
     {
         (HashSet<string> live, List<InitialToken> named) =
             ([.. (await change.Api.TokensAsync()).Select(static token => token.Secret)], _directory?.Tokens ?? []);
         string[][] lines = [.. plan.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => $"{line} ".Split(' '))];
+        IEnumerable<string> pending = (await PendingAsync()).Union(lines.SelectMany(static line => line[..2]).Select(UsedSecrets.MarkOf));
+        ClusterApi.Checked(await change.Api.SendAsync(HttpMethod.Put, Pending, Encoding.UTF8.GetBytes(string.Join(',', pending))));
         foreach (IGrouping<string, string[]> same in lines.GroupBy(static line => line[1]))
         {
             string name = same.First()[2];
