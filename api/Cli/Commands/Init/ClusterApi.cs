@@ -158,7 +158,8 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
     private async Task<ApiAnswer> SendAsync(KnownAgent? to, HttpMethod method, string target, byte[]? body, string token, TimeSpan patience)
     {
         ClientSettings settings = (given ?? new() { Address = $"https://{new IPEndPoint(GoAddress.Parse(to!.Address), Port)}" })
-            with { Token = token };
+            with
+        { Token = token };
         if (given is null || folder?.Read(Authority).Length > 0)
             settings = settings with { CaFile = folder!.PathOf(Authority), CaPath = null };
         if (folder?.Read(CallerPair).Length > 0)
