@@ -161,6 +161,7 @@ def measure(group: str, binary: Path, profiles: Path | None) -> dict[str, int]:
         servers, ways = GROUPS[group](lab, binary)
         profiles_of(lab, list(servers.values()), lambda: time.sleep(3))
         run_last(lab.servers, cores[0 if group == "agents" else -1])
+        idle = dict(zip(servers, profiles_of(lab, list(servers.values()), lambda: time.sleep(5)), strict=True))
         for way in ways:
             way.prepare()
             repeat(way, WARM_UP)
@@ -170,8 +171,8 @@ def measure(group: str, binary: Path, profiles: Path | None) -> dict[str, int]:
                 samples.append(profiles_of(lab, [servers[name] for name in way.counted], functools.partial(repeat, way, REQUESTS)))
             for name, *own in zip(way.counted, *samples, strict=True):
                 if profiles:
-                    (profiles / f"{way.what}: {name}").write_text(min(own, key=len))
-                counts[f"{way.what}: {name}"] = instructions_of_one(own, REQUESTS)
+                    (profiles / f"{way.what}: {name}").write_text(min((each.text for each in own), key=len))
+                counts[f"{way.what}: {name}"] = instructions_of_one(own, idle[name], REQUESTS)
     return counts
 
 

@@ -1,14 +1,22 @@
 """Counts the instructions that processes execute in user space, with valgrind's callgrind."""
 
 import re
+import time
 from collections import Counter
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 from lab import Failure, Lab, Server, run
 
 # valgrind runs one thread at a time, so none may spin. The youngest generation has 256 MB, so that no collection runs.
 RUNTIME = "DOTNET_PROCESSOR_COUNT=1 DOTNET_GCHeapHardLimit=80000000 DOTNET_GCgen0size=10000000"
+
+
+@dataclass(frozen=True)
+class Profile:
+    text: str
+    seconds: float
 
 
 def counted(lab: Lab, binary: Path) -> Path:
@@ -26,7 +34,7 @@ def counted(lab: Lab, binary: Path) -> Path:
     return script
 
 
-def profiles_of(lab: Lab, servers: Sequence[Server], work: Callable[[], object]) -> list[str]:
+def profiles_of(lab: Lab, servers: Sequence[Server], work: Callable[[], object]) -> list[Profile]:
     """Returns what processes of `counted` execute during some work."""
 
     def tell(*command: str) -> None:
@@ -34,9 +42,11 @@ def profiles_of(lab: Lab, servers: Sequence[Server], work: Callable[[], object])
             run(["vgdb", f"--vgdb-prefix={lab.folder}/vgdb", f"--pid={server.process.pid}", "-c", *command])
 
     tell("instrumentation", "on", "-c", "zero")
+    begun = time.monotonic()
     work()
+    seconds = time.monotonic() - begun
     tell("dump")
-    return [take_profile(lab, server) for server in servers]
+    return [Profile(take_profile(lab, server), seconds) for server in servers]
 
 
 def take_profile(lab: Lab, server: Server) -> str:
@@ -48,14 +58,19 @@ def take_profile(lab: Lab, server: Server) -> str:
     raise Failure(f"callgrind wrote no whole profile of {server.address}")
 
 
-def instructions_of_one(profiles: Sequence[str], requests: int) -> int:
+def instructions_of_one(profiles: Sequence[Profile], idle: Profile, requests: int) -> int:
     """Each machine instruction counts as often as in the profile where it ran least, and only if every third request runs it.
 
-    That leaves out timers, whose share depends on the speed of the machine.
+    What the process executes at rest is subtracted. That leaves out timers, whose share depends on the speed of the machine.
     """
-    least = executions(profiles[0])
+    at_rest = executions(idle.text)
+
+    def of_requests(profile: Profile) -> Counter[str]:
+        return executions(profile.text) - Counter({at: round(count * profile.seconds / idle.seconds) for at, count in at_rest.items()})
+
+    least = of_requests(profiles[0])
     for profile in profiles[1:]:
-        least &= executions(profile)
+        least &= of_requests(profile)
     return sum(count for count in least.values() if count * 3 >= requests) // requests
 
 
