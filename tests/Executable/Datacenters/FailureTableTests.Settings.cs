@@ -40,7 +40,7 @@ public sealed partial class FailureTableTests
     [InlineData("server.dc3.consul", true, "certificate has expired")]
     public async Task A_certificate_of_another_datacenter_or_domain_or_an_expired_one_is_refused_while_its_server_stays_alive_34(string name, bool isExpired, string reason)
     {
-        await UseAsync(name, isExpired);
+        sites.RestartAsking(name, isExpired);
         try
         {
             await sites.Primary.UntilAsync("GET kv/whole?dc=dc3", $"^500.*{reason}");
@@ -48,13 +48,8 @@ public sealed partial class FailureTableTests
         }
         finally
         {
-            await UseAsync("server.dc3.consul", isOver: false);
-        }
-
-        async Task UseAsync(string server, bool isOver)
-        {
-            sites.Authority.Issue(server, "s1.dc3", isExpired: isOver);
-            Assert.Matches("^200", await sites.Asking.AskAsync("PUT agent/reload", token: Sites.Recovery));
+            sites.Authority.Issue("server.dc3.consul", "s1.dc3");
+            await sites.Asking.UntilAsync("PUT agent/reload", "^200", token: Sites.Recovery);
             sites.Relay.Reset();
         }
     }

@@ -77,6 +77,13 @@ public sealed class Sites : IAsyncDisposable
         _servers.Remove(name);
     }
 
+    /// <summary>Starts the server of dc3 again with a certificate that a reload would refuse.</summary>
+    internal void RestartAsking(string certifiedName, bool isExpired)
+    {
+        Kill("s1.dc3");
+        _servers["s1.dc3"] = Launch("s1.dc3", "s1.dc3", $"retry_join_wan = [\"{WanAddressOf("s1.dc1")}\"]", certifiedName, isExpired);
+    }
+
     /// <summary>The next start of a server is at other addresses.</summary>
     internal void Move(string name) => _addresses.Remove(name);
 
@@ -103,11 +110,11 @@ public sealed class Sites : IAsyncDisposable
         return _addresses[place];
     }
 
-    private AgentProcess Launch(string place, string name, string settings)
+    private AgentProcess Launch(string place, string name, string settings, string? certifiedName = null, bool isExpired = false)
     {
         (string bound, string advertised) = AddressesOf(place);
         (string node, string datacenter) = (name.Split('.')[0], name.Split('.')[1]);
-        (string certificate, string key) = Authority.Issue($"server.{datacenter}.consul", place);
+        (string certificate, string key) = Authority.Issue(certifiedName ?? $"server.{datacenter}.consul", place, isExpired: isExpired);
         string common = $$"""
             primary_datacenter = "dc1" bootstrap_expect = 1 retry_interval = "200ms" retry_interval_wan = "200ms" encrypt = "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="
             gossip_wan { probe_interval = "500ms" probe_timeout = "300ms" gossip_interval = "50ms" suspicion_mult = 3 }
