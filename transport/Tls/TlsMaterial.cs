@@ -66,7 +66,7 @@ internal sealed class TlsMaterial
     public CertificateFault? FaultAsOperators(X509Certificate? certificate, X509Chain? sent, Oid purpose) =>
         FaultOf(_authorities, certificate, sent, purpose, out bool isOfMesh) ?? (isOfMesh ? s_ofMesh : null);
 
-    /// <summary>Judges the own certificate as a node with the same CAs and settings would. Null if there is nothing to judge.</summary>
+    /// <summary>Returns why a node with the same CAs and settings would refuse this certificate, or null.</summary>
     public CertificateFault? OwnFault(bool isServer)
     {
         if (Certificate is not { TargetCertificate: { } own } || _authorities.Count == 0 || !Settings.IsOutgoing)

@@ -125,7 +125,7 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
         _directory.Edit((agent, text) => AgentFile.WithServers(text, agent is { IsServer: true }, present, removed));
         foreach (string pair in present.Select(static server => Path.Join(server.Folder, KeyPair)))
         {
-            // Nobody must copy a certificate of a former CA to a server.
+            // Deleted, so that the operator cannot copy a certificate of a former CA to a server.
             if (File.Exists(pair) && CertificateIn(pair).Issuer is var issuer && !_directory.Authorities.Exists(ca => ca.Subject == issuer))
                 File.Delete(pair);
         }
@@ -196,7 +196,7 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
         ? own
         : null;
 
-    /// <summary>The token that most of the members use under a name, if it is not the own one of a node.</summary>
+    /// <summary>The token that most of the members use under a name, unless it has a node identity.</summary>
     private string? SharedBy(List<ListedMember> members, string name) => members.Select(member => UsedBy(member, name)).OfType<LiveToken>()
         .Where(static token => token.Nodes.Length == 0).GroupBy(static token => token.Secret).MaxBy(static users => users.Count())?.Key;
 
