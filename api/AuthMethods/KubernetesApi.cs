@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Jwt;
 using Praetor.Runtime.Outbound;
 
@@ -32,6 +33,9 @@ internal sealed class KubernetesApi
 
     /// <summary>The CAs that its certificate must come from.</summary>
     public X509Certificate2Collection Authorities { get; }
+
+    /// <summary>The same for a client that lists.</summary>
+    public KubernetesCluster Cluster => KubernetesCluster.Of(_host, _ownToken, Authorities.ExportCertificatePems());
 
     /// <summary>
     /// Calls the API. An error contains the message only if it has the form of this API. That message names a missing right.

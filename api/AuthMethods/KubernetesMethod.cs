@@ -27,6 +27,7 @@ internal sealed partial class KubernetesMethod : ILoginMethod
         (string host, string authorities, string token) =
             (settings.Text("Host"), settings.Text("CACert"), settings.Text("ServiceAccountJWT"));
         bool isInCluster = settings.Flag("InCluster");
+        EndsWithPod = settings.Flag("EndWithPod");
         settings.ThrowIfWrong();
         if (!isInCluster)
             _configured = new KubernetesApi(host, authorities, token);
@@ -34,6 +35,9 @@ internal sealed partial class KubernetesMethod : ILoginMethod
         else if (host.Length + authorities.Length + token.Length > 0)
             throw new AuthRefusedException("Config.InCluster cannot be set with Host, CACert or ServiceAccountJWT");
     }
+
+    /// <summary>True if the token of a login is deleted when its pod has ended.</summary>
+    public bool EndsWithPod { get; }
 
     /// <inheritdoc/>
     public LoginFields Example => Fields("fake", "fake", "fake");
@@ -62,8 +66,17 @@ internal sealed partial class KubernetesMethod : ILoginMethod
             api.AskAsync(http, HttpMethod.Get, $"/api/v1/namespaces/{@namespace}/serviceaccounts/{name}", null, token))
             .ConfigureAwait(false);
         JsonElement? otherName = account.Member("metadata").Member("annotations").Member(ServiceName);
-        return Fields(@namespace, otherName is null ? name : otherName.Text(), user.Member("uid").Text());
+        LoginFields fields = Fields(@namespace, otherName is null ? name : otherName.Text(), user.Member("uid").Text());
+        return EndsWithPod ? fields with { Meta = PodLogin.MetaOf(user, @namespace) } : fields;
     }
+
+    /// <summary>Returns the cluster that verifies the logins, with the reviewer's token.</summary>
+    public async Task<KubernetesCluster> ClusterAsync(CancellationToken cancellation) => _configured?.Cluster
+        ?? await KubernetesCluster.OfPodAsync(_machine, cancellation).ConfigureAwait(false)
+        ?? throw new IOException("this server runs in no pod");
+
+    /// <summary>True for a name that may become part of a URL path.</summary>
+    public static bool IsObjectName(string name) => ObjectName().IsMatch(name);
 
     /// <inheritdoc/>
     /// <remarks>An annotation of the account can give it another name, which its tokens do not contain.</remarks>
@@ -80,8 +93,7 @@ internal sealed partial class KubernetesMethod : ILoginMethod
             throw new AuthRefusedException("lookup failed: unexpected username format");
         if (system != "system" || kind != "serviceaccount")
             throw new AuthRefusedException("lookup failed: username returned is not a service account");
-        // Both names become part of a URL path.
-        return ObjectName().IsMatch(@namespace) && ObjectName().IsMatch(name)
+        return IsObjectName(@namespace) && IsObjectName(name)
             ? (@namespace, name)
             : throw new AuthRefusedException("lookup failed: unexpected username format");
     }

@@ -94,6 +94,19 @@ public sealed class LoginMethods(TimeProvider time)
         }
     }
 
+    /// <summary>Returns a method whose tokens end with their pods; null for all others.</summary>
+    internal KubernetesMethod? EndingWithPods(string type, string configJson)
+    {
+        try
+        {
+            return type == "kubernetes" && Find(type, configJson) is KubernetesMethod { EndsWithPod: true } method ? method : null;
+        }
+        catch (AuthRefusedException)
+        {
+            return null;
+        }
+    }
+
     private ILoginMethod Find(string type, string configJson)
     {
         if (_methods.TryGetValue((type, configJson), out ILoginMethod? known))

@@ -98,6 +98,8 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     public AuditSettings Audit { get; } = new(Keys);
     /// <summary>Backups on a schedule; null without the stanza.</summary>
     public BackupSettings? Backups { get; } = BackupSettings.OfAgent(Keys);
+    /// <summary>What follows a Kubernetes cluster.</summary>
+    public KubernetesSettings Kubernetes { get; } = new(Keys);
     /// <summary>How checks run.</summary>
     public CheckSettings Checks { get; } = new(Keys);
     /// <summary>Mesh and peering.</summary>

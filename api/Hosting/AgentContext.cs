@@ -70,6 +70,9 @@ internal sealed class AgentContext(AgentSetup setup)
     /// <summary>The reports of proxies, which a leader keeps.</summary>
     public LiveProxyEndpoints LiveProxies => field ??= new(Config.DefaultIntention);
 
+    /// <summary>The duties that follow a Kubernetes cluster.</summary>
+    public KubernetesDuties Kubernetes => field ??= new(this);
+
     /// <summary>Traces requests; null while traces are off. Set by <see cref="Telemetry"/>.</summary>
     public Tracer? Tracer { get; set; }
 

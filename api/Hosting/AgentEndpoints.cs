@@ -21,6 +21,8 @@ internal static class AgentEndpoints
             Agent = agent,
             Dns = dns,
             Consensus = datacenter.Consensus,
+            Server = datacenter.Server,
+            IsRunning = () => !context.Stopping.IsCancellationRequested && !context.Died.IsCompleted,
             KnownServers = () => pools.Servers.All.Count,
             JoinAsync = pools.JoinAsync,
             ForceLeave = pools.ForceLeave,

@@ -106,6 +106,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         new RetryJoining(context, datacenter.Pools, hasLeader).Start();
         if (!config.DisableCoordinates)
             context.RunInBackground("own coordinate", new OwnCoordinate(context, datacenter).RunAsync);
+        context.Keep(context.Kubernetes).Start(datacenter, leave);
         RenewCertificate();
         whenWhole?.Invoke(http.Server);
         _autoReload.Start(reload.RunAsync);

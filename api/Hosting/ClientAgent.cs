@@ -82,6 +82,8 @@ internal sealed class ClientAgent : IDatacenter
 
     public Func<ConsensusStatus>? Consensus => null;
 
+    public ServerRuntime? Server => null;
+
     public void Bind() => Pools.Bind();
 
     public void ServeCopy(RouteTable state, HttpOptions options)

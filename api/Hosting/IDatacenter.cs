@@ -44,6 +44,9 @@ internal interface IDatacenter
     /// <summary>Returns the state of consensus; null on a client agent.</summary>
     Func<ConsensusStatus>? Consensus { get; }
 
+    /// <summary>The state, for duties of the leader; null on a client agent.</summary>
+    ServerRuntime? Server { get; }
+
     /// <summary>Calls one certain server.</summary>
     IRpcClient Calls { get; }
 

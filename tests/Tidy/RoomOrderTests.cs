@@ -49,6 +49,7 @@ public class RoomOrderTests
         ("api", "Client Dns Jwt Shapes Integrations/Otlp Integrations/Statsd"),
         ("api", "RemoteExec Integrations/CloudCredentials"),
         ("api", "AuthMethods Integrations/CloudJoin Integrations/S3"),
+        ("api", "Integrations/Kubernetes"),
         ("api", "Config"),
         ("api", "Logging Watches"),
         ("api", "Proxy"),

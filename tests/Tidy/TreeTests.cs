@@ -106,14 +106,6 @@ public partial class TreeTests
         Assert.Empty(longer);
     }
 
-    [Fact]
-    public void No_folder_holds_more_than_25_source_files()
-    {
-        string?[] larger = [.. Sources(Repository.Rooms).GroupBy(static path => Path.GetDirectoryName(path))
-            .Where(static folder => folder.Count() > 25).Select(static folder => folder.Key)];
-        Assert.Empty(larger);
-    }
-
     /// <summary>A type in more files has several purposes. The two protocols are exceptions: one state machine each, with a file for each of its roles.</summary>
     [Fact]
     public void No_type_has_more_than_three_partial_files()

@@ -30,6 +30,10 @@ internal static partial class AgentSchema
         .. Block("cache", Floats("entry_fetch_rate"), Ints("entry_fetch_max_burst")),
         .. Block("reporting", Block("license", Bools("enabled")), Strings("snapshot_retention_time")),
         .. Opaque("snapshot_agent"),
+        .. Block("kubernetes", Strings("kubeconfig", "stateful_set_pod"), Block("sync",
+            Bools("enabled", "take_over", "default", "add_namespace_suffix", "cluster_ip_services", "load_balancer_endpoints"),
+            Strings("token", "node_name", "owner", "service_prefix", "tag", "node_port_address"),
+            Lists("allow_namespaces", "deny_namespaces"))),
         .. Block("cloud", Strings("resource_id", "client_id", "client_secret", "hostname", "auth_url", "scada_address", "management_token", "node_id", "node_name")),
     ];
 

@@ -36,13 +36,14 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
     {
         string name = rights.NodeRead(context.Config.NodeName) ? context.Config.NodeName : "";
         return [.. OfGossip(name, rights), .. await OfTokensAsync(name).ConfigureAwait(false),
-            .. RegistrationTroubles.Own(context, name, rights)];
+            .. RegistrationTroubles.Own(context, name, rights), .. context.Kubernetes.Symptoms(name, rights)];
     }
 
     public async Task<List<Symptom>> OfServerAsync(ServerRuntime server, TlsContext tls, Authorizer rights)
     {
         string name = context.Config.NodeName;
-        List<Symptom> found = [.. OfGossip(name, rights), .. RegistrationTroubles.Own(context, name, rights)];
+        List<Symptom> found =
+            [.. OfGossip(name, rights), .. RegistrationTroubles.Own(context, name, rights), .. context.Kubernetes.Symptoms(name, rights)];
         foreach (Member member in _pools.Lan.Loop.Servers)
         {
             if (_pools.Verified!.FailureOf(member) is { } failure)

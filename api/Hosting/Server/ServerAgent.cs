@@ -106,6 +106,8 @@ internal sealed class ServerAgent : IDatacenter
 
     public Func<ConsensusStatus>? Consensus => () => _server.Status;
 
+    public ServerRuntime? Server => _server;
+
     /// <summary>Recovers the state and starts consensus.</summary>
     /// <exception cref="AgentStartException">The data is unusable, or the extra port of a move is in use.</exception>
     public static async Task<ServerAgent> OpenAsync(

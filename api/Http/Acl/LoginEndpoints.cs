@@ -52,6 +52,8 @@ internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
 
         if (granted is null)
             throw new PermissionDeniedException();
+        foreach ((string key, string value) in answer.Fields.Meta)
+            body.Meta[key] = value;
         DateTimeOffset now = request.Services.Time.GetUtcNow();
         AclToken token = granted with
         {

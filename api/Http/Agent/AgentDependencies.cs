@@ -40,6 +40,12 @@ public sealed record AgentDependencies
     /// <summary>The state of consensus; null on a client agent.</summary>
     public Func<ConsensusStatus>? Consensus { get; init; }
 
+    /// <summary>Null on a client agent.</summary>
+    public ServerRuntime? Server { get; init; }
+
+    /// <summary>False once the agent has left, stops, or cannot go on.</summary>
+    public Func<bool> IsRunning { get; init; } = static () => true;
+
     /// <summary>Number of known servers.</summary>
     public Func<int> KnownServers { get; init; } = static () => 1;
 

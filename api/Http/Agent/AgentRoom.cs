@@ -27,6 +27,9 @@ public static class AgentRoom
         var self = new SelfEndpoints(parts);
         routes.Map("GET", "/v1/agent/self", self.SelfAsync, read);
         routes.Map("GET", "/v1/agent/version", SelfEndpoints.VersionAsync, RouteRules.Public);
+        var probes = new ProbeEndpoints(parts);
+        routes.Map("GET", "/v1/agent/ready", probes.ReadyAsync, RouteRules.Public.Urgent());
+        routes.Map("GET", "/v1/agent/live", probes.LiveAsync, RouteRules.Public.Urgent());
         routes.Map("GET", "/v1/agent/host", HostEndpoints.AnswerAsync, any.Needing(AclResource.Operator, AclLevel.Read));
 
         if (parts.Metrics is { } store)

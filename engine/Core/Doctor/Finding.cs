@@ -44,6 +44,7 @@ public static class Topics
     internal const string Tokens = "tokens";
     internal const string Catalog = "catalog";
     internal const string Mesh = "mesh";
+    internal const string Kubernetes = "kubernetes";
     internal const string Encryption = "encryption";
     internal const string Acl = "acl";
     internal const string Backups = "backups";
@@ -55,7 +56,7 @@ public static class Topics
     /// <summary>All of them, in the order of findings of one severity.</summary>
     public static IReadOnlyList<string> All { get; } =
         [Quorum, Members, Versions, Ports, Clock, Disk, Sync, Memory, Certificates, Tokens,
-            Catalog, Mesh, Encryption, Acl, Backups, Settings, Move];
+            Catalog, Mesh, Kubernetes, Encryption, Acl, Backups, Settings, Move];
 }
 
 /// <summary>Collects findings. Those that say the same about several nodes become one.</summary>

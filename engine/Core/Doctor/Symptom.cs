@@ -59,6 +59,12 @@ public enum SymptomKind : byte
 
     /// <summary>A change of init, rotate or evict has not ended. The detail says which, and since when.</summary>
     UnfinishedChange = 18,
+
+    /// <summary>The node cannot follow Kubernetes. The detail says in which duty, and why.</summary>
+    KubernetesDuty = 19,
+
+    /// <summary>A Service is not in the catalog as its owner may expect. The detail says which, and why.</summary>
+    KubernetesService = 20,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

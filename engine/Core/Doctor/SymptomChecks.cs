@@ -106,6 +106,14 @@ internal static class SymptomChecks
                 found.Warn(Topics.Catalog, node, $"An ID is repeated: {symptom.Detail}.",
                     "Give each service and check of an agent an ID of its own, and register both again.");
                 break;
+            case SymptomKind.KubernetesDuty:
+                found.Warn(Topics.Kubernetes, node, $"{symptom.Detail.TrimEnd('.')}.", "Nothing is removed meanwhile, and the agent goes on "
+                    + "trying. Check the API server, the agent's RBAC rights and its token (kubernetes.md).");
+                break;
+            case SymptomKind.KubernetesService:
+                found.Warn(Topics.Kubernetes, node, $"The catalog sync has a problem: {symptom.Detail.TrimEnd('.')}.",
+                    "Correct the Service, or the rights of the sync. Other services are not affected.");
+                break;
             case SymptomKind.OutdatedEnvoy:
                 found.Warn(Topics.Mesh, node, $"An Envoy is not up to date, and may enforce old intentions: {symptom.Detail}.",
                     "`praetor connect explain` and the log of its agent tell the cause. If it has stopped for good, deregister its proxy.");

@@ -88,6 +88,9 @@ public sealed class LocalAgent : IAsyncDisposable
     /// <summary>Completes when <see cref="Troubles"/> may have a new entry.</summary>
     public Task NextTrouble => _state.TroubleNews.Next;
 
+    /// <summary>True once a full sync has succeeded, and the catalog has accepted this node.</summary>
+    public bool IsSynced => _antiEntropy.IsSynced;
+
     /// <summary>Registers what files define and what the disk kept, then begins to run checks and to sync (http-agent 2.11).</summary>
     /// <returns>Null, or why the agent cannot start.</returns>
     public async Task<string?> StartAsync(AgentDefinitions definitions, CancellationToken cancellation)

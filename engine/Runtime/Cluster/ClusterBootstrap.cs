@@ -41,11 +41,11 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
         List<DatacenterServer> there = [.. directory.All.Where(static each => each.Status == MemberStatus.Alive).OrderBy(static each => each.Id, StringComparer.Ordinal)];
         if (there.Find(each => each.IsBootstrap && each.Id != ownId) is { } other)
             return Tell(LogLevel.Error, $"Member {other.Name} has bootstrap mode. Expect disabled.");
+        if (there.Find(each => each.ClusterId.Length > 0 && each.Id != ownId) is { } founded)
+            return Tell(LogLevel.Information, $"Existing Raft peers reported by {founded.Name}. Their leader will add this server.");
         if (there.Find(each => each.Expect != 0 && each.Expect != expect) is { } different)
             return Tell(LogLevel.Error,
                 $"Member {different.Name} has a conflicting expect value. All nodes should expect the same number.");
-        if (there.Find(each => each.ClusterId.Length > 0 && each.Id != ownId) is { } founded)
-            return Tell(LogLevel.Information, $"Existing Raft peers reported by {founded.Name}. Their leader will add this server.");
         if (there.Count < expect || there.Find(static each => each.Expect != 0)?.Id != ownId)
             return null;
         // A server of a running cluster would refuse its promise. New ones must not form a second cluster because they cannot verify it.

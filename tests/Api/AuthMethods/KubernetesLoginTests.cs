@@ -108,6 +108,28 @@ public sealed class KubernetesLoginTests : IDisposable
         $"Invalid Auth Method: {refusal}",
         await InPod("1", static name => throw new FileNotFoundException(name)).RefusalAsync("kubernetes", settings));
 
+    [Theory]
+    [InlineData("""{"authentication.kubernetes.io/pod-name":["web-1"],"authentication.kubernetes.io/pod-uid":["p-1"]}""", "prod/web-1 p-1")]
+    [InlineData("{}", "lookup failed: service account jwt is not bound to a pod, which EndWithPod requires")]
+    public async Task A_login_that_ends_with_its_pod_needs_the_pod_from_the_review(string extra, string expected)
+    {
+        await using CannedServer cluster = Cluster(Reviewed.Replace("\"groups\"", $"\"extra\":{extra},\"groups\""), Account);
+        LoginMethods methods = InPod($"{cluster.Port}", name => name == "token" ? _ownToken : _certificate.ExportCertificatePem());
+
+        LoginAnswer answer = await methods.LoginAsync("kubernetes", """{"InCluster":true,"EndWithPod":true}""", _token, default);
+
+        Assert.Equal(expected, answer.Fields is { Meta: var meta } ? $"{meta["pod"]} {meta["pod-uid"]}" : answer.Refusal);
+    }
+
+    [Theory]
+    [InlineData("""token created via login: {"pod":"prod/web-1","pod-uid":"p-1"}""", "prod")]
+    [InlineData("""token created via login: {"pod":"prod/web-1"}""", null)]
+    [InlineData("""token created via login: {"pod":"../web-1","pod-uid":"p-1"}""", null)]
+    [InlineData("token created via login", null)]
+    [InlineData("edited {", null)]
+    public void Only_a_token_with_a_namespace_and_a_uid_has_a_pod(string description, string? expected) =>
+        Assert.Equal(expected, PodLogin.Of(new() { Description = description })?.Namespace);
+
     private static LoginMethods InPod(string port, Func<string, string> file) => new(new ManualTime())
     {
         Machine = new CloudClient(new ManualTime(), name => name == "KUBERNETES_SERVICE_HOST" ? "127.0.0.1" : port,

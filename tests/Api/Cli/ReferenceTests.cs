@@ -116,7 +116,7 @@ public sealed class ReferenceTests
         { "info", "C", "" },
         {
             "init", "C",
-            $"{Change} add-client add-server adopt also beside-package datacenter readdress-server remove-server "
+            $"{Change} add-client add-server adopt also beside-package datacenter kubernetes readdress-server remove-server "
             + "replace-server servers sync"
         },
         { "intention", "group", "" },

@@ -157,9 +157,8 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
     /// <summary>Each request has its own connection, because the CA and the token may change between two.</summary>
     private async Task<ApiAnswer> SendAsync(KnownAgent? to, HttpMethod method, string target, byte[]? body, string token, TimeSpan patience)
     {
-        ClientSettings settings = (given ?? new() { Address = $"https://{new IPEndPoint(GoAddress.Parse(to!.Address), Port)}" })
-            with
-        { Token = token };
+        ClientSettings settings = given ?? new() { Address = $"https://{new IPEndPoint(GoAddress.Parse(to!.Address), Port)}" };
+        settings = settings with { Token = token };
         if (given is null || folder?.Read(Authority).Length > 0)
             settings = settings with { CaFile = folder!.PathOf(Authority), CaPath = null };
         if (folder?.Read(CallerPair).Length > 0)

@@ -30,7 +30,12 @@ internal sealed class ClusterDirectory(string path) : WorkFolder(path)
     /// <summary>True if the hosts have files of their own, and not those of the directory.</summary>
     public bool IsAdopted => File.Exists(PathOf(Adopted));
 
-    public List<KnownAgent> Servers => AgentsIn(ClusterFiles.Servers);
+    /// <summary>True if it has the Secrets of the chart, and no files of hosts.</summary>
+    public bool IsOfKubernetes => Directory.Exists(PathOf(KubernetesSecrets.Manifests));
+
+    public List<KnownAgent> Servers => IsOfKubernetes
+        ? throw new IOException("This directory has the Secrets of the chart. Change that cluster with helm and kubectl.")
+        : AgentsIn(ClusterFiles.Servers);
 
     /// <summary>The servers, and the clients with their own tokens.</summary>
     public List<KnownAgent> Agents => [.. Servers, .. AgentsIn(Nodes)];

@@ -17,6 +17,7 @@ internal sealed class InitCommand : ChangeCommand
 
     private readonly StringFlag _servers;
     private readonly StringFlag _datacenter;
+    private readonly StringFlag _kubernetes;
     private readonly BoolFlag _besidePackage;
     private readonly BoolFlag _sync;
     private readonly StringFlag _also;
@@ -28,6 +29,7 @@ internal sealed class InitCommand : ChangeCommand
     {
         _servers = Declare(new StringFlag("servers", "Host names or addresses of the servers, separated by commas. Usually 3 or 5."));
         _datacenter = Declare(new StringFlag("datacenter", "Name of the datacenter.", unset: "dc1"));
+        _kubernetes = Declare(new StringFlag("kubernetes", "In place of -servers: writes the Secrets of the chart for NAMESPACE/RELEASE."));
         _besidePackage = Declare(new BoolFlag("beside-package", $"Writes {BesidePackage}, and not the package's {Configuration}."));
         _sync = Declare(new BoolFlag("sync", "Gives the cluster and its members the secrets and the servers of the directory."));
         _also = Declare(new StringFlag("also", "With -sync: members that are down, and get their files, too. Separated by commas."));
@@ -66,7 +68,8 @@ internal sealed class InitCommand : ChangeCommand
         List<ChangeFlag> asked = _changes.FindAll(change => change.Flag.IsSet(call.Flags));
         int count = asked.Count + (_sync.Get(call.Flags) ? 1 : 0);
         bool adopts = _adopt.Get(call.Flags), hasAlso = _also.IsSet(call.Flags), isPlain = count == 0 && !HasChangeFlags(call) && !hasAlso;
-        bool isOfNew = _servers.IsSet(call.Flags) || _datacenter.IsSet(call.Flags) || _besidePackage.IsSet(call.Flags);
+        bool isOfNew = _servers.IsSet(call.Flags) || _datacenter.IsSet(call.Flags) || _besidePackage.IsSet(call.Flags)
+            || _kubernetes.IsSet(call.Flags);
         if (isPlain && !adopts && !HasClientFlags(call) && !HasFormat(call))
             return CreateAsync(call, cancellation);
         if (isPlain && adopts && !isOfNew && call.Arguments.Count == 0)
@@ -97,9 +100,18 @@ internal sealed class InitCommand : ChangeCommand
             return io.Fail(problem);
         try
         {
+            string path = Path.GetFullPath(io.PathOf(directory));
+            if (_kubernetes.IsSet(call.Flags))
+            {
+                var secrets = KubernetesSecrets.Parse(_kubernetes.Get(call.Flags));
+                Create(path, io.Time, (draft, signer) => secrets.WriteAll(draft, signer, datacenter, io.Time));
+                io.Out.WriteLine(secrets.Instructions(Word(directory), datacenter, io.ProgramName));
+                return ExitCode.Success;
+            }
+
             List<NewServer> servers = await ServerList.ReadAsync(_servers.Get(call.Flags), GossipPools.ResolveAsync, cancellation)
                 .ConfigureAwait(false);
-            Create(Path.GetFullPath(io.PathOf(directory)), file, datacenter, servers, io.Time);
+            Create(path, io.Time, (draft, signer) => WriteAll(draft, signer, file, datacenter, servers, io.Time));
             io.Out.WriteLine(Instructions(Word(directory), file, servers, io.ProgramName));
             return ExitCode.Success;
         }
@@ -114,7 +126,9 @@ internal sealed class InitCommand : ChangeCommand
     }
 
     private string? UsageProblem(CliCall call, string datacenter) =>
-        call.Arguments.Count > 0 || _servers.Get(call.Flags).Length == 0
+        _kubernetes.IsSet(call.Flags) && (call.Arguments.Count > 0 || _servers.IsSet(call.Flags) || _besidePackage.IsSet(call.Flags))
+            ? "-kubernetes goes only with -datacenter and -dir"
+        : call.Arguments.Count > 0 || (_servers.Get(call.Flags).Length == 0 && !_kubernetes.IsSet(call.Flags))
             ? "Name the servers in one list without spaces, for example -servers s1.example.com,s2.example.com,s3.example.com"
         : datacenter.Length > MaxDatacenter ? $"-datacenter can have at most {MaxDatacenter} characters"
         : ConfigRules.CheckName("-datacenter", datacenter, canBeEmpty: false);
@@ -129,12 +143,17 @@ internal sealed class InitCommand : ChangeCommand
         : null;
 
     /// <summary>Writes under another name first, so that the directory is complete or absent.</summary>
-    private static void Create(string directory, string file, string datacenter, List<NewServer> servers, TimeProvider time)
+    private static void Create(string directory, TimeProvider time, Action<string, X509Certificate2> writeRest)
     {
         string draft = $"{directory}.{Path.GetRandomFileName()}";
         try
         {
-            WriteAll(draft, file, datacenter, servers, time);
+            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            using X509Certificate2 root = AgentAuthority.CreateRoot(key, "", [], time, AgentAuthority.DefaultDays),
+                signer = root.CopyWithPrivateKey(key);
+            Write(Path.Join(draft, Authority), root.ExportCertificatePem() + "\n");
+            Write(Path.Join(draft, AuthorityKey), key.ExportECPrivateKeyPem() + "\n");
+            writeRest(draft, signer);
             Directory.Move(draft, directory);
         }
         finally
@@ -146,19 +165,15 @@ internal sealed class InitCommand : ChangeCommand
         DurableFile.SyncDirectory(Path.GetDirectoryName(directory)!);
     }
 
-    private static void WriteAll(string directory, string file, string datacenter, List<NewServer> servers, TimeProvider time)
+    private static void WriteAll(
+        string directory, X509Certificate2 signer, string file, string datacenter, List<NewServer> servers, TimeProvider time)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using X509Certificate2 root = AgentAuthority.CreateRoot(key, "", [], time, AgentAuthority.DefaultDays);
         var cluster = new NewCluster(datacenter, servers);
-        (string trusted, string commonName) = (root.ExportCertificatePem() + "\n", $"server.{datacenter}.consul");
-        Write(Path.Join(directory, Authority), trusted);
-        Write(Path.Join(directory, AuthorityKey), key.ExportECPrivateKeyPem() + "\n");
+        (string trusted, string commonName) = (signer.ExportCertificatePem() + "\n", $"server.{datacenter}.consul");
         Write(Path.Join(directory, ManagementToken), cluster.Management + "\n");
         Write(Path.Join(directory, MetricsToken), cluster.Metrics + "\n");
         Write(Path.Join(directory, Clients, file), cluster.OfClients());
         Write(Path.Join(directory, Clients, Trusted), trusted);
-        using X509Certificate2 signer = root.CopyWithPrivateKey(key);
         foreach (NewServer server in servers)
         {
             string folder = Path.Join(directory, Servers, server.Folder);

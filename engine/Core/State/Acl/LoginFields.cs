@@ -30,6 +30,9 @@ public sealed record LoginFields(string Type) : IVariables
     /// <summary>Tags of an IAM entity.</summary>
     public IReadOnlyDictionary<string, string> Tags { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Verified metadata, which replaces what the client has sent under the same keys. Binding rules do not see it.</summary>
+    public IReadOnlyDictionary<string, string> Meta { get; init; } = new Dictionary<string, string>();
+
     /// <summary>Returns all fields by the names that selectors use.</summary>
     public IEnumerable<(string Name, IReadOnlyList<string> Texts)> Named() =>
     [

@@ -58,6 +58,9 @@ internal sealed class AntiEntropy : IAsyncDisposable
     /// <summary>What the catalog refuses.</summary>
     public SyncRefusals Refusals { get; }
 
+    /// <inheritdoc cref="LocalAgent.IsSynced"/>
+    public bool IsSynced { get; private set; }
+
     private bool IsStarting => !_hasAnswer && _time.GetElapsedTime(_startedAt) < s_hurryTime;
 
     private bool HasUndecided => _state.Snapshot.Checks.Values.Any(static check => check.IsUndecided);
@@ -158,6 +161,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
         {
             bool done = await TrySyncAsync(full).ConfigureAwait(false);
             _hasFailed = !done;
+            IsSynced |= done && _hasAnswer && !Refusals.Lasting.Any(static each => each.Subject.Kind == SyncSubject.Node);
             lock (_gate)
                 PlanNext(full, done);
         }

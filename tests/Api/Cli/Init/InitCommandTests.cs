@@ -32,6 +32,46 @@ public sealed class InitCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task For_the_chart_the_key_of_the_ca_is_in_no_manifest()
+    {
+        Assert.Equal(0, (await RunAsync("init", "-kubernetes=infra/praetor")).Code);
+
+        Dictionary<string, string> files = Contents();
+        Assert.Equal(files["cluster/management.token"].Trim(), InManifest("secrets", "management-token"));
+        Assert.Equal(files["cluster/consul-agent-ca.pem"], InManifest("tls", "ca.crt"));
+        using var pair = X509Certificate2.CreateFromPem(InManifest("tls", "tls.crt"), InManifest("tls", "tls.key"));
+        Assert.True(pair.MatchesHostname("server.dc1.consul") && pair.MatchesHostname("praetor.infra.svc"));
+        Assert.DoesNotContain("PRIVATE", InManifest("tls", "tls.crt") + InManifest("tls", "ca.crt"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_renewal_for_the_chart_changes_only_the_certificate()
+    {
+        await RunAsync("init", "-kubernetes=infra/praetor");
+        Dictionary<string, string> before = Contents();
+
+        Assert.Equal(0, (await RunAsync("tls", "cert", "renew")).Code);
+
+        Assert.Equal(["cluster/manifests/tls.yaml", "cluster/servers/infra.praetor/tls/server.pem"],
+            Contents().Except(before).Select(file => file.Key).Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("-kubernetes=praetor")]
+    [InlineData("-kubernetes=a/B")]
+    [InlineData("-kubernetes=a/1b")]
+    [InlineData("-kubernetes=a.b/c")]
+    [InlineData("-kubernetes=a/b", Three)]
+    public async Task Names_that_kubernetes_would_refuse_leave_no_directory(params string[] flags)
+    {
+        Assert.Equal(1, (await RunAsync(["init", .. flags])).Code);
+        Assert.Empty(Contents());
+    }
+
+    private string InManifest(string file, string key) => System.Text.Encoding.UTF8.GetString(Convert.FromBase64String(
+        Contents()[$"cluster/manifests/{file}.yaml"].Split($"  {key}: ")[1].Split('\n')[0]));
+
+    [Fact]
     public async Task Secrets_are_not_printed_and_reach_only_those_that_need_them()
     {
         string printed = (await RunAsync("init", Three)).Output;

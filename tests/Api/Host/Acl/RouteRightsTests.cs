@@ -83,6 +83,8 @@ public sealed class RouteRightsTests
         GET /v1/agent/services|||200 {}
         PUT /v1/agent/token/{rest}|default|{"Token":"x"}|agent:write s1
         GET /v1/agent/version|||200 *
+        GET /v1/agent/ready|||200 *
+        GET /v1/agent/live|||200 *
         GET /v1/catalog/connect/{rest}|named||200 []
         GET /v1/catalog/datacenters|||200 ["dc1"]
         PUT /v1/catalog/deregister||{"Node":"named"}|node:write named

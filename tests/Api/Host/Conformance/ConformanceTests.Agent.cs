@@ -98,6 +98,8 @@ public sealed partial class ConformanceTests
         # agent
         GET /v1/agent/self||200|{"Config":
         GET /v1/agent/version||200|{
+        GET /v1/agent/ready||200|=
+        GET /v1/agent/live||200|=
         GET /v1/agent/host||200|{
         GET /v1/agent/members||200|[
         GET /v1/agent/members?wan=1&segment=x||400|=Cannot provide a segment with wan=true

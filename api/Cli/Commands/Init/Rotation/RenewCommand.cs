@@ -58,6 +58,8 @@ internal sealed class RenewCommand : CliCommand
     /// <summary>Returns a refusal if a server answers with a certificate of a newer CA than the directory's.</summary>
     private static async Task<string?> OutdatedAsync(ClusterDirectory directory, CliIo io, CancellationToken cancellation)
     {
+        if (directory.IsOfKubernetes)
+            return null;
         if (directory.IsAdopted)
             return $"The hosts do not have the files of this directory. Renew their certificates with: {io.ProgramName} rotate ca";
         List<X509Certificate2> known = [.. directory.Authorities, .. directory.RetiredAuthorities];
@@ -96,9 +98,17 @@ internal sealed class RenewCommand : CliCommand
 
         for (int i = 0; i < folders.Length; i++)
             Write(Path.Join(folders[i], KeyPair), renewed[i]);
-        io.Out.WriteLine($"Renewed until {Day(until)}. Copy each file over {Installed}/{KeyPair} of its server, which needs no restart:");
+        bool isOfKubernetes = new ClusterDirectory(io.PathOf(directory)).IsOfKubernetes;
+        io.Out.WriteLine($"Renewed until {Day(until)}. " + (isOfKubernetes ? "Give this file to kubectl apply. No pod needs a restart:"
+            : $"Copy each file over {Installed}/{KeyPair} of its server, which needs no restart:"));
         foreach (string folder in folders)
-            io.Out.WriteLine($"  {Word($"{directory}/{Servers}/{Path.GetFileName(folder)}/{KeyPair}")}");
+        {
+            string file = isOfKubernetes
+                ? KubernetesSecrets.WriteTls(io.PathOf(directory), folder)
+                : $"{Servers}/{Path.GetFileName(folder)}/{KeyPair}";
+            io.Out.WriteLine($"  {Word($"{directory}/{file}")}");
+        }
+
         if (isCut)
             io.Error.WriteLine("The CA itself ends on that day. Replace it before, with rotate ca.");
         return ExitCode.Success;

@@ -1,0 +1,220 @@
+using Praetor.Core.Codec;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Api.Integrations.Kubernetes;
+
+/// <summary>
+/// What Kubernetes has, what the catalog has, and the differences. A change marks its name in the catalog, and only marked names are
+/// compared. The caller asks for changes only when it has passed on whole lists of Services and slices. Pure, and not thread-safe.
+/// </summary>
+internal sealed class SyncModel(SyncRules rules)
+{
+    private static readonly StringComparer s_anyCase = StringComparer.OrdinalIgnoreCase;
+
+    private readonly Dictionary<string, SyncedService> _services = [];
+    private readonly Dictionary<string, KubeSlice> _slices = [];
+    private readonly Dictionary<string, KubeNode> _nodes = [];
+
+    /// <summary>The names of the slices of each Service.</summary>
+    private readonly Groups _slicesOf = new();
+
+    /// <summary>The Services of each name in the catalog.</summary>
+    private readonly Groups _claims = new();
+
+    /// <summary>The instances of the sync in the catalog, by name and id.</summary>
+    private readonly Dictionary<string, Dictionary<string, InstanceMark>> _held = new(s_anyCase);
+
+    /// <summary>The ids of instances that others have put on the node.</summary>
+    private readonly HashSet<string> _foreign = new(s_anyCase);
+
+    private readonly Dictionary<string, string> _refusals = new(s_anyCase);
+    private readonly HashSet<string> _isMarked = new(s_anyCase);
+    private readonly Queue<string> _marked = new();
+    private bool _hasNodes;
+
+    public void Take(KubeService source, bool isGone)
+    {
+        if (_services.Remove(source.Key, out SyncedService? old))
+        {
+            _claims.Remove(old.Name, source.Key);
+            Mark(old.Name);
+        }
+
+        if (isGone)
+            return;
+        SyncedService service = _services[source.Key] = new SyncedService(source, rules);
+        if (!service.IsSynced)
+            return;
+        _claims.Add(service.Name, source.Key);
+        Mark(service.Name);
+    }
+
+    public void Take(KubeSlice slice, bool isGone)
+    {
+        // The label of a slice can change.
+        if (_slices.Remove(slice.Name, out KubeSlice? old))
+        {
+            _slicesOf.Remove(old.Service, old.Name);
+            MarkService(old.Service);
+        }
+
+        if (isGone)
+            return;
+        _slices[slice.Name] = slice;
+        _slicesOf.Add(slice.Service, slice.Name);
+        MarkService(slice.Service);
+    }
+
+    /// <summary>Takes the whole list of Nodes. Until then, names with a NodePort Service stay as they are.</summary>
+    public void Take(IEnumerable<KubeNode> nodes)
+    {
+        foreach (KubeNode node in nodes)
+            _nodes[node.Name] = node;
+        _hasNodes = true;
+        MarkNodePorts();
+    }
+
+    public void Take(KubeNode node, bool isGone)
+    {
+        if (isGone)
+            _nodes.Remove(node.Name);
+        else if (_nodes.GetValueOrDefault(node.Name) != node)
+            _nodes[node.Name] = node;
+        else
+            return;
+        MarkNodePorts();
+    }
+
+    /// <summary>Takes what the node has in the catalog, and marks all names.</summary>
+    public void Hold(IReadOnlyList<ServiceRecord> services, IReadOnlyList<CheckRecord> checks)
+    {
+        _held.Clear();
+        _foreign.Clear();
+        Dictionary<string, CheckRecord> checkOf = new(s_anyCase);
+        foreach (CheckRecord check in checks.Where(static check => check.Type == SyncedInstance.CheckType))
+            checkOf[check.ServiceId] = check;
+        foreach (ServiceRecord service in services)
+        {
+            if (service.Meta?.GetValueOrDefault(SyncedInstance.SourceKey) != SyncedInstance.Source)
+                _foreign.Add(service.Id);
+            else if (checkOf.GetValueOrDefault(service.Id) is { } check)
+                Written(new(SyncStep.Set, new(service, check.CheckId, check.Status == CheckStatus.Passing)));
+            else
+                Written(new(SyncStep.Set, new(service)));
+        }
+
+        foreach (string name in _held.Keys.Concat(_claims.Keys))
+            Mark(name);
+    }
+
+    /// <summary>Returns the differences of marked names, until there are enough. Report each as written or refused.</summary>
+    public List<SyncChange> NextChanges(int enough)
+    {
+        List<SyncChange> changes = [];
+        while (changes.Count < enough && _marked.TryDequeue(out string? name))
+        {
+            _isMarked.Remove(name);
+            List<SyncChange> differences = _hasNodes || !_claims[name].Any(key => _services[key].NeedsNodes) ? Differences(name) : [];
+            changes.AddRange(differences.OrderBy(static change => (int)change.Step));
+        }
+
+        return changes;
+    }
+
+    public void Written(SyncChange change)
+    {
+        if (!_held.TryGetValue(change.Name, out Dictionary<string, InstanceMark>? held))
+            _held[change.Name] = held = new(s_anyCase);
+        if (change.Step != SyncStep.Delete)
+            held[change.Instance.Service.Id] = change.Instance.Mark();
+        else if (held.Remove(change.Instance.Service.Id) && held.Count == 0)
+            _held.Remove(change.Name);
+    }
+
+    /// <summary>Notes why the catalog refuses a name. It is tried again at its next change, and after <see cref="MarkRefused"/>.</summary>
+    public void Refused(string name, string reason) => _refusals[name] = $"{GoQuote.Quote(name)}: {reason}";
+
+    public void MarkRefused()
+    {
+        foreach (string name in _refusals.Keys)
+            Mark(name);
+    }
+
+    /// <summary>What keeps Services from being in the catalog as their owners may expect.</summary>
+    public IEnumerable<string> Problems() => _services.Values.SelectMany(static service => service.Problems).Concat(_refusals.Values)
+        .Concat(_claims.Keys.Where(name => _claims[name].Count > 1)
+            .Select(name => $"{string.Join(" and ", _claims[name].Take(3))} share the name {GoQuote.Quote(name)}, and its traffic"));
+
+    private List<SyncChange> Differences(string name)
+    {
+        _refusals.Remove(name);
+        Dictionary<string, SyncedInstance> wanted = new(s_anyCase);
+        foreach (SyncedInstance instance in _claims[name]
+            .SelectMany(key => _services[key].Instances(_slicesOf[key].Select(slice => _slices[slice]), _nodes)))
+        {
+            string id = instance.Service.Id;
+            if (_foreign.Contains(id))
+                Refused(name, $"another writer has registered the ID {GoQuote.Quote(id)}");
+            else if (wanted.GetValueOrDefault(id) is not { } first || (instance.IsReady && !first.IsReady))
+                wanted[id] = instance;
+        }
+
+        Dictionary<string, InstanceMark> held = _held.GetValueOrDefault(name) ?? [];
+        List<SyncChange> changes = [.. held.Keys.Where(id => !wanted.ContainsKey(id))
+            .Select(id => new SyncChange(SyncStep.Delete, new(new ServiceRecord { Id = id, Name = name })))];
+        foreach (SyncedInstance instance in wanted.Values)
+        {
+            (InstanceMark? before, InstanceMark now) = (held.GetValueOrDefault(instance.Service.Id), instance.Mark());
+            if (before == now)
+                continue;
+            SyncStep step = before is null ? SyncStep.Set
+                : before.CheckId != now.CheckId ? SyncStep.Replace
+                : before.Service != now.Service ? SyncStep.Set
+                : SyncStep.Check;
+            changes.Add(new(step, instance));
+        }
+
+        return changes;
+    }
+
+    private void MarkService(string key)
+    {
+        if (_services.GetValueOrDefault(key) is { IsSynced: true } service)
+            Mark(service.Name);
+    }
+
+    private void MarkNodePorts()
+    {
+        foreach (SyncedService service in _services.Values.Where(static service => service is { IsSynced: true, NeedsNodes: true }))
+            Mark(service.Name);
+    }
+
+    private void Mark(string name)
+    {
+        if (_isMarked.Add(name))
+            _marked.Enqueue(name);
+    }
+
+    /// <summary>Sets of texts by key. They are sorted, so that all writers choose the same among equal instances.</summary>
+    private sealed class Groups
+    {
+        private readonly Dictionary<string, SortedSet<string>> _groups = new(s_anyCase);
+
+        public IEnumerable<string> Keys => _groups.Keys;
+
+        public IReadOnlyCollection<string> this[string key] => _groups.GetValueOrDefault(key) ?? [];
+
+        public void Add(string key, string member)
+        {
+            if (!_groups.TryGetValue(key, out SortedSet<string>? group))
+                _groups[key] = group = new(StringComparer.Ordinal);
+            group.Add(member);
+        }
+
+        public void Remove(string key, string member)
+        {
+            if (_groups.TryGetValue(key, out SortedSet<string>? group) && group.Remove(member) && group.Count == 0)
+                _groups.Remove(key);
+        }
+    }
+}

@@ -1,0 +1,32 @@
+{{- /* Every object is a named template KIND/SUFFIX without its head. This file chooses them, and adds names, labels and patches. */}}
+{{- $v := .Values }}
+{{- if gt (len .Release.Name) 45 }}{{ fail "The name of the release can have at most 45 characters." }}{{ end }}
+{{- if and (not $v.server.enabled) (not (and $v.client.enabled $v.client.join)) }}
+  {{- fail "Without servers, set client.enabled and client.join." }}
+{{- end }}
+{{- $objects := list }}
+{{- if $v.server.enabled }}
+  {{- $objects = list "ServiceAccount/server" "Role/server" "RoleBinding/server" "ConfigMap/server" "StatefulSet/server" }}
+  {{- $objects = concat $objects (list "PodDisruptionBudget/server" "Service/server" "Service/http" "Service/ui" "Service/dns") }}
+  {{- if $v.serviceMonitor.enabled }}{{ $objects = append $objects "ServiceMonitor/server" }}{{ end }}
+{{- else if or $v.serviceMonitor.enabled $v.logins.enabled }}
+  {{- fail "serviceMonitor and logins need server.enabled." }}
+{{- end }}
+{{- if $v.client.enabled }}{{ $objects = concat $objects (list "ServiceAccount/client" "ConfigMap/client" "DaemonSet/client") }}{{ end }}
+{{- if or $v.sync.enabled $v.logins.enabled }}{{ $objects = concat $objects (list "ClusterRole/agents" "ClusterRoleBinding/agents") }}{{ end }}
+{{- range $key, $_ := $v.patch }}
+  {{- if not (has $key $objects) }}{{ fail (printf "patch: %s is none of %s" $key (join ", " $objects)) }}{{ end }}
+{{- end }}
+{{- range $key := $objects }}
+  {{- $kind := dir $key }}
+  {{- $metadata := dict "name" (printf "%s-%s" $.Release.Name (base $key)) "namespace" $.Release.Namespace }}
+  {{- if eq $key "Service/http" }}{{ $_ := set $metadata "name" $.Release.Name }}{{ end }}
+  {{- if hasPrefix "Cluster" $kind }}{{ $metadata = dict "name" (include "praetor.clusterWide" $) }}{{ end }}
+  {{- $_ := set $metadata "labels" (include "praetor.labels" (list $ (base $key)) | fromYaml) }}
+  {{- $object := include $key $ | fromYaml }}
+  {{- with $object.Error }}{{ fail (printf "%s: %s" $key .) }}{{ end }}
+  {{- include "praetor.merge" (list $object (dict "kind" $kind "metadata" $metadata)) }}
+  {{- include "praetor.merge" (list $object (get $v.patch $key | default dict)) }}
+---
+{{ toYaml $object }}
+{{- end }}
