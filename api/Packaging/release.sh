@@ -102,6 +102,7 @@ make_notices() {
 copy_documents() {
   install -D -m 0644 -t "$2" "$top/LICENSE" "$work/$1/NOTICES.txt"
   install -D -m 0644 -t "$2/monitoring" "$here"/Monitoring/{alerts.yml,dashboard.json}
+  cp -r --no-preserve=mode "$here/Helm" "$2/chart"
 }
 
 # copy_manual DIRECTORY: the guides and the reference. A link to another file of the source becomes its text.

@@ -12,6 +12,8 @@ if [ -z "${NEIGHBOUR_DIRECTORY:-}" ]; then
   exit
 fi
 
+# shellcheck source=SCRIPTDIR/checks.sh
+source "$(dirname "${BASH_SOURCE[0]}")/checks.sh"
 cd "$NEIGHBOUR_DIRECTORY"
 ip link set lo up
 unset "${!CONSUL_@}" "${!NOMAD_@}" "${!VAULT_@}" http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY
@@ -29,28 +31,6 @@ praetor() { CONSUL_HTTP_TOKEN=$management "$PRAETOR_BINARY" "$@"; }
 api() { curl -sS --fail-with-body -m 30 -H "X-Consul-Token: $management" -X "$1" ${3:+-d "$3"} "http://${agent:-127.0.0.1}:8500/v1/$2"; }
 
 ask_server() { agent=127.0.0.2 api "$@"; }
-
-# check TEXT COMMAND...: prints one line, and ends the script if the command fails.
-check() {
-  local text=$1 status
-  shift
-  # Not in a condition: there, bash would go on after a failure inside the command.
-  set +e
-  (set -e; "$@") >check.out 2>&1
-  status=$?
-  set -e
-  [ "$status" = 0 ] || { echo "FAILED  $text"; tail -n 30 check.out; exit 1; }
-  echo "ok      $text"
-}
-
-# eventually COMMAND...: repeats a read until it succeeds, for 90 seconds at most.
-eventually() {
-  local end=$((SECONDS + 90))
-  until "$@" >eventually.out 2>&1; do
-    [ "$SECONDS" -lt "$end" ] || { echo "still fails: $*"; cat eventually.out; return 1; }
-    sleep 0.5
-  done
-}
 
 # answers PATH CONDITION: true if the client agent's answer meets a condition of jq.
 answers() { api GET "$1" | jq -e "$2"; }

@@ -30,6 +30,8 @@ public partial class OwnWordsTests
         ("a client's request is passed on in the form of HTTP, and its receiver may be this process: gRPC calls, for rights, limits and"
             + " the audit log; the local part of dc=*; a rehearsal, which compares the answers that clients would get",
             "ApiCalls Certificates Logins ServerAgent Sampler"),
+        ("the catalog sync is a client of transactions and sessions, which have no typed way in; on a server, that is this process",
+            "SyncLock"),
         ("a record becomes a document by way of its only writer", "StateObject"),
     ];
 
