@@ -71,9 +71,8 @@ internal sealed partial class KubernetesMethod : ILoginMethod
     }
 
     /// <summary>Returns the cluster that verifies the logins, with the reviewer's token.</summary>
-    public async Task<KubernetesCluster> ClusterAsync(CancellationToken cancellation) => _configured?.Cluster
-        ?? await KubernetesCluster.OfPodAsync(_machine, cancellation).ConfigureAwait(false)
-        ?? throw new IOException("this server runs in no pod");
+    public async Task<KubernetesCluster> ClusterAsync(CancellationToken cancellation) =>
+        (await ApiAsync(cancellation).ConfigureAwait(false)).Cluster;
 
     /// <summary>True for a name that may become part of a URL path.</summary>
     public static bool IsObjectName(string name) => ObjectName().IsMatch(name);

@@ -35,7 +35,8 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
     private static SyncRules RulesOf(ConfigReader keys, SyncRules unset)
     {
         const string Key = "kubernetes.sync.";
-        IReadOnlyList<string> List(string name, IReadOnlyList<string> otherwise) => keys.IsSet(Key + name) ? keys.List(Key + name) : otherwise;
+        IReadOnlyList<string> List(string name, IReadOnlyList<string> otherwise) =>
+            keys.IsSet(Key + name) ? keys.List(Key + name) : otherwise;
         string node = keys.Text(Key + "node_name", unset.NodeName), ports = keys.Text(Key + "node_port_address", $"{unset.NodePorts}");
         if (ConfigRules.CheckName(Key + "node_name", node, canBeEmpty: false) is { } problem)
             keys.Report(problem);

@@ -80,8 +80,6 @@ internal sealed class ClientAgent : IDatacenter
 
     public SharedFollowers Followers { get; }
 
-    public Func<ConsensusStatus>? Consensus => null;
-
     public ServerRuntime? Server => null;
 
     public void Bind() => Pools.Bind();

@@ -42,7 +42,7 @@ internal interface IDatacenter
     SharedFollowers Followers { get; }
 
     /// <summary>Returns the state of consensus; null on a client agent.</summary>
-    Func<ConsensusStatus>? Consensus { get; }
+    Func<ConsensusStatus>? Consensus => Server is { } server ? () => server.Status : null;
 
     /// <summary>The state, for duties of the leader; null on a client agent.</summary>
     ServerRuntime? Server { get; }

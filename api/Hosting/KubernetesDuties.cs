@@ -40,11 +40,11 @@ internal sealed class KubernetesDuties(AgentContext context) : IAsyncDisposable
     private void StartSync(IDatacenter datacenter)
     {
         string Token() => Settings.SyncToken is [_, ..] own ? own : context.Tokens.OfAgent;
+        TimeSpan ttl = TimeSpan.FromSeconds(Math.Max(10, context.Config.SessionTtlMin.TotalSeconds));
         var writer = new SyncLock((request, cancellation) => datacenter.AskAsync(request with { Token = Token() }, cancellation),
-            Settings.Sync.NodeName, context.Config.NodeName, context.Config.SessionTtlMin is { TotalSeconds: > 10 } ttl ? ttl : new(0, 0, 10),
-            context.Time);
-        Run("The catalog sync", (works, cancellation) =>
-            (_sync = new CatalogSync(Settings.Sync, Client, datacenter.Catalog, Token, writer, context.Time)).RunAsync(works, cancellation));
+            Settings.Sync.NodeName, context.Config.NodeName, ttl, context.Time);
+        Run("The catalog sync", (works, stopping) =>
+            (_sync = new CatalogSync(Settings.Sync, Client, datacenter.Catalog, Token, writer, context.Time)).RunAsync(works, stopping));
     }
 
     private void StartOn(ServerRuntime server, GracefulLeave leave)

@@ -14,13 +14,13 @@ ln -s "$PRAETOR_BINARY" "$work/bin/praetor"
 cp "$KUBECONFIG" "$work/kubeconfig"
 unset http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY
 export PATH=$work/bin:$PATH KUBECONFIG=$work/kubeconfig chart=$api/Packaging/Helm image=localhost/praetor PYTHONDONTWRITEBYTECODE=1
-trap '[ $? = 0 ] || { kubectl get pods -o wide; kubectl logs -l app.kubernetes.io/name=praetor --prefix --tail=15; }; rm -rf "$work"' EXIT
+trap '[ $? = 0 ] || { kubectl get pods -o wide; kubectl logs -l app.kubernetes.io/name=praetor --prefix --tail=12; }; rm -rf "$work"' EXIT
 
 is_read() { [[ $1 == *nslookup* || $1 == *list-peers* || $1 == *'praetor doctor'* || $1 == *'praetor catalog'* ]]; }
 is() { [ "$("${@:2}")" = "$1" ]; }
 fails() { ! "$@"; }
 inside() { kubectl exec svc/praetor -- "$@"; }
-upgrade() { helm upgrade praetor "$chart" -f values.yaml --wait --timeout 5m "$@"; }
+upgrade() { helm upgrade praetor "$chart" --wait --timeout 5m --set "image.repository=$image" "$@"; }
 finds() { grep -F "$1" <<<"$(inside praetor doctor)"; }
 
 has_voters() {
@@ -144,7 +144,8 @@ namesake_finds() {
 sync() {
   install
   python3 "$here/sync.py"
-  check "the rights for slices are taken" kubectl patch clusterrole praetor:praetor:praetor --type=json -p '[{"op": "remove", "path": "/rules/2"}]'
+  check "the right to watch slices is taken" \
+    kubectl patch clusterrole praetor:praetor:praetor --type=json -p '[{"op": "remove", "path": "/rules/2/verbs/1"}]'
   check "the API server restarts" "$here/kube-up.sh" crash
   check "the doctor names the missing right" eventually finds 'endpointslices.discovery.k8s.io is forbidden'
   check "the rights return" upgrade --force-conflicts
@@ -163,10 +164,11 @@ sync() {
 previous() {
   local probe='{"httpGet": {"path": "/v1/status/leader"}}'
   install --set image.tag=previous,sync.enabled=false --set-json "patch={\"StatefulSet/server\": {\"spec\": {\"template\": {\"spec\":
-    {\"containers\": [{\"name\": \"praetor\", \"args\": [], \"startupProbe\": $probe, \"livenessProbe\": $probe, \"readinessProbe\": $probe}]}}}}}"
+    {\"containers\": [{\"name\": \"praetor\", \"args\": [],
+      \"startupProbe\": $probe, \"livenessProbe\": $probe, \"readinessProbe\": $probe}]}}}}}"
   check "three servers vote" eventually has_voters 3
   start_writes
-  check "the upgrade" planned 3 upgrade --reset-values
+  check "the upgrade" planned 3 upgrade
   stop_writes
   check "the sync runs" eventually inside praetor catalog nodes -service=kubernetes-default
 }

@@ -104,8 +104,6 @@ internal sealed class ServerAgent : IDatacenter
 
     public SharedFollowers Followers { get; }
 
-    public Func<ConsensusStatus>? Consensus => () => _server.Status;
-
     public ServerRuntime? Server => _server;
 
     /// <summary>Recovers the state and starts consensus.</summary>

@@ -30,21 +30,16 @@ internal sealed class KubernetesCluster
     public static KubernetesCluster Of(string server, string token, string? authorityPem) =>
         new(server, token.Trim(), TlsOf(authorityPem, null, null, skipsVerify: false));
 
-    /// <summary>The cluster of this pod; null outside of one.</summary>
-    public static async Task<KubernetesCluster?> OfPodAsync(CloudClient client, CancellationToken cancellation)
-    {
-        Task<string?> ReadAsync(string name, string what) =>
-            client.ReadFileAsync($"{ServiceAccount}/{name}", $"the service account's {what}", cancellation);
-        return client.Variable("KUBERNETES_SERVICE_HOST") is { Length: > 0 } host && await ReadAsync("token", "token") is { } token
-            ? Of($"https://{Hosts.Bracketed(host)}:{client.Variable("KUBERNETES_SERVICE_PORT")}", token, await ReadAsync("ca.crt", "authority"))
-            : null;
-    }
-
     /// <summary>In the documented order: the line's kubeconfig, the service account of this pod, the user's kubeconfig.</summary>
     public static async Task<KubernetesCluster> FindAsync(string kubeconfig, CloudClient client, CancellationToken cancellation)
     {
-        if (kubeconfig.Length == 0 && await OfPodAsync(client, cancellation).ConfigureAwait(false) is { } own)
-            return own;
+        if (kubeconfig.Length == 0 && client.Variable("KUBERNETES_SERVICE_HOST") is { Length: > 0 } host
+            && await client.ReadFileAsync($"{ServiceAccount}/token", "the service account's token", cancellation).ConfigureAwait(false) is { } token)
+        {
+            var authority = await client.ReadFileAsync($"{ServiceAccount}/ca.crt", "the service account's authority", cancellation).ConfigureAwait(false);
+            var server = $"https://{Hosts.Bracketed(host)}:{client.Variable("KUBERNETES_SERVICE_PORT")}";
+            return Of(server, token, authority);
+        }
 
         // KUBECONFIG may list several files, of which some do not exist.
         var listed = CloudClient.First(client.Variable("KUBECONFIG"), $"{client.Variable("HOME")}/.kube/config");

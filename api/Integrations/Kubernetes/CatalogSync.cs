@@ -21,7 +21,6 @@ namespace Praetor.Api.Integrations.Kubernetes;
 internal sealed class CatalogSync(
     SyncRules rules, KubernetesClient kubernetes, ICatalogAccess catalog, Func<string> token, SyncLock writer, TimeProvider time)
 {
-    private const string OwnerKey = "external-k8s-owner";
     private const string Services = "/api/v1/services";
     private const string Slices = "/apis/discovery.k8s.io/v1/endpointslices";
     private const string Nodes = "/api/v1/nodes";
@@ -35,8 +34,8 @@ internal sealed class CatalogSync(
     private static readonly TimeSpan s_repairPeriod = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
-    private readonly SyncModel _model = new(rules);
     private readonly ChangeSignal _changed = new();
+    private SyncModel _model = new(rules);
     private volatile string? _nodesFailure;
     private string _owner = "";
     private long _comparedIndex;
@@ -44,12 +43,16 @@ internal sealed class CatalogSync(
     /// <summary>What is wrong with single Services. Thread-safe.</summary>
     public List<string> Problems()
     {
-        string[] ofNodes = _nodesFailure is { } failure ? [$"NodePort Services stay as they are, because {failure}"] : [];
         lock (_gate)
-            return [.. ofNodes, .. _model.Problems().Order(StringComparer.Ordinal).Take(MaxProblems)];
+        {
+            List<string> problems = [.. _model.Problems().Order(StringComparer.Ordinal).Take(MaxProblems)];
+            if (_nodesFailure is { } failure && _model.NodePorts().Any())
+                problems.Add($"NodePort Services stay as they are, because {failure}");
+            return problems;
+        }
     }
 
-    /// <summary>Returns if another agent is the writer. Otherwise it runs until it fails.</summary>
+    /// <summary>Returns when another agent has been the writer and has ended. Otherwise it runs until it fails.</summary>
     /// <param name="works">Is called when it follows Kubernetes, or another agent does.</param>
     /// <param name="cancellation">Ends it.</param>
     public async Task RunAsync(Action works, CancellationToken cancellation)
@@ -60,13 +63,12 @@ internal sealed class CatalogSync(
         foreach (string path in (string[])[Services, Slices])
             await kubernetes.GetAsync($"{path}?limit=1", static _ => "", cancellation);
         _owner = $"{cluster} {rules.Owner}".Trim();
+        _model = new(rules with { Owner = _owner });
         IsOurs((await ReadNodeOnlyAsync(cancellation)).View?.Node);
         try
         {
-            if (await writer.TryTakeAsync(cancellation))
+            if (await writer.TryTakeAsync(works, cancellation))
                 await Attempt.RunAsync([writer.KeepAsync, ended => FollowAsync(works, ended)], cancellation);
-            else
-                works();
         }
         finally
         {
@@ -186,7 +188,7 @@ internal sealed class CatalogSync(
         {
             NodeRecord node = (view?.Node ?? new() { Name = rules.NodeName, Address = "127.0.0.1" }) with
             {
-                Meta = new Dictionary<string, string> { [SyncedInstance.SourceKey] = SyncedInstance.Source, [OwnerKey] = _owner },
+                Meta = SyncedInstance.MetaOf(_owner),
             };
             if (await writer.WriteAsync([SyncOperations.Of(node)], cancellation) is { } refusal)
                 throw new IOException(refusal);
@@ -200,7 +202,7 @@ internal sealed class CatalogSync(
     /// <exception cref="IOException">It belongs to another writer.</exception>
     private bool IsOurs(NodeRecord? node)
     {
-        string? owner = node?.Meta?.GetValueOrDefault(OwnerKey);
+        string? owner = node?.Meta?.GetValueOrDefault(SyncedInstance.OwnerKey);
         bool isOfHashiCorp = owner is null && node?.Meta?.GetValueOrDefault(SyncedInstance.SourceKey) == SyncedInstance.Source;
         if (node is null || owner == _owner || (isOfHashiCorp && rules.TakesOver))
             return owner == _owner;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Client;
+using Praetor.Api.Jwt;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Server;
@@ -22,11 +23,11 @@ internal sealed class PodTokens(ServerRuntime server, bool isPrimary, LoginMetho
     /// <summary>Waits for the first auth method while there is none, else for the next round, and runs that.</summary>
     public async Task RunAsync(Action works, CancellationToken cancellation)
     {
-        Task changed = Task.WhenAny(new DutyRounds(server, time, WatchTable.AuthMethods).NextEvents());
+        List<Task> events = new DutyRounds(server, time, WatchTable.AuthMethods).NextEvents();
         if (!server.IsReadyLeader || Methods().Count == 0)
         {
             works();
-            await changed.WaitAsync(cancellation);
+            await Task.WhenAny(events).WaitAsync(cancellation);
             return;
         }
 
@@ -42,7 +43,7 @@ internal sealed class PodTokens(ServerRuntime server, bool isPrimary, LoginMetho
                 {
                     await DeleteEndedAsync(kubernetes, inNamespace, cancellation);
                 }
-                catch (IOException failed)
+                catch (Exception failed) when (failed is IOException or AuthRefusedException)
                 {
                     failure = new IOException($"auth method {name}: {failed.Message}");
                 }
@@ -66,8 +67,8 @@ internal sealed class PodTokens(ServerRuntime server, bool isPrimary, LoginMetho
         HashSet<string> running = [];
         void Take(JsonElement pod, bool isGone) => running.Add(pod.Field("metadata").Text("uid"));
         await kubernetes.ListAsync($"/api/v1/namespaces/{tokens.Key}/pods?{Running}", Take, isMetadataOnly: true, cancellation);
-        foreach (string[] ended in tokens.Where(each => !running.Contains(each.Uid)).Select(static each => each.Accessor).Chunk(MaxTogether))
-            await server.ProposeAsLeaderAsync(new DeleteTokens(ended).Encode());
+        foreach (PodLogin[] ended in tokens.Where(each => !running.Contains(each.Uid)).Chunk(MaxTogether))
+            await server.ProposeAsLeaderAsync(new DeleteTokens([.. ended.Select(static each => each.Accessor)]).Encode());
     }
 
     private sealed record NamedMethod(string Name, KubernetesMethod Method);

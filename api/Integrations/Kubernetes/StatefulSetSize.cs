@@ -9,7 +9,7 @@ namespace Praetor.Api.Integrations.Kubernetes;
 
 /// <summary>
 /// Makes the voters follow the replicas of the servers' StatefulSet (kubernetes 2). A signal cannot tell a pod that is scaled away from
-/// one that restarts, so each server reads the number itself. No replicas, or no StatefulSet, is a stop of the cluster, and changes nothing.
+/// one that restarts, so each server reads the number itself. No replicas, or no StatefulSet, stops the cluster, and changes nothing.
 /// </summary>
 /// <param name="pod">NAMESPACE/NAME of this server's pod, whose name is that of the StatefulSet and an ordinal.</param>
 /// <param name="server">This server.</param>

@@ -20,26 +20,26 @@ internal sealed class SyncLock(DatacenterCall ask, string node, string agent, Ti
 {
     private const int MaxErrorChars = 400;
 
-    private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_releaseLimit = TimeSpan.FromSeconds(1);
 
     private readonly string _key = $"praetor/kubernetes-sync/{node}";
     private string? _session;
 
-    /// <summary>Returns false if another agent holds it, after waiting a while for its release.</summary>
-    public async Task<bool> TryTakeAsync(CancellationToken cancellation)
+    /// <summary>Returns false after another agent has held it and has let it go.</summary>
+    /// <param name="stays">Is called whenever that agent has kept it for a while.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public async Task<bool> TryTakeAsync(Action stays, CancellationToken cancellation)
     {
         var read = new DatacenterRequest("GET", $"/v1/kv/{_key}");
         DatacenterAnswer found = await ask(read, cancellation);
-        JsonElement entry = found.Status == 404 ? default : JsonOf(found).Elements().First();
-        if (entry.Text("Session") is [_, ..] holder)
+        if (EntryOf(found).Text("Session") is [_, ..] holder)
         {
             // A session with the name of this agent is that of its last process, or its release has failed.
-            DatacenterRequest next = entry.Text("Value") == Convert.ToBase64String(Encoding.UTF8.GetBytes(agent))
-                ? new("PUT", $"/v1/session/destroy/{holder}")
-                : read.After(found.Index, s_wait);
-            if (await ask(next, cancellation) is { Status: not 404 } answer)
-                JsonOf(answer);
+            if (EntryOf(found).Text("Value") == Convert.ToBase64String(Encoding.UTF8.GetBytes(agent)))
+                JsonOf(await ask(new("PUT", $"/v1/session/destroy/{holder}"), cancellation));
+            while (EntryOf(found = await ask(read.After(found.Index, s_wait), cancellation)).Text("Session") == holder)
+                stays();
             return false;
         }
 
@@ -103,6 +103,8 @@ internal sealed class SyncLock(DatacenterCall ask, string node, string agent, Ti
 
         async Task DestroyAsync() => await ask(new("PUT", $"/v1/session/destroy/{session}"), limit.Token);
     }
+
+    private static JsonElement EntryOf(DatacenterAnswer answer) => answer.Status == 404 ? default : JsonOf(answer).Elements().First();
 
     private static JsonElement JsonOf(DatacenterAnswer answer) =>
         answer.Status == 200 ? JsonElement.Parse(answer.Body.Span) : throw Failure(answer);

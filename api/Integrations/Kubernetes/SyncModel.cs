@@ -95,10 +95,10 @@ internal sealed class SyncModel(SyncRules rules)
             checkOf[check.ServiceId] = check;
         foreach (ServiceRecord service in services)
         {
-            if (service.Meta?.GetValueOrDefault(SyncedInstance.SourceKey) != SyncedInstance.Source)
+            if (!IsOurs(service))
                 _foreign.Add(service.Id);
             else if (checkOf.GetValueOrDefault(service.Id) is { } check)
-                Written(new(SyncStep.Set, new(service, check.CheckId, check.Status == CheckStatus.Passing)));
+                Written(new(SyncStep.Set, new(service, check.CheckId, check.Status)));
             else
                 Written(new(SyncStep.Set, new(service)));
         }
@@ -145,6 +145,16 @@ internal sealed class SyncModel(SyncRules rules)
         .Concat(_claims.Keys.Where(name => _claims[name].Count > 1)
             .Select(name => $"{string.Join(" and ", _claims[name].Take(3))} share the name {GoQuote.Quote(name)}, and its traffic"));
 
+    /// <summary>The Services whose instances have the addresses of nodes.</summary>
+    public IEnumerable<SyncedService> NodePorts() =>
+        _services.Values.Where(static service => service is { IsSynced: true, NeedsNodes: true });
+
+    /// <summary>HashiCorp's syncs of several clusters can share a node. Their tags tell them apart.</summary>
+    private bool IsOurs(ServiceRecord service) => service.Meta?.GetValueOrDefault(SyncedInstance.OwnerKey) is { } owner
+        ? owner == rules.Owner
+        : rules.TakesOver && service.Meta?.GetValueOrDefault(SyncedInstance.SourceKey) == SyncedInstance.Source
+            && service.Tags?.Contains(rules.Tag) == true;
+
     private List<SyncChange> Differences(string name)
     {
         _refusals.Remove(name);
@@ -155,7 +165,7 @@ internal sealed class SyncModel(SyncRules rules)
             string id = instance.Service.Id;
             if (_foreign.Contains(id))
                 Refused(name, $"another writer has registered the ID {GoQuote.Quote(id)}");
-            else if (wanted.GetValueOrDefault(id) is not { } first || (instance.IsReady && !first.IsReady))
+            else if (wanted.GetValueOrDefault(id) is not { } first || CheckStatus.IsWorse(first.Status, instance.Status))
                 wanted[id] = instance;
         }
 
@@ -185,7 +195,7 @@ internal sealed class SyncModel(SyncRules rules)
 
     private void MarkNodePorts()
     {
-        foreach (SyncedService service in _services.Values.Where(static service => service is { IsSynced: true, NeedsNodes: true }))
+        foreach (SyncedService service in NodePorts())
             Mark(service.Name);
     }
 

@@ -12,7 +12,7 @@ internal static class SyncOperations
 
     public static IEnumerable<byte[]> Of(SyncChange change, string node)
     {
-        (ServiceRecord service, string checkId, bool isReady) = change.Instance;
+        (ServiceRecord service, string checkId, string status) = change.Instance;
         byte[] OfService(string verb) =>
             Operation("Service", verb, json => CatalogJson.NodeService(json, service, service.Tags, service.Port), node);
         if (change.Step is SyncStep.Delete or SyncStep.Replace)
@@ -28,8 +28,8 @@ internal static class SyncOperations
             ["Name"] = "Kubernetes Readiness Check",
             ["Type"] = SyncedInstance.CheckType,
             ["ServiceID"] = service.Id,
-            ["Status"] = isReady ? CheckStatus.Passing : CheckStatus.Critical,
-            ["Output"] = isReady ? "The endpoint is ready" : "The endpoint is not ready",
+            ["Status"] = status,
+            ["Output"] = status == CheckStatus.Passing ? "The endpoint is ready" : "The endpoint is not ready",
         }));
     }
 

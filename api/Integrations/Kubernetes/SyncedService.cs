@@ -15,7 +15,7 @@ internal sealed class SyncedService
 
     private readonly KubeService _source;
     private readonly SyncRules _rules;
-    private readonly Dictionary<string, string> _meta = [];
+    private readonly Dictionary<string, string> _meta;
     private readonly string[] _tags = [];
     private readonly ServiceWeights _weights = ServiceWeights.Default;
     private readonly KubePort? _port;
@@ -23,7 +23,7 @@ internal sealed class SyncedService
 
     public SyncedService(KubeService source, SyncRules rules)
     {
-        (_source, _rules) = (source, rules);
+        (_source, _rules, _meta) = (source, rules, SyncedInstance.MetaOf(rules.Owner));
         Name = $"{rules.Prefix}{source.Name}{(rules.AddsNamespace ? $"-{source.Namespace}" : "")}";
         if (!IsWanted())
             return;
@@ -77,7 +77,8 @@ internal sealed class SyncedService
 
     private int? Named(string name) => Array.Find(_source.Ports, port => port.Name == name)?.Port;
 
-    private int? PortIn(KubeSlice slice) => (Array.Find(slice.Ports, each => each.Name == _port?.Name) ?? slice.Ports.FirstOrDefault())?.Port;
+    private int? PortIn(KubeSlice slice) =>
+        (Array.Find(slice.Ports, each => each.Name == _port?.Name) ?? slice.Ports.FirstOrDefault())?.Port;
 
     private bool IsWanted()
     {
@@ -101,7 +102,7 @@ internal sealed class SyncedService
     /// <summary>Annotations cannot replace the keys that mark an instance as ours.</summary>
     private void ReadMeta()
     {
-        (_meta[SyncedInstance.SourceKey], _meta["external-k8s-ns"]) = (SyncedInstance.Source, _source.Namespace);
+        _meta["external-k8s-ns"] = _source.Namespace;
         bool Fits(string key, string value) => _meta.Count < MetadataRules.MaxPairs - KeysOfEndpoint
             && MetadataRules.ServiceError("", new Dictionary<string, string> { [key] = value }) is null;
         foreach (string annotation in _source.Annotations.Keys.Where(static key => key.StartsWith("meta-", StringComparison.Ordinal)))
@@ -142,6 +143,7 @@ internal sealed class SyncedService
             Meta = meta,
             Weights = _weights,
         };
-        return endpoint is null ? new(service) : new(service, $"{_source.Namespace}/{service.Id}", endpoint.IsReady);
+        return endpoint is null ? new(service)
+            : new(service, $"{_source.Namespace}/{service.Id}", endpoint.IsReady ? CheckStatus.Passing : CheckStatus.Critical);
     }
 }

@@ -107,8 +107,8 @@ internal static class SymptomChecks
                     "Give each service and check of an agent an ID of its own, and register both again.");
                 break;
             case SymptomKind.KubernetesDuty:
-                found.Warn(Topics.Kubernetes, node, $"{symptom.Detail.TrimEnd('.')}.", "Nothing is removed meanwhile, and the agent goes on "
-                    + "trying. Check the API server, the agent's RBAC rights and its token (kubernetes.md).");
+                found.Warn(Topics.Kubernetes, node, $"{symptom.Detail.TrimEnd('.')}.",
+                    "Check the API server, the agent's RBAC rights and its token (kubernetes.md). Nothing is removed meanwhile.");
                 break;
             case SymptomKind.KubernetesService:
                 found.Warn(Topics.Kubernetes, node, $"The catalog sync has a problem: {symptom.Detail.TrimEnd('.')}.",

@@ -5,7 +5,7 @@ using Praetor.Tests.Storage;
 
 namespace Praetor.Tests.Host;
 
-/// <summary>Whole agents beside an API of Kubernetes whose watches end at once, with an event for each object (kubernetes 1, 2, 3.3).</summary>
+/// <summary>Whole agents beside an API whose watches end at once, with an event for each object (kubernetes 1, 2, 3.3).</summary>
 public sealed class KubernetesTests : IAsyncDisposable
 {
     private const string Web = "/v1/health/service/web-shop?passing";
@@ -20,12 +20,13 @@ public sealed class KubernetesTests : IAsyncDisposable
     };
 
     private readonly CannedServer _api;
+    private volatile bool _mayWatch = true;
 
     public KubernetesTests() => _api = new(request =>
         request.Split(' ')[1].Split('?')[0].Split('/')[^1] switch
         {
             "kube-system" => CannedServer.Answer("200 OK", """{"metadata": {"uid": "u-1"}}"""),
-            var kind when _objects[kind] is { } items => CannedServer.Answer("200 OK",
+            var kind when _objects[kind] is { } items && (_mayWatch || !request.Contains("watch=1")) => CannedServer.Answer("200 OK",
                 request.Contains("watch=1") ? string.Concat(items.Select(item => Kube.Event("MODIFIED", item))) : Kube.List(items)),
             var kind => CannedServer.Answer("403 Forbidden", Kube.Status(403, $"{kind} is forbidden")),
         });
@@ -108,6 +109,16 @@ public sealed class KubernetesTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_failure_of_each_writer_in_turn_is_a_finding()
+    {
+        _mayWatch = false;
+
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, clients: 2, settings: Settings(Sync));
+
+        await UntilFindingAsync(cluster.Agents[1], "is forbidden");
+    }
+
+    [Fact]
     public async Task A_service_that_the_servers_refuse_holds_up_no_other()
     {
         _objects["services"] = [Kube.Service("bad"), Kube.Service("web")];
@@ -150,7 +161,7 @@ public sealed class KubernetesTests : IAsyncDisposable
         AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
         Assert.Equal(200, (await cluster.Agents[0].SendAsync("PUT", "/v1/catalog/register", $$"""
             {"Node": "k8s-sync", "Address": "127.0.0.1", "NodeMeta": {{meta}},
-             "Service": {"Service": "old", "Meta": {"external-source": "kubernetes"} } }
+             "Service": {"Service": "old", "Tags": ["k8s"], "Meta": {"external-source": "kubernetes"} } }
             """)).Status);
         return cluster;
     }

@@ -31,7 +31,7 @@ internal sealed class ClusterDirectory(string path) : WorkFolder(path)
     public bool IsAdopted => File.Exists(PathOf(Adopted));
 
     /// <summary>True if it has the Secrets of the chart, and no files of hosts.</summary>
-    public bool IsOfKubernetes => Directory.Exists(PathOf(KubernetesSecrets.Manifests));
+    public bool IsOfKubernetes => File.Exists(PathOf(KubernetesSecrets.TlsManifest));
 
     public List<KnownAgent> Servers => IsOfKubernetes
         ? throw new IOException("This directory has the Secrets of the chart. Change that cluster with helm and kubectl.")

@@ -10,7 +10,9 @@ namespace Praetor.Api.Cli.Commands.Init;
 /// <summary>The Secrets of a release of the chart, as manifests (kubernetes 5).</summary>
 internal sealed record KubernetesSecrets(string Namespace, string Release)
 {
-    public const string Manifests = "manifests";
+    public const string TlsManifest = $"{Manifests}/tls.yaml";
+
+    private const string Manifests = "manifests";
 
     /// <summary>A label of each pod has the name of the release, <c>-server-</c> and a hash, in 63 characters.</summary>
     private const int MaxRelease = 45;
@@ -27,14 +29,15 @@ internal sealed record KubernetesSecrets(string Namespace, string Release)
     /// <summary>Writes the manifest of the certificate that all servers share. Its folder is named NAMESPACE.RELEASE.</summary>
     public static string WriteTls(string directory, string folder)
     {
-        string pair = File.ReadAllText(Path.Join(folder, KeyPair)), path = Path.Join(Manifests, "tls.yaml");
-        Write(Path.Join(directory, path), Parse(Path.GetFileName(folder).Replace('.', '/')).Manifest("tls", "kubernetes.io/tls", new()
+        string pair = File.ReadAllText(Path.Join(folder, KeyPair));
+        KubernetesSecrets of = Parse(Path.GetFileName(folder).Replace('.', '/'));
+        Write(Path.Join(directory, TlsManifest), of.Manifest("tls", "kubernetes.io/tls", new()
         {
             ["ca.crt"] = File.ReadAllText(Path.Join(directory, Authority)),
             ["tls.crt"] = Pem.Write(Pem.Read(pair)),
             ["tls.key"] = Pem.KeyIn(pair),
         }));
-        return path;
+        return TlsManifest;
     }
 
     /// <summary>Writes all but the files of the CA, whose certificate has its private key here.</summary>

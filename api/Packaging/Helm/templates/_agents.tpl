@@ -20,13 +20,7 @@
 
 {{- define "praetor.commonConfig" }}
 datacenter: {{ quote .Values.datacenter }}
-retry_join:
-  {{- if .Values.server.enabled }}
-  - {{ .Release.Name }}-server.{{ .Release.Namespace }}.svc
-  {{- end }}
-  {{- range .Values.client.join }}
-  - {{ quote . }}
-  {{- end }}
+retry_join: {{ .Values.client.join | default (list (printf "%s-server.%s.svc" .Release.Name .Release.Namespace)) | toJson }}
 retry_interval: 1s
 encrypt_verify_changes: true
 auto_reload_config: true

@@ -49,10 +49,11 @@ apiVersion: v1
 data:
   agent.json: {{ include "praetor.config" (list . "server") | quote }}
   replicas: {{ quote .Values.server.replicas }}
-  # After `kubectl scale`, further pods must not form a cluster of their own.
+  # `kubectl scale` does not change that number. No pod may then form a cluster of its own.
   start.sh: |
     expect=$(cat /consul/chart/replicas)
     [ "${POD_NAME##*-}" -lt "$expect" ] || expect=0
+    [ "$expect" != 1 ] || ! nc -z -w 2 {{ .Release.Name }}-server-1.{{ .Release.Name }}-server 8300 2>/dev/null || expect=0
     exec docker-entrypoint.sh agent -config-file=/consul/chart/agent.json -node="$POD_NAME" -bind="$POD_IP" -bootstrap-expect="$expect" \
       -hcl="autopilot { min_quorum = $expect }" "$@"
 {{- end }}

@@ -4,6 +4,7 @@
 {{- if and (not $v.server.enabled) (not (and $v.client.enabled $v.client.join)) }}
   {{- fail "Without servers, set client.enabled and client.join." }}
 {{- end }}
+{{- if and $v.server.enabled $v.client.join }}{{ fail "client.join is for servers elsewhere: set server.enabled to false." }}{{ end }}
 {{- $objects := list }}
 {{- if $v.server.enabled }}
   {{- $objects = list "ServiceAccount/server" "Role/server" "RoleBinding/server" "ConfigMap/server" "StatefulSet/server" }}
@@ -13,7 +14,9 @@
   {{- fail "serviceMonitor and logins need server.enabled." }}
 {{- end }}
 {{- if $v.client.enabled }}{{ $objects = concat $objects (list "ServiceAccount/client" "ConfigMap/client" "DaemonSet/client") }}{{ end }}
-{{- if or $v.sync.enabled $v.logins.enabled }}{{ $objects = concat $objects (list "ClusterRole/agents" "ClusterRoleBinding/agents") }}{{ end }}
+{{- if or $v.sync.enabled $v.logins.enabled }}
+  {{- $objects = concat $objects (list "ClusterRole/agents" "ClusterRoleBinding/agents") }}
+{{- end }}
 {{- range $key, $_ := $v.patch }}
   {{- if not (has $key $objects) }}{{ fail (printf "patch: %s is none of %s" $key (join ", " $objects)) }}{{ end }}
 {{- end }}

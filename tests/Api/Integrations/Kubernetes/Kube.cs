@@ -27,7 +27,8 @@ internal static class Kube
              "nodeName": "n1", "targetRef": {"kind": "Pod", "name": "pod"} }
             """);
         return $$"""
-            {"metadata": {"namespace": "{{space}}", "name": "{{service}}-{{name}}", "labels": {"kubernetes.io/service-name": "{{service}}"} },
+            {"metadata": {"namespace": "{{space}}", "name": "{{service}}-{{name}}",
+               "labels": {"kubernetes.io/service-name": "{{service}}"} },
              "ports": [{"name": "admin", "port": 9090}, {"name": "http", "port": 8080}], "endpoints": [{{string.Join(',', endpoints)}}]}
             """.ReplaceLineEndings(" ");
     }

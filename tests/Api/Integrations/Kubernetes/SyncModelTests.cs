@@ -39,7 +39,7 @@ public class SyncModelTests
 
         Assert.Equal(("web-shop-eb33e6c8b9a8", "shop/web-shop-eb33e6c8b9a8"), (instance.Service.Id, instance.CheckId));
         Assert.Equal(["k8s", "a", "b,c"], instance.Service.Tags!);
-        Assert.Equal("kubernetes shop 80 90 Pod pod n1", string.Join(' ', instance.Service.Meta!.Values));
+        Assert.Equal("kubernetes  shop 80 90 Pod pod n1", string.Join(' ', instance.Service.Meta!.Values));
     }
 
     [Theory]
@@ -59,7 +59,8 @@ public class SyncModelTests
         Take(model, Kube.Service("web", annotation: annotation));
 
         Assert.Empty(model.NextChanges(1));
-        Assert.Contains($"shop/web: the annotation consul.hashicorp.com/service-{annotation.Split('=')[0]} ", Assert.Single(model.Problems()));
+        Assert.Contains($"shop/web: the annotation consul.hashicorp.com/service-{annotation.Split('=')[0]} ",
+            Assert.Single(model.Problems()));
     }
 
     [Fact]
@@ -81,7 +82,7 @@ public class SyncModelTests
 
         Take(model, Kube.Slice("web", "10.0.0.1! 10.0.0.2"));
 
-        Assert.Equal([(SyncStep.Check, false)], model.NextChanges(9).Select(change => (change.Step, change.Instance.IsReady)));
+        Assert.Equal([(SyncStep.Check, "critical")], model.NextChanges(9).Select(change => (change.Step, change.Instance.Status)));
     }
 
     [Fact]
@@ -89,10 +90,27 @@ public class SyncModelTests
     {
         SyncModel model = Model(Kube.Service("web"), Kube.Slice("web", "10.0.0.1"));
 
-        model.Hold([new() { Id = "by-hand", Name = "web-shop" }, new() { Id = SyncedInstance.IdOf("web-shop", "10.0.0.1"), Name = "x" }], []);
+        model.Hold([
+            new() { Id = "by-hand", Name = "web-shop" },
+            new() { Id = "other-cluster", Name = "web-shop", Meta = SyncedInstance.MetaOf("other") },
+            new() { Id = SyncedInstance.IdOf("web-shop", "10.0.0.1"), Name = "x" }], []);
 
         Assert.Empty(model.NextChanges(9));
         Assert.Contains("another writer has registered the ID", Assert.Single(model.Problems()));
+    }
+
+    [Theory]
+    [InlineData(true, "k8s", 1)]
+    [InlineData(true, "k8s-east", 0)]
+    [InlineData(false, "k8s", 0)]
+    public void An_instance_of_HashiCorps_sync_is_taken_over_only_with_our_tag(bool takesOver, string tag, int deletions)
+    {
+        var model = new SyncModel(new() { TakesOver = takesOver });
+        Dictionary<string, string> meta = new() { ["external-source"] = "kubernetes" };
+
+        model.Hold([new() { Id = "a", Name = "a", Tags = [tag], Meta = meta }], []);
+
+        Assert.Equal(deletions, model.NextChanges(9).Count);
     }
 
     [Fact]
@@ -123,7 +141,8 @@ public class SyncModelTests
         {
             (string name, string space, string slice) = (Any("web", "db"), Any("shop", "bank"), Any("", "a", "b"));
             string item = slice.Length > 0 ? Kube.Slice(name, Any("", "10.0.0.1", "10.0.0.1! 10.0.0.2", "10.0.0.3"), slice, space)
-                : Kube.Service(name, Any("ClusterIP", "NodePort", "LoadBalancer"), space, Any("", "name=x", "name=X", "sync=false", "tags=t"));
+                : Kube.Service(name, Any("ClusterIP", "NodePort", "LoadBalancer"), space,
+                    Any("", "name=x", "name=X", "sync=false", "tags=t"));
             bool isGone = random.Next(4) == 0;
             objects[name + space + slice] = isGone ? "" : item;
             Take(model, item, isGone);
@@ -142,20 +161,15 @@ public class SyncModelTests
                 if (change.Step == SyncStep.Delete)
                     Assert.True(catalog.Remove(id) && !wanted.ContainsKey(id));
                 else
-                    catalog[id] = change.Step == SyncStep.Check ? catalog[id] with { IsReady = change.Instance.IsReady } : change.Instance;
+                    catalog[id] = change.Step == SyncStep.Check ? catalog[id] with { Status = change.Instance.Status } : change.Instance;
             }
 
             Assert.Equal(wanted, catalog.ToDictionary(each => each.Key, each => each.Value.Mark()));
         }
     }
 
-    private static CheckRecord CheckOf(SyncedInstance of) => new()
-    {
-        CheckId = of.CheckId,
-        ServiceId = of.Service.Id,
-        Type = SyncedInstance.CheckType,
-        Status = of.IsReady ? CheckStatus.Passing : CheckStatus.Critical,
-    };
+    private static CheckRecord CheckOf(SyncedInstance of) =>
+        new() { CheckId = of.CheckId, ServiceId = of.Service.Id, Type = SyncedInstance.CheckType, Status = of.Status };
 
     private static SyncModel Model(params string[] objects)
     {

@@ -110,7 +110,7 @@ internal sealed class RenewCommand : CliCommand
         }
 
         if (isCut)
-            io.Error.WriteLine("The CA itself ends on that day. Replace it before, with rotate ca.");
+            io.Error.WriteLine($"The CA itself ends on that day. Replace it before{(isOfKubernetes ? "" : ", with rotate ca")}.");
         return ExitCode.Success;
     }
 
