@@ -1,6 +1,12 @@
 #!/usr/bin/env bash
-# The chart in the cluster of kube-up.sh, in whose network it runs (README.md). Usage: stories.sh [STORY...], of those at the end.
+# The chart in the cluster of kube-up.sh, in whose network it runs (README.md). Usage: stories.sh [STORY...]
 set -euo pipefail
+# Each story is the first process of a namespace, so all that it starts ends with it.
+if [ $$ != 1 ]; then
+  [ $# -gt 0 ] || set -- guide changes sync previous migrate
+  for story in "$@"; do unshare --pid --fork --kill-child --mount-proc bash "$0" "$story"; done
+  exit
+fi
 here=$(dirname "$(realpath "$0")")
 api=$here/../../api
 # shellcheck source=SCRIPTDIR/../Neighbours/checks.sh
@@ -16,7 +22,7 @@ unset http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY
 export PATH=$work/bin:$PATH KUBECONFIG=$work/kubeconfig chart=$api/Packaging/Helm image=localhost/praetor PYTHONDONTWRITEBYTECODE=1
 trap '[ $? = 0 ] || { kubectl get pods -o wide; kubectl logs -l app.kubernetes.io/name=praetor --prefix --tail=12; }; rm -rf "$work"' EXIT
 
-is_read() { [[ $1 == *nslookup* || $1 == *list-peers* || $1 == *'praetor doctor'* || $1 == *'praetor catalog'* ]]; }
+is_read() { [[ $1 =~ nslookup|list-peers|praetor\ (doctor|catalog|migrate) ]]; }
 is() { [ "$("${@:2}")" = "$1" ]; }
 fails() { ! "$@"; }
 inside() { kubectl exec svc/praetor -- "$@"; }
@@ -29,21 +35,20 @@ has_voters() {
     is "$1 $1" kubectl get statefulset praetor-server -o 'jsonpath={.status.readyReplicas} {.status.replicas}'
 }
 
-# Each story begins in a directory and with namespaces of its own.
+# Removes what the last story has left in the cluster.
 begin() {
   printf '\n== %s\n' "$1"
   helm -n praetor uninstall praetor --ignore-not-found >/dev/null
   kubectl delete pods --all -A --force >/dev/null 2>&1
   kubectl delete namespace praetor consul shop --ignore-not-found >/dev/null
-  mkdir "$work/$1"
-  cd "$work/$1"
+  cd "$work"
 }
 
 install() {
   follow kubernetes Secrets
   kubectl label namespace praetor pod-security.kubernetes.io/enforce=restricted >/dev/null
   local began=$SECONDS
-  if [ $# = 0 ]; then follow kubernetes Install; else check "helm install $*" upgrade --install "$@"; fi
+  if [ $# = 0 ]; then follow kubernetes Install; else check "helm install, with other values" upgrade --install "$@"; fi
   echo "        $((SECONDS - began)) s"
 }
 
@@ -115,7 +120,7 @@ client_resolves() { grep 10.244 <<<"$(dig +short @10.200.0.13 -p 8600 web-shop.s
 
 guide() {
   install
-  follow kubernetes Ask DNS Services Logins
+  follow kubernetes Connect Use DNS Services Logins
   check "the pod has a token" has_login_tokens 1
   check "the pod ends" kubectl -n shop delete pod job --grace-period=1
   check "its token ends" eventually has_login_tokens 0
@@ -176,12 +181,9 @@ previous() {
 migrate() {
   check "Consul runs, with the names of HashiCorp's chart" bash "$here/old-release.sh"
   install --set sync.enabled=false
-  follow kubernetes Migrate
+  follow kubernetes Connect Migrate
   check "its key has arrived" is blue inside praetor kv get color
 }
 
-[ $# -gt 0 ] || set -- guide changes sync previous migrate
-for story in "$@"; do
-  begin "$story"
-  "$story"
-done
+begin "$1"
+"$1"
