@@ -7,8 +7,8 @@ namespace Praetor.Api.Integrations.Kubernetes;
 /// <summary>The writes of the sync as operations of a transaction (http-core 6.3).</summary>
 internal static class SyncOperations
 {
-    /// <summary>Sets a node, unless it has changed since its index.</summary>
-    public static byte[] Of(NodeRecord node) => Operation("Node", "cas", json => CatalogJson.Node(json, node));
+    /// <summary>The lock guards it, and not an index: a node that was imported from Consul may have none.</summary>
+    public static byte[] Of(NodeRecord node) => Operation("Node", "set", json => CatalogJson.Node(json, node));
 
     public static IEnumerable<byte[]> Of(SyncChange change, string node)
     {
