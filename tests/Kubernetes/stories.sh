@@ -26,7 +26,7 @@ is_read() { [[ $1 =~ nslookup|list-peers|praetor\ (doctor|catalog|migrate) ]]; }
 is() { [ "$("${@:2}")" = "$1" ]; }
 fails() { ! "$@"; }
 inside() { kubectl exec svc/praetor -- "$@"; }
-upgrade() { helm upgrade praetor "$chart" --wait --timeout 5m --set "image.repository=$image" "$@"; }
+upgrade() { helm upgrade praetor "$chart" --wait --timeout 5m --reset-then-reuse-values --set "image.repository=$image" "$@"; }
 finds() { grep -F "$1" <<<"$(inside praetor doctor)"; }
 
 has_voters() {
@@ -100,8 +100,18 @@ drain_leader() {
   kubectl uncordon "$node"
 }
 
+# Secrets with other names and keys, whose values end with a line break.
+use_own_secrets() {
+  cp cluster/management.token mine
+  praetor keygen >key
+  kubectl create secret generic own --from-file=mine --from-file=key
+  upgrade --install \
+    --set secrets.managementToken.name=own,secrets.managementToken.key=mine,secrets.gossipKey.name=own,secrets.gossipKey.key=key
+}
+
 changes() {
-  install
+  follow kubernetes Secrets
+  check "helm install, with Secrets of the user" use_own_secrets
   start_writes
   check "a rolling restart" planned 3 roll
   check "the node of the leader is drained" planned 3 drain_leader
@@ -110,7 +120,7 @@ changes() {
   check "a volume is lost" unplanned lose_volumes 0
   check "no replicas" upgrade --set server.replicas=0
   check "all pods end" kubectl wait --for=delete pods --all --timeout=2m
-  check "three replicas again" unplanned upgrade
+  check "three replicas again" unplanned upgrade --set server.replicas=3
   stop_writes
 }
 
@@ -173,7 +183,7 @@ previous() {
       \"startupProbe\": $probe, \"livenessProbe\": $probe, \"readinessProbe\": $probe}]}}}}}"
   check "three servers vote" eventually has_voters 3
   start_writes
-  check "the upgrade" planned 3 upgrade
+  check "the upgrade" planned 3 helm upgrade praetor "$chart" --wait --set "image.repository=$image"
   stop_writes
   check "the sync runs" eventually inside praetor catalog nodes -service=kubernetes-default
 }

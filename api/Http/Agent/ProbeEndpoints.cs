@@ -20,7 +20,7 @@ internal sealed class ProbeEndpoints(AgentDependencies parts)
     public ValueTask LiveAsync(ApiRequest request) => AnswerAsync(request, parts.IsRunning() ? null : "stopping");
 
     private static ValueTask AnswerAsync(ApiRequest request, string? obstacle) =>
-        obstacle is null ? request.RespondEmptyAsync() : request.RespondErrorAsync(503, obstacle);
+        obstacle is null ? request.RespondEmptyAsync() : request.RespondTextAsync(503, obstacle);
 
     private static async Task<string?> ObstacleAsync(ServerRuntime server, TimeProvider time)
     {

@@ -158,17 +158,7 @@ internal sealed class SyncModel(SyncRules rules)
     private List<SyncChange> Differences(string name)
     {
         _refusals.Remove(name);
-        Dictionary<string, SyncedInstance> wanted = new(s_anyCase);
-        foreach (SyncedInstance instance in _claims[name]
-            .SelectMany(key => _services[key].Instances(_slicesOf[key].Select(slice => _slices[slice]), _nodes)))
-        {
-            string id = instance.Service.Id;
-            if (_foreign.Contains(id))
-                Refused(name, $"another writer has registered the ID {GoQuote.Quote(id)}");
-            else if (wanted.GetValueOrDefault(id) is not { } first || CheckStatus.IsWorse(first.Status, instance.Status))
-                wanted[id] = instance;
-        }
-
+        Dictionary<string, SyncedInstance> wanted = Wanted(name);
         Dictionary<string, InstanceMark> held = _held.GetValueOrDefault(name) ?? [];
         List<SyncChange> changes = [.. held.Keys.Where(id => !wanted.ContainsKey(id))
             .Select(id => new SyncChange(SyncStep.Delete, new(new ServiceRecord { Id = id, Name = name })))];
@@ -185,6 +175,31 @@ internal sealed class SyncModel(SyncRules rules)
         }
 
         return changes;
+    }
+
+    /// <summary>Where Services share a name and an address, the one that has the name without an annotation keeps the id.</summary>
+    private Dictionary<string, SyncedInstance> Wanted(string name)
+    {
+        Dictionary<string, SyncedInstance> wanted = new(s_anyCase);
+        foreach (string key in _claims[name].OrderBy(key => _services[key].IsRenamed ? 1 : 0))
+        {
+            Dictionary<string, SyncedInstance> own = new(s_anyCase);
+            foreach (SyncedInstance instance in _services[key].Instances(_slicesOf[key].Select(slice => _slices[slice]), _nodes))
+            {
+                if (own.GetValueOrDefault(instance.Service.Id) is not { } first || CheckStatus.IsWorse(first.Status, instance.Status))
+                    own[instance.Service.Id] = instance;
+            }
+
+            foreach (SyncedInstance instance in own.Values.Select(each => wanted.ContainsKey(each.Service.Id) ? each.Apart(key) : each))
+            {
+                if (_foreign.Contains(instance.Service.Id))
+                    Refused(name, $"another writer has registered the ID {GoQuote.Quote(instance.Service.Id)}");
+                else
+                    wanted[instance.Service.Id] = instance;
+            }
+        }
+
+        return wanted;
     }
 
     private void MarkService(string key)

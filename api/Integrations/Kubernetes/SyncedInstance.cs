@@ -21,6 +21,13 @@ internal sealed record SyncedInstance(ServiceRecord Service, string CheckId = ""
     /// <summary>The ids are those of HashiCorp's sync, so its instances stay when this one takes over.</summary>
     public static string IdOf(string name, string address) => $"{name}-{Hash($"{name}-{address}") >> 16:x12}";
 
+    /// <summary>Returns it with ids that only this Service has.</summary>
+    public SyncedInstance Apart(string service)
+    {
+        string id = IdOf(Service.Name, $"{service} {Service.Id}");
+        return new(Service with { Id = id }, CheckId.Replace(Service.Id, id, StringComparison.Ordinal), Status);
+    }
+
     /// <summary>Returns what the sync remembers in place of the instance.</summary>
     public InstanceMark Mark()
     {

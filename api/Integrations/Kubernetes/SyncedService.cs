@@ -28,12 +28,12 @@ internal sealed class SyncedService
         if (!IsWanted())
             return;
         if (Annotation("name", "is no name for a service", static text => IsName(text.Trim())) is { } name)
-            Name = name.Trim();
+            (Name, IsRenamed) = (name.Trim(), true);
         IsSynced = IsName(Name);
         if (!IsSynced)
             Problems.Add($"{source.Key}: the name {GoQuote.Quote(Name)} is reserved or too long");
 
-        string? port = Annotation("port", "is neither a number nor a port of the Service", text => (Named(text) ?? PortOf(text)) > 0);
+        string? port = Annotation("port", "is no port, by number or by name", text => (Named(text) ?? PortOf(text)) > 0);
         _port = Array.Find(source.Ports, each => each.Name == port) ?? source.Ports.FirstOrDefault();
         _fixedPort = port is not null && Named(port) is null ? PortOf(port) : null;
         if (Annotation("weight", "is no number from 1 to 65535", static text => PortOf(text) > 0) is { } weight)
@@ -44,6 +44,9 @@ internal sealed class SyncedService
 
     /// <summary>Its name in the catalog.</summary>
     public string Name { get; }
+
+    /// <summary>True if an annotation has chosen that.</summary>
+    public bool IsRenamed { get; }
 
     public bool IsSynced { get; }
 

@@ -10,6 +10,7 @@ image:
 # The chart makes no secret. An empty name stands for a Secret of `praetor init -kubernetes`: RELEASE-tls, or else RELEASE-secrets.
 secrets:
   # tls.crt, tls.key and ca.crt. The certificate must be for server.DATACENTER.consul, as a server and as a client.
+  # Add the names by which programs ask, such as RELEASE.NAMESPACE.svc, and 127.0.0.1 for a forwarded port.
   tls: {name: ""}
   gossipKey: {name: "", key: gossip-key}
   # Each token is a UUID of its own. The first leader creates them, with the rights that they need.

@@ -108,7 +108,8 @@ internal static class SymptomChecks
                 break;
             case SymptomKind.KubernetesDuty:
                 found.Warn(Topics.Kubernetes, node, $"{symptom.Detail.TrimEnd('.')}.",
-                    "Check the API server, the agent's RBAC rights and its token (kubernetes.md). Nothing is removed meanwhile.");
+                    "It removes nothing meanwhile, and tries again. If a right is missing, Reference/kubernetes.md lists those that its "
+                    + "account needs in Kubernetes, and its token in Praetor.");
                 break;
             case SymptomKind.KubernetesService:
                 found.Warn(Topics.Kubernetes, node, $"The catalog sync has a problem: {symptom.Detail.TrimEnd('.')}.",

@@ -76,8 +76,8 @@ internal sealed class InitCommand : ChangeCommand
             return ReportAsync(call, report => new Adoption(call.Io, DirectoryOf(call), SettingsOf(call), report, cancellation).RunAsync());
         if (count != 1 || isOfNew || adopts || (hasAlso && asked.Count > 0))
         {
-            return Task.FromResult(call.Io.Fail("Give either the flags of a new cluster (-servers, -datacenter, -beside-package), "
-                + "or one change such as -add-server, with -dry-run, -ssh, -skip or -timeout. "
+            return Task.FromResult(call.Io.Fail("Give either the flags of a new cluster (-servers or -kubernetes, -datacenter, "
+                + "-beside-package), or one change such as -add-server, with -dry-run, -ssh, -skip or -timeout. "
                 + "-also needs -sync, and -adopt stands alone."));
         }
 

@@ -61,7 +61,7 @@ internal sealed record KubernetesSecrets(string Namespace, string Release)
         Create the Secrets, and install the chart:
           kubectl create namespace {Namespace}
           kubectl apply -f {directory}/{Manifests}
-          helm install {Release} CHART -n {Namespace} --set datacenter={datacenter},image.repository=IMAGE
+          helm install {Release} CHART -n {Namespace} --set-string datacenter={datacenter},image.repository=IMAGE
 
         Keep {directory} in a safe place, and out of version control: it has the tokens and the key of the CA.
         The certificate of the servers ends in {AgentAuthority.DefaultAgentDays} days: {program} tls cert renew -dir={directory}

@@ -41,6 +41,9 @@ tls:
   {{- toJson $config }}
 {{- end }}
 
+{{/* The first line of start.sh. A Secret that was made from a file ends with a line break. */}}
+{{- define "praetor.trimSecrets" }}CONSUL_LOCAL_CONFIG=$(printf %s "$CONSUL_LOCAL_CONFIG" | tr -d '\r\n'){{ end }}
+
 {{/* The template of a pod, which the role completes. */}}
 {{- define "praetor.pod" }}
 {{- $root := first . }}
@@ -68,6 +71,7 @@ spec:
   containers:
     - name: praetor
       image: {{ printf "%s:%s" $image ($v.image.tag | default $root.Chart.AppVersion) | quote }}
+      command: [sh, /consul/chart/start.sh]
       resources: {{ toJson (get $v (last .)).resources }}
       securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
       env:

@@ -5,7 +5,11 @@ auto_encrypt: {tls: true}
 
 {{- define "ConfigMap/client" }}
 apiVersion: v1
-data: {agent.json: {{ include "praetor.config" (list . "client") | quote }}}
+data:
+  agent.json: {{ include "praetor.config" (list . "client") | quote }}
+  start.sh: |
+    {{ include "praetor.trimSecrets" . }}
+    exec docker-entrypoint.sh agent -config-file=/consul/chart/agent.json -node="$NODE_NAME" -bind="$POD_IP" "$@"
 {{- end }}
 
 {{- define "praetor.clientPod" }}
@@ -13,7 +17,6 @@ spec:
   automountServiceAccountToken: {{ not (empty (include "praetor.syncs" (list . "client"))) }}
   containers:
     - name: praetor
-      args: [agent, -config-file=/consul/chart/agent.json, -node=$(NODE_NAME), -bind=$(POD_IP)]
       env: [{name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
       ports:
         - {name: http, containerPort: 8500, hostPort: 8500}

@@ -51,6 +51,7 @@ data:
   replicas: {{ quote .Values.server.replicas }}
   # `kubectl scale` does not change that number. No pod may then form a cluster of its own.
   start.sh: |
+    {{ include "praetor.trimSecrets" . }}
     expect=$(cat /consul/chart/replicas)
     [ "${POD_NAME##*-}" -lt "$expect" ] || expect=0
     [ "$expect" != 1 ] || ! nc -z -w 2 {{ .Release.Name }}-server-1.{{ .Release.Name }}-server 8300 2>/dev/null || expect=0
@@ -73,12 +74,12 @@ spec:
       labelSelector: {matchLabels: {{ include "praetor.labels" (list . "server") }}}
   containers:
     - name: praetor
-      command: [sh, /consul/chart/start.sh]
       args: ['-hcl=kubernetes { stateful_set_pod = "{{ .Release.Namespace }}/$(POD_NAME)" }']
       env:
         - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         # For `kubectl exec`, which can read all tokens anyway.
-        - {name: CONSUL_HTTP_TOKEN, value: $(managementToken)}
+        - {name: CONSUL_HTTP_TOKEN_FILE, value: /consul/operator/token}
+      volumeMounts: [{name: operator, mountPath: /consul/operator}]
       ports:
         - {name: https, containerPort: 8501}
         - {name: http, containerPort: 8500}
@@ -86,6 +87,9 @@ spec:
         - {name: dns-udp, containerPort: 8600, protocol: UDP}
       # The Services need a moment to stop sending requests here.
       lifecycle: {preStop: {sleep: {seconds: 5}}}
+  {{- $token := include "praetor.secretKey" (list . "managementToken") | fromYaml }}
+  volumes:
+    - {name: operator, secret: {secretName: {{ quote $token.name }}, items: [{key: {{ quote $token.key }}, path: token}], defaultMode: 288}}
 {{- end }}
 
 {{- define "StatefulSet/server" }}

@@ -1,6 +1,9 @@
 {{- /* Every object is a named template KIND/SUFFIX without its head. This file chooses them, and adds names, labels and patches. */}}
 {{- $v := .Values }}
-{{- if gt (len .Release.Name) 45 }}{{ fail "The name of the release can have at most 45 characters." }}{{ end }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" .Release.Name) }}
+  {{- fail "The name of the release must begin with a letter, and have at most 45 letters, digits and hyphens." }}
+{{- end }}
+{{- if regexMatch ":[^/]*$" $v.image.repository }}{{ fail "image.repository has a tag: put that into image.tag." }}{{ end }}
 {{- if and (not $v.server.enabled) (not (and $v.client.enabled $v.client.join)) }}
   {{- fail "Without servers, set client.enabled and client.join." }}
 {{- end }}

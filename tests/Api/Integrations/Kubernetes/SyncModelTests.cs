@@ -64,15 +64,22 @@ public class SyncModelTests
     }
 
     [Fact]
-    public void A_second_service_with_a_name_is_reported_and_takes_nothing_with_it()
+    public void A_second_service_with_a_name_is_reported_and_changes_no_instance_of_the_first()
     {
-        SyncModel model = Written(Model(Kube.Service("web"), Kube.Slice("web", "10.0.0.1"),
-            Kube.Service("other", annotation: "name=web-shop"), Kube.Slice("other", "10.0.0.1 10.0.0.2")));
+        SyncModel model = Written(Model(Kube.Service("web"), Kube.Slice("web", "10.0.0.1"), Kube.Slice("other", "10.0.0.1!")));
+        void HasOnly(SyncStep step)
+        {
+            SyncChange change = Assert.Single(model.NextChanges(9));
+            Assert.True(change.Step == step && change.Instance.Service.Id != SyncedInstance.IdOf("web-shop", "10.0.0.1"));
+            model.Written(change);
+        }
+
+        Take(model, Kube.Service("other", annotation: "name=web-shop"));
+        HasOnly(SyncStep.Set);
         Assert.Equal(["shop/other and shop/web share the name \"web-shop\", and its traffic"], model.Problems());
 
         Take(model, Kube.Service("other"), isGone: true);
-
-        Assert.Equal(SyncedInstance.IdOf("web-shop", "10.0.0.2"), Assert.Single(model.NextChanges(9)).Instance.Service.Id);
+        HasOnly(SyncStep.Delete);
     }
 
     [Fact]
