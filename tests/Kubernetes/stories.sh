@@ -78,7 +78,7 @@ unplanned() { "$@" && eventually has_voters 3 && more_writes; }
 stop_writes() {
   rm writing
   wait "$writer"
-  check "none of $(grep -c '^ok' writes) acknowledged writes is lost; $(failed_writes) have failed" python3 "$here/writes.py" verify <writes
+  check "none of $(grep -c '^ok' writes) acknowledged writes is lost; $(failed_writes) have failed" python3 "$here/writes.py" verify
 }
 
 roll() { kubectl rollout restart statefulset praetor-server && kubectl rollout status statefulset praetor-server --timeout=5m; }

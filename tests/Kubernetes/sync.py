@@ -122,7 +122,7 @@ def kills(seed, rounds):
         nonlocal count
         while not is_done.wait(0.1):
             count = count % 20 + 1
-            until(lambda: kubernetes("PATCH", f"{SLICES}/probe", {"endpoints": endpoints(200, count)}))
+            until(lambda now=count: kubernetes("PATCH", f"{SLICES}/probe", {"endpoints": endpoints(200, now)}))
 
     changes = threading.Thread(target=churn, daemon=True)
     changes.start()

@@ -16,6 +16,6 @@ if sys.argv[1] == "write":
             print("failed", number, time.strftime("%T"), failure, flush=True)
         time.sleep(0.1)
 else:
-    acknowledged = {f"load/{line.split()[1]}" for line in sys.stdin if line.startswith("ok")}
+    acknowledged = {f"load/{line.split()[1]}" for line in Path("writes").read_text().splitlines() if line.startswith("ok")}
     lost = acknowledged - set(praetor("GET", "kv/load/?keys&consistent")[0])
     assert acknowledged and not lost, sorted(lost)

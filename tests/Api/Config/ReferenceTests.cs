@@ -239,26 +239,6 @@ public sealed class ReferenceTests
         new("dns_config.failover.nearest_n", ConfigType.Uint, static c => c.Dns.FailoverNearest, "0", "9", IsReloadable: true),
         new("dns_config.failover.datacenters", ConfigType.StringList, static c => c.Dns.FailoverDatacenters, "", "[\"x\"]", IsReloadable: true),
         new("kv_replication", ConfigType.BlockList, static c => c.KeyRules, "", "[{\"prefix\":\"a\",\"source_datacenter\":\"b\"}]", IsReloadable: true),
-        new("kubernetes.kubeconfig", ConfigType.String, static c => c.Kubernetes.Kubeconfig, "", "\"k\""),
-        new("kubernetes.sync.enabled", ConfigType.Bool, static c => c.Kubernetes.Syncs, "false", "true"),
-        new("kubernetes.sync.token", ConfigType.String, static c => c.Kubernetes.SyncToken, "", "\"t\""),
-        new("kubernetes.sync.node_name", ConfigType.String, static c => c.Kubernetes.Sync.NodeName, "k8s-sync", "\"x\""),
-        new("kubernetes.sync.owner", ConfigType.String, static c => c.Kubernetes.Sync.Owner, "", "\"x\""),
-        new("kubernetes.sync.take_over", ConfigType.Bool, static c => c.Kubernetes.Sync.TakesOver, "false", "true"),
-        new("kubernetes.sync.default", ConfigType.Bool, static c => c.Kubernetes.Sync.IsDefault, "true", "false"),
-        new("kubernetes.sync.service_prefix", ConfigType.String, static c => c.Kubernetes.Sync.Prefix, "", "\"x\""),
-        new("kubernetes.sync.add_namespace_suffix", ConfigType.Bool, static c => c.Kubernetes.Sync.AddsNamespace, "true", "false"),
-        new("kubernetes.sync.tag", ConfigType.String, static c => c.Kubernetes.Sync.Tag, "k8s", "\"x\""),
-        new("kubernetes.sync.allow_namespaces", ConfigType.StringList, static c => c.Kubernetes.Sync.Allowed, "*", "[]"),
-        new("kubernetes.sync.deny_namespaces", ConfigType.StringList, static c => c.Kubernetes.Sync.Denied,
-            "kube-system,kube-public", "[]"),
-        new("kubernetes.sync.cluster_ip_services", ConfigType.Bool, static c => c.Kubernetes.Sync.HasClusterIps, "true", "false"),
-        new("kubernetes.sync.load_balancer_endpoints", ConfigType.Bool, static c => c.Kubernetes.Sync.HasLoadBalancerEndpoints,
-            "false", "true"),
-        new("kubernetes.sync.node_port_address", ConfigType.String, static c => c.Kubernetes.Sync.NodePorts,
-            "ExternalFirst", "\"InternalOnly\""),
-        new("kubernetes.stateful_set_pod", ConfigType.String, static c => c.Kubernetes.StatefulSetPod, "", "\"a/b-0\"",
-            Context: "\"server\": true"),
         new("views.max_bytes", ConfigType.String, static c => c.ViewsMaxBytes, "67108864", "\"2MB\""),
         new("history.max_bytes", ConfigType.String, static c => c.HistoryMaxBytes, "67108864", "\"2MB\""),
         // HTTP and UI.
@@ -492,7 +472,8 @@ public sealed class ReferenceTests
             "license_poll_base_time", "license_poll_max_time", "license_update_base_time", "license_update_max_time", "raft_boltdb.NoFreelistSync", "segments", "service", "tls.defaults.use_auto_cert", "tls.grpc.verify_outgoing", "tls.grpc.verify_server_hostname", "tls.https.use_auto_cert", "tls.https.verify_server_hostname",
             "tls.internal_rpc.use_auto_cert", "version_metadata", "version_prerelease",
         ];
-        IEnumerable<string> known = s_rows.Select(static row => row.Key).Concat(unlisted).Concat(NewerKeysTests.Keys);
+        IEnumerable<string> known = s_rows.Select(static row => row.Key).Concat(unlisted).Concat(NewerKeysTests.Keys)
+            .Concat(KubernetesKeysTests.Keys);
         Assert.Equal([], All(AgentSchema.Root, "").Where(static key => !key.StartsWith("auto_config.authorization.static.", StringComparison.Ordinal)).Except(known));
     }
 

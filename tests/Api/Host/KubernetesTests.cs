@@ -23,8 +23,10 @@ public sealed class KubernetesTests : IAsyncDisposable
     private volatile bool _mayWatch = true;
 
     public KubernetesTests() => _api = new(request =>
-        request.Split(' ')[1].Split('?')[0].Split('/')[^1] switch
+        request.Split(' ').ElementAtOrDefault(1)?.Split('?')[0].Split('/')[^1] switch
         {
+            // An agent has given up its request.
+            null => "",
             "kube-system" => CannedServer.Answer("200 OK", """{"metadata": {"uid": "u-1"}}"""),
             var kind when _objects[kind] is { } items && (_mayWatch || !request.Contains("watch=1")) => CannedServer.Answer("200 OK",
                 request.Contains("watch=1") ? string.Concat(items.Select(item => Kube.Event("MODIFIED", item))) : Kube.List(items)),
