@@ -254,6 +254,7 @@ public sealed class RouteRightsTests
         await agent.StoreAsync("PUT", "/v1/coordinate/update", Coordinate);
         await agent.StoreAsync("PUT", $"/v1/event/fire/{Secret}", Secret);
         await agent.Server.UntilAsync(async () => (await agent.SendAsync("", "GET", "/v1/connect/ca/roots")).Status == 200, "a certificate authority");
+        await agent.Server.UntilAsync(async () => (await agent.SendAsync("", "GET", "/v1/agent/ready")).Status == 200, "readiness");
         return new Dictionary<string, string>
         {
             ["{csr}"] = PemEncoding.WriteString("CERTIFICATE REQUEST", TestAuthority.Csr("spiffe://x.consul/ns/default/dc/dc1/svc/named")),

@@ -46,6 +46,7 @@ public sealed partial class ConformanceTests
         HostedAgent agent = cluster.Agents[which];
         await agent.UntilAsync(async () => (await agent.GetAsync($"/v1/health/node/{agent.Name}")).Body.Contains("serfHealth", StringComparison.Ordinal), "its own node");
         await agent.UntilAsync(async () => (await agent.GetAsync("/v1/connect/ca/roots")).Status == 200, "certificate authority");
+        await agent.UntilAsync(async () => (await agent.GetAsync("/v1/agent/ready")).Status == 200, "first sync");
         string session = Json(await agent.SendAsync("PUT", "/v1/session/create", "{}")).GetProperty("ID").GetString()!;
         string other = Json(await agent.SendAsync("PUT", "/v1/session/create", "{}")).GetProperty("ID").GetString()!;
         string query = "";
