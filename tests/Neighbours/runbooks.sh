@@ -126,8 +126,11 @@ move_s5() {
 servers() {
   start_load
   follow runbooks/servers Add
+  # A write on its way to a host that loses its address has an unknown fate, and rightly fails.
+  stop_load
   check "s5 gets another address" move_s5
   follow runbooks/servers Move
+  start_load
   check "its certificate names that address" eventually curl -sSf --cacert "$CONSUL_CACERT" https://10.0.0.9:8501/v1/status/leader
   follow runbooks/servers Remove Check
   stop_load
