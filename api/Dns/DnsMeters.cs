@@ -20,10 +20,12 @@ public sealed class DnsMeters
     /// <summary>Creates the instruments in a meter.</summary>
     public DnsMeters(Meter meter, string node)
     {
+        // Timer [node, type]: Answering a DNS query in the cluster's domain or for a reverse name.
         _queries = meter.CreateHistogram<double>("dns.query", "ms");
-        _domain = meter.CreateHistogram<double>("dns.domain_query", "ms");
-        _reverse = meter.CreateHistogram<double>("dns.ptr_query", "ms");
-        _stale = meter.CreateCounter<long>("dns.stale_queries");
+        _domain = meter.CreateHistogram<double>("dns.domain_query", "ms"); // Timer [node]: Answering a DNS query in the cluster's domain.
+        _reverse = meter.CreateHistogram<double>("dns.ptr_query", "ms"); // Timer [node]: Answering a reverse DNS query.
+        _stale = meter.CreateCounter<long>("dns.stale_queries"); // Counter: DNS answers from a state over 5 s old.
+        // Counter: DNS answers from the last known state, while no server answers.
         _lastKnown = meter.CreateCounter<long>("dns.last_known_answers");
         _node = KeyValuePair.Create<string, object?>("node", node);
     }

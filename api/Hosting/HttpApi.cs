@@ -151,6 +151,7 @@ internal sealed class HttpApi
         ClientTable clients = context.Keep(new ClientTable(context.Time, new ThreadWaitProbe(), context.LogOf("agent.fairness")));
         clients.IsEnforcing = context.Current.Limits.Fairness;
         context.OnReload(changed => clients.IsEnforcing = changed.Limits.Fairness);
+        // Counter: Requests refused because their client took more than its share.
         return new FairGate(clients, context.Meter.CreateCounter<long>("fairness.refused"));
     }
 

@@ -44,7 +44,9 @@ internal sealed class Telemetry : IDisposable
         }
 
         if (sinks.Count > 0)
+            // Gauge: Measurements since the start that could not be sent to statsd, statsite or DogStatsD.
             context.Meter.CreateObservableGauge("statsd.dropped", () => sinks.Sum(static sink => sink.Dropped));
+        // Gauge: Connections since the start that were closed because few file handles were left.
         context.Meter.CreateObservableGauge("connections.refused", static () => HandleReserve.Refused);
         BackgroundLoop.Observe(context.Meter);
         if (config.Telemetry.WatchesCertificates)
@@ -67,7 +69,9 @@ internal sealed class Telemetry : IDisposable
     /// <summary>Adds autopilot's gauges. As in Consul, they are NaN on agents that do not lead (config 8).</summary>
     public static void Observe(AgentContext context, Func<AutopilotState?> autopilot)
     {
+        // Gauge: 1 if all servers are healthy, otherwise 0; NaN on agents that do not lead.
         context.Meter.CreateObservableGauge("autopilot.healthy", () => autopilot() is { } state ? (state.IsHealthy ? 1 : 0) : double.NaN);
+        // Gauge: Servers that may fail before the quorum is lost; NaN on agents that do not lead.
         context.Meter.CreateObservableGauge("autopilot.failure_tolerance", () => autopilot()?.FailureTolerance ?? double.NaN);
     }
 
@@ -80,8 +84,10 @@ internal sealed class Telemetry : IDisposable
     /// <summary>A proxy creates a counter with its first count. Alerts and dashboards need these before that.</summary>
     private static void AnnounceMeshCounters(Meter meter)
     {
-        meter.CreateCounter<long>("envoy_cluster_upstream_cx_total");
+        meter.CreateCounter<long>("envoy_cluster_upstream_cx_total"); // Counter: Connections that built-in proxies opened to upstreams.
+        // Counter: Connections of built-in proxies to upstreams that failed.
         meter.CreateCounter<long>("envoy_cluster_upstream_cx_connect_fail");
+        // Counter: Responses of upstreams to built-in proxies, by class of status.
         meter.CreateCounter<long>("envoy_cluster_upstream_rq_xx");
     }
 

@@ -10,7 +10,7 @@ namespace Praetor.Runtime;
 /// </summary>
 public static class BackgroundLoop
 {
-    private const string Failures = "background.failed";
+    private const string Failures = "background.failed"; // Counter [duty]: Failures of background tasks, which then restart.
 
     private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 

@@ -18,7 +18,9 @@ internal sealed class AdsService : AggregatedDiscoveryService.AggregatedDiscover
     {
         (_callers, _log, _time) = (callers, log, time);
         KeyValuePair<string, object?> version = KeyValuePair.Create<string, object?>("version", "v3");
+        // Gauge [version]: Open xDS streams.
         meter.CreateObservableGauge("xds.server.streams", () => new Measurement<long>(Volatile.Read(ref _streams), version));
+        // Gauge: Open xDS streams without a token.
         meter.CreateObservableGauge("xds.server.streamsUnauthenticated", () => (long)Volatile.Read(ref _streamsWithoutToken));
     }
 

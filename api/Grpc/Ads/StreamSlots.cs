@@ -24,8 +24,10 @@ internal sealed class StreamSlots : IDisposable
     /// <param name="meter">Gets the metrics.</param>
     public StreamSlots(Func<XdsCapacity> measure, TimeProvider time, Meter meter)
     {
+        // Counter: Streams of Envoys that were closed to move them to other servers.
         (_measure, _time, _drained) = (measure, time, meter.CreateCounter<long>("xds.server.streamDrained"));
         _timer = time.CreateTimer(_ => Check(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        // Gauge: This server's share of the streams of Envoys; NaN without a limit.
         meter.CreateObservableGauge("xds.server.idealStreamsMax", () => _capacity.Limit ?? double.NaN);
     }
 

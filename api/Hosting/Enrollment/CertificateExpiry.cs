@@ -22,7 +22,9 @@ internal sealed class CertificateExpiry(Func<TlsContext[]> contexts, ExpiryThres
         if (!context.Config.Telemetry.WatchesCertificates)
             return;
         var expiry = new CertificateExpiry(certificates.All, context.Config.Telemetry.Expiry, context.Time, context.Log);
+        // Gauge: Seconds until the first of the agent's own certificates ends.
         context.Meter.CreateObservableGauge("agent.tls.cert.expiry", expiry.Measure);
+        // Gauge [kind]: Seconds until the first certificate from a file (`certificate`), or a CA above one (`ca`), ends.
         context.Meter.CreateObservableGauge("agent.tls.file.expiry", expiry.MeasureFiles);
         context.OnReload(_ => { expiry.Check(); });
         context.RunInBackground("certificate expiry", expiry.RunAsync);

@@ -51,7 +51,9 @@ internal sealed class GossipPools
         KeyValuePair<string, object?> datacenter = KeyValuePair.Create<string, object?>("datacenter", context.Config.Datacenter);
         Measurement<long> Count(bool servers) =>
             new(LanMembers.Count(member => member.Status == MemberStatus.Alive && DatacenterServer.Of(member) is not null == servers), datacenter);
+        // Gauge [datacenter]: Client agents in the LAN gossip pool.
         context.Meter.CreateObservableGauge("members.clients", () => Count(servers: false));
+        // Gauge [datacenter]: Servers in the LAN gossip pool.
         context.Meter.CreateObservableGauge("members.servers", () => Count(servers: true));
     }
 

@@ -68,6 +68,7 @@ internal sealed class XdsServing : IAsyncDisposable
             Connected = _connected,
             Log = new AdsLog(context.LogOf("agent.envoy.xds"), context.Time),
             Time = context.Time,
+            // Timer: From the start of an Envoy's stream to its first configuration.
             StreamStart = context.Meter.CreateHistogram<double>("xds.server.streamStart", "ms"),
         };
         var services = new FollowedServices(envoys.Followers, context.Time, context.LogOf("agent.grpc.xds"));

@@ -80,7 +80,9 @@ internal sealed class ServerAgent : IDatacenter
         _meters = new HttpMeters(context.Meter, context.Config.NodeName, isServer: true);
         _limits = new RequestLimits(() => server.IsReadyLeader, context.Time, context.LogOf("agent.server.rate-limit"))
         {
+            // Counter [limit_type, op, mode]: Requests above `limits.request_limits`.
             Exceeded = context.Meter.CreateCounter<long>("rpc.rate_limit.exceeded"),
+            // Counter: Requests above `limits.request_limits` that the log left out.
             Unlogged = context.Meter.CreateCounter<long>("rpc.rate_limit.log_dropped"),
         };
         _forwarder = _federation.Forwarder(_limits);

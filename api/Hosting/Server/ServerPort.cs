@@ -14,7 +14,7 @@ internal sealed class ServerPort
 
     public ServerPort(AgentContext context, NodeIdentity identity, IRpcHandler callee, AgentCertificates certificates)
     {
-        Counter<long> accepted = context.Meter.CreateCounter<long>("rpc.accept_conn");
+        Counter<long> accepted = context.Meter.CreateCounter<long>("rpc.accept_conn"); // Counter: RPC connections that a server accepted.
         RpcOptions options = NodeCalls.OptionsOf(context.Config);
         _context = context;
         _rpc = context.Keep(new RpcServer(identity, callee, options, certificates.Rpc, context.Time, context.LogOf("agent.rpc"))

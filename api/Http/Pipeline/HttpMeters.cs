@@ -38,12 +38,15 @@ public sealed class HttpMeters
         _calls = isServer ? [Counted("client.rpc"), Counted("rpc.request"), Counted("rpc.query")] : null;
         _meter = meter;
         _catalog = s_catalogEndpoints.ToDictionary(static each => each.Key, each => new CatalogCounters(meter, each.Value, node));
+        // Timer [method, path]: An HTTP request; `path` is the route with `_` for its variable part.
         _requests = meter.CreateHistogram<double>("api.http", "ms");
-        QueryExecute = meter.CreateHistogram<double>("prepared-query.execute", "ms");
-        QueryExplain = meter.CreateHistogram<double>("prepared-query.explain", "ms");
-        TxnRead = meter.CreateHistogram<double>("txn.read", "ms");
-        SharedWaits = meter.CreateCounter<long>("client.rpc.shared");
+        QueryExecute = meter.CreateHistogram<double>("prepared-query.execute", "ms"); // Timer: Running a prepared query.
+        QueryExplain = meter.CreateHistogram<double>("prepared-query.explain", "ms"); // Timer: Explaining a prepared query.
+        TxnRead = meter.CreateHistogram<double>("txn.read", "ms"); // Timer: A transaction that only reads.
+        SharedWaits = meter.CreateCounter<long>("client.rpc.shared"); // Counter: Blocking queries that joined an equal one.
+        // Counter: Answers that waited because unread ones had taken all room.
         UnreadDelayed = meter.CreateCounter<long>("api.unread.delayed");
+        // Counter: Clients that were disconnected because they read nothing while there was no room.
         UnreadClosed = meter.CreateCounter<long>("api.unread.closed");
     }
 
@@ -106,8 +109,11 @@ public sealed class HttpMeters
     /// <summary>Counters for one endpoint of the catalog, by result.</summary>
     private sealed class CatalogCounters(Meter meter, string endpoint, string node)
     {
+        // Counter client.api.catalog_* [node]: Requests to an endpoint of the catalog, such as `catalog_register`.
         private readonly Counter<long> _all = meter.CreateCounter<long>($"client.api.{endpoint}");
+        // Counter client.api.success.catalog_* [node]: Requests to an endpoint of the catalog with a status below 400.
         private readonly Counter<long> _succeeded = meter.CreateCounter<long>($"client.api.success.{endpoint}");
+        // Counter client.rpc.error.catalog_* [node]: Requests to an endpoint of the catalog with a status from 500 on.
         private readonly Counter<long> _failed = meter.CreateCounter<long>($"client.rpc.error.{endpoint}");
         private readonly KeyValuePair<string, object?> _node = KeyValuePair.Create<string, object?>("node", node);
 
@@ -124,9 +130,13 @@ public sealed class HttpMeters
     /// <summary>Queries for instances, by service and by tags.</summary>
     internal sealed class InstanceQueries(Meter meter, string kind)
     {
+        // Counter {catalog,health}.{service,connect}.query [service]: Queries for the instances of a service.
         private readonly Counter<long> _queries = meter.CreateCounter<long>($"{kind}.query");
+        // Counter {catalog,health}.{service,connect}.not-found [service]: Queries for a service without instances.
         private readonly Counter<long> _notFound = meter.CreateCounter<long>($"{kind}.not-found");
+        // Counter {catalog,health}.{service,connect}.query-tag [service, tag]: Queries for instances with one tag.
         private readonly Counter<long> _withTag = meter.CreateCounter<long>($"{kind}.query-tag");
+        // Counter {catalog,health}.{service,connect}.query-tags [service, tag]: Queries for instances with several tags.
         private readonly Counter<long> _withTags = meter.CreateCounter<long>($"{kind}.query-tags");
 
         public void Count(ApiRequest request)

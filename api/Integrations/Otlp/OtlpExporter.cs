@@ -51,7 +51,7 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
     public OtlpExporter(OtlpOptions options, TimeProvider time, ILogger log, Meter? meter)
     {
         (_options, _time, _log) = (options, time, log);
-        meter?.CreateObservableGauge("traces.dropped", () => Dropped);
+        meter?.CreateObservableGauge("traces.dropped", () => Dropped); // Gauge: Spans lost since the start.
         _sending = BackgroundLoop.Run("traces", SendAllAsync, time, log, meter, _stopping.Token);
     }
 

@@ -18,6 +18,7 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
 
     private readonly MemoryGuard _memory = new(heap, time);
     private readonly LogPace _pace = new(s_names.Length, pauseMs: 10_000);
+    // Counter [limit]: Writes refused at a limit of `limits.state`.
     private readonly Counter<long>? _refused = meter?.CreateCounter<long>("state.write_refused");
 
     /// <summary>True if the server should let go of what it keeps only for convenience.</summary>

@@ -37,10 +37,12 @@ public sealed class ServerBackups
     {
         (_server, _time, _started) = (server, time, time.GetTimestamp());
         _targets = Array.ConvertAll(plans, plan => new Target(new BackupSchedule(plan, time, log)));
-        _failed = meter.CreateCounter<long>("backup.failed");
+        _failed = meter.CreateCounter<long>("backup.failed"); // Counter: Failed backups of this server.
         _failed.Add(0);
         // Without a leader, the newest backup may be on a server that does not answer.
+        // Gauge: Seconds since the cluster's last good backup, or else since the start; NaN without a leader or a schedule.
         meter.CreateObservableGauge("backup.age", () => (server.LeaderId is null ? null : Status.Age?.TotalSeconds) ?? double.NaN);
+        // Gauge: Seconds between backups; NaN without a schedule.
         meter.CreateObservableGauge("backup.interval", () => Status is { Age: not null } now ? now.Interval.TotalSeconds : double.NaN);
     }
 

@@ -100,7 +100,9 @@ public sealed class LeaderDuties : IAsyncDisposable
     public LeaderDuties(LeaderDutyDependencies parts, TimeProvider time, ILogger logger)
     {
         _parts = parts;
+        // Timer: One pass in which the leader brings the catalog in line with the gossip pool.
         _passes = parts.Meter?.CreateHistogram<double>("leader.reconcile", "ms");
+        // Timer: Bringing the catalog in line with one member.
         _memberPasses = parts.Meter?.CreateHistogram<double>("leader.reconcileMember", "ms");
         _time = time;
         _logger = logger;

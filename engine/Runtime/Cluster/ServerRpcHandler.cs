@@ -26,8 +26,9 @@ public delegate Task StreamedAnswer(ReadOnlyMemory<byte> request, Stream body, S
 /// <param name="meter">Counts the calls. Optional.</param>
 public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens = null, ICallerResolver? callers = null, Meter? meter = null) : IRpcHandler
 {
-    private readonly Counter<long>? _requests = meter?.CreateCounter<long>("rpc.request");
-    private readonly Counter<long>? _queries = meter?.CreateCounter<long>("rpc.query");
+    private readonly Counter<long>? _requests = meter?.CreateCounter<long>("rpc.request"); // Counter: Requests that a server received.
+    private readonly Counter<long>? _queries = meter?.CreateCounter<long>("rpc.query"); // Counter: Reads that a server received.
+    // Counter: RPC requests that ended with an error.
     private readonly Counter<long>? _errors = meter?.CreateCounter<long>("rpc.request_error");
     private readonly ServerCatalogAccess _catalog = new(server, callers);
     private readonly ForwardedAnswer?[] _served = new ForwardedAnswer?[byte.MaxValue + 1];

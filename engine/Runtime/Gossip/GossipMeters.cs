@@ -39,29 +39,40 @@ public sealed class GossipMeters
     {
         Counter<long> Counter(string name, string? unit = null) => meter.CreateCounter<long>(name, unit);
         _meter = meter;
-        _sent = Counter("memberlist.udp.sent", "bytes");
-        _received = Counter("memberlist.udp.received", "bytes");
-        _exchanges = Counter("memberlist.tcp.connect");
-        _exchanged = Counter("memberlist.tcp.sent", "bytes");
-        _accepted = Counter("memberlist.tcp.accept");
-        _events = Counter("serf.events");
-        _flapped = Counter("serf.member.flap");
+        _sent = Counter("memberlist.udp.sent", "bytes"); // Counter [network]: Bytes of gossip sent by UDP.
+        _received = Counter("memberlist.udp.received", "bytes"); // Counter [network]: Bytes of gossip received by UDP.
+        _exchanges = Counter("memberlist.tcp.connect"); // Counter [network]: Gossip exchanges by TCP that this agent began.
+        _exchanged = Counter("memberlist.tcp.sent", "bytes"); // Counter [network]: Bytes of gossip sent by TCP.
+        _accepted = Counter("memberlist.tcp.accept"); // Counter [network]: Gossip connections by TCP that it accepted.
+        _events = Counter("serf.events"); // Counter [network]: Events received by gossip.
+        _flapped = Counter("serf.member.flap"); // Counter [network]: Members that were back within a minute of failing.
+        // Counter memberlist.degraded.probe [network]: Probes that began while this agent was in poor health.
+        // Counter memberlist.degraded.timeout [network]: Suspicions that ended with fewer confirmations than wanted.
+        // Counter memberlist.msg.{alive,suspect,dead} [network]: Messages that reported a member in that state.
         _figures = [null!, Counter("memberlist.degraded.probe"), Counter("memberlist.degraded.timeout"), Counter("memberlist.msg.alive"), Counter("memberlist.msg.suspect"), Counter("memberlist.msg.dead")];
+        // Counter serf.member.{join,update,left,failed} [network]: Members that joined, changed, left or failed.
         _changes = [Counter("serf.member.join"), Counter("serf.member.update"), Counter("serf.member.left"), Counter("serf.member.failed"), null];
-        _probes = meter.CreateHistogram<double>("memberlist.probeNode", "ms");
-        _rounds = meter.CreateHistogram<double>("memberlist.gossip", "ms");
+        _probes = meter.CreateHistogram<double>("memberlist.probeNode", "ms"); // Timer [network]: One probe of a member.
+        _rounds = meter.CreateHistogram<double>("memberlist.gossip", "ms"); // Timer [network]: One round of gossip.
+        // Timer [network]: Exchanging the whole list of members with another agent.
         _pushPulls = meter.CreateHistogram<double>("memberlist.pushPullNode", "ms");
-        _messagesSent = meter.CreateHistogram<long>("serf.msgs.sent", "bytes");
+        _messagesSent = meter.CreateHistogram<long>("serf.msgs.sent", "bytes"); // Sample [network]: Bytes of a gossip packet sent.
+        // Sample [network]: Bytes of a gossip packet received.
         _messagesReceived = meter.CreateHistogram<long>("serf.msgs.received", "bytes");
     }
 
     internal void Watch(GossipLoop loop)
     {
         KeyValuePair<string, object?> network = Network(loop.Kind);
+        // Gauge [network]: 0 while this agent's probes are answered in time; higher is worse.
         _meter.CreateObservableGauge("memberlist.health.score", () => new Measurement<long>(loop.Status.HealthScore, network));
+        // Gauge [network, node_state]: Members that are alive, leaving, left or failed.
         _meter.CreateObservableGauge("memberlist.node.instances", () => CountByState(loop, network));
+        // Gauge [network]: Messages that wait to be gossiped.
         _meter.CreateObservableGauge("memberlist.queue.broadcasts", () => new Measurement<long>(loop.Status.QueuedRumours, network));
+        // Gauge [network]: Bytes that this agent sent in its last gossip exchange by TCP.
         _meter.CreateObservableGauge("memberlist.size.local", () => new Measurement<long>(Volatile.Read(ref _localBytes[(int)loop.Kind]), network));
+        // Gauge [network]: Bytes that this agent received in its last gossip exchange by TCP.
         _meter.CreateObservableGauge("memberlist.size.remote", () => new Measurement<long>(Volatile.Read(ref _remoteBytes[(int)loop.Kind]), network));
     }
 
@@ -111,6 +122,7 @@ public sealed class GossipMeters
         Counter<long>? named;
         lock (_gate)
         {
+            // Counter serf.events.* [network]: Events of one name, for at most 1,024 names.
             if (!_byEvent.TryGetValue(happened.Name, out named) && _byEvent.Count < MaxNames)
                 _byEvent[happened.Name] = named = _meter.CreateCounter<long>($"serf.events.{happened.Name}");
         }

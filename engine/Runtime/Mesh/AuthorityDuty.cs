@@ -40,8 +40,10 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
     public void Observe(Meter meter, string datacenter)
     {
         var label = KeyValuePair.Create<string, object?>("datacenter", datacenter);
+        // Gauge [datacenter]: Seconds until the mesh's active root ends; NaN on servers that do not lead.
         meter.CreateObservableGauge("mesh.active-root-ca.expiry",
             () => new Measurement<double>(SecondsLeft(static root => root.NotAfter), label));
+        // Gauge [datacenter]: Seconds until the mesh's signing certificate ends; NaN on servers that do not lead.
         meter.CreateObservableGauge("mesh.active-signing-ca.expiry", () => new Measurement<double>(SecondsLeft(EndOfSigner), label));
     }
 

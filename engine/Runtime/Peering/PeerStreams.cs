@@ -27,7 +27,9 @@ public sealed class PeerStreams(ServerRuntime server, TimeProvider time, ILogger
     /// <summary>Publishes the gauges of each peering (datacenters 6.8).</summary>
     public void Observe(Meter meter)
     {
+        // Gauge [peer_name, peer_id]: On the leader, 1 if the stream of a peering is connected and has no error, otherwise 0.
         meter.CreateObservableGauge("peering.healthy", () => Measure(peering => Of(peering) is { IsConnected: true, Error: "" } ? 1 : 0));
+        // Gauge [peer_name, peer_id]: On the leader, the services that are exported to a peer.
         meter.CreateObservableGauge("peering.exported_services", () => Measure(peering => PeerExports.NamesFor(server.Root, peering.Name).Count));
     }
 

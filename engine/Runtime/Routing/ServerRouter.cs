@@ -32,8 +32,11 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private static readonly TimeSpan s_rebalancePeriod = TimeSpan.FromSeconds(150);
 
     private readonly TokenBucket _rate = new(-1, 0, time);
+    // Counter: Calls to servers that exceeded `limits.rpc_rate`.
     private readonly Counter<long>? _exceeded = meter?.CreateCounter<long>("client.rpc.exceeded");
+    // Counter: Calls to servers; a server also counts its own HTTP requests outside `/v1/agent`.
     private readonly Counter<long>? _calls = meter?.CreateCounter<long>("client.rpc");
+    // Counter [server]: Calls to a server that failed.
     private readonly Counter<long>? _failed = meter?.CreateCounter<long>("client.rpc.failed");
     private readonly Lock _gate = new();
     private readonly Random _random = new(seed);

@@ -21,6 +21,7 @@ internal sealed class ServerGauges : IDisposable
     {
         _server = server;
         _datacenter = new("datacenter", server.Datacenter);
+        // Timer: How long ago the leader last heard from a follower, taken every second.
         _lastContact = meter.CreateHistogram<double>("raft.leader.lastContact", "ms");
         CreateGauges(meter);
         _contacts = time.CreateTimer(static gauges => ((ServerGauges)gauges!).MeasureContact(), this, s_contactInterval, s_contactInterval);
@@ -30,22 +31,28 @@ internal sealed class ServerGauges : IDisposable
 
     private void CreateGauges(Meter meter)
     {
-        meter.CreateObservableGauge("raft.applied_index", () => _server.AppliedIndex);
-        meter.CreateObservableGauge("raft.last_index", () => _server.Status.LastLogIndex);
-        meter.CreateObservableGauge("raft.peers", () => (long)_server.Status.Servers.Count);
-        meter.CreateObservableGauge("server.isLeader", () => _server.IsReadyLeader ? 1L : 0L);
+        meter.CreateObservableGauge("raft.applied_index", () => _server.AppliedIndex); // Gauge: Index of the last applied entry.
+        meter.CreateObservableGauge("raft.last_index", () => _server.Status.LastLogIndex); // Gauge: Index of the last entry in the log.
+        meter.CreateObservableGauge("raft.peers", () => (long)_server.Status.Servers.Count); // Gauge: Servers in the Raft configuration.
+        meter.CreateObservableGauge("server.isLeader", () => _server.IsReadyLeader ? 1L : 0L); // Gauge: 1 on the leader, otherwise 0.
+        // Gauge: 1 on a server that knows a leader, otherwise 0.
         meter.CreateObservableGauge("server.hasLeader", () => _server.LeaderId is { } id && (_server.IsReadyLeader
             || id != _server.Status.ServerId) ? 1L : 0L);
+        // Gauge: Blocking queries that wait on this server.
         meter.CreateObservableGauge("rpc.queries_blocking", () => (long)_server.Watches.Count);
-        meter.CreateObservableGauge("session_ttl.active",
+        meter.CreateObservableGauge("session_ttl.active", // Gauge: On the leader, the sessions with a TTL.
             () => _server.IsReadyLeader ? (long)_server.Root.Sessions.All().Count(static session => session.TtlNs > 0) : 0L);
-        Counted(meter, "state.nodes", static root => root.Catalog.NodeCount);
+        Counted(meter, "state.nodes", static root => root.Catalog.NodeCount); // Gauge [datacenter]: Nodes in the catalog.
+        // Gauge [datacenter]: Names of services in the catalog.
         Counted(meter, "state.services", static root => root.Catalog.ServiceNameCount);
+        // Gauge [datacenter]: Instances of services in the catalog.
         Counted(meter, "state.service_instances", static root => root.Catalog.ServiceCount);
-        Counted(meter, "state.kv_entries", static root => root.Kv.Count);
-        Counted(meter, "state.leases", static root => root.Leases.Count);
-        Counted(meter, "state.peerings", static root => root.Peerings.Count);
+        Counted(meter, "state.kv_entries", static root => root.Kv.Count); // Gauge [datacenter]: Keys in the key/value store.
+        Counted(meter, "state.leases", static root => root.Leases.Count); // Gauge [datacenter]: Leases that have not ended.
+        Counted(meter, "state.peerings", static root => root.Peerings.Count); // Gauge [datacenter]: Peerings of this cluster.
+        // Gauge [datacenter]: Instances without proxies, gateways and the servers' own.
         Counted(meter, "state.billable_service_instances", static root => root.Catalog.CountInstances(IsBillable));
+        // Gauge [datacenter, kind]: Instances of proxies, gateways and mesh-native services.
         meter.CreateObservableGauge("state.connect_instances", ConnectInstances);
     }
 

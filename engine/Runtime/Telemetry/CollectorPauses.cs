@@ -31,7 +31,9 @@ public sealed class CollectorPauses : IDisposable
     {
         (_time, _total, _begun) = (time, total ?? GC.GetTotalPauseDuration, time.GetTimestamp());
         _told = _total();
+        // Sample: Nanoseconds of a pause of the garbage collector; collections that follow each other at once count as one.
         _pauses = meter.CreateHistogram<long>("runtime.gc_pause_ns");
+        // Gauge: The longest pause of the garbage collector in the last hour; keep it far below the election timeout.
         meter.CreateObservableGauge("runtime.max_gc_pause_ns", () => (long)Longest().TotalNanoseconds);
         Look(isWoken: false);
     }

@@ -17,9 +17,11 @@ public static class HostGauges
         Memory(meter, "available", static (_, available) => available);
         Memory(meter, "used", static (total, available) => total - available);
         Memory(meter, "used_percent", static (total, available) => total > 0 ? 100 * (total - available) / total : 0);
+        // Gauge: Seconds since the host started.
         meter.CreateObservableGauge("host.uptime", static () => double.Parse(FirstWord("/proc/uptime"), CultureInfo.InvariantCulture));
         var cpu = new CpuShares();
         foreach (string part in s_cpuParts.Where(static part => part != "nice").Append("total"))
+            // Gauge host.cpu.{user,system,idle,iowait,total}: Percent of the host's processor time since the last reading.
             meter.CreateObservableGauge($"host.cpu.{part}", () => cpu.Of(part));
         string path = dataDirectory.Length > 0 ? dataDirectory : "/";
         Disk(meter, path, "size", static disk => disk.TotalSize);
@@ -29,11 +31,13 @@ public static class HostGauges
     }
 
     private static void Memory(Meter meter, string name, Func<double, double, double> of) =>
+        // Gauge host.memory.{total,available,used,used_percent}: The host's memory, in bytes or percent.
         meter.CreateObservableGauge($"host.memory.{name}", () => of(Kibibytes("MemTotal:") * 1024, Kibibytes("MemAvailable:") * 1024));
 
     private static void Disk(Meter meter, string path, string name, Func<DriveInfo, double> of)
     {
         KeyValuePair<string, object?> label = KeyValuePair.Create<string, object?>("path", path);
+        // Gauge host.disk.{size,used,available,used_percent} [path]: The disk of `data_dir`, in bytes or percent.
         meter.CreateObservableGauge($"host.disk.{name}", () => new Measurement<double>(of(new DriveInfo(path)), label));
     }
 

@@ -8,11 +8,16 @@ public static class ProcessGauges
     /// <summary>Adds the instruments to a meter.</summary>
     public static void Create(Meter meter, string version)
     {
+        // Gauge: Bytes of the managed heap.
         meter.CreateObservableGauge("runtime.alloc_bytes", static () => GC.GetTotalMemory(forceFullCollection: false));
-        meter.CreateObservableGauge("runtime.sys_bytes", static () => Environment.WorkingSet);
+        meter.CreateObservableGauge("runtime.sys_bytes", static () => Environment.WorkingSet); // Gauge: Bytes of resident memory.
+        // Gauge: Threads of the pool, plus the work that waits for one.
         meter.CreateObservableGauge("runtime.num_goroutines", static () => ThreadPool.ThreadCount + ThreadPool.PendingWorkItemCount);
+        // Gauge: Nanoseconds of all pauses of the garbage collector since the start.
         meter.CreateObservableGauge("runtime.total_gc_pause_ns", static () => (long)GC.GetTotalPauseDuration().TotalNanoseconds);
+        // Gauge: Garbage collections since the start.
         meter.CreateObservableGauge("runtime.total_gc_runs", static () => (long)GC.CollectionCount(0));
+        // Gauge version [version, pre_release]: Always 1; the label is the version of Consul that the agent reports.
         meter.CreateObservableGauge("version", () => new Measurement<long>(1, KeyValuePair.Create<string, object?>("version", version), KeyValuePair.Create<string, object?>("pre_release", "")));
     }
 }

@@ -25,21 +25,24 @@ internal sealed class RaftMeters
     public RaftMeters(Meter meter)
     {
         Histogram<double> Timer(string name) => meter.CreateHistogram<double>(name, "ms");
+        // Timer [peer_id]: From sending entries to a follower until it confirms them.
         _appendRpc = Timer("raft.replication.appendEntries.rpc");
-        _heartbeatRpc = Timer("raft.replication.heartbeat");
-        _appendedLogs = meter.CreateCounter<long>("raft.replication.appendEntries.logs");
-        _handled[(int)RaftMessageKind.Append] = Timer("raft.rpc.appendEntries");
-        _handled[(int)RaftMessageKind.Vote] = Timer("raft.rpc.requestVote");
-        _heartbeats = Timer("raft.rpc.processHeartbeat");
+        _heartbeatRpc = Timer("raft.replication.heartbeat"); // Timer [peer_id]: From a heartbeat to its answer.
+        _appendedLogs = meter.CreateCounter<long>("raft.replication.appendEntries.logs"); // Counter [peer_id]: Entries sent to a follower.
+        _handled[(int)RaftMessageKind.Append] = Timer("raft.rpc.appendEntries"); // Timer: Handling entries from the leader.
+        _handled[(int)RaftMessageKind.Vote] = Timer("raft.rpc.requestVote"); // Timer: Handling a request for a vote.
+        _heartbeats = Timer("raft.rpc.processHeartbeat"); // Timer: Handling a heartbeat from the leader.
+        // Counter: Times that a follower gave up waiting for its leader.
         _timeouts = meter.CreateCounter<long>("raft.transition.heartbeat_timeout");
-        _barriers = meter.CreateCounter<long>("raft.barrier");
-        _barrier = Timer("leader.barrier");
-        VerifyLeader = meter.CreateCounter<long>("raft.verify_leader");
-        Enqueue = Timer("raft.fsm.enqueue");
-        SendSnapshot = Timer("raft.replication.installSnapshot");
-        ReceiveSnapshot = Timer("raft.rpc.installSnapshot");
-        MainThread = new Saturation(meter, "raft.thread.main.saturation");
-        ApplyThread = new Saturation(meter, "raft.thread.fsm.saturation");
+        _barriers = meter.CreateCounter<long>("raft.barrier"); // Counter: Times that a new leader finished applying its log.
+        _barrier = Timer("leader.barrier"); // Timer: From winning an election until the whole log is applied.
+        VerifyLeader = meter.CreateCounter<long>("raft.verify_leader"); // Counter: Checks whether this server still leads.
+        Enqueue = Timer("raft.fsm.enqueue"); // Timer: Handing committed entries to the state.
+        SendSnapshot = Timer("raft.replication.installSnapshot"); // Timer [peer_id]: Sending a snapshot to a follower.
+        ReceiveSnapshot = Timer("raft.rpc.installSnapshot"); // Timer: Receiving a snapshot from the leader.
+        MainThread = new Saturation(meter, "raft.thread.main.saturation"); // Sample: Share of its time that consensus works, 0 to 1.
+        ApplyThread = new Saturation(meter, "raft.thread.fsm.saturation"); // Sample: Share of its time that applying works, 0 to 1.
+        // Gauge: Entries in the last batch that the leader appended.
         meter.CreateObservableGauge("raft.leader.dispatchNumLogs", () => Volatile.Read(ref _dispatched));
     }
 

@@ -19,28 +19,30 @@ internal sealed class ServerMeters
 
     public ServerMeters(Meter meter)
     {
-        Proposals = meter.CreateCounter<long>("raft.apply");
-        CommitTime = Timer(meter, "raft.commitTime");
-        DispatchLog = Timer(meter, "raft.leader.dispatchLog");
+        Proposals = meter.CreateCounter<long>("raft.apply"); // Counter: Entries proposed to this leader.
+        CommitTime = Timer(meter, "raft.commitTime"); // Timer: From the proposal of an entry until it is applied.
+        DispatchLog = Timer(meter, "raft.leader.dispatchLog"); // Timer: One append to the log, with its fsync.
         Raft = new RaftMeters(meter);
-        _applyBatch = Timer(meter, "raft.fsm.apply");
-        _restore = Timer(meter, "raft.fsm.restore");
-        _restores = meter.CreateCounter<long>("raft.restore");
-        _snapshotPersist = Timer(meter, "raft.snapshot.persist");
-        _statePersist = Timer(meter, "fsm.persist");
-        PinTime = Timer(meter, "raft.fsm.snapshot");
-        SnapshotTime = Timer(meter, "raft.snapshot.takeSnapshot");
-        SnapshotCreate = Timer(meter, "raft.snapshot.create");
-        ConsistentRead = Timer(meter, "rpc.consistentRead");
-        SessionRenew = Timer(meter, "session.renew");
-        SessionInvalidate = Timer(meter, "session_ttl.invalidate");
-        LeasesExpired = meter.CreateCounter<long>("leases.expired");
-        ReapTombstones = Timer(meter, "leader.reapTombstones");
-        BecameLeader = meter.CreateCounter<long>("raft.state.leader");
-        BecameCandidate = meter.CreateCounter<long>("raft.state.candidate");
-        BecameFollower = meter.CreateCounter<long>("raft.state.follower");
+        _applyBatch = Timer(meter, "raft.fsm.apply"); // Timer: Applying one batch of entries.
+        _restore = Timer(meter, "raft.fsm.restore"); // Timer: Replacing the state by a snapshot.
+        _restores = meter.CreateCounter<long>("raft.restore"); // Counter: Times that a snapshot replaced the state.
+        _snapshotPersist = Timer(meter, "raft.snapshot.persist"); // Timer: Writing a snapshot to disk.
+        _statePersist = Timer(meter, "fsm.persist"); // Timer: The same as `raft.snapshot.persist`.
+        PinTime = Timer(meter, "raft.fsm.snapshot"); // Timer: Pinning the state for a snapshot.
+        SnapshotTime = Timer(meter, "raft.snapshot.takeSnapshot"); // Timer: Taking a snapshot, from start to end.
+        SnapshotCreate = Timer(meter, "raft.snapshot.create"); // Timer: Creating the file of a snapshot.
+        ConsistentRead = Timer(meter, "rpc.consistentRead"); // Timer: Confirming a consistent read with other servers.
+        SessionRenew = Timer(meter, "session.renew"); // Timer: Renewing a session.
+        SessionInvalidate = Timer(meter, "session_ttl.invalidate"); // Timer: Ending a session whose TTL is over.
+        LeasesExpired = meter.CreateCounter<long>("leases.expired"); // Counter: Leases that this leader ended.
+        ReapTombstones = Timer(meter, "leader.reapTombstones"); // Timer: Removing the tombstones of deleted keys.
+        BecameLeader = meter.CreateCounter<long>("raft.state.leader"); // Counter: Times that this server became leader.
+        BecameCandidate = meter.CreateCounter<long>("raft.state.candidate"); // Counter: Times that this server stood for election.
+        BecameFollower = meter.CreateCounter<long>("raft.state.follower"); // Counter: Times that this server became a follower.
         CreateCommandTimers(meter);
+        // Gauge: Entries in the last batch that was applied.
         meter.CreateObservableGauge("raft.commitNumLogs", () => Volatile.Read(ref _lastBatch));
+        // Gauge: Milliseconds that the last restore of a snapshot took.
         meter.CreateObservableGauge("raft.fsm.lastRestoreDuration", () => Volatile.Read(ref _lastRestoreMs));
     }
 
@@ -139,7 +141,14 @@ internal sealed class ServerMeters
         Histogram<double>? Shared(string? name) => name is null ? null : timers.TryGetValue(name, out Histogram<double>? known) ? known : timers[name] = Timer(meter, name);
         foreach ((CommandKind kind, CommandTimers names) in CommandTable.Timers)
         {
+            // Timer {kvs,session,txn,prepared-query,config_entry}.apply: A write of that sort, until it is answered.
+            // Timer catalog.{register,deregister}: A write to the catalog, until it is answered.
+            // Timer acl.{token,policy,role}.{upsert,delete}: A write of an ACL record, until it is answered.
+            // Timer peering.write: A write of a peering, until it is answered.
             _writes[(byte)kind] = Shared(names.Written);
+            // Timer fsm.{register,deregister,txn,autopilot,ca,coordinate.batch-update}: Applying a write of that sort to the state.
+            // Timer fsm.{kvs,session,tombstone,prepared-query,config_entry,peering} [op]: Applying a write of that sort to the state.
+            // Timer fsm.acl.{token,policy,role,bindingrule,authmethod} [op]: Applying a write of an ACL record to the state.
             _applied[(byte)kind] = Shared(names.Applied) is { } timer ? (timer, names.Operation) : null;
         }
     }

@@ -11,13 +11,15 @@ internal sealed class ViewMeters
 {
     public ViewMeters(Meter meter, Func<ViewFigures> figures, Func<long> streams, Func<long> datacenters)
     {
-        Hits = meter.CreateCounter<long>("views.hits");
-        Ended = meter.CreateCounter<long>("views.ended");
-        meter.CreateObservableGauge("views.count", () => figures().Count);
+        Hits = meter.CreateCounter<long>("views.hits"); // Counter: Queries that a client agent answered from a view.
+        Ended = meter.CreateCounter<long>("views.ended"); // Counter [reason]: Views of a client agent that ended.
+        meter.CreateObservableGauge("views.count", () => figures().Count); // Gauge: Views that a client agent holds.
+        // Gauge: Bytes of `views.max_bytes` that a client agent's views take.
         meter.CreateObservableGauge("views.bytes", () => figures().Bytes);
-        meter.CreateObservableGauge("views.resets", () => figures().Resets);
-        meter.CreateObservableGauge("views.streams", streams);
-        meter.CreateObservableGauge("views.datacenters", datacenters);
+        meter.CreateObservableGauge("views.resets", () => figures().Resets); // Gauge: Views since the start that fell too far behind.
+        meter.CreateObservableGauge("views.streams", streams); // Gauge: Streams of views begun since the start.
+        meter.CreateObservableGauge("views.datacenters", datacenters); // Gauge: Other datacenters that a client agent has views of.
+        // Gauge: Milliseconds since the last message of this datacenter's stream of views.
         meter.CreateObservableGauge("views.lag", () => figures().LagMs);
     }
 

@@ -21,6 +21,8 @@ public sealed class ViewPublisher
     public ViewPublisher(ServerRuntime server, TokenRights rights, PlanRequest settings, TimeProvider time, Meter meter, int? cores = null)
     {
         (_server, _time) = (server, time);
+        // Counter views.server.ended [reason]: Views that a server refused or ended.
+        // Counter views.server.dropped [reason]: Streams of views that a server dropped.
         Counter<long> ended = meter.CreateCounter<long>("views.server.ended"), dropped = meter.CreateCounter<long>("views.server.dropped");
         // Each shard finds and encodes all changes by itself, so one for each core would waste more than it gains.
         _shards = new PublisherShard[Math.Clamp((cores ?? Environment.ProcessorCount) / 2, 1, 8)];
@@ -30,8 +32,11 @@ public sealed class ViewPublisher
             server.StateReleased += _shards[i].OnTick;
         }
 
+        // Gauge: Streams of views that a server feeds.
         meter.CreateObservableGauge("views.server.agents", () => _shards.Sum(static shard => (long)shard.Agents));
+        // Gauge: Views in the streams that a server feeds.
         meter.CreateObservableGauge("views.server.views", () => _shards.Sum(static shard => (long)shard.Views));
+        // Gauge: Topics that a server encodes, once for each set of rights, in the shard that has most.
         meter.CreateObservableGauge("views.server.feeds", () => _shards.Max(static shard => (long)shard.Feeds));
 
         Publisher Create() => new(server.Heap, rights.Of, settings, _shards.Length)

@@ -52,13 +52,15 @@ public sealed class ViewRelays
     public ViewRelays(Func<string, IViewServers?> serversOf, Func<string, bool> isLocalToken, long maxBytes, TimeProvider time, Meter meter)
     {
         (_serversOf, _isLocalToken, _maxBytes, _time) = (serversOf, isLocalToken, maxBytes, time);
-        _ended = meter.CreateCounter<long>("views.relay.ended");
-        _dropped = meter.CreateCounter<long>("views.relay.dropped");
+        _ended = meter.CreateCounter<long>("views.relay.ended"); // Counter [reason]: Relayed views that a server refused or ended.
+        _dropped = meter.CreateCounter<long>("views.relay.dropped"); // Counter [reason]: Streams of relayed views that a server dropped.
+        // Gauge: Other datacenters whose views a server relays.
         meter.CreateObservableGauge("views.relay.datacenters", () => (long)_datacenters);
-        meter.CreateObservableGauge("views.relay.agents", () => (long)_agents);
-        meter.CreateObservableGauge("views.relay.views", () => (long)_views);
+        meter.CreateObservableGauge("views.relay.agents", () => (long)_agents); // Gauge: Streams of relayed views.
+        meter.CreateObservableGauge("views.relay.views", () => (long)_views); // Gauge: Views in the streams that a server relays.
+        // Gauge: Topics that a server follows in other datacenters, once for each token.
         meter.CreateObservableGauge("views.relay.topics", () => (long)_budget.Views);
-        meter.CreateObservableGauge("views.relay.bytes", () => _budget.Bytes);
+        meter.CreateObservableGauge("views.relay.bytes", () => _budget.Bytes); // Gauge: Bytes of `views.max_bytes` that relayed views take.
     }
 
     /// <summary>Answers a call for another datacenter. A refusal is empty: after an error, the agent would leave this server.</summary>

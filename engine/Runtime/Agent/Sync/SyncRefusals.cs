@@ -38,6 +38,8 @@ internal sealed class SyncRefusals(ILogger logger, Meter? meter, ChangeSignal? n
 
     private const string TokenAdvice = "give this agent a token that may write its node: acl set-agent-token agent TOKEN";
 
+    // Counter acl.blocked.{node,service,check}.registration: Registrations of this agent that the servers refused for lack of rights.
+    // Counter acl.blocked.{service,check}.deregistration: Deregistrations of this agent that the servers refused for lack of rights.
     private readonly Dictionary<(string Kind, string Action), Counter<long>?> _blocked =
         new (string Kind, string Action)[]
         {

@@ -29,6 +29,9 @@ public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRun
     /// <summary>Publishes the status of each rule as gauges.</summary>
     public void Observe(Meter meter)
     {
+        // Gauge leader.replication.kv.status [prefix]: 1 if the last round of copying keys worked, otherwise 0.
+        // Gauge leader.replication.kv.index [prefix]: The index of the source that has been copied.
+        // Gauge leader.replication.kv.lag [prefix]: 0 while the copy is current, otherwise seconds since the last complete pass.
         Gauge("status", static copy => copy.Status.HasWorked ? 1 : 0);
         Gauge("index", static copy => copy.Index);
         Gauge("lag", static copy => (long)copy.Lag.TotalSeconds);

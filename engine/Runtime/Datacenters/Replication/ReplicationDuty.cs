@@ -35,7 +35,9 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
     public ReplicationDuty Observe(Meter meter)
     {
         string name = table.IsOfAcl ? $"acl-{table.Name}" : table.Name;
+        // Gauge leader.replication.{acl-*,config-entries,federation-state}.status: On the leader, 1 if the last round worked, otherwise 0.
         meter.CreateObservableGauge($"leader.replication.{name}.status", () => server.IsReadyLeader && Status.HasWorked ? 1 : 0);
+        // Gauge leader.replication.{acl-*,config-entries,federation-state}.index: On the leader, the primary's index that it has copied.
         meter.CreateObservableGauge($"leader.replication.{name}.index", () => server.IsReadyLeader ? Status.Index : 0);
         return this;
     }

@@ -11,8 +11,10 @@ public sealed class LeafGauges
     /// <summary>Adds the gauges. Where a service has several certificates, the worst counts.</summary>
     public void Observe(Meter meter, string datacenter, TimeProvider time)
     {
+        // Gauge [datacenter, namespace, service]: Seconds until the first certificate of a service and its proxies ends.
         meter.CreateObservableGauge("leaf-certs.cert_expiry",
             () => Measure(datacenter, leaf => (long)(leaf.End - time.GetUtcNow()).TotalSeconds, sign: -1));
+        // Gauge [datacenter, namespace, service]: 1 if the last renewal of a service's certificate failed, otherwise 0.
         meter.CreateObservableGauge("leaf-certs.cert_renewal_failure",
             () => Measure(datacenter, static leaf => leaf.HasFailed ? 1 : 0, sign: 1));
     }
