@@ -5,8 +5,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Gossip;
 
 /// <summary>
-/// What the pool promises at size, on virtual time. PRAETOR_GOSSIP_MEMBERS and PRAETOR_GOSSIP_MINUTES make the long test longer (its record stands in the
-/// room's README).
+/// What the pool promises at size, on virtual time. PRAETOR_GOSSIP_MEMBERS and PRAETOR_GOSSIP_MINUTES make the long test longer.
 /// </summary>
 /// <remarks>A thousand members keep a million others in memory, which makes each garbage collection slow for all tests.</remarks>
 [Collection(Alone.Name)]

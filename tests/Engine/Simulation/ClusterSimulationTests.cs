@@ -3,8 +3,7 @@ using System.Globalization;
 namespace Praetor.Tests.Simulation;
 
 /// <summary>
-/// Whole clusters on virtual time. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds; PRAETOR_SIM_TRACE=1 prints all events. The
-/// README of this folder has the results.
+/// Whole clusters on virtual time. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds; PRAETOR_SIM_TRACE=1 prints all events.
 /// </summary>
 public sealed class ClusterSimulationTests
 {

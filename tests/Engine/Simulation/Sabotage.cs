@@ -1,9 +1,6 @@
 namespace Praetor.Tests.Simulation;
 
-/// <summary>
-/// Faults that the product must not have. The simulation must detect each of them; the README of this folder names the first seed that
-/// does.
-/// </summary>
+/// <summary>Faults that the product must not have. The simulation must detect each of them.</summary>
 public enum Sabotage
 {
     None,
