@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # What Praetor in front of Consul costs: two equal servers with ACLs, one behind a front, are loaded in turns.
 # Usage: load/front.sh PRAETOR CONSUL [ROUNDS]. Runs as root, in namespaces of its own. Needs wrk, dnsperf, curl and jq.
+# Goals: 0.9 of the rate of Consul alone, and at most 0.2 ms more for a request.
 set -euo pipefail
 praetor=$(realpath -e "$1") consul=$(realpath -e "$2") rounds=${3:-5}
 if [ $$ != 1 ]; then

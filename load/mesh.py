@@ -5,6 +5,8 @@ Each product runs as two sidecars with the same certificates: plain in and mutua
 Both share the last core. The client and the service, an nginx, share the first, so that the proxies are the limit.
 Needs Debian's haproxy, nginx-light, libnginx-mod-stream and wrk, and `dotnet build load -c Release`.
 With 0 CONNECTIONS to hold, it measures only HTTP under load, and needs no build.
+Goals, against the better rival: 0.9 of its rate for HTTP and 0.85 for TCP, and at most 3 times its added latency.
+Goals for memory: 25 MB for a sidecar under 64 connections, and 30 KB for each TCP connection.
 """
 import contextlib
 import json

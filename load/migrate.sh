@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # How long migrate takes between two servers: the first run, and one after 1,000 changed keys and a new lock.
 #   load/migrate.sh BINARY [KEYS]
+# Goal: each run takes seconds.
 set -eu
 binary=$1 keys=${2:-200000} net=127.77.$((RANDOM % 250)) data=$(mktemp -d)
 trap 'kill $(jobs -p); wait; rm -r "$data"' EXIT

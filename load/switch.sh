@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # What the switch from Consul costs: three servers and a client are filled and moved, while callers use the client and hold a lock.
 # Usage: load/switch.sh PRAETOR CONSUL [KEYS [INSTANCES]]. Runs as root, in namespaces of its own. Needs wrk, python3, curl and jq.
+# Goals: a hold of at most 2.5 s with the default sizes, and of 15 s with ten times as much.
 set -euo pipefail
 praetor=$(realpath -e "$1") consul=$(realpath -e "$2") keys=${3:-100000} instances=${4:-10000}
 if [ $$ != 1 ]; then

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # What fifty people with the web UI open cost: two servers side by side, one of them with fifty live streams. Needs `dotnet build load -c Release`.
 #   load/tabs.sh BINARY
+# Goals: an open stream at rest costs at most 0.1 % of a core and 200 KB.
 set -eu
 binary=$(realpath "$1")
 cd "$(dirname "$0")/.."

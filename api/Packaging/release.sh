@@ -105,11 +105,11 @@ copy_documents() {
   cp -r --no-preserve=mode "$here/Helm" "$2/chart"
 }
 
-# copy_manual DIRECTORY: the guides and the reference. A link to another file of the source becomes its text.
+# copy_manual DIRECTORY: the guides, the manual and the specification. A link to another file of the source becomes its text.
 copy_manual() {
   mkdir -p "$1"
-  cp -r --no-preserve=mode "$top"/api/{Guides,Reference} "$1/"
-  find "$1"/{Guides,Reference} -name '*.md' -exec perl -0pi -e \
+  cp -r --no-preserve=mode "$top"/api/{Guides,Manual,Reference} "$1/"
+  find "$1"/{Guides,Manual,Reference} -name '*.md' -exec perl -0pi -e \
     'my $folder = $ARGV =~ s,[^/]+\z,,r; s{\[([^][]+)\]\((\.\./[^)#]*)[^)]*\)}{-e "$folder$2" ? $& : $1}ge' {} +
 }
 

@@ -5,6 +5,11 @@ using System.Runtime;
 namespace Praetor.Bench.Fleet;
 
 /// <summary>What a fleet of client agents costs its servers, and how soon it learns of changes. The README has the method.</summary>
+/// <remarks>
+/// Goals with 10,000 agents: a change for all takes at most 1.5 times the bare loop, and the p99 from a write to its agents 250 ms. The p99
+/// of writes at most triples, and no pause of the collector exceeds 20 ms. An agent costs 20 KB without TLS, and resumes within 5 s with
+/// 1 KB. The doctor answers within 5 s.
+/// </remarks>
 internal sealed class FleetBench(FleetOptions options)
 {
     /// <summary>The pause before each change for all agents, in which they all come to wait again.</summary>

@@ -2,6 +2,7 @@
 
 Each request finds the processes at rest, so that no count depends on how work falls into batches. The exit code is 1 if a count is more
 than 5 % above its budget, and 2 if something could not be measured. Needs valgrind, binutils and a C compiler.
+Goals: 9,000 instructions for a key under load, and 33,000 over HTTPS.
 """
 
 import argparse

@@ -1,6 +1,8 @@
 """What a large catalog costs one server:  python3 load/harness/large_state.py BINARY [INSTANCES] [--churn MINUTES] [--rate CHANGES]
 
 Each instance has two tags, a meta pair and a check; a node has 20 instances, and there are 5,000 services. A million take some minutes.
+Goals for a million: 1 GB of own memory, 1.2 GB at the peak of a restart, a restart in 7 s, 54 s of processor time to fill, no stall of
+100 ms, and answers within 10 ms after a change.
 """
 
 import argparse

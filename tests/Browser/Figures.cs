@@ -6,6 +6,8 @@ namespace Praetor.Tests.Browser;
 /// <summary>
 /// How quick the UI is (ui 6). It measures and never fails, so <c>load/ui.sh</c> runs it, and no test run does.
 /// The page takes its own times, because asking it from outside costs more than most of them.
+/// Goals: first paint 200 ms, a usable page 400 ms with 50 KB of scripts and styles, a letter in the filter 16 ms, a frame 33 ms, a write
+/// to its row 50 ms, a folder 100 ms, a search 50 ms (400 ms among a million keys), and a heap of 60 MB after a day.
 /// </summary>
 public sealed class Figures(Chromium chromium, ManyServicesTests.Full agent) : IClassFixture<ManyServicesTests.Full>
 {

@@ -1,4 +1,7 @@
-"""Measures the catalog sync with 10,000 endpoints, and kills its agent and the API server. With `verify`, only checks the instances."""
+"""Measures the catalog sync with 10,000 endpoints, and kills its agent and the API server. With `verify`, only checks the instances.
+
+Goals: all endpoints are in the catalog within 20 s and take 60 MB, a change reaches DNS within 1 s, and nothing is written at rest.
+"""
 
 import base64
 import json

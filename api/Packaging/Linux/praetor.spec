@@ -74,4 +74,4 @@ fi
 
 %changelog
 * %(LC_ALL=C date -u -d "@${SOURCE_DATE_EPOCH:-$(date +%%s)}" '+%%a %%b %%d %%Y') %{packager} - %{version}-%{release}
-- See /usr/share/doc/praetor/Guides/upgrades.md.
+- See /usr/share/doc/praetor/Manual/changelog.md.

@@ -1,8 +1,8 @@
 namespace Praetor.Core.Fairness;
 
 /// <summary>
-/// Estimates the processor time of a request, with prices rounded from the figures in load/README.md. Elapsed time is no part of it: a wait for a change, a disk or a
-/// processor costs nothing.
+/// Estimates the processor time of a request, with prices rounded from the figures in load/figures.json. Elapsed time is no part of it:
+/// a wait for a change, a disk or a processor costs nothing.
 /// </summary>
 public static class RequestCost
 {
