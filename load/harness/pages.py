@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import NotRequired, TypedDict
 
 TOP = Path(__file__).resolve().parents[2]
-PAGES = ["README.md", "api/Manual/performance.md", "load/README.md", "bench/README.md"]
+PAGES = ["README.md", "api/Manual/performance.md", "api/Guides/sizing.md", "load/README.md", "bench/README.md"]
 BLOCK = re.compile(r"^(<!-- (figures|ratios): ([^\n]+) -->\n).*?^(?=<!-- end -->)", re.DOTALL | re.MULTILINE)
 
 
