@@ -143,9 +143,6 @@ public sealed partial class ApiRequest
         return Rendering.Length;
     }
 
-    /// <summary>Gives a sender within this process the result or the exception itself, so that it need not read the answer.</summary>
-    internal void ShareValue(object value) => (_exchange as ForwardedCall)?.Share(value);
-
     /// <summary>Answers <c>true</c>.</summary>
     public ValueTask RespondTrueAsync() => RespondBoolAsync(true);
 
@@ -168,8 +165,7 @@ public sealed partial class ApiRequest
         LogError(status, text, cause);
         if (cause is NoLeaderException && _exchange is ForwardedCall call)
             call.HasFoundNoLeader = true;
-        if (cause is not null)
-            ShareValue(cause.ToFailure().Kind);
+        Own?.Failure ??= cause?.ToFailure().Kind;
         if (Rules.HasErrorMetadata && status == 500 && Method == "GET" && Answer.First(HeaderNames.Index) is null)
             Answer.Set(new ReadHeaders(Index: 1, KnowsLeader: false, ContactMs: 0, Consistency: null));
         return RespondTextAsync(status, text);
@@ -178,7 +174,7 @@ public sealed partial class ApiRequest
     /// <summary>Answers with plain text. Nothing is logged.</summary>
     internal ValueTask RespondTextAsync(int status, string text)
     {
-        ShareValue(status == 403 ? FailureKind.Denied : FailureKind.Unspecified);
+        Own?.Failure ??= status == 403 ? FailureKind.Denied : FailureKind.Unspecified;
         Rendering.Clear();
         EncodingExtensions.GetBytes(Encoding.UTF8, text, Rendering);
         return SendAsync(status, ContentTypes.Text, Rendering.Memory);

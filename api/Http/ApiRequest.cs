@@ -180,8 +180,8 @@ public sealed partial class ApiRequest
     /// <summary>The request body. Nothing is read ahead beyond one buffer.</summary>
     public PipeReader BodyReader => _exchange.Body;
 
-    /// <summary>The body as a value, if a gRPC client has sent it to this process.</summary>
-    internal object? Subject => (_exchange as ForwardedCall)?.Subject;
+    /// <summary>Null unless a part of this process has sent the request.</summary>
+    internal OwnCall? Own => (_exchange as ForwardedCall)?.Own;
 
     /// <summary>The body after it was read, to pass the request on; empty before.</summary>
     internal ReadOnlyMemory<byte> AlreadyRead => _readBody;

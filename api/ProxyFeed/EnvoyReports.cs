@@ -103,7 +103,7 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
         IReadOnlyList<XdsStatus> status = stream.Status();
         // The revision does not change when pending endpoints are accepted.
         (entry.Seen, entry.Revision) = (stream, status.Any(static each => each.Pending.Count > 0) ? null : revision);
-        DatacenterRequest request = EnvoyReport.Of(stream, status, agent).ToRequest() with { Token = stream.Token };
+        DatacenterRequest request = EnvoyReport.Of(stream, status, agent) with { Token = stream.Token };
         byte[] hash = SHA256.HashData(request.Body.Span);
         if (!isDue && hash.AsSpan().SequenceEqual(entry.Hash))
             return;

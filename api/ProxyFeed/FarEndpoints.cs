@@ -32,15 +32,14 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
     private static PlanCluster With(PlanCluster cluster, FoundInstances found) =>
         cluster with { Endpoints = found.Endpoints, Tls = cluster is { Query.Length: > 0, Tls: { } tls } ? tls with { Identities = found.Identities } : cluster.Tls };
 
-    private static FoundInstances? InstancesOf(Followed input) => input.IsRefused ? FoundInstances.None : (FoundInstances?)input.Value;
+    private static FoundInstances? InstancesOf(Followed<FoundInstances> input) => input.IsRefused ? FoundInstances.None : input.Value;
 
     private PlanCluster? OfQuery(PlanCluster cluster, ProxyPlan plan)
     {
-        var query = new WantedQuery(cluster.Query, plan.TrustDomain, plan.Datacenter);
-        string target = new ApiQuery($"/v1/query/{Uri.EscapeDataString(cluster.Query)}/execute").With("connect", "true").WithOptional("dc", cluster.Remote?.Datacenter).ToString();
-        var request = new DatacenterRequest("GET", target) { Subject = query, Datacenter = cluster.Remote?.Datacenter ?? "" };
-        Followed result = inputs.Get(
-            $"prepared query {cluster.Query}", target + plan.TrustDomain, follow.Polled(request, query.Read, s_queryInterval));
+        string far = cluster.Remote?.Datacenter ?? "";
+        var query = new WantedQuery(cluster.Query, plan.TrustDomain, plan.Datacenter, far) { Datacenter = far };
+        Followed<FoundInstances> result = inputs.Get(
+            $"prepared query {cluster.Query}", query.Target + plan.TrustDomain, follow.Polled(query, query.Read, s_queryInterval));
         return InstancesOf(result) is { } found ? With(cluster, found) : null;
     }
 
@@ -65,7 +64,7 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
     {
         string target = new ApiQuery("/v1/catalog/services").With("dc", datacenter).With("filter", $"ServiceKind == \"{ServiceKinds.MeshGateway}\"").ToString();
         var request = new DatacenterRequest("GET", target) { Datacenter = datacenter };
-        if (inputs.Get($"mesh gateways of {datacenter}", target, follow.Blocking(request, ReadNames)).Value is not string[] names)
+        if (inputs.Get($"mesh gateways of {datacenter}", target, follow.Blocking(request, ReadNames)).Value is not { } names)
             return null;
         IReadOnlyList<PlanEndpoint>?[] found =
             [.. names.Select(name => Health(new(name, datacenter, $"Service.Kind == \"{ServiceKinds.MeshGateway}\"", OnlyPassing: false)))];

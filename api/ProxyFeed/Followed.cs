@@ -5,45 +5,54 @@ using Praetor.Runtime.Datacenters;
 namespace Praetor.Api.ProxyFeed;
 
 /// <summary>What is known about one input of a setup. Immutable.</summary>
-/// <param name="Value">The last good value; it outlives failures. Null if there never was one.</param>
-/// <param name="Failure">Why the last attempt failed; null if it did not.</param>
-internal sealed record Followed(object? Value, DatacenterAnswer? Failure)
+internal sealed class Followed<T>(T? value, DatacenterAnswer? failure = null) where T : class
 {
     /// <summary>No attempt has ended yet.</summary>
-    public static readonly Followed Pending = new(null, null);
+    public static readonly Followed<T> Pending = new(null);
 
-    /// <summary>True if a server said that the thing is gone or forbidden, as opposed to not answering.</summary>
-    public bool IsRefused => Failure is { Status: 403 or 404 };
+    /// <summary>The last good value; it outlives failures. Null if there never was one.</summary>
+    public T? Value => value;
+
+    /// <summary>Why the last attempt failed; null if it did not.</summary>
+    public DatacenterAnswer? Failure => failure;
 
     /// <summary>Why it comes by blocking queries, if a limit is the reason.</summary>
     public ProxyProblem? Obstacle { get; init; }
 
+    public bool IsPending => value is null && failure is null;
+
+    /// <summary>True if a server said that the thing is gone or forbidden, as opposed to not answering.</summary>
+    public bool IsRefused => failure is { IsForbidden: true } or { IsNotFound: true };
+
+    /// <summary>Returns it with an earlier value, if it has none.</summary>
+    public Followed<T> Or(T? earlier) => value is null ? new(earlier, failure) : this;
+
     /// <summary>Returns the failure or the obstacle as a problem; null without both.</summary>
     public ProxyProblem? ProblemOf(string subject, ProblemKind kind) =>
-        Failure is not null ? new($"{subject}: {Failure.Text}", kind, subject) { IsOfToken = Failure.IsOfToken } : Obstacle;
+        failure is not null ? new($"{subject}: {failure.Text}", kind, subject) { IsOfToken = failure.IsOfToken } : Obstacle;
 
-    public bool IsSameAs(Followed other) =>
-        ReferenceEquals(Value, other.Value) && Failure?.Text == other.Failure?.Text && Obstacle == other.Obstacle;
+    public bool IsSameAs(Followed<T> other) =>
+        ReferenceEquals(value, other.Value) && failure?.Text == other.Failure?.Text && Obstacle == other.Obstacle;
 }
 
 /// <summary>Keeps one input current until it is cancelled. It reports failures as values.</summary>
-internal delegate Task Follower(Action<Followed> publish, CancellationToken stopping);
+internal delegate Task Follower<T>(Action<Followed<T>> publish, CancellationToken stopping) where T : class;
 
 /// <summary>Runs a follower until it is disposed. Thread-safe.</summary>
-internal class RunningFollower : IAsyncDisposable
+internal class RunningFollower<T> : IAsyncDisposable where T : class
 {
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
-    private volatile Followed _latest = Followed.Pending;
+    private volatile Followed<T> _latest = Followed<T>.Pending;
 
-    public RunningFollower(Follower follow, Action changed, TimeProvider time) =>
+    public RunningFollower(Follower<T> follow, Action changed, TimeProvider time) =>
         _running = BackgroundLoop.Run("proxy input", () => follow(state =>
         {
             _latest = state;
             changed();
         }, _stopping.Token), time, null, null, _stopping.Token);
 
-    public Followed Latest => _latest;
+    public Followed<T> Latest => _latest;
 
     public async ValueTask DisposeAsync()
     {

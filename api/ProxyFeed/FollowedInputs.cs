@@ -11,7 +11,7 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
     /// <summary>A change waits this long for new inputs, however many follow each other. A datacenter that never answers must not hold back a new intention.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    private readonly Dictionary<string, Input> _inputs = new(StringComparer.Ordinal);
+    private readonly Dictionary<(Type, string), IInput> _inputs = [];
     private readonly Channel<string>? _changes = changed is not null ? null
         : Channel.CreateBounded<string>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
@@ -19,37 +19,38 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
     private CancellationTokenSource? _patience;
 
     /// <summary>True if a new input of this round may still get its first value in time.</summary>
-    public bool IsWaiting => _patience is { IsCancellationRequested: false } && _inputs.Values.Any(static input => input is { IsNew: true, IsUsed: true } && input.State == Followed.Pending);
+    public bool IsWaiting => _patience is { IsCancellationRequested: false }
+        && _inputs.Values.Any(static input => input is { IsNew: true, IsUsed: true, IsPending: true });
 
     /// <summary>False if another round would see the same. A repeated failure is no change.</summary>
-    public bool HasNews => _patience is not null || _inputs.Values.Any(static input => !input.Latest.IsSameAs(input.State));
+    public bool HasNews => _patience is not null || _inputs.Values.Any(static input => input.HasNews);
 
     /// <summary>Why inputs are not current.</summary>
     public IEnumerable<ProxyProblem> Failures => _inputs.Values.Select(static input => input.Problem).OfType<ProxyProblem>();
 
     /// <summary>Returns the state of an input, and starts to follow it if it is new.</summary>
     /// <param name="subject">What it is, for operators.</param>
-    /// <param name="key">Equal for equal inputs.</param>
+    /// <param name="key">Equal for equal inputs of one type.</param>
     /// <param name="follow">Follows it.</param>
     /// <param name="kind">Of the problem, if it fails.</param>
-    public Followed Get(string subject, string key, Follower follow, ProblemKind kind = ProblemKind.Configuration)
+    public Followed<T> Get<T>(string subject, string key, Follower<T> follow, ProblemKind kind = ProblemKind.Configuration) where T : class
     {
-        if (!_inputs.TryGetValue(key, out Input? input))
+        if (!_inputs.TryGetValue((typeof(T), key), out IInput? input))
         {
-            _inputs[key] = input = new Input(subject, follow, Wake, time) { Kind = kind };
+            _inputs[(typeof(T), key)] = input = new Input<T>(subject, kind, follow, Wake, time);
             if (_patience is null)
                 (_patience = new CancellationTokenSource(Patience, time)).Token.Register(Wake);
         }
 
         input.IsUsed = true;
-        return input.State;
+        return ((Input<T>)input).State;
     }
 
     /// <summary>Begins a round. Within it, no input changes.</summary>
     public void BeginRound()
     {
-        foreach (Input input in _inputs.Values)
-            (input.State, input.IsUsed) = (input.Latest, false);
+        foreach (IInput input in _inputs.Values)
+            input.BeginRound();
     }
 
     /// <summary>Ends a round, and stops following the inputs that it did not ask for.</summary>
@@ -64,7 +65,7 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
             _patience = null;
         }
 
-        foreach ((string key, Input input) in _inputs)
+        foreach (((Type, string) key, IInput input) in _inputs)
         {
             input.IsNew &= _patience is not null;
             if (!input.IsUsed && _inputs.Remove(key))
@@ -88,18 +89,27 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
         changed?.Invoke();
     }
 
-    private sealed class Input(string subject, Follower follow, Action changed, TimeProvider time) : RunningFollower(follow, changed, time)
+    private interface IInput : IAsyncDisposable
     {
-        public ProblemKind Kind { get; init; }
-
-        public ProxyProblem? Problem => State.ProblemOf(subject, Kind);
-
         /// <summary>True until the end of the wait in which it was started.</summary>
-        public bool IsNew { get; set; } = true;
+        bool IsNew { get; set; }
+        bool IsUsed { get; set; }
+        bool IsPending { get; }
+        bool HasNews { get; }
+        ProxyProblem? Problem { get; }
+        void BeginRound();
+    }
 
+    private sealed class Input<T>(string subject, ProblemKind kind, Follower<T> follow, Action changed, TimeProvider time)
+        : RunningFollower<T>(follow, changed, time), IInput where T : class
+    {
         /// <summary>The state at the start of the round.</summary>
-        public Followed State { get; set; } = Followed.Pending;
-
+        public Followed<T> State { get; private set; } = Followed<T>.Pending;
+        public bool IsNew { get; set; } = true;
         public bool IsUsed { get; set; }
+        public bool IsPending => State.IsPending;
+        public bool HasNews => !Latest.IsSameAs(State);
+        public ProxyProblem? Problem => State.ProblemOf(subject, kind);
+        public void BeginRound() => (State, IsUsed) = (Latest, false);
     }
 }

@@ -21,24 +21,22 @@ internal sealed class FollowedPlan : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly ProxySource _source;
     private readonly TimeProvider _time;
-    private readonly Action<Followed> _wake;
-    private readonly Follower _ask;
-
-    /// <summary>Its value is an <see cref="Edition"/>, or a whole plan from the HTTP API.</summary>
-    private readonly RunningFollower _layouts;
+    private readonly Action _wake;
+    private readonly Follower<ProxyPlan> _ask;
+    private readonly RunningFollower<Edition> _layouts;
 
     /// <summary>Runs while the layout has a view, and one of its sets has none.</summary>
-    private RunningFollower? _asking;
+    private RunningFollower<ProxyPlan>? _asking;
 
     /// <summary>The state of <see cref="_layouts"/> that the sets belong to.</summary>
-    private Followed _seen = Followed.Pending;
-    private (string Cluster, SharedFollowers.Member? Set)[] _sets = [];
+    private Followed<Edition> _seen = Followed<Edition>.Pending;
+    private (string Cluster, SharedFollowers.Member<EndpointSet>? Set)[] _sets = [];
 
     /// <summary>True if the last plan was a layout with all its sets. It is not kept, and the sets tell what changes.</summary>
     private bool _isFromSets;
 
     /// <summary>Otherwise the last result.</summary>
-    private Followed _last = Followed.Pending;
+    private Followed<ProxyPlan> _last = Followed<ProxyPlan>.Pending;
 
     /// <summary>The <see cref="PlanLayout.AccessHash"/> of the last plan that had all its endpoints; null before the first.</summary>
     private string? _access;
@@ -57,12 +55,13 @@ internal sealed class FollowedPlan : IAsyncDisposable
     {
         (_source, _time, Followers follow) = (source, time, source.FollowersOf(time));
         _ask = follow.AskedPlan(source);
-        _wake = _ =>
+        _wake = () =>
         {
             if (!Interlocked.Exchange(ref _isWoken, true))
                 changed();
         };
-        _layouts = Run(follow.Watched(Topic, static watch => new Edition(watch), _ask));
+        _layouts = new(follow.Watched<Edition>(Topic, static watch => new(new Edition(watch, null)), (publish, stopping) =>
+            _ask(asked => publish(new(asked.Value is { } plan ? new Edition(null, plan) : null, asked.Failure)), stopping)), _wake, time);
     }
 
     private ViewTopic Topic => ViewTopic.OfPlan(_source.Agent!.Node, _source.Id, _source.IsForEnvoy);
@@ -72,25 +71,25 @@ internal sealed class FollowedPlan : IAsyncDisposable
     private bool AwaitsSet => Array.Exists(_sets, static each => each.Set is { Latest.Value: null });
 
     /// <summary>Returns the newest plan. It is pending again while a new layout waits for its sets.</summary>
-    public Followed Whole()
+    public Followed<ProxyPlan> Whole()
     {
         lock (_gate)
         {
             Interlocked.Exchange(ref _isWoken, false);
-            var edition = (_seen = _layouts.Latest).Value as Edition;
+            Edition? edition = (_seen = _layouts.Latest).Value;
             PlanLayout? layout = edition?.Read(isKept: !_source.IsForEnvoy);
-            Join(layout, edition?.Watch.Caller.Authorizer);
+            Join(layout, edition?.Watch?.Caller.Authorizer);
             if (LacksView)
-                _asking ??= Run(_ask);
+                _asking ??= new(_ask, _wake, _time);
             else if (!AwaitsSet)
                 Interlocked.Exchange(ref _asking, null)?.DisposeAsync().AsTask().Detach("end of a proxy input");
             _isFromSets = layout?.Plan is not null && _asking is null && !AwaitsSet;
-            Followed result = edition is null ? _seen
-                : layout?.Plan is not null ? Complete(layout)
-                : new(null, layout is null ? _seen.Failure : RefusalOf(layout, edition.Watch.Caller));
+            Followed<ProxyPlan> result = layout is null ? new(edition?.Asked, _seen.Failure)
+                : layout.Plan is not null ? Complete(layout)
+                : new(null, RefusalOf(layout, edition!.Watch!.Caller));
             if (!_isFromSets && result.Value is not null && _source.Agent!.Shared.Topics is { } topics)
-                result = result with { Obstacle = ObstacleOf(topics, layout) };
-            _last = _isFromSets ? Followed.Pending : result;
+                result = new(result.Value, result.Failure) { Obstacle = ObstacleOf(topics, layout) };
+            _last = _isFromSets ? Followed<ProxyPlan>.Pending : result;
             return result;
         }
     }
@@ -101,12 +100,13 @@ internal sealed class FollowedPlan : IAsyncDisposable
         lock (_gate)
         {
             Interlocked.Exchange(ref _isWoken, false);
-            bool isSame = _asking is null && ReferenceEquals(_layouts.Latest, _seen) && _seen.Value is Edition { Watch.IsOpen: true };
+            bool isSame = _asking is null && ReferenceEquals(_layouts.Latest, _seen) && _seen.Value is { Watch.IsOpen: true };
             if (isSame && !LacksView && (_isFromSets || (AwaitsSet && _patience is not { IsCancellationRequested: true })))
                 return _isFromSets ? ChangedSets() : [];
-            (Followed before, Followed after) = (_last, Whole());
-            return after == Followed.Pending || before.IsSameAs(after) ? []
-                : (before, after) is ((ProxyPlan old, null), (ProxyPlan plan, null)) && before.Obstacle == after.Obstacle
+            (Followed<ProxyPlan> before, Followed<ProxyPlan> after) = (_last, Whole());
+            return after.IsPending || before.IsSameAs(after) ? []
+                : before is { Value: { } old, Failure: null } && after is { Value: { } plan, Failure: null }
+                    && before.Obstacle == after.Obstacle
                 ? SetupDifference.EndpointsOnly(old, plan)?.ConvertAll(static each => (each.Name, EndpointSet.Of(each.Endpoints)))
                 : null;
         }
@@ -121,15 +121,15 @@ internal sealed class FollowedPlan : IAsyncDisposable
     }
 
     /// <summary>Many writes to an instance leave its endpoint as it is.</summary>
-    private static Follower FollowSet(Followers follow, string name)
+    private static Follower<EndpointSet> FollowSet(Followers follow, string name)
     {
         EndpointSet? last = null;
-        return follow.Watched(
+        return follow.Watched<EndpointSet>(
             new ViewTopic(ViewKind.EndpointSet, name),
-            watch => watch.Read()?.Computed is EndpointSet set && last?.SequenceEqual(set) != true ? last = set : null,
+            watch => watch.Read()?.Computed is EndpointSet set && last?.SequenceEqual(set) != true ? new(last = set) : null,
             (publish, _) =>
             {
-                publish(new Followed(last = null, s_noView));
+                publish(new(last = null, s_noView));
                 return Task.CompletedTask;
             });
     }
@@ -137,13 +137,14 @@ internal sealed class FollowedPlan : IAsyncDisposable
     private ProxyProblem? ObstacleOf(ITopicSource topics, PlanLayout? layout) => layout is null ? topics.ObstacleOf(Topic)
         : layout.Sets.Select(set => topics.ObstacleOf(new(ViewKind.EndpointSet, set))).OfType<ProxyProblem>().FirstOrDefault();
 
-    private RunningFollower Run(Follower follower) => new(follower, () => _wake(Followed.Pending), _time);
+    private void WakeBySet(Followed<EndpointSet> _) => _wake();
 
     /// <summary>Follows exactly the sets of a layout. Tokens share a set only if a server lets them read the whole catalog.</summary>
     private void Join(PlanLayout? layout, Authorizer? rights)
     {
         (var old, (SharedFollowers shared, string token, _, _)) = (_sets, _source.Agent!);
-        _sets = new (string, SharedFollowers.Member?)[layout?.Sets.Count ?? 0];
+        _sets = new (string, SharedFollowers.Member<EndpointSet>?)[layout?.Sets.Count ?? 0];
+        Action<Followed<EndpointSet>> wake = WakeBySet;
         for (int i = 0; i < _sets.Length; i++)
         {
             (string name, bool isShared) = (layout!.Sets[i], rights!.CatalogReadAll);
@@ -152,26 +153,26 @@ internal sealed class FollowedPlan : IAsyncDisposable
             if (i < old.Length && old[i].Set?.Key == key)
                 (_sets[i].Set, old[i].Set) = (old[i].Set, null);
             else if (name.Length > 0)
-                _sets[i].Set = shared.Join(
-                    new(key, by => FollowSet(by, name), Lingers: false, Accepts: given => !isShared || given.CatalogReadAll), token, _wake);
+                _sets[i].Set = shared.Join<EndpointSet>(
+                    new(key, by => FollowSet(by, name), Lingers: false, Accepts: given => !isShared || given.CatalogReadAll), token, wake);
         }
 
         Array.ForEach(old, static each => each.Set?.Dispose());
     }
 
     /// <summary>Calls to a cluster without its endpoints fail. Only a change of access, which may be a deny, is worth that.</summary>
-    private Followed Complete(PlanLayout layout)
+    private Followed<ProxyPlan> Complete(PlanLayout layout)
     {
-        Followed asked = _asking?.Latest ?? Followed.Pending;
+        Followed<ProxyPlan> asked = _asking?.Latest ?? Followed<ProxyPlan>.Pending;
         ProxyPlan Filled() => layout.Plan! with { Clusters = [.. layout.Plan!.Clusters.Select(WithEndpoints)] };
         if (_isFromSets || asked.Value is not null)
-            _access = (_isFromSets ? layout : new PlanLayout(null, (ProxyPlan?)asked.Value, [])).AccessHash;
+            _access = (_isFromSets ? layout : new PlanLayout(null, asked.Value, [])).AccessHash;
         if (_access is null || _access == layout.AccessHash)
             Interlocked.Exchange(ref _patience, null)?.Dispose();
         else if (_patience is null && _matched != layout.AccessHash)
-            (_patience = new(FollowedInputs.Patience, _time)).Token.Register(() => _wake(Followed.Pending));
+            (_patience = new(FollowedInputs.Patience, _time)).Token.Register(_wake);
         _matched = _access == layout.AccessHash ? _access : _matched;
-        return _isFromSets ? _seen with { Value = Filled() }
+        return _isFromSets ? new(Filled(), _seen.Failure)
             : _patience is { IsCancellationRequested: true } ? new(Filled(), asked.Failure ?? s_late)
             : asked;
     }
@@ -180,19 +181,19 @@ internal sealed class FollowedPlan : IAsyncDisposable
     {
         _sets[at].Set?.TakeNews();
         IReadOnlyList<PlanEndpoint>? asked = _isFromSets ? null
-            : (_asking?.Latest.Value as ProxyPlan)?.Clusters.FirstOrDefault(each => each.Name == cluster.Name)?.Endpoints;
+            : _asking?.Latest.Value?.Clusters.FirstOrDefault(each => each.Name == cluster.Name)?.Endpoints;
         return _sets[at].Set is { } set
-            ? cluster with { Endpoints = asked ?? set.Latest.Value as EndpointSet ?? EndpointSet.Empty }
+            ? cluster with { Endpoints = asked ?? set.Latest.Value ?? EndpointSet.Empty }
             : cluster;
     }
 
     private List<(string, EndpointSet)> ChangedSets()
     {
         List<(string, EndpointSet)> changed = [];
-        foreach ((string cluster, SharedFollowers.Member? set) in _sets)
+        foreach ((string cluster, SharedFollowers.Member<EndpointSet>? set) in _sets)
         {
             if (set?.TakeNews() == true)
-                changed.Add((cluster, (EndpointSet)set.Latest.Value!));
+                changed.Add((cluster, set.Latest.Value!));
         }
 
         return changed;
@@ -205,24 +206,26 @@ internal sealed class FollowedPlan : IAsyncDisposable
         {
             if (layout.Service is not null || !_source.IsForEnvoy)
                 caller.RefuseIfMissing(caller.Authorizer.Missing(ProxyRights.Needed(layout.Service)));
-            return DatacenterAnswer.Refused(404, ProxyRights.Unknown(_source.Agent!.Node, _source.Id));
+            return DatacenterAnswer.NotFound(ProxyRights.Unknown(_source.Agent!.Node, _source.Id));
         }
         catch (PermissionDeniedException denied)
         {
-            return DatacenterAnswer.Refused(403, denied.Message, denied.Kind);
+            return DatacenterAnswer.Forbidden(denied.Message, denied.Kind);
         }
     }
 
-    /// <summary>A layout between two changes. That of an Envoy is not kept, since a server has thousands.</summary>
-    private sealed class Edition(ITopicWatch watch)
+    /// <summary>A layout between two changes, or else a whole plan. An Envoy's layout is not kept, since a server has thousands.</summary>
+    private sealed class Edition(ITopicWatch? watch, ProxyPlan? asked)
     {
         private PlanLayout? _kept;
 
-        public ITopicWatch Watch => watch;
+        public ITopicWatch? Watch => watch;
+
+        public ProxyPlan? Asked => asked;
 
         public PlanLayout? Read(bool isKept)
         {
-            PlanLayout? layout = watch.IsOpen ? _kept ?? (PlanLayout?)watch.Read()?.Computed : null;
+            PlanLayout? layout = watch is { IsOpen: true } ? _kept ?? (PlanLayout?)watch.Read()?.Computed : null;
             _kept = isKept ? layout : null;
             return layout;
         }

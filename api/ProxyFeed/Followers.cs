@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Proxy;
 using Praetor.Core;
 using Praetor.Core.Mesh.Identities;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Views;
 using Praetor.Runtime;
@@ -32,27 +33,29 @@ internal sealed class Followers(
     private static readonly DatacenterAnswer s_leaderless = DatacenterAnswer.Failed(new NoLeaderException().Message);
 
     /// <summary>Follows an answer with blocking queries.</summary>
-    public Follower Blocking(DatacenterRequest request, Func<ReadOnlyMemory<byte>, object> read) =>
+    public Follower<T> Blocking<T>(DatacenterRequest request, Func<ReadOnlyMemory<byte>, T> read) where T : class =>
         Repeated((index, stopping) => AskAsync(request.After(index, s_wait), stopping), read, s_shortestPause);
 
-    /// <summary>Follows a question by its topic. While that cannot be had, it asks, and reads the JSON of another process.</summary>
-    public Follower Topic(WatchedQuestion question, Func<ReadOnlyMemory<byte>, object> read, string datacenter = "")
+    /// <summary>Follows a question by its topic. While that cannot be had, it asks.</summary>
+    public Follower<T> Topic<T>(WatchedQuestion<T> question) where T : class
     {
-        Follower asked = Blocking(question.Request with { Datacenter = datacenter }, read);
-        object? Read(ITopicWatch watch) => watch.Read() is { } root && question.Answer!(root) is var answer ? answer.Value ?? answer : null;
-        return question.Topic is { } topic ? Watched(topic, Read, asked, datacenter, s_shortestPause) : asked;
+        Follower<T> asked = Blocking(question, question.Read);
+        Followed<T>? Read(ITopicWatch watch) => watch.Read() is { } root && question.Answer(root) is var answer
+            ? new(answer.Value, answer.Value is null ? answer : null)
+            : null;
+        return question.Topic is { } topic ? Watched(topic, Read, asked, question.Datacenter, s_shortestPause) : asked;
     }
 
-    /// <summary>The same with the watch itself, and a pause after each change. A null value is not published.</summary>
-    public Follower Watched(ViewTopic topic, Func<ITopicWatch, object?> read, Follower otherwise, string datacenter = "",
-        TimeSpan pause = default) => open is null ? otherwise : (publish, stopping) =>
+    /// <summary>The same with the watch itself, and a pause after each change. A null state is not published.</summary>
+    public Follower<T> Watched<T>(ViewTopic topic, Func<ITopicWatch, Followed<T>?> read, Follower<T> otherwise, string datacenter = "",
+        TimeSpan pause = default) where T : class => open is null ? otherwise : (publish, stopping) =>
     {
-        object? value = null;
-        void Publish(Followed state) => publish(state with { Value = value = state.Value ?? value });
+        Followed<T> last = Followed<T>.Pending;
+        void Publish(Followed<T> state) => publish(last = state.Or(last.Value));
         Task TakeAsync(ITopicWatch watch)
         {
             if (read(watch) is { } next)
-                Publish(next is DatacenterAnswer failure ? new(null, failure) : new(next, watch.IsCurrent ? null : s_leaderless));
+                Publish(next.Failure is null && !watch.IsCurrent ? new(next.Value, s_leaderless) : next);
             return Task.Delay(pause, time, stopping);
         }
 
@@ -61,18 +64,18 @@ internal sealed class Followers(
     };
 
     /// <summary>Follows the whole plan of a proxy.</summary>
-    public Follower Plan(ProxySource source) => open is null ? AskedPlan(source) : async (publish, stopping) =>
+    public Follower<ProxyPlan> Plan(ProxySource source) => open is null ? AskedPlan(source) : async (publish, stopping) =>
     {
         var changed = new ChangeSignal();
         var plan = new FollowedPlan(source, time, changed.Raise);
         await using (plan.ConfigureAwait(false))
         {
-            for (Followed last = Followed.Pending; ;)
+            for (Followed<ProxyPlan> last = Followed<ProxyPlan>.Pending; ;)
             {
-                (Task change, Followed next) = (changed.Next, plan.Whole());
-                if (next != Followed.Pending)
+                (Task change, Followed<ProxyPlan> next) = (changed.Next, plan.Whole());
+                if (!next.IsPending)
                 {
-                    publish(last = next with { Value = next.Value ?? last.Value });
+                    publish(last = next.Or(last.Value));
                     await Task.Delay(s_shortestPause, time, stopping).ConfigureAwait(false);
                 }
 
@@ -82,10 +85,10 @@ internal sealed class Followers(
     };
 
     /// <summary>Follows it by asking the HTTP API for its changes (mesh 14).</summary>
-    public Follower AskedPlan(ProxySource source) => (publish, stopping) =>
+    public Follower<ProxyPlan> AskedPlan(ProxySource source) => (publish, stopping) =>
     {
         var copy = new PlanCopy();
-        DatacenterRequest request = new WantedPlan(source.Agent?.Node ?? "", source.Id, source.IsForEnvoy).RequestOf(source.PlanQuery);
+        var request = new WantedPlan(source.Agent?.Node ?? "", source.Id, source.IsForEnvoy, source.PlanQuery);
         return Repeated(
             (index, cancel) => AskAsync(request.With($"since={Uri.EscapeDataString(copy.Version)}").After(index, s_wait), cancel),
             answer => copy.Apply(answer.Span),
@@ -93,51 +96,31 @@ internal sealed class Followers(
     };
 
     /// <summary>Follows a value of this process that has no event.</summary>
-    public Follower Polled(Func<object> read, TimeSpan interval) =>
-        Repeated((_, _) => new(DatacenterAnswer.Of(read())), static _ => throw new UnreachableException(), interval);
+    public Follower<T> Polled<T>(Func<T> read, TimeSpan interval) where T : class =>
+        Repeated<T>((_, _) => new(new DatacenterAnswer<T>(read())), static _ => throw new UnreachableException(), interval);
 
     /// <summary>Follows an answer that no query can wait for.</summary>
-    public Follower Polled(DatacenterRequest request, Func<ReadOnlyMemory<byte>, object> read, TimeSpan interval) =>
+    public Follower<T> Polled<T>(DatacenterRequest request, Func<ReadOnlyMemory<byte>, T> read, TimeSpan interval) where T : class =>
         Repeated((_, stopping) => AskAsync(request, stopping), read, interval);
 
     /// <summary>Fetches bytes again and again, and publishes their value when they have changed.</summary>
     /// <param name="fetch">Gets the index of the last good answer, or 0. It may throw.</param>
     /// <param name="read">Makes the value. It may throw.</param>
     /// <param name="interval">Pause after a good answer.</param>
-    public Follower Repeated(Func<long, CancellationToken, ValueTask<DatacenterAnswer>> fetch, Func<ReadOnlyMemory<byte>, object> read, TimeSpan interval) => async (publish, stopping) =>
+    public Follower<T> Repeated<T>(Func<long, CancellationToken, ValueTask<DatacenterAnswer>> fetch, Func<ReadOnlyMemory<byte>, T> read,
+        TimeSpan interval) where T : class => (publish, stopping) =>
     {
         // The last good answer is known by its hash, because each proxy of an agent would hold a copy of it.
-        (object? value, byte[]? hash, long index, int failures) = (null, null, 0, 0);
-
-        async Task FetchAsync()
+        (T? value, byte[]? hash) = (null, null);
+        return RepeatAsync(fetch, answer =>
         {
-            DatacenterAnswer answer;
-            try
-            {
-                answer = await fetch(index, stopping).ConfigureAwait(false);
-                if (answer.Status == 200)
-                {
-                    byte[] next = SHA256.HashData(answer.Body.Span);
-                    if (!next.AsSpan().SequenceEqual(hash) || answer.Value?.Equals(value) == false)
-                        publish(new Followed(value = answer.Value ?? read(answer.Body), null));
-                    (hash, index, failures) = (next, answer.Index, 0);
-                    return;
-                }
-            }
-            catch (Exception failure) when (!stopping.IsCancellationRequested)
-            {
-                answer = DatacenterAnswer.Failed(failure.Message);
-            }
-
-            (hash, index, failures) = (null, 0, failures + 1);
-            publish(new Followed(value, answer));
-        }
-
-        while (true)
-        {
-            await FetchAsync().ConfigureAwait(false);
-            await Task.Delay(failures > 0 ? PauseAfter(failures) : interval, time, stopping).ConfigureAwait(false);
-        }
+            byte[]? before = hash;
+            hash = answer.Status == 200 ? SHA256.HashData(answer.Body.Span) : null;
+            if (hash is null)
+                publish(new(value, answer));
+            else if (!hash.AsSpan().SequenceEqual(before) || (answer as DatacenterAnswer<T>)?.Value?.Equals(value) == false)
+                publish(new(value = answer.As(read).Value));
+        }, interval, stopping);
     };
 
     /// <summary>Has a certificate signed, and renews it in time (mesh 1.5).</summary>
@@ -147,8 +130,8 @@ internal sealed class Followers(
     /// <param name="held">The certificate of another key, which serves until then. Optional.</param>
     /// <param name="spread">A held certificate is replaced at a random moment within this time.</param>
     /// <param name="gauges">Show the certificate while it is followed. Optional.</param>
-    public Follower Leaf(SpiffeId identity, IReadOnlyList<string> hosts, string signingKeyId, ProxyCertificate? held, TimeSpan spread,
-        LeafGauges? gauges = null) => async (publish, stopping) =>
+    public Follower<ProxyCertificate> Leaf(SpiffeId identity, IReadOnlyList<string> hosts, string signingKeyId, ProxyCertificate? held,
+        TimeSpan spread, LeafGauges? gauges = null) => async (publish, stopping) =>
     {
         var requests = new LeafRequests(AskAsync);
         var watched = new WatchedLeaf(identity.Kind == IdentityKind.MeshGateway ? "mesh-gateway" : identity.Name);
@@ -156,7 +139,7 @@ internal sealed class Followers(
         var due = Moment.Of(time);
         if (held is not null)
         {
-            publish(new Followed(held, null));
+            publish(new(held));
             due += spread * Random.Shared.NextDouble();
         }
 
@@ -169,13 +152,41 @@ internal sealed class Followers(
             held = leaf is null ? held : new ProxyCertificate(leaf.Chain, leaf.PrivateKey);
             if (gauges is not null && (leaf?.ValidBefore ?? EndOf(held)) is { } end)
                 gauges.Set(watched, end, hasFailed: leaf is null);
-            publish(new Followed(held, refusal));
+            publish(new(held, refusal));
             failures = leaf is null ? failures + 1 : 0;
             // A server that lags may still have signed with the key before.
             due = leaf?.SigningKeyId == signingKeyId ? new RenewalTimes(Random.Shared).Regular(leaf, Moment.Of(time))
                 : Moment.Of(time) + (leaf is null ? PauseAfter(failures) : RenewalTimes.Window);
         }
     };
+
+    /// <summary>Passes on each answer. If the taker throws for a good one, it gets that as a failure.</summary>
+    private async Task RepeatAsync(Func<long, CancellationToken, ValueTask<DatacenterAnswer>> fetch, Action<DatacenterAnswer> take,
+        TimeSpan interval, CancellationToken stopping)
+    {
+        (long index, int failures) = (0, 0);
+        while (true)
+        {
+            await FetchAsync().ConfigureAwait(false);
+            await Task.Delay(failures > 0 ? PauseAfter(failures) : interval, time, stopping).ConfigureAwait(false);
+        }
+
+        // A method of its own, so that the pause holds no answer.
+        async Task FetchAsync()
+        {
+            DatacenterAnswer answer;
+            try
+            {
+                take(answer = await fetch(index, stopping).ConfigureAwait(false));
+            }
+            catch (Exception failure) when (!stopping.IsCancellationRequested)
+            {
+                take(answer = DatacenterAnswer.Failed(failure.Message));
+            }
+
+            (index, failures) = answer.Status == 200 ? (answer.Index, 0) : (0, failures + 1);
+        }
+    }
 
     private static DateTimeOffset? EndOf(ProxyCertificate? held)
     {

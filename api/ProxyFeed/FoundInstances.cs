@@ -52,15 +52,16 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
         new(address, port, port > 0 && weight > 0 && isUp, (int)Math.Clamp(weight, 1, 128));
 }
 
-/// <summary>A prepared query, with the trust domain and the datacenter of the proxy that runs it.</summary>
-internal sealed record WantedQuery(string Name, string TrustDomain, string Datacenter)
+/// <summary>A prepared query, with the trust domain and the home datacenter of its proxy. It runs there, or in a far one.</summary>
+internal sealed record WantedQuery(string Name, string TrustDomain, string Home, string Far) : TypedRequest("GET",
+    new ApiQuery($"/v1/query/{Uri.EscapeDataString(Name)}/execute").With("connect", "true").WithOptional("dc", Far).ToString())
 {
     public FoundInstances Read(ReadOnlyMemory<byte> answer)
     {
         using var json = JsonDocument.Parse(answer);
         (JsonElement result, string datacenter) = (json.RootElement, json.RootElement.Text(nameof(Datacenter)));
         return ResultOf(result.Text("Service"), datacenter,
-            result.Field("Nodes").Elements().Select(row => FoundInstances.EndpointOf(row, datacenter != Datacenter, onlyPassing: false)));
+            result.Field("Nodes").Elements().Select(row => FoundInstances.EndpointOf(row, datacenter != Home, onlyPassing: false)));
     }
 
     /// <summary>The rows come shuffled, and equal results must give equal setups.</summary>
@@ -78,7 +79,7 @@ internal sealed record WantedQuery(string Name, string TrustDomain, string Datac
 internal sealed record WantedInstances(string Service, string Datacenter, string Expression, bool OnlyPassing, bool InMesh = false)
 {
     /// <summary>Follows a value that is made from their endpoints.</summary>
-    public Follower Follow(Followers follow, Func<PlanEndpoint[], object> make)
+    public Follower<T> Follow<T>(Followers follow, Func<PlanEndpoint[], T> make) where T : class
     {
         bool isFar = Datacenter.Length > 0;
         ApiQuery target = new ApiQuery($"/v1/health/{(InMesh ? "connect" : "service")}/{Uri.EscapeDataString(Service)}")
@@ -86,13 +87,14 @@ internal sealed record WantedInstances(string Service, string Datacenter, string
         // Outside ASCII, gateways and the catalog do not agree on which names are equal.
         ViewTopic? topic = InMesh && !Ascii.IsValid(Service) ? null
             : ViewTopic.Named(InMesh ? ViewKind.Endpoints : ViewKind.Service, Service);
-        return follow.Topic(new(target.ToString(), topic, root => DatacenterAnswer.Of(Read(root))), answer =>
+        return follow.Topic(new WatchedQuestion<T>(target.ToString(), topic, root => new(Read(root)), answer =>
         {
             using var json = JsonDocument.Parse(answer);
             return make([.. json.RootElement.Elements().Select(row => FoundInstances.EndpointOf(row, isFar, OnlyPassing))]);
-        }, Datacenter);
+        })
+        { Datacenter = Datacenter });
 
-        object Read(StateRoot root)
+        T Read(StateRoot root)
         {
             Filter.TryCompile(Expression, CatalogSelectors.CheckServiceNode, out Filter<ServiceInstance>? filter, out _);
             return make([.. (root.ComputedMesh?.Found.View ?? root.Catalog.Service(Service)).Instances

@@ -58,7 +58,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
             if (trouble == reported && look % LooksPerReport != 0)
                 continue;
             reported = trouble;
-            DatacenterRequest report = ReportOf(status, plan, problems, closed).ToRequest();
+            DatacenterRequest report = ReportOf(status, plan, problems, closed);
             await ((Task)calls.AskAsync(report, stopping).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -40,7 +40,7 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
             if (source.IsForEnvoy && name.Split('/', 2) is ["sds" or "file-system-certificate", _])
                 continue;
             ProxyCertificate? held = inUse?.Certificates.GetValueOrDefault(name);
-            Followed input = name.Split('/', 2) switch
+            Followed<ProxyCertificate> input = name.Split('/', 2) switch
             {
                 ["leaf", string service] => Leaf(name, SpiffeId.OfService(plan.TrustDomain, plan.Datacenter, service), hosts, roots, isRotation ? held : null),
                 [ServiceKinds.MeshGateway] => Leaf(name, SpiffeId.OfMeshGateway(plan.TrustDomain, plan.Datacenter), [], roots, isRotation ? held : null),
@@ -48,11 +48,11 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
                 ["file-system-certificate", _] => Files(name, Entry(name)),
                 _ => Refused(name, "the built-in proxy has no such source of certificates"),
             };
-            if (((ProxyCertificate?)input.Value ?? (input.IsRefused ? null : held)) is { } certificate)
+            if ((input.Value ?? (input.IsRefused ? null : held)) is { } certificate)
                 found[name] = certificate;
             else
                 // An Envoy that reconnects has certificates in use, which a configuration without them would take away.
-                isPending |= input == Followed.Pending || (source.IsForEnvoy && !input.IsRefused);
+                isPending |= input.IsPending || (source.IsForEnvoy && !input.IsRefused);
         }
 
         return found;
@@ -63,39 +63,42 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
         plan.Listeners.SelectMany(static listener => listener.Entrances).Select(static entrance => entrance.Tls?.Certificate ?? "")
             .Concat(plan.Clusters.Select(static cluster => cluster.Tls?.Certificate ?? "")).Where(static name => name.Length > 0).Distinct(StringComparer.Ordinal);
 
-    private Followed Get(string name, string key, Follower follower) => inputs.Get(name, key, follower, ProblemKind.Certificate);
+    private Followed<ProxyCertificate> Get(string name, string key, Follower<ProxyCertificate> follower) =>
+        inputs.Get(name, key, follower, ProblemKind.Certificate);
 
-    private Followed Leaf(string name, SpiffeId identity, IReadOnlyList<string> hosts, TrustedRoots roots, ProxyCertificate? held)
+    private Followed<ProxyCertificate> Leaf(
+        string name, SpiffeId identity, IReadOnlyList<string> hosts, TrustedRoots roots, ProxyCertificate? held)
     {
         (string key, TimeSpan spread) = ($"{identity} {roots.SigningKeyId} {string.Join(' ', hosts)}", source.RootChangeSpread);
         AclRight needed = identity.Kind == IdentityKind.MeshGateway
             ? new AclRight(AclResource.Mesh, AclLevel.Write)
             : new AclRight(AclResource.Service, AclLevel.Write, identity.Name);
-        Follower Sign(Followers by) => by.Leaf(identity, hosts, roots.SigningKeyId, held, spread, source.Leaves);
+        Follower<ProxyCertificate> Sign(Followers by) => by.Leaf(identity, hosts, roots.SigningKeyId, held, spread, source.Leaves);
         return Get(name, key, source.Share?.Guarded(key, needed, Sign) ?? Sign(follow));
     }
 
     /// <summary>Both kinds of entries have the same two fields: with PEM, or with the names of files.</summary>
-    private Followed Entry(string name) => Get(name, name, follow.Topic(
-        new($"/v1/config/{ApiQuery.EscapePath(name)}", ViewTopic.Named(ViewKind.ConfigEntry, name), root => In(root, name.Split('/', 2))),
+    private Followed<ProxyCertificate> Entry(string name) => Get(name, name, follow.Topic<ProxyCertificate>(new(
+        $"/v1/config/{ApiQuery.EscapePath(name)}", ViewTopic.Named(ViewKind.ConfigEntry, name), root => In(root, name.Split('/', 2)),
         static answer =>
         {
             using var json = JsonDocument.Parse(answer);
             return new ProxyCertificate(json.RootElement.Text("Certificate"), json.RootElement.Text("PrivateKey"));
-        }));
+        })));
 
-    private static DatacenterAnswer In(StateRoot root, string[] name) => root.ConfigEntries.Find(name[0], name[1])?.Entry switch
+    private static DatacenterAnswer<ProxyCertificate> In(StateRoot root, string[] id) => root.ConfigEntries.Find(id[0], id[1])?.Entry switch
     {
-        InlineCertificate entry => DatacenterAnswer.Of(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
-        FileSystemCertificate entry => DatacenterAnswer.Of(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
-        _ => DatacenterAnswer.Refused(404, $"Config entry not found for \"{name[0]}\" / \"{name[1]}\""),
+        InlineCertificate entry => new(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
+        FileSystemCertificate entry => new(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
+        _ => new(DatacenterAnswer.NotFound($"Config entry not found for \"{id[0]}\" / \"{id[1]}\"")),
     };
 
-    private Followed Files(string name, Followed entry) => entry.Value is not ProxyCertificate(string chain, string key) ? entry
+    private Followed<ProxyCertificate> Files(string name, Followed<ProxyCertificate> entry) =>
+        entry.Value is not (string chain, string key) ? entry
         : Get(name, $"files\0{chain}\0{key}", follow.Repeated((_, _) => new(ReadFiles(chain, key)), ReadPair, s_fileInterval));
 
     private DatacenterAnswer ReadFiles(string chain, string key) => (fence.RefusalOf(chain) ?? fence.RefusalOf(key)) is { } refusal
-        ? DatacenterAnswer.Refused(403, refusal)
+        ? DatacenterAnswer.Forbidden(refusal)
         : new DatacenterAnswer(200, 0, Encoding.UTF8.GetBytes($"{KeyFiles.Read(chain)}\0{KeyFiles.Read(key)}"));
 
     /// <summary>Throws while only one of the two files has been replaced, so that the old pair stays in use.</summary>
@@ -106,9 +109,9 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
         return new ProxyCertificate(pair[0], pair[1]);
     }
 
-    private Followed Refused(string name, string reason) => Get(name, name, (publish, _) =>
+    private Followed<ProxyCertificate> Refused(string name, string reason) => Get(name, name, (publish, _) =>
     {
-        publish(new Followed(null, DatacenterAnswer.Refused(403, reason)));
+        publish(new(null, DatacenterAnswer.Forbidden(reason)));
         return Task.CompletedTask;
     });
 }

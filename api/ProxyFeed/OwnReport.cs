@@ -6,10 +6,6 @@ namespace Praetor.Api.ProxyFeed;
 
 /// <summary>A report that this process has made. Its node is empty for the agent's own, and each content is a new object.</summary>
 internal sealed record OwnReport(string Node, string Id, bool IsOfEnvoy, Func<SortedList<string, object?>> Content)
-{
-    public DatacenterRequest ToRequest()
-    {
-        var target = new ApiQuery((IsOfEnvoy ? EnvoyReport.Path : LiveReports.Path) + Uri.EscapeDataString(Id)).WithOptional("node", Node);
-        return new("PUT", target.ToString()) { Subject = this, Body = CompactJson.BytesOf(json => json.Any(Content())) };
-    }
-}
+    : TypedRequest("PUT",
+        new ApiQuery((IsOfEnvoy ? EnvoyReport.Path : LiveReports.Path) + Uri.EscapeDataString(Id)).WithOptional("node", Node).ToString(),
+        CompactJson.BytesOf(json => json.Any(Content())));

@@ -73,11 +73,6 @@ internal sealed record FeedingAgent(SharedFollowers Shared, string Token, string
 }
 
 /// <summary>Asks for the whole plan of a proxy. Its node is empty for that of the asked agent.</summary>
-internal sealed record WantedPlan(string Node, string Id, bool IsForEnvoy = false)
-{
-    public DatacenterRequest RequestOf(string query = "")
-    {
-        var target = new ApiQuery(ProxySource.PlanPath + Uri.EscapeDataString(Id) + query);
-        return new("GET", target.WithFlag("envoy", IsForEnvoy).WithOptional("node", Node).ToString()) { Subject = this };
-    }
-}
+internal sealed record WantedPlan(string Node, string Id, bool IsForEnvoy = false, string Query = "") : TypedRequest("GET",
+    new ApiQuery(ProxySource.PlanPath + Uri.EscapeDataString(Id) + Query).WithFlag("envoy", IsForEnvoy).WithOptional("node", Node)
+        .ToString());

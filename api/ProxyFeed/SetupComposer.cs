@@ -17,7 +17,7 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
 
     /// <summary>Returns the setup; null while an input is missing that it cannot do without.</summary>
     public ProxySetup? Compose(ProxySetup? inUse) =>
-        Complete((ProxyPlan?)inputs.Get("plan", "plan", follow.Plan(source), ProblemKind.Plan).Value, inUse);
+        Complete(inputs.Get("plan", "plan", follow.Plan(source), ProblemKind.Plan).Value, inUse);
 
     /// <summary>The same for a plan that the caller follows by itself.</summary>
     /// <param name="plan">Null while there is none.</param>
@@ -25,8 +25,8 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
     public ProxySetup? Complete(ProxyPlan? plan, ProxySetup? inUse)
     {
         // Roots are public, and a query without a token outlasts the proxy that has started it.
-        Followed trusted = inputs.Get("roots", "roots", source.Share?.Public("roots", FollowRoots) ?? FollowRoots(follow));
-        if (plan is null || trusted.Value is not TrustedRoots roots || roots.TrustDomain != plan.TrustDomain)
+        Followed<TrustedRoots> trusted = inputs.Get("roots", "roots", source.Share?.Public("roots", FollowRoots) ?? FollowRoots(follow));
+        if (plan is null || trusted.Value is not { } roots || roots.TrustDomain != plan.TrustDomain)
             return null;
         if (source.DeniesByDefault)
             plan = Close(plan);
@@ -34,7 +34,7 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
         bool namesHosts = NodeFacts.NamesHosts(plan);
         if (plan.ExposesChecks || namesHosts)
         {
-            if (inputs.Get("agent", "agent", FollowFacts()).Value is not NodeFacts facts)
+            if (inputs.Get("agent", "agent", FollowFacts()).Value is not { } facts)
                 return null;
             (plan, hosts) = namesHosts ? (plan, facts.HostsOf(plan)) : (Expose(plan, facts), hosts);
         }
@@ -71,8 +71,8 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
         return plan with { Listeners = _closed.All };
     }
 
-    private Follower FollowFacts() => source.Agent?.Facts is { } facts ? follow.Polled(facts, s_factsInterval)
+    private Follower<NodeFacts> FollowFacts() => source.Agent?.Facts is { } facts ? follow.Polled(facts, s_factsInterval)
         : follow.Polled(new("GET", NodeFacts.Path + Uri.EscapeDataString(source.Id)), NodeFacts.Read, s_factsInterval);
 
-    private static Follower FollowRoots(Followers follow) => follow.Topic(TrustedRoots.Question, TrustedRoots.Read);
+    private static Follower<TrustedRoots> FollowRoots(Followers follow) => follow.Topic(TrustedRoots.Question);
 }

@@ -16,7 +16,7 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
     public static readonly TimeSpan Linger = TimeSpan.FromMinutes(2);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Group> _groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<(Type, string), IAsyncDisposable> _groups = [];
     private bool _isDisposed;
 
     public ITopicSource? Topics => topics;
@@ -25,9 +25,9 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
     public Followers Of(string token) => Of(() => token, accepts: null);
 
     /// <summary>Returns a follower that passes on the states of a shared one.</summary>
-    public Follower Join(string key, string token, Func<Followers, Follower> make) => async (publish, stopping) =>
+    public Follower<T> Join<T>(string key, string token, Func<Followers, Follower<T>> make) where T : class => async (publish, stopping) =>
     {
-        using Member member = Join(new SharedInput(key, make), token, publish);
+        using Member<T> member = Join(new SharedInput<T>(key, make), token, publish);
         await Task.Delay(Timeout.InfiniteTimeSpan, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     };
 
@@ -35,15 +35,15 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
     /// <param name="input">The input.</param>
     /// <param name="token">The shared follower asks with the tokens of its members, in turn. The caller has checked its rights.</param>
     /// <param name="publish">Gets the present state and all later ones, under a lock.</param>
-    public Member Join(SharedInput input, string token, Action<Followed> publish)
+    public Member<T> Join<T>(SharedInput<T> input, string token, Action<Followed<T>> publish) where T : class
     {
         lock (_gate)
         {
-            if (!_groups.TryGetValue(input.Key, out Group? group))
-                _groups[input.Key] = group = Start(input, token);
-            var member = new Member(this, group, token, publish);
+            if (_groups.GetValueOrDefault((typeof(T), input.Key)) is not Group<T> group)
+                _groups[(typeof(T), input.Key)] = group = new(this, input, token, time);
+            var member = new Member<T>(group, token, publish);
             group.Members.AddFirst(member.Node);
-            if (group.Latest != Followed.Pending)
+            if (!group.Latest.IsPending)
                 publish(group.Latest);
             return member;
         }
@@ -51,15 +51,15 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
 
     public async ValueTask DisposeAsync()
     {
-        Group[] groups;
+        IAsyncDisposable[] groups;
         lock (_gate)
         {
             (_isDisposed, groups) = (true, [.. _groups.Values]);
             _groups.Clear();
         }
 
-        foreach (Group group in groups)
-            await group.EndAsync().ConfigureAwait(false);
+        foreach (IAsyncDisposable group in groups)
+            await group.DisposeAsync().ConfigureAwait(false);
     }
 
     private Followers Of(Func<string> token, Func<Authorizer, bool>? accepts)
@@ -76,70 +76,18 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
         }
     }
 
-    private Group Start(SharedInput input, string token)
-    {
-        var group = new Group(input.Key) { LastToken = token };
-        if (_isDisposed)
-            return group;
-        if (input.Lingers)
-            group.Idle = time.CreateTimer(_ => EndIfUnused(group), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        group.Running = new RunningFollower(input.Make(Of(() => NextToken(group), input.Accepts)), () => Publish(group), time);
-        return group;
-    }
-
-    private string NextToken(Group group)
-    {
-        lock (_gate)
-        {
-            if (group.Members.First is { } member)
-            {
-                group.Members.Remove(member);
-                group.Members.AddLast(member);
-                group.LastToken = member.Value.Token;
-            }
-
-            return group.LastToken;
-        }
-    }
-
-    private void Publish(Group group)
-    {
-        lock (_gate)
-        {
-            Followed state = group.Running!.Latest;
-            // The refusal of one member's token says nothing about the others.
-            group.Latest = state.IsRefused
-                ? state with { Failure = DatacenterAnswer.Failed(state.Failure!.Text, state.Failure.Kind) }
-                : state;
-            foreach (Member member in group.Members)
-                member.Publish();
-        }
-    }
-
-    private void EndIfUnused(Group group)
-    {
-        lock (_gate)
-        {
-            if (group.Members.Count > 0 || _groups.GetValueOrDefault(group.Key) != group)
-                return;
-            _groups.Remove(group.Key);
-        }
-
-        group.EndAsync().Detach("end of a proxy input");
-    }
-
     /// <summary>One proxy's place among those that follow an input.</summary>
-    internal sealed class Member(SharedFollowers owner, Group group, string token, Action<Followed> publish) : IDisposable
+    internal sealed class Member<T>(Group<T> group, string token, Action<Followed<T>> publish) : IDisposable where T : class
     {
         private bool _hasNews;
 
         public string Key => group.Key;
 
-        public Followed Latest => group.Latest;
+        public Followed<T> Latest => group.Latest;
 
         public string Token => token;
 
-        public LinkedListNode<Member> Node => field ??= new(this);
+        public LinkedListNode<Member<T>> Node => field ??= new(this);
 
         /// <summary>True if there has been a new state since the last call. Read <see cref="Latest"/> after it.</summary>
         public bool TakeNews() => Interlocked.Exchange(ref _hasNews, false);
@@ -150,47 +98,99 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
             publish(group.Latest);
         }
 
-        public void Dispose()
-        {
-            lock (owner._gate)
-            {
-                group.Members.Remove(Node);
-                if (group.Idle is null)
-                    owner.EndIfUnused(group);
-                else if (group.Members.Count == 0 && !owner._isDisposed)
-                    group.Idle.Change(Linger, Timeout.InfiniteTimeSpan);
-            }
-        }
+        public void Dispose() => group.Leave(this);
     }
 
-    internal sealed class Group(string key)
+    /// <summary>One follower with its members. It is made under the owner's lock, which guards it.</summary>
+    internal sealed class Group<T> : IAsyncDisposable where T : class
     {
-        public string Key => key;
+        private readonly SharedFollowers _owner;
+        private readonly ITimer? _idle;
+        private readonly RunningFollower<T>? _running;
+        private string _lastToken;
 
-        public LinkedList<Member> Members { get; } = new();
-
-        public Followed Latest { get; set; } = Followed.Pending;
-
-        public required string LastToken { get; set; }
-
-        public ITimer? Idle { get; set; }
-
-        public RunningFollower? Running { get; set; }
-
-        public Task EndAsync()
+        public Group(SharedFollowers owner, SharedInput<T> input, string token, TimeProvider time)
         {
-            Idle?.Dispose();
-            return Running?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+            (_owner, Key, _lastToken) = (owner, input.Key, token);
+            if (owner._isDisposed)
+                return;
+            if (input.Lingers)
+                _idle = time.CreateTimer(_ => EndIfUnused(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _running = new(input.Make(owner.Of(NextToken, input.Accepts)), Publish, time);
+        }
+
+        public string Key { get; }
+
+        public LinkedList<Member<T>> Members { get; } = new();
+
+        public Followed<T> Latest { get; private set; } = Followed<T>.Pending;
+
+        public void Leave(Member<T> member)
+        {
+            lock (_owner._gate)
+            {
+                Members.Remove(member.Node);
+                if (_idle is null)
+                    EndIfUnused();
+                else if (Members.Count == 0 && !_owner._isDisposed)
+                    _idle.Change(Linger, Timeout.InfiniteTimeSpan);
+            }
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            _idle?.Dispose();
+            return _running?.DisposeAsync() ?? default;
+        }
+
+        private string NextToken()
+        {
+            lock (_owner._gate)
+            {
+                if (Members.First is { } member)
+                {
+                    Members.Remove(member);
+                    Members.AddLast(member);
+                    _lastToken = member.Value.Token;
+                }
+
+                return _lastToken;
+            }
+        }
+
+        private void Publish()
+        {
+            lock (_owner._gate)
+            {
+                Followed<T> state = _running!.Latest;
+                // The refusal of one member's token says nothing about the others.
+                Latest = state.IsRefused ? new(state.Value, DatacenterAnswer.Failed(state.Failure!.Text, state.Failure.Kind)) : state;
+                foreach (Member<T> member in Members)
+                    member.Publish();
+            }
+        }
+
+        private void EndIfUnused()
+        {
+            lock (_owner._gate)
+            {
+                if (Members.Count > 0 || _owner._groups.GetValueOrDefault((typeof(T), Key)) != this)
+                    return;
+                _owner._groups.Remove((typeof(T), Key));
+            }
+
+            DisposeAsync().AsTask().Detach("end of a proxy input");
         }
     }
 }
 
 /// <summary>An input that proxies follow together.</summary>
-/// <param name="Key">Equal for equal inputs. It may contain a token.</param>
+/// <param name="Key">Equal for equal inputs of one type. It may contain a token.</param>
 /// <param name="Make">Makes the follower, if there is none.</param>
 /// <param name="Lingers">False if it ends with its last proxy.</param>
 /// <param name="Accepts">Tests the rights with which a topic is opened: a member's token may just have lost some. Optional.</param>
-internal sealed record SharedInput(string Key, Func<Followers, Follower> Make, bool Lingers = true, Func<Authorizer, bool>? Accepts = null);
+internal sealed record SharedInput<T>(
+    string Key, Func<Followers, Follower<T>> Make, bool Lingers = true, Func<Authorizer, bool>? Accepts = null) where T : class;
 
 /// <summary>What one proxy may take from <see cref="SharedFollowers"/>. It is made anew when the rights change. Immutable.</summary>
 /// <param name="shared">The followers of the agent.</param>
@@ -199,9 +199,9 @@ internal sealed record SharedInput(string Key, Func<Followers, Follower> Make, b
 internal sealed class FollowerShare(SharedFollowers shared, string token, Authorizer rights)
 {
     /// <summary>Follows what needs no token.</summary>
-    public Follower Public(string key, Func<Followers, Follower> make) => shared.Join(key, "", make);
+    public Follower<T> Public<T>(string key, Func<Followers, Follower<T>> make) where T : class => shared.Join(key, "", make);
 
     /// <summary>Follows what needs a right. Null without that right: the proxy then asks by itself, and is refused.</summary>
-    public Follower? Guarded(string key, AclRight needed, Func<Followers, Follower> make) =>
+    public Follower<T>? Guarded<T>(string key, AclRight needed, Func<Followers, Follower<T>> make) where T : class =>
         rights.Allows(needed) ? shared.Join(key, token, make) : null;
 }

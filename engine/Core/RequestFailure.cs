@@ -23,6 +23,9 @@ public enum FailureKind : byte
 
     /// <summary>The datacenter cannot make local tokens.</summary>
     NoLocalTokens,
+
+    /// <summary>A certificate request has names that the authority never signs.</summary>
+    WrongNames,
 }
 
 /// <summary>A failure, with a text for people and a kind for code.</summary>

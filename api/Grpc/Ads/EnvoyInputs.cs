@@ -69,21 +69,21 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     /// <summary>Returns the plan that an Envoy may use; null while there is none.</summary>
     /// <exception cref="PermissionDeniedException">The token is refused.</exception>
     /// <exception cref="RpcException">The server cannot plan for Envoy.</exception>
-    public static ProxyPlan? PlanOf(Followed state) => state switch
+    public static ProxyPlan? PlanOf(Followed<ProxyPlan> state) => state switch
     {
-        { Failure: { Status: 403 } refusal } => throw new PermissionDeniedException(refusal.Text),
+        { Failure: { IsForbidden: true } refusal } => throw new PermissionDeniedException(refusal.Text),
         // Older servers ignore the parameter. Their plan lacks overrides and extensions, and may have its listeners closed.
-        { Value: ProxyPlan { Envoy: null } } =>
+        { Value: { Envoy: null } } =>
             throw EnvoyStatus.NotBuilt("a server of an older release has made the plan; Envoy needs all servers upgraded"),
-        _ => (ProxyPlan?)state.Value,
+        _ => state.Value,
     };
 
     /// <summary>Returns the newest setup; null while an input is missing.</summary>
     public async ValueTask<ProxySetup?> ComposeAsync(ProxySetup? inUse)
     {
-        Followed plan = Plan.Whole();
+        Followed<ProxyPlan> plan = Plan.Whole();
         // The catalog gets a new registration a moment after the agent. That is no failure.
-        _planFailure = inUse is null && plan.Failure?.Status == 404 ? null : plan.ProblemOf("plan", ProblemKind.Plan);
+        _planFailure = inUse is null && plan.Failure is { IsNotFound: true } ? null : plan.ProblemOf("plan", ProblemKind.Plan);
         // A round without a plan would drop the certificates.
         if (PlanOf(plan) is null && inUse is not null)
             return null;

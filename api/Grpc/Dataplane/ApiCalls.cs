@@ -45,8 +45,8 @@ internal sealed class ApiCalls(ApiServices services, RouteTable routes)
     }
 
     /// <summary>Asks an endpoint, and returns its answer with any status.</summary>
-    public Task<(DatacenterAnswer Answer, HeaderList Headers)> SendAsync(ServerCallContext call, DatacenterRequest request) =>
-        SendAsync(call, request, routes);
+    public Task<(DatacenterAnswer Answer, HeaderList Headers)> SendAsync(ServerCallContext call, OwnCall own) =>
+        SendAsync(call, own, routes);
 
     /// <summary>Runs a read that no endpoint offers, as a GET of the method's name.</summary>
     /// <param name="call">The call.</param>
@@ -76,7 +76,7 @@ internal sealed class ApiCalls(ApiServices services, RouteTable routes)
         var own = new RouteTable();
         own.AddAll(_methods.GetOrAdd(call.Method, RouteOf), route => services.Limits!.Guard(route with { Handler = AnswerAsync }));
         string target = query.Length == 0 ? call.Method : $"{call.Method}?{query[1..]}";
-        (DatacenterAnswer answer, _) = await SendAsync(call, new("GET", target) { Token = GrpcCaller.TokenOf(call) }, own)
+        (DatacenterAnswer answer, _) = await SendAsync(call, new(new("GET", target) { Token = GrpcCaller.TokenOf(call) }), own)
             .ConfigureAwait(false);
         return result ?? throw refusal ?? GrpcStatus.Of(answer);
     }
@@ -88,18 +88,18 @@ internal sealed class ApiCalls(ApiServices services, RouteTable routes)
         return table;
     }
 
-    private async Task<(DatacenterAnswer, HeaderList)> SendAsync(ServerCallContext call, DatacenterRequest request, RouteTable table)
+    private async Task<(DatacenterAnswer, HeaderList)> SendAsync(ServerCallContext call, OwnCall own, RouteTable table)
     {
+        DatacenterRequest request = own.Request;
         if (request.Target.Length + request.Token.Length > _listener.MaxHeaderBytes)
             throw GrpcStatus.Of(StatusCode.InvalidArgument, "token or datacenter is too long");
         // Without a token, HTTP would take the agent's default token.
         HeaderList sent = ForwardedCodec.HeadersOf(request.Token.Length > 0 ? request.Token : AclBuiltIn.AnonymousSecret);
         var encoded = new ArrayBufferWriter<byte>();
         ForwardedCodec.Write(encoded, _listener.NodeName, ClientOf(call), request.Method, request.Target, sent, request.Body.Span);
-        object? value = null;
         ReadOnlyMemory<byte> answer = await new ForwardedHttp(new ApiApplication(services, table, _listener))
-            .AnswerAsync(encoded.WrittenMemory, null, call.CancellationToken, given => value = given, request.Subject);
+            .AnswerAsync(encoded.WrittenMemory, null, call.CancellationToken, own);
         (int status, HeaderList headers, int body) = ForwardedCodec.ReadAnswer(answer.Span);
-        return (DatacenterAnswer.Received(status, 0, answer[body..], value), headers);
+        return (DatacenterAnswer.Received(status, 0, answer[body..], own.Failure), headers);
     }
 }

@@ -2,11 +2,12 @@ using System.Text;
 using Grpc.Core;
 using Praetor.Api.Grpc.Protos;
 using Praetor.Api.Grpc.Serving;
+using Praetor.Api.Http.Forwarding;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Mesh;
 using Praetor.Runtime.Datacenters;
-using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Server;
 
@@ -31,15 +32,12 @@ internal sealed class Certificates(ApiCalls api, WatchStreams streams, ServerRun
         if (request.Csr.Length == 0)
             throw GrpcStatus.Of(StatusCode.InvalidArgument, "CSR is required");
         byte[] csr = Encoding.UTF8.GetBytes(request.Csr);
-        var sign = new DatacenterRequest("PUT", LeafRequests.Target) { Token = GrpcCaller.TokenOf(context), Body = csr };
+        var sign = new OwnCall(new("PUT", LeafRequests.Target) { Token = GrpcCaller.TokenOf(context), Body = csr });
         (DatacenterAnswer answer, _) = await api.SendAsync(context, sign).ConfigureAwait(false);
-        return answer.Value switch
-        {
-            IssuedCertificate issued => new SignResponse { CertPem = issued.Chain },
-            // HTTP has one status for wrong names and for an authority that fails. Only the latter is worth a retry.
-            SigningRefusedException { HasWrongNames: true } refused => throw GrpcStatus.Of(StatusCode.InvalidArgument, refused.Message),
-            _ => throw GrpcStatus.Of(answer),
-        };
+        // HTTP has one status for wrong names and for an authority that fails. Only the latter is worth a retry.
+        return sign.Certificate is { } issued ? new SignResponse { CertPem = issued.Chain }
+            : answer.Kind == FailureKind.WrongNames ? throw GrpcStatus.Of(StatusCode.InvalidArgument, answer.Text)
+            : throw GrpcStatus.Of(answer);
     }
 
     private static WatchRootsResponse? RootsOf(CertificateAuthority authority)

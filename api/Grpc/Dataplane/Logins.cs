@@ -4,10 +4,10 @@ using Praetor.Api.Client;
 using Praetor.Api.Grpc.Protos;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Api.Http.Acl;
+using Praetor.Api.Http.Forwarding;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
-using Praetor.Core.State.Acl;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Server;
 using Praetor.Transport.Http1;
@@ -24,7 +24,8 @@ internal sealed class Logins(ApiCalls api, ServerRuntime server) : ACLService.AC
     {
         api.NeedFeatureOf(LoginPath);
         string target = TargetOf(LoginPath, request.Datacenter, ApiCalls.ScopeQuery(request.Namespace, request.Partition));
-        (DatacenterAnswer answer, HeaderList headers) = await api.SendAsync(context, RequestOf(target, request)).ConfigureAwait(false);
+        var call = new OwnCall(RequestOf(target, request));
+        (DatacenterAnswer answer, HeaderList headers) = await api.SendAsync(context, call).ConfigureAwait(false);
         if (answer is { Status: 403, Kind: FailureKind.UnknownToken })
             throw GrpcStatus.Of(StatusCode.InvalidArgument, $"auth method {GoQuote.Quote(request.AuthMethod)} not found");
         if (headers.First(LoginEndpoints.RefusalHeader) is not null)
@@ -34,7 +35,7 @@ internal sealed class Logins(ApiCalls api, ServerRuntime server) : ACLService.AC
         // The client uses the token here at once, and a follower may not have applied it yet. A failure must not lose the token.
         Task applied = server.ReadAsync(ReadConsistency.Default, context.CancellationToken).AsTask();
         await applied.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (answer.Value is AclToken own)
+        if (call.Token is { } own)
             return new LoginResponse { Token = new LoginToken { AccessorId = own.AccessorId, SecretId = own.SecretId } };
         using JsonDocument token = JsonDocument.Parse(answer.Body);
         return new LoginResponse
@@ -49,7 +50,7 @@ internal sealed class Logins(ApiCalls api, ServerRuntime server) : ACLService.AC
         if (request.Token.Length == 0)
             throw GrpcStatus.Of(StatusCode.InvalidArgument, "token is required");
         var logout = new DatacenterRequest("POST", TargetOf(LogoutPath, request.Datacenter)) { Token = request.Token };
-        (DatacenterAnswer answer, _) = await api.SendAsync(context, logout).ConfigureAwait(false);
+        (DatacenterAnswer answer, _) = await api.SendAsync(context, new(logout)).ConfigureAwait(false);
         bool isGone = answer is { Status: 200 or 404 } or { Status: 403, Kind: FailureKind.UnknownToken };
         return isGone ? new LogoutResponse() : throw FailureOf(answer);
     }
@@ -61,13 +62,13 @@ internal sealed class Logins(ApiCalls api, ServerRuntime server) : ACLService.AC
         ? GrpcStatus.Of(StatusCode.FailedPrecondition, AclEndpoints.NoLocalTokens.ToLowerInvariant())
         : GrpcStatus.Of(answer);
 
-    private static DatacenterRequest RequestOf(string target, LoginRequest request)
+    private static LoginEndpoints.LoginCall RequestOf(string target, LoginRequest request)
     {
         var login = new LoginEndpoints.LoginBody(request.AuthMethod, request.BearerToken, new(StringComparer.Ordinal));
         foreach (LoginMeta pair in request.Meta)
             login.Meta[pair.Key] = pair.Value;
         object body = JsonValues.Object(("AuthMethod", login.AuthMethod), ("BearerToken", login.BearerToken),
             ("Meta", JsonValues.Map(request.Meta, static pair => pair.Key, static pair => pair.Value)));
-        return new("POST", target) { Subject = login, Body = CompactJson.BytesOf(json => json.Any(body)) };
+        return new(target, login) { Body = CompactJson.BytesOf(json => json.Any(body)) };
     }
 }

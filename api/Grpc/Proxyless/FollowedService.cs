@@ -4,7 +4,9 @@ using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans.Direct;
+using Praetor.Core.State;
 using Praetor.Core.Views;
+using Praetor.Core.Views.Topics;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Grpc.Proxyless;
@@ -46,18 +48,20 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
     }
 
     /// <summary>True if asking again will not help. An unknown token ends the streams instead, and their clients keep all.</summary>
-    private static bool IsRefused(Followed input) =>
-        input.Failure is { Status: >= 300 and < 500 and not 429, Kind: not FailureKind.UnknownToken };
+    private static bool IsRefused(DatacenterAnswer? failure) => failure is { IsFinal: true, Kind: not FailureKind.UnknownToken };
+
+    private static DatacenterAnswer<DiscoveryChain> ChainIn(StateRoot root) =>
+        (ServiceChain)root.Computed! is var found && found.Chain is { } chain ? new(chain) : new(DatacenterAnswer.Failed(found.Refusal));
 
     /// <summary>Returns null while inputs are missing, so that clients keep their resources.</summary>
     private ServiceResources? Compose(FollowedInputs inputs, HashSet<string> problems)
     {
         string path = $"/v1/discovery-chain/{Uri.EscapeDataString(service)}";
-        var question = new WatchedQuestion(path, new(ViewKind.Chain, service),
-            static root => root.Computed is string refusal ? DatacenterAnswer.Failed(refusal) : DatacenterAnswer.Of(root.Computed!));
-        Followed input = inputs.Get("its discovery chain", path, follow.Topic(question, static answer => ChainReader.Read(answer.Span)));
-        DiscoveryChain? chain = IsRefused(input) ? null : (DiscoveryChain?)input.Value;
-        if (chain is null && !IsRefused(input))
+        var question = new WatchedQuestion<DiscoveryChain>(path, new(ViewKind.Chain, service),
+            ChainIn, static answer => ChainReader.Read(answer.Span));
+        Followed<DiscoveryChain> input = inputs.Get("its discovery chain", path, follow.Topic(question));
+        DiscoveryChain? chain = IsRefused(input.Failure) ? null : input.Value;
+        if (chain is null && !IsRefused(input.Failure))
             return null;
         if (_encoded is null || !Equals(_encoded.Chain, chain))
             _encoded = new EncodedService(service, chain, shared);
@@ -81,9 +85,9 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
     {
         var wanted = new WantedInstances(
             target.Name.Service, isFar ? target.Name.Datacenter : "", target.Subset?.Filter ?? "", target.Subset?.OnlyPassing == true);
-        Followed input = inputs.Get(
+        Followed<TargetInstances> input = inputs.Get(
             $"instances of {GoQuote.Quote(target.Id)}", wanted.ToString(), wanted.Follow(follow, static all => new TargetInstances(all)));
-        return IsRefused(input) ? TargetInstances.None : (TargetInstances?)input.Value;
+        return IsRefused(input.Failure) ? TargetInstances.None : input.Value;
     }
 
     private void LogNew(HashSet<string> problems)

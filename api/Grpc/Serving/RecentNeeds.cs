@@ -63,9 +63,10 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
             using ITopicWatch? watch = topics is null ? null : await topics.OpenAsync(key.Token, topic, "", default).ConfigureAwait(false);
             if (watch?.Read()?.Computed is PlanLayout { Plan: { } plan })
                 return new(new ProxyNeeds(plan, domains), null);
-            DatacenterAnswer answer = await ask(new WantedPlan(key.Node, key.Id).RequestOf() with { Token = key.Token }, default);
-            return answer.Status != 200 ? new(null, answer)
-                : new(new ProxyNeeds(answer.Read(static body => new PlanCopy().Apply(body.Span)), domains), null);
+            DatacenterAnswer answer = await ask(new WantedPlan(key.Node, key.Id) { Token = key.Token }, default);
+            return answer.As(static body => new PlanCopy().Apply(body.Span)).Value is { } asked
+                ? new(new ProxyNeeds(asked, domains), null)
+                : new(null, answer);
         }
 #pragma warning disable CA1031 // Several requests wait for the result: every failure must reach them.
         catch (Exception failure)

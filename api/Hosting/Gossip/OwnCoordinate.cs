@@ -6,6 +6,10 @@ using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Hosting.Gossip;
 
+/// <summary>Tells the servers the coordinate of this agent.</summary>
+internal sealed record CoordinateReport(NodeCoordinate Place)
+    : TypedRequest("PUT", "/v1/coordinate/update", CompactJson.BytesOf(json => CoordinateJson.OfNode(json, Place)));
+
 /// <summary>Regularly reports this agent's network coordinate (gossip-raft 3).</summary>
 internal sealed class OwnCoordinate(AgentContext context, IDatacenter datacenter)
 {
@@ -34,9 +38,7 @@ internal sealed class OwnCoordinate(AgentContext context, IDatacenter datacenter
         DatacenterAnswer answer;
         try
         {
-            byte[] body = CompactJson.BytesOf(json => CoordinateJson.OfNode(json, place));
-            var request =
-                new DatacenterRequest("PUT", "/v1/coordinate/update") { Subject = place, Token = context.Tokens.OfAgent, Body = body };
+            var request = new CoordinateReport(place) { Token = context.Tokens.OfAgent };
             answer = await datacenter.AskAsync(request, cancellation).ConfigureAwait(false);
         }
         catch (Exception failed) when (failed is IOException or OverloadedException)

@@ -1,3 +1,4 @@
+using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Mesh;
@@ -20,7 +21,7 @@ using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Hosting.Server;
 
-/// <summary>Answers the requests of a server's own parts by their subjects, with the rights of their tokens. Thread-safe.</summary>
+/// <summary>Answers the requests of a server's own parts by their types, with the rights of their tokens. Thread-safe.</summary>
 internal sealed class OwnAnswers(AgentContext context, ApiServices services, ServerTopics topics)
 {
     /// <summary>A part asks for a topic only until its watch is open again, so that need not be a blocking query.</summary>
@@ -35,28 +36,28 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
         {
             if (request.Datacenter.Length > 0 && request.Datacenter != services.Options.Datacenter)
                 return await services.Datacenters!.AskAsync(request, Node, cancellation);
-            if (request.Subject is not NodeCoordinate && MissingFeatures.Find(LeafRequests.Target, services.Options) is { } off)
+            if (request is not CoordinateReport && MissingFeatures.Find(LeafRequests.Target, services.Options) is { } off)
                 return DatacenterAnswer.Refused(off.Status, off.Text);
-            if (request.Subject is OwnReport && !services.Runtime.IsReadyLeader)
+            if (request is OwnReport && !services.Runtime.IsReadyLeader)
                 return await new OwnRequests(AskLeaderAsync, Node).SendAsync(request, cancellation);
             if (request.Wait > TimeSpan.Zero)
                 await Task.Delay(s_pollInterval, context.Time, cancellation);
             // A server that has not applied its log may lack a token, or have its old rights.
             StateRoot root = await services.Runtime.ReadAsync(
                 request.Method == "GET" ? ReadConsistency.Default : ReadConsistency.Stale, cancellation);
-            bool isPublic = request.Subject is WatchedQuestion { Topic.Kind: ViewKind.Roots };
+            bool isPublic = request is WatchedQuestion { Topic.Kind: ViewKind.Roots };
             Caller caller = isPublic ? Caller.Unrestricted : await services.Callers.CallerAsync(request.Token, cancellation);
-            DatacenterAnswer answer = request.Subject switch
+            return request switch
             {
-                NodeCoordinate place => Take(place, caller),
-                WatchedQuestion { Topic: { } topic } question => question.Answer!(topics.Read(root, topic, caller)),
+                CoordinateReport report => Take(report.Place, caller),
+                WatchedQuestion { Topic: { } topic } question => question.AnswerIn(topics.Read(root, topic, caller), root.Index),
                 WantedPlan plan => PlanOf(plan, root, caller),
-                WantedQuery query => await RunAsync(query, root, caller, request.Token, cancellation),
+                WantedQuery query => await RunAsync(query, root, caller, cancellation),
                 OwnReport report => Take(report, root, caller),
-                byte[] csr => DatacenterAnswer.Of(await services.Issuer.SignAsync(csr, caller, cancellation)),
+                WantedCertificate wanted =>
+                    new DatacenterAnswer<IssuedCertificate>(await services.Issuer.SignAsync(wanted.Csr, caller, cancellation), root.Index),
                 _ => throw new ArgumentException($"a server cannot answer {request} itself", nameof(request)),
             };
-            return answer is { Index: 0, Value: { } value } ? DatacenterAnswer.Of(value, root.Index) : answer;
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
         {
@@ -89,23 +90,24 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
         return new(context.LiveProxies.Take(root, caller, report), 0, default);
     }
 
-    private DatacenterAnswer PlanOf(WantedPlan wanted, StateRoot root, Caller caller)
+    private DatacenterAnswer<ProxyPlan> PlanOf(WantedPlan wanted, StateRoot root, Caller caller)
     {
         PlanRequest request = context.Planning with { Node = wanted.Node, Id = wanted.Id, IsForEnvoy = wanted.IsForEnvoy };
         ProxyPlan? plan = ProxyPlanner.Make(root.VisibleTo(caller.Authorizer), request).Plan;
         caller.RefuseIfMissing(caller.Authorizer.Missing(ProxyRights.Needed(plan?.Service)));
-        return plan is null ? DatacenterAnswer.Refused(404, ProxyRights.Unknown(wanted.Node, wanted.Id)) : DatacenterAnswer.Of(plan);
+        return plan is null ? new(DatacenterAnswer.NotFound(ProxyRights.Unknown(wanted.Node, wanted.Id))) : new(plan, root.Index);
     }
 
-    private async Task<DatacenterAnswer> RunAsync(WantedQuery wanted, StateRoot root, Caller caller, string token, CancellationToken ended)
+    private async Task<DatacenterAnswer<FoundInstances>> RunAsync(
+        WantedQuery wanted, StateRoot root, Caller caller, CancellationToken ended)
     {
         if (root.Queries.Resolve(wanted.Name, out string? refusal) is not { } query)
-            return DatacenterAnswer.Refused(refusal is null ? 404 : 500, refusal ?? PreparedQueryEndpoints.NotFound);
+            return new(refusal is null ? DatacenterAnswer.NotFound(PreparedQueryEndpoints.NotFound) : DatacenterAnswer.Failed(refusal));
         caller = query.Token.Length > 0 ? await services.Callers.CallerAsync(query.Token, ended) : caller;
-        var result = await new ExecuteQuery(wanted.Name, new(Node, null, ""), connect: true, 0, wanted.Datacenter, ReadConsistency.Default)
-            .RunAsync(root.VisibleTo(caller.Authorizer), query, services.Failover, token, ended);
-        string datacenter = result.DatacenterOr(wanted.Datacenter);
-        return DatacenterAnswer.Of(wanted.ResultOf(query.Service.Name, datacenter,
-            result.Instances.Select(row => FoundInstances.EndpointOf(row, datacenter != wanted.Datacenter, onlyPassing: false))));
+        var result = await new ExecuteQuery(wanted.Name, new(Node, null, ""), connect: true, 0, wanted.Home, ReadConsistency.Default)
+            .RunAsync(root.VisibleTo(caller.Authorizer), query, services.Failover, wanted.Token, ended);
+        string datacenter = result.DatacenterOr(wanted.Home);
+        return new(wanted.ResultOf(query.Service.Name, datacenter,
+            result.Instances.Select(row => FoundInstances.EndpointOf(row, datacenter != wanted.Home, onlyPassing: false))), root.Index);
     }
 }

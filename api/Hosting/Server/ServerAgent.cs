@@ -247,7 +247,9 @@ internal sealed class ServerAgent : IDatacenter
     public IDnsListener ListenDns(DnsServerOptions options) => DnsServer.Start(options, StateForDns(), _context.Time, _context.LogOf("agent.dns"));
 
     public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) =>
-        (request is { Subject: null, Datacenter: "" } ? _own?.AskAsync(request, cancellation) : _answers?.AskAsync(request, cancellation))
+        (request is TypedRequest or { Datacenter: not "" }
+            ? _answers?.AskAsync(request, cancellation)
+            : _own?.AskAsync(request, cancellation))
         ?? throw new IOException("agent is starting");
 
     public Task<bool> BeforeLeaveAsync(bool isSignal, CancellationToken cancellation) => _departure.BeginAsync(isSignal, cancellation);

@@ -42,7 +42,7 @@ public sealed class AclEndpoints(string downPolicy, string dataDirectory, Func<G
 
     private static ValueTask RefuseLoginAsync(ApiRequest request)
     {
-        request.ShareValue(FailureKind.NoLocalTokens);
+        request.Own?.Failure ??= FailureKind.NoLocalTokens;
         return request.RespondErrorAsync(500, NoLocalTokens);
     }
 }

@@ -7,6 +7,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
+using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Http.Acl;
 
@@ -28,7 +29,7 @@ internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
 
     private async ValueTask LoginAsync(ApiRequest request)
     {
-        (bool isRead, LoginBody body) = request.Subject is LoginBody given ? (true, given)
+        (bool isRead, LoginBody body) = request.Own?.Request is LoginCall given ? (true, given.Login)
             : await JsonBody.ReadAsync(request, "Failed to decode request body", Read).ConfigureAwait(false);
         if (!isRead)
             return;
@@ -70,7 +71,7 @@ internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
         CommandBuffer command = new SetToken(token, AclWrite.Create).EncodeFor(token.AccessorId);
         await AclRequests.SetAsync<AclToken>(request, command, (json, stored) =>
         {
-            request.ShareValue(stored);
+            request.Own?.Token = stored;
             AclJson.Token(json, stored, tables, hasSecret: true);
         }).ConfigureAwait(false);
     }
@@ -112,4 +113,7 @@ internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
     }
 
     internal sealed record LoginBody(string AuthMethod, string BearerToken, SortedList<string, string> Meta);
+
+    /// <summary>The login of a gRPC client.</summary>
+    internal sealed record LoginCall(string Target, LoginBody Login) : DatacenterRequest("POST", Target);
 }

@@ -20,7 +20,7 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
     /// <summary>With more upstreams than this, the request for their settings would be too long.</summary>
     private const int MaxNames = 50;
 
-    private static readonly WatchedQuestion s_ofAll = QuestionOf(ProxyDefaults.Description, null);
+    private static readonly WatchedQuestion<ConfigEntry[]> s_ofAll = QuestionOf(ProxyDefaults.Description, null);
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns a service. With a hash, waits until its content has another one, or the time is up. Null if the service is not registered here.</summary>
@@ -39,8 +39,8 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
             if (service is null || mesh is null || !CentralConfig.Concerns(service.Record))
                 return hash.Length == 0 ? service : await agent.WaitForServiceAsync(id, hash, left, cancellation).ConfigureAwait(false);
 
-            WatchedQuestion[] targets = [s_ofAll, QuestionOf(service.Record)];
-            DatacenterAnswer[] answers =
+            WatchedQuestion<ConfigEntry[]>[] targets = [s_ofAll, QuestionOf(service.Record)];
+            DatacenterAnswer<ConfigEntry[]>[] answers =
                 await Task.WhenAll(targets.Select(target => AskAsync(mesh, target, token, cancellation))).ConfigureAwait(false);
             LocalService merged = Merge(service, answers);
             if (QuestionOf(merged.Record) is var all && all.Target != targets[1].Target)
@@ -58,7 +58,7 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
             Task[] changes =
             [
                 agent.WaitForServiceAsync(id, service.ContentHash, left, others.Token),
-                .. targets.Select((target, i) => answers[i].Status == 200
+                .. targets.Select((target, i) => answers[i].Value is not null
                     ? mesh.Answers.ReadAsync(target, token, answers[i].Index, left, others.Token).AsTask()
                     : Task.Delay(s_retryPause, time, others.Token)),
             ];
@@ -69,14 +69,15 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
         }
     }
 
-    private static async Task<DatacenterAnswer> AskAsync(
-        LocalMesh mesh, WatchedQuestion target, string token, CancellationToken cancellation) =>
+    private static async Task<DatacenterAnswer<ConfigEntry[]>> AskAsync(
+        LocalMesh mesh, WatchedQuestion<ConfigEntry[]> target, string token, CancellationToken cancellation) =>
         (await mesh.Answers.ReadAsync(target, token, 0, TimeSpan.Zero, cancellation).ConfigureAwait(false)).Answer;
 
-    private static LocalService Merge(LocalService service, DatacenterAnswer[] answers) => service with { Record = CentralConfig.Merge(service.Record, new ReceivedEntries(answers)) };
+    private static LocalService Merge(LocalService service, DatacenterAnswer<ConfigEntry[]>[] answers) =>
+        service with { Record = CentralConfig.Merge(service.Record, new ReceivedEntries(answers)) };
 
     /// <summary>Asks for the settings of the service behind a proxy, and of its upstreams.</summary>
-    private static WatchedQuestion QuestionOf(ServiceRecord service)
+    private static WatchedQuestion<ConfigEntry[]> QuestionOf(ServiceRecord service)
     {
         string[] names = [.. (service.Proxy?.Upstreams ?? []).Select(static upstream => upstream.DestinationName)
             .Prepend(service.Proxy?.DestinationServiceName ?? "").Prepend(service.Name)
@@ -85,7 +86,7 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
     }
 
     /// <summary>Asks for the entries of a kind with these names, or with any.</summary>
-    private static WatchedQuestion QuestionOf(EntryKind kind, string[]? names)
+    private static WatchedQuestion<ConfigEntry[]> QuestionOf(EntryKind kind, string[]? names)
     {
         string filter = names is null ? ""
             : "?filter=" + Uri.EscapeDataString(string.Join(" or ", names.Select(static name => $"Name == \"{name}\"")));
@@ -94,20 +95,20 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
             EntryTable table = root.ConfigEntries;
             ConfigEntry[] found = [.. (names?.Select(name => table.FindAny(kind, name)).OfType<ConfigEntry>() ?? table.AllOf(kind))
                 .Where(entry => root.Viewer is not { } viewer || EntryAccess.MissingRead(viewer.Rights, kind.Name, entry.Name) is null)];
-            return new(200, Math.Max(1, table.IndexOf(kind.Name)), default) { Value = found, Bytes = found.Length * IntPtr.Size };
-        });
+            return new(found, Math.Max(1, table.IndexOf(kind.Name))) { Bytes = found.Length * IntPtr.Size };
+        }, ReceivedEntries.ReadAll);
     }
 
     /// <summary>The config entries of some answers. Without an answer there are none, and the proxy is shown as it was registered.</summary>
-    private sealed class ReceivedEntries(DatacenterAnswer[] answers) : IConfigEntries
+    private sealed class ReceivedEntries(DatacenterAnswer<ConfigEntry[]>[] answers) : IConfigEntries
     {
-        private readonly ConfigEntry[] _entries = [.. answers.Where(static answer => answer.Status == 200).SelectMany(static answer => answer.Read(ReadAll))];
+        private readonly ConfigEntry[] _entries = [.. answers.SelectMany(static answer => answer.Value ?? [])];
 
         public ConfigEntry? FindAny(EntryKind kind, string name) => Array.Find(_entries, entry => entry.Kind == kind && string.Equals(entry.Name, name, StringComparison.OrdinalIgnoreCase));
 
         public IEnumerable<ConfigEntry> AllOf(EntryKind kind) => _entries.Where(entry => entry.Kind == kind);
 
-        private static ConfigEntry[] ReadAll(ReadOnlyMemory<byte> body)
+        public static ConfigEntry[] ReadAll(ReadOnlyMemory<byte> body)
         {
             var json = new GoJsonReader(body.Span);
             return json.ReadAny() is List<object?> documents ? [.. documents.Select(static document => EntryKinds.Read(document, DocumentSource.State, out _)).OfType<ConfigEntry>()] : [];

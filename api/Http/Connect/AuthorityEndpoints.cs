@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
@@ -109,12 +110,12 @@ internal static class AuthorityEndpoints
         {
             byte[] csr = await ReadCsrAsync(request).ConfigureAwait(false);
             IssuedCertificate issued = await request.Services.Issuer.SignAsync(csr, request.Caller, request.ClientGone).ConfigureAwait(false);
-            request.ShareValue(issued);
+            request.Own?.Certificate = issued;
             await request.RespondJsonAsync(json => AuthorityJson.Write(json, issued)).ConfigureAwait(false);
         }
         catch (SigningRefusedException refused)
         {
-            request.ShareValue(refused);
+            request.Own?.Failure ??= refused.HasWrongNames ? FailureKind.WrongNames : FailureKind.Unspecified;
             await request.RespondErrorAsync(refused.IsRateLimit ? 429 : refused.IsMalformed ? 400 : 500, refused.Message).ConfigureAwait(false);
         }
     }

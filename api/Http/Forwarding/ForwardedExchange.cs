@@ -52,18 +52,8 @@ internal sealed class ForwardedCall(ForwardedRequest request, CancellationToken 
     /// <summary>True if the answer is the error that no leader was found.</summary>
     public bool HasFoundNoLeader { get; set; }
 
-    /// <summary>What the body says, if the sender is a part of this process.</summary>
-    public object? Subject { get; init; }
-
-    /// <summary>Gets what the answer is made from, if the sender is a part of this process.</summary>
-    public Action<object>? TakeValue { get; set; }
-
-    /// <summary>Passes on the first value only, which comes from the part that knows most.</summary>
-    public void Share(object value)
-    {
-        TakeValue?.Invoke(value);
-        TakeValue = null;
-    }
+    /// <summary>Null unless the sender is a part of this process.</summary>
+    public OwnCall? Own { get; init; }
 
     public override long? ContentLength => _body.Length;
 

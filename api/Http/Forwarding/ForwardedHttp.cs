@@ -17,12 +17,10 @@ internal sealed class ForwardedHttp(ApiApplication application)
     /// <summary>The same for a sender that can ask another server, if <paramref name="loss"/> is given.</summary>
     /// <exception cref="ServerErrorException">The request has found no leader, and has changed nothing.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(
-        ReadOnlyMemory<byte> forwarded, LeaderLoss? loss, CancellationToken cancellation, Action<object>? takeValue = null,
-        object? subject = null)
+        ReadOnlyMemory<byte> forwarded, LeaderLoss? loss, CancellationToken cancellation, OwnCall? own = null)
     {
         long mark = loss?.WriteMark ?? 0;
-        using var call =
-            new ForwardedCall(ForwardedCodec.ReadRequest(forwarded), cancellation) { TakeValue = takeValue, Subject = subject };
+        using var call = new ForwardedCall(ForwardedCodec.ReadRequest(forwarded), cancellation) { Own = own };
         var request = new ApiRequest(application.Services);
         try
         {
@@ -45,10 +43,9 @@ internal sealed class ForwardedHttp(ApiApplication application)
     /// <summary>Answers a client's request once more: as one of all datacenters, or from the copy of a move.</summary>
     public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
     {
-        object? value = null;
-        var own = new OwnRequests((bytes, _, _, ended) => AnswerAsync(bytes, null, ended, given => value = given),
-            application.Services.Options.NodeName, () => value);
-        return own.SendAsync(request, cancellation);
+        var own = new OwnCall(request);
+        return new OwnRequests((bytes, _, _, ended) => AnswerAsync(bytes, null, ended, own), application.Services.Options.NodeName, own)
+            .SendAsync(request, cancellation);
     }
 
     /// <summary>Answers one request whose body or answer has any length.</summary>

@@ -9,8 +9,8 @@ namespace Praetor.Api.Http.Forwarding;
 /// <summary>Requests of the agent itself, in the form of those that it forwards: a <see cref="DatacenterCall"/>. Thread-safe.</summary>
 /// <param name="ask">Sends them to a server, or to this server's state.</param>
 /// <param name="node">Node name of this agent.</param>
-/// <param name="shared">Returns what this server's state has shared of its answer. Optional.</param>
-internal sealed class OwnRequests(ForwardedAsk ask, string node, Func<object?>? shared = null)
+/// <param name="own">Has the kind of a failure, if this server answers. Optional.</param>
+internal sealed class OwnRequests(ForwardedAsk ask, string node, OwnCall? own = null)
 {
     /// <summary>Sends one request.</summary>
     public async ValueTask<DatacenterAnswer> SendAsync(DatacenterRequest request, CancellationToken cancellation)
@@ -24,6 +24,6 @@ internal sealed class OwnRequests(ForwardedAsk ask, string node, Func<object?>? 
         ReadOnlyMemory<byte> answer = await ask(encoded.WrittenMemory, isRead: true, RequestForwarder.LongestWait(request.Wait), cancellation).ConfigureAwait(false);
         (int status, HeaderList headers, int body) = ForwardedCodec.ReadAnswer(answer.Span);
         _ = long.TryParse(headers.First(HeaderNames.Index), NumberStyles.None, CultureInfo.InvariantCulture, out long index);
-        return DatacenterAnswer.Received(status, index, answer[body..], shared?.Invoke());
+        return DatacenterAnswer.Received(status, index, answer[body..], own?.Failure);
     }
 }

@@ -19,7 +19,7 @@ internal sealed class Denials
     /// <summary>Answers with 403, or with the route's answer to an unknown token.</summary>
     public ValueTask AnswerAsync(ApiRequest request, PermissionDeniedException denial)
     {
-        request.ShareValue(denial.Kind);
+        request.Own?.Failure ??= denial.Kind;
         if (denial is not UnknownTokenException)
             return AnswerAsync(request, new Refusal(403, denial.Message, denial.Right));
         request.Caller = Caller.Unknown;

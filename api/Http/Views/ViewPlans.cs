@@ -28,12 +28,12 @@ internal sealed class ViewPlans(ViewFollower views, SharedFollowers followers)
     };
 
     /// <summary>A proxy that keeps up has the plan before the newest.</summary>
-    private static Follower Versions(Follower plans) => (publish, stopping) =>
+    private static Follower<Step> Versions(Follower<ProxyPlan> plans) => (publish, stopping) =>
     {
         Step? last = null;
-        return plans(
-            state => publish(state is (ProxyPlan plan, null) ? new(last = new Step(last?.Plan, PlannedProxy.Of(plan)), null) : state),
-            stopping);
+        return plans(state => publish(state is { Value: { } plan, Failure: null }
+            ? new(last = new Step(last?.Plan, PlannedProxy.Of(plan)))
+            : new(null, state.Failure)), stopping);
     };
 
     private async Task<bool> TryAnswerAsync(ApiRequest request)
@@ -49,14 +49,14 @@ internal sealed class ViewPlans(ViewFollower views, SharedFollowers followers)
             is not { Root.Computed: PlanLayout { Plan: not null } })
             return false;
         (var changed, ProxySource source) = (new ChangeSignal(), ProxySource.In(new FeedingAgent(followers, token, node), request.Tail));
-        var input = new SharedInput($"plan {token.Length} {token} {topic.Name}", by => Versions(by.Plan(source)));
-        using SharedFollowers.Member member = followers.Join(input, token, _ => changed.Raise());
+        var input = new SharedInput<Step>($"plan {token.Length} {token} {topic.Name}", by => Versions(by.Plan(source)));
+        using SharedFollowers.Member<Step> member = followers.Join(input, token, _ => changed.Raise());
         using var limit = new CancellationTokenSource(request.ReadOptions.Wait, request.Services.Time);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted, limit.Token);
         for (bool hasWaited = false; ; hasWaited = true)
         {
-            (Task change, Followed state, bool isOver) = (changed.Next, member.Latest, over.IsCancellationRequested);
-            var step = state.Value as Step;
+            (Task change, Followed<Step> state, bool isOver) = (changed.Next, member.Latest, over.IsCancellationRequested);
+            Step? step = state.Value;
             // A layout that is not known here may be newer than the view, and have a deny.
             if (view.End != ViewEnd.None || state.Failure is not null
                 || (step is null ? isOver : !step.Plan.HasLayoutOf(since) && step.Before?.HasLayoutOf(since) != true))

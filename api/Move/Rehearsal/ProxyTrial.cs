@@ -15,19 +15,19 @@ internal static class ProxyTrial
 
     public static async Task<LocalFinding> RunAsync(LocalService proxy, LocalSetup setup, DatacenterCall copy, CancellationToken limit)
     {
-        DatacenterRequest request = new WantedPlan(setup.Node.NodeName, proxy.Record.Id, IsForEnvoy: true).RequestOf();
+        var request = new WantedPlan(setup.Node.NodeName, proxy.Record.Id, IsForEnvoy: true);
         Task<DatacenterAnswer> asked =
             copy(request with { Token = setup.Tokens.OfRegistration(proxy.Token, proxy.Source) }, limit).AsTask();
         await ((Task)asked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         DatacenterAnswer answer = asked.IsCompletedSuccessfully ? await asked.ConfigureAwait(false)
             : DatacenterAnswer.Failed(asked.Exception?.InnerException?.Message ?? "no answer");
         // The copy may be older than a registration, or than its token.
-        if (answer is { Status: 404 } or { Status: 403, Kind: FailureKind.UnknownToken })
+        if (answer is { IsNotFound: true } or { IsForbidden: true, Kind: FailureKind.UnknownToken })
             return new(Route, proxy.Record.Id, Outcome.Newer, []);
         if (answer.Status is not (200 or 403))
             return new(Route, proxy.Record.Id, Outcome.Failed, [$"the copy gives no plan: {answer.Text.Trim()}"]);
-        string[] problems = answer.Status == 200
-            ? [.. ProblemsOf(answer.Value as ProxyPlan ?? PlanReader.Read(answer.Body.Span))]
+        string[] problems = answer.As(static body => PlanReader.Read(body.Span)).Value is { } plan
+            ? [.. ProblemsOf(plan)]
             : [$"the token of its registration is refused: {answer.Text.Trim()}"];
         return new(Route, proxy.Record.Id, problems.Length > 0 ? Outcome.Different : Outcome.Equal, problems);
     }

@@ -114,7 +114,7 @@ public sealed record StateRoot
     public SortedList<string, List<string>>? ComputedTags { get; init; }
 
     /// <summary>For a topic that servers compute, such as a plan: its value. Otherwise null.</summary>
-    public object? Computed { get; init; }
+    public IComputed? Computed { get; init; }
 
     /// <summary>What a caller with limited rights sees; null for the whole state.</summary>
     public Visibility? Viewer { get; private init; }
@@ -313,3 +313,6 @@ public sealed class StateBatch
         public HistoryBatch? History;
     }
 }
+
+/// <summary>The value of a topic that servers compute. Its types belong to rooms that a state must not depend on.</summary>
+public interface IComputed;

@@ -3,7 +3,7 @@ using Praetor.Core;
 
 namespace Praetor.Runtime.Datacenters;
 
-/// <summary>Sends a request of the agent itself. A client agent asks the HTTP API of a server; a server answers its subject.</summary>
+/// <summary>Sends a request of the agent itself. A client agent asks the HTTP API of a server; a server answers by its type.</summary>
 /// <param name="request">The request.</param>
 /// <param name="cancellation">Ends the wait for the answer.</param>
 /// <exception cref="IOException">No server answers.</exception>
@@ -12,16 +12,13 @@ public delegate ValueTask<DatacenterAnswer> DatacenterCall(DatacenterRequest req
 /// <summary>A request of the agent itself. It may be sent more than once. Immutable.</summary>
 /// <param name="Method">Method: GET, PUT or DELETE.</param>
 /// <param name="Target">Escaped path with the query.</param>
-public sealed record DatacenterRequest(string Method, string Target)
+public record DatacenterRequest(string Method, string Target)
 {
     /// <summary>The token whose rights apply; empty for the anonymous one. Secret.</summary>
     public string Token { get; init; } = "";
 
     /// <summary>The body.</summary>
     public ReadOnlyMemory<byte> Body { get; init; }
-
-    /// <summary>What target and body say, as a value for a server that answers itself. Null if a client has made the request.</summary>
-    public object? Subject { get; init; }
 
     /// <summary>The datacenter that the target names; empty for none.</summary>
     public string Datacenter { get; init; } = "";
@@ -37,18 +34,22 @@ public sealed record DatacenterRequest(string Method, string Target)
     public DatacenterRequest With(string query) => this with { Target = $"{Target}{(Target.Contains('?') ? '&' : '?')}{query}" };
 
     /// <summary>Method and target, without the token.</summary>
-    public override string ToString() => $"{Method} {Target}";
+    public sealed override string ToString() => $"{Method} {Target}";
+}
+
+/// <summary>A request whose members say what its target and body say. A server that makes one answers it from these.</summary>
+public abstract record TypedRequest : DatacenterRequest
+{
+    /// <summary>Takes the form in which another process gets it.</summary>
+    protected TypedRequest(string method, string target, ReadOnlyMemory<byte> body = default) : base(method, target) => Body = body;
 }
 
 /// <summary>The answer to a <see cref="DatacenterRequest"/>. Thread-safe.</summary>
 /// <param name="status">HTTP status.</param>
 /// <param name="index">X-Consul-Index; 0 without one.</param>
 /// <param name="body">JSON if the status is 200, otherwise the text of the error.</param>
-public sealed class DatacenterAnswer(int status, long index, ReadOnlyMemory<byte> body)
+public class DatacenterAnswer(int status, long index, ReadOnlyMemory<byte> body)
 {
-    /// <summary>The result or the exception, if this process has made the answer. Otherwise what <see cref="Read"/> has kept.</summary>
-    public object? Value { get; set; }
-
     /// <summary>HTTP status.</summary>
     public int Status { get; } = status;
 
@@ -70,8 +71,14 @@ public sealed class DatacenterAnswer(int status, long index, ReadOnlyMemory<byte
     /// <summary>True if the token is unknown or lacks a permission.</summary>
     public bool IsOfToken => Kind is FailureKind.UnknownToken or FailureKind.Denied;
 
-    /// <summary>An answer that this process has made.</summary>
-    public static DatacenterAnswer Of(object value, long index = 0) => new(200, index, default) { Value = value };
+    /// <summary>True if the asker may not have it.</summary>
+    public bool IsForbidden => Status == 403;
+
+    /// <summary>True if there is no such thing.</summary>
+    public bool IsNotFound => Status == 404;
+
+    /// <summary>True if the request itself is refused, so that asking again will not help.</summary>
+    public bool IsFinal => Status is >= 300 and < 500 and not 429;
 
     /// <summary>A refusal that this process has made.</summary>
     public static DatacenterAnswer Refused(int status, string text, FailureKind kind = FailureKind.Unspecified) =>
@@ -80,18 +87,35 @@ public sealed class DatacenterAnswer(int status, long index, ReadOnlyMemory<byte
     /// <summary>The answer to a request that no server has answered.</summary>
     public static DatacenterAnswer Failed(string error, FailureKind kind = FailureKind.Unspecified) => Refused(500, error, kind);
 
-    /// <summary>
-    /// An answer of the HTTP API. If this process has made it, <paramref name="shared"/> is its result, exception or kind of failure.
-    /// </summary>
-    public static DatacenterAnswer Received(int status, long index, ReadOnlyMemory<byte> body, object? shared = null) =>
+    /// <summary>A refusal with <see cref="IsForbidden"/>.</summary>
+    public static DatacenterAnswer Forbidden(string text, FailureKind kind = FailureKind.Unspecified) => Refused(403, text, kind);
+
+    /// <summary>A refusal with <see cref="IsNotFound"/>.</summary>
+    public static DatacenterAnswer NotFound(string text) => Refused(404, text);
+
+    /// <summary>An answer of the HTTP API. The kind of a failure is known only if this process has made it.</summary>
+    public static DatacenterAnswer Received(int status, long index, ReadOnlyMemory<byte> body, FailureKind? kind = null) =>
         new(status, index, body)
         {
-            Value = shared is FailureKind ? null : shared,
-            Kind = status >= 400 && shared is null
-                ? RequestFailure.OfWire(Encoding.UTF8.GetString(body.Span)).Kind
-                : shared as FailureKind? ?? FailureKind.Unspecified,
+            Kind = kind ?? (status >= 400 ? RequestFailure.OfWire(Encoding.UTF8.GetString(body.Span)).Kind : FailureKind.Unspecified),
         };
 
-    /// <summary>Returns the value, and reads the body only if there is none. All callers must use the same type.</summary>
-    public T Read<T>(Func<ReadOnlyMemory<byte>, T> read) where T : class => (T)(Value ??= read(Body));
+    /// <summary>Returns it with its value. The body is read only if another process has answered.</summary>
+    public DatacenterAnswer<T> As<T>(Func<ReadOnlyMemory<byte>, T> read) where T : class => this as DatacenterAnswer<T> ?? new(this, read);
+}
+
+/// <summary>An answer that is a value or a failure. Thread-safe.</summary>
+public sealed class DatacenterAnswer<T> : DatacenterAnswer where T : class
+{
+    private readonly Func<ReadOnlyMemory<byte>, T>? _read;
+
+    /// <summary>A value that this process has made.</summary>
+    public DatacenterAnswer(T value, long index = 0) : base(200, index, default) => Value = value;
+
+    /// <summary>A failure, or an answer whose body is read at the first use of its value.</summary>
+    public DatacenterAnswer(DatacenterAnswer given, Func<ReadOnlyMemory<byte>, T>? read = null)
+        : base(given.Status, given.Index, given.Body) => (Kind, _read) = (given.Kind, read);
+
+    /// <summary>Null for a failure.</summary>
+    public T? Value => field ??= Status == 200 ? _read!(Body) : null;
 }

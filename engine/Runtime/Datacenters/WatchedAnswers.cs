@@ -1,7 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
-using Praetor.Core.State;
-using Praetor.Core.Views;
 using Praetor.Runtime.Views;
 using Praetor.Runtime.Watches;
 
@@ -11,17 +9,7 @@ namespace Praetor.Runtime.Datacenters;
 /// <param name="Answer">The answer.</param>
 /// <param name="IsCached">True if it was there before this read.</param>
 /// <param name="Age">Time since the servers could not be reached any more; zero while they can.</param>
-public readonly record struct WatchedRead(DatacenterAnswer Answer, bool IsCached, TimeSpan Age);
-
-/// <summary>A read of the datacenter, in both ways of asking.</summary>
-/// <param name="Target">Escaped path with the query, without index and wait. It identifies the question.</param>
-/// <param name="Topic">The topic that has the answer; null if only the HTTP API has.</param>
-/// <param name="Answer">Makes the answer from the topic's state.</param>
-public sealed record WatchedQuestion(string Target, ViewTopic? Topic = null, Func<StateRoot, DatacenterAnswer>? Answer = null)
-{
-    /// <summary>Asks it once.</summary>
-    public DatacenterRequest Request => new("GET", Target) { Subject = this };
-}
+public readonly record struct WatchedRead<T>(DatacenterAnswer<T> Answer, bool IsCached, TimeSpan Age) where T : class;
 
 /// <summary>
 /// The cache of the agent (http-core 3). The first read starts to follow a topic, which keeps the answer current for later reads. While
@@ -75,15 +63,15 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     /// <param name="wait">Maximum wait.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="TooManyWaitersException">All answers that may be kept have readers.</exception>
-    public async ValueTask<WatchedRead> ReadAsync(
-        WatchedQuestion question, string token, long index, TimeSpan wait, CancellationToken cancellation)
+    public async ValueTask<WatchedRead<T>> ReadAsync<T>(
+        WatchedQuestion<T> question, string token, long index, TimeSpan wait, CancellationToken cancellation) where T : class
     {
         WatchedQuery query = Begin((question.Target, token), question);
         try
         {
             bool isCached = query.Answer is not null;
             DatacenterAnswer answer = await query.ReadAsync(index, wait, cancellation).ConfigureAwait(false);
-            return new WatchedRead(answer, isCached, query.Age);
+            return new(answer.As(question.Read), isCached, query.Age);
         }
         finally
         {
@@ -152,17 +140,20 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         }
     }
 
-    private void Weigh((string Target, string Token) key, WatchedQuery query, DatacenterAnswer answer)
+    private void Publish((string Target, string Token) key, WatchedQuery query, DatacenterAnswer answer)
     {
         lock (_gate)
         {
-            if (_queries.GetValueOrDefault(key) != query)
-                return;
-            // The request under way has a copy of target and token.
-            long bytes = (2L * sizeof(char) * (key.Target.Length + key.Token.Length)) + answer.Bytes;
-            (_bytes, query.Bytes) = (_bytes + bytes - query.Bytes, bytes);
-            Trim();
+            if (_queries.GetValueOrDefault(key) == query)
+            {
+                // The request under way has a copy of target and token.
+                long bytes = (2L * sizeof(char) * (key.Target.Length + key.Token.Length)) + answer.Bytes;
+                (_bytes, query.Bytes) = (_bytes + bytes - query.Bytes, bytes);
+                Trim();
+            }
         }
+
+        query.Publish(answer);
     }
 
     /// <summary>Asks until the answer has no readers for a long time, or is an error. Never throws.</summary>
@@ -178,7 +169,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 && (attempt > 1 || await FollowAsync(key, query, question).ConfigureAwait(false));
             long asked = time.GetTimestamp();
             long index = query.Answer?.Index ?? 0;
-            DatacenterRequest request = question.Request.After(isProbe ? 0 : index, MaxWait) with { Token = key.Token };
+            DatacenterRequest request = question.After(isProbe ? 0 : index, MaxWait) with { Token = key.Token };
             DatacenterAnswer answer = await AskAsync(request, stopping.Token).ConfigureAwait(false);
             if (stopping.IsCancellationRequested)
             {
@@ -188,14 +179,13 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
 
             if (answer.Status == 200)
             {
-                Weigh(key, query, answer);
-                query.Publish(answer);
+                Publish(key, query, question.Typed(answer));
                 attempt = 1;
                 // Queries must not follow each other at once if the server does not wait.
                 if (answer.Index > index || time.GetElapsedTime(begun) > s_backoff.First)
                     continue;
             }
-            else if (query.Answer is null || answer.Status is >= 400 and < 500 and not 429)
+            else if (query.Answer is null || answer.IsFinal)
             {
                 Remove(key, query);
                 query.End(answer);
@@ -246,10 +236,9 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         // A method of its own, so that the wait holds no state.
         bool TryPublish(ITopicWatch watch)
         {
-            if (watch.Read() is not { } root || question.Answer!(root) is not { Status: 200 } answer)
+            if (watch.Read() is not { } root || question.AnswerIn(root) is not { Status: 200 } answer)
                 return false;
-            Weigh(key, query, answer);
-            query.Publish(answer);
+            Publish(key, query, answer);
             return true;
         }
     }

@@ -132,13 +132,13 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
     /// <summary>Waits until the roots change, at most for the given time.</summary>
     private async Task FollowRootsAsync(WatchedAnswers answers, TimeSpan wait, CancellationToken cancellation)
     {
-        DatacenterAnswer answer =
+        DatacenterAnswer<TrustedRoots> answer =
             (await answers.ReadAsync(TrustedRoots.Question, "", _rootsIndex, wait, cancellation).ConfigureAwait(false)).Answer;
         // The first roots may come from a view, after queries that were refused.
-        if (answer.Status == 200 && answer.Index != _rootsIndex)
+        if (answer.Value is not null && answer.Index != _rootsIndex)
             Volatile.Write(ref _refusedSince, null);
-        if (answer.Status == 200)
-            (_roots, _rootsIndex) = (answer.Read(TrustedRoots.Read), answer.Index);
+        if (answer.Value is { } roots)
+            (_roots, _rootsIndex) = (roots, answer.Index);
         else
             await Task.Delay(wait < RenewalTimes.Window ? wait : RenewalTimes.Window, time, cancellation).ConfigureAwait(false);
     }
@@ -148,7 +148,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         try
         {
             (string key, byte[] csr) = agent.Names.NewRequest(trustDomain);
-            DatacenterAnswer answer = await ask(LeafRequests.RequestOf(csr, agent.Token), cancellation).ConfigureAwait(false);
+            DatacenterAnswer answer = await ask(new WantedCertificate(csr) { Token = agent.Token }, cancellation).ConfigureAwait(false);
             using JsonDocument json = answer.Status == 200 ? JsonDocument.Parse(answer.Body) : throw new IOException(answer.Text);
             agent.Use(new AgentCertificate(json.RootElement.GetProperty("CertPEM").GetString() ?? "", key));
             return true;

@@ -48,7 +48,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     {
         _time.Advance(TimeSpan.FromMinutes(1));
 
-        Assert.Equal(Followed.Pending, _plan!.Whole());
+        Assert.True(_plan!.Whole().IsPending);
     }
 
     [Fact]
@@ -56,12 +56,12 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     {
         _mesh.Write("""{"Kind":"service-intentions","Name":"web","Sources":[{"Name":"job","Action":"deny"}]}""");
         _writes.Writer.TryWrite(true);
-        Assert.Equal(Followed.Pending, await NextAsync());
+        Assert.True((await NextAsync()).IsPending);
 
         _time.Advance(FollowedInputs.Patience);
-        Followed late = await NextAsync();
+        Followed<ProxyPlan> late = await NextAsync();
 
-        Assert.Equal(MeshState.Json(_mesh.Plan("web-21000")), MeshState.Json((ProxyPlan)late.Value!));
+        Assert.Equal(MeshState.Json(_mesh.Plan("web-21000")), MeshState.Json(late.Value!));
         Assert.NotNull(late.Failure);
     }
 
@@ -81,7 +81,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         throw new OperationCanceledException(cancellation);
     }
 
-    private async Task<Followed> NextAsync()
+    private async Task<Followed<ProxyPlan>> NextAsync()
     {
         await _changes.Reader.ReadAsync(TestContext.Current.CancellationToken);
         return _plan!.Whole();

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Datacenters;
@@ -16,7 +17,7 @@ public sealed class FollowersTests
     public async Task A_leaf_is_renewed_before_it_expires_and_stays_while_that_fails()
     {
         var datacenter = new SigningDatacenter(_time) { Lifetime = TimeSpan.FromMinutes(100) };
-        var seen = new ConcurrentQueue<Followed>();
+        var seen = new ConcurrentQueue<Followed<ProxyCertificate>>();
         using var stop = new CancellationTokenSource();
         Task running = new Followers(datacenter.AskAsync, _time).Leaf(SpiffeId.OfService("td.consul", "dc1", "web"), [], datacenter.SigningKeyId, null, default)(seen.Enqueue, stop.Token);
         async Task PassAsync(int minutes)
@@ -30,7 +31,7 @@ public sealed class FollowersTests
         }
 
         await PassAsync(59);
-        object first = Assert.Single(seen).Value!;
+        ProxyCertificate first = Assert.Single(seen).Value!;
         datacenter.Refuse = static () => DatacenterAnswer.Failed("no leader");
         await PassAsync(32);
         Assert.True(SpinWait.SpinUntil(() => seen.Count > 1, TimeSpan.FromMinutes(1)));
@@ -48,7 +49,7 @@ public sealed class FollowersTests
         var datacenter = new SigningDatacenter(_time) { Refuse = static () => DatacenterAnswer.Failed("no leader") };
         var signed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var stop = new CancellationTokenSource();
-        Follower leaf = new Followers(datacenter.AskAsync, _time)
+        Follower<ProxyCertificate> leaf = new Followers(datacenter.AskAsync, _time)
             .Leaf(SpiffeId.OfService("td.consul", "dc1", "web"), [], datacenter.SigningKeyId, null, default);
         Task running = leaf(seen => _ = seen.Failure is null && signed.TrySetResult(), stop.Token);
         _time.StepWallClock(TimeSpan.FromHours(-1));
@@ -66,7 +67,7 @@ public sealed class FollowersTests
     {
         await using var inputs = new FollowedInputs(_time);
         Task? following = null;
-        inputs.Get("silent", "silent", (_, stopping) => following = Task.Delay(Timeout.Infinite, stopping));
+        inputs.Get<string>("silent", "silent", (_, stopping) => following = Task.Delay(Timeout.Infinite, stopping));
         Assert.True(inputs.IsWaiting);
         _time.Advance(TimeSpan.FromSeconds(2));
         await inputs.ChangeAsync(TestContext.Current.CancellationToken);
@@ -100,7 +101,7 @@ public sealed class FollowersTests
     {
         inputs.BeginRound();
         foreach (string key in keys)
-            inputs.Get(key, key, static (_, stopping) => Task.Delay(Timeout.Infinite, stopping));
+            inputs.Get<string>(key, key, static (_, stopping) => Task.Delay(Timeout.Infinite, stopping));
         bool isWaiting = inputs.IsWaiting;
         await inputs.EndRoundAsync();
         return isWaiting;

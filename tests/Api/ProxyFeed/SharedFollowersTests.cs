@@ -16,14 +16,14 @@ public sealed class SharedFollowersTests
         await using var shared = new SharedFollowers(static (_, _) => new(DatacenterAnswer.Failed("unused")), _time);
         async Task<object?> VisitAsync()
         {
-            var seen = new TaskCompletionSource<Followed>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var seen = new TaskCompletionSource<Followed<object>>(TaskCreationOptions.RunContinuationsAsynchronously);
             using var stop = new CancellationTokenSource();
-            Task member = shared.Join("key", "", static _ => (publish, _) =>
+            Task member = shared.Join<object>("key", "", static _ => (publish, _) =>
             {
-                publish(new Followed(new object(), null));
+                publish(new(new object()));
                 return Task.CompletedTask;
             })(seen.SetResult, stop.Token);
-            Followed state = await seen.Task;
+            Followed<object> state = await seen.Task;
             await stop.CancelAsync();
             await member;
             return state.Value;
@@ -41,14 +41,14 @@ public sealed class SharedFollowersTests
     {
         await using var shared = new SharedFollowers(
             static (request, _) => new(new DatacenterAnswer(request.Token == "good" ? 200 : 403, 1, default)), _time);
-        var seen = Channel.CreateUnbounded<Followed>();
+        var seen = Channel.CreateUnbounded<Followed<string>>();
         using var stop = new CancellationTokenSource();
         Task Join(string token) =>
             shared.Join("key", token, static by => by.Polled(new("GET", "/x"), static _ => "value", TimeSpan.FromHours(1)))(
                 state => seen.Writer.TryWrite(state), stop.Token);
 
         Task deleted = Join("deleted");
-        Followed failed = await seen.Reader.ReadAsync(TestContext.Current.CancellationToken);
+        Followed<string> failed = await seen.Reader.ReadAsync(TestContext.Current.CancellationToken);
         Task good = Join("good");
         while (_time.ActiveTimers == 0)
             await Task.Delay(1, TestContext.Current.CancellationToken);
@@ -67,7 +67,7 @@ public sealed class SharedFollowersTests
         await using var shared = new SharedFollowers(static (_, _) => new(DatacenterAnswer.Failed("unused")), _time);
         var share = new FollowerShare(shared, "token", new Authorizer([], allowsByDefault: false));
 
-        Assert.Null(share.Guarded(
+        Assert.Null(share.Guarded<string>(
             "leaf", new AclRight(AclResource.Service, AclLevel.Write, "web"), static _ => throw new InvalidOperationException()));
     }
 }

@@ -62,7 +62,7 @@ public sealed class BackgroundTasksTests : IDisposable
         var again = new TaskCompletionSource();
         int runs = 0;
         await using var inputs = new FollowedInputs(time);
-        inputs.Get("leaf", "web", (_, _) => ++runs == 1 ? throw _fault : Task.FromResult(again.TrySetResult()));
+        inputs.Get<string>("leaf", "web", (_, _) => ++runs == 1 ? throw _fault : Task.FromResult(again.TrySetResult()));
         while (!again.Task.IsCompleted)
         {
             time.Advance(TimeSpan.FromSeconds(1));

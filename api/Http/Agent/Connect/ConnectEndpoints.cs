@@ -24,7 +24,7 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
 
     private async ValueTask RootsAsync(ApiRequest request)
     {
-        WatchedRead read = await mesh.Answers.ReadAsync(TrustedRoots.Question, "", request.ReadOptions.Index, WaitOf(request),
+        WatchedRead<TrustedRoots> read = await mesh.Answers.ReadAsync(TrustedRoots.Question, "", request.ReadOptions.Index, WaitOf(request),
             request.Aborted).ConfigureAwait(false);
         if (read.Answer.Status != 200)
         {
@@ -34,7 +34,7 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
 
         request.SetMetadata(read.Answer.Index, default, effectiveConsistency: false);
         SetCacheHeaders(request, read.IsCached, read.Age);
-        await request.RespondJsonAsync(read.Answer.Value is TrustedRoots { Authority: { } authority }
+        await request.RespondJsonAsync(read.Answer.Body.IsEmpty && read.Answer.Value?.Authority is { } authority
             ? json => AuthorityJson.Write(json, authority, authority.ActiveRoot!)
             : json => json.Raw(read.Answer.Body.Span)).ConfigureAwait(false);
     }

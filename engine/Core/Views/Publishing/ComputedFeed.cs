@@ -53,7 +53,7 @@ internal sealed class ComputedFeed(ComputedTopic kind, ViewTopic topic, Authoriz
     }
 
     /// <summary>A failure must end only this feed. Its agents then ask the HTTP API, which reports it.</summary>
-    private object? Read()
+    private IComputed? Read()
     {
         try
         {

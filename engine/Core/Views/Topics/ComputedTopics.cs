@@ -20,10 +20,10 @@ internal abstract class ComputedTopic : TopicKind
     /// <param name="name">One that <see cref="TopicKind.RightsFor"/> has accepted.</param>
     /// <param name="settings">The server's settings, without a proxy.</param>
     /// <param name="answers">The answers.</param>
-    public abstract object Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers);
+    public abstract IComputed Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers);
 
     /// <summary>Returns the rows of a value.</summary>
-    public virtual IEnumerable<KeyValuePair<string, object>> RowsOf(object value) => [new("", value)];
+    public virtual IEnumerable<KeyValuePair<string, object>> RowsOf(IComputed value) => [new("", value)];
 
     public override StateRoot Build(string name, ViewHead head, IEnumerable<KeyValuePair<string, object>> rows)
     {
@@ -38,7 +38,7 @@ internal abstract class ComputedTopic : TopicKind
     public override WatchTopic[] WatchTopicsOf(string name) => [WatchTopic.Named(WatchKind.Proxy, name)];
 
     /// <summary>Undoes <see cref="RowsOf"/>.</summary>
-    protected virtual object ValueOf(List<object> rows) => rows[0];
+    protected virtual IComputed ValueOf(List<object> rows) => (IComputed)rows[0];
 
     /// <summary>Plans and chains travel as the JSON of the HTTP API, which agents of all releases can read.</summary>
     protected static T? ReadJson<T>(ref FieldReader reader, Func<ReadOnlySpan<byte>, T> read) where T : class
@@ -65,7 +65,7 @@ internal sealed class PlanTopic : ComputedTopic
     public override Authorizer? RightsFor(string name, ViewRights rights) =>
         name.AsSpan().Count('\0') < 2 ? null : rights.Caller.Authorizer;
 
-    public override object Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers)
+    public override IComputed Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers)
     {
         string[] parts = name.Split('\0', 3);
         return PlanLayout.Make(visible, settings with { IsForEnvoy = parts[0].Length > 0, Node = parts[1], Id = parts[2] }, out answers);
@@ -101,7 +101,7 @@ internal sealed class EndpointSetTopic : ComputedTopic
         var given => given,
     };
 
-    public override object Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers)
+    public override IComputed Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers)
     {
         settings.Admit(EndpointSource.FilterIn(name));
         var reads = new PlanReads(visible);
@@ -110,7 +110,7 @@ internal sealed class EndpointSetTopic : ComputedTopic
         return set;
     }
 
-    public override IEnumerable<KeyValuePair<string, object>> RowsOf(object value)
+    public override IEnumerable<KeyValuePair<string, object>> RowsOf(IComputed value)
     {
         (var set, int next) = ((EndpointSet)value, 0);
         foreach (string key in set.Keys)
@@ -130,10 +130,13 @@ internal sealed class EndpointSetTopic : ComputedTopic
     public override object Read(string key, ref FieldReader reader) =>
         new PlanEndpoint(reader.Text(), reader.Int32(), reader.Bool(), reader.Int32());
 
-    protected override object ValueOf(List<object> rows) => EndpointSet.Of(rows.Cast<PlanEndpoint>());
+    protected override IComputed ValueOf(List<object> rows) => EndpointSet.Of(rows.Cast<PlanEndpoint>());
 }
 
-/// <summary>The <see cref="DiscoveryChain"/> of a service, or the text that says why there is none.</summary>
+/// <summary>The chain of a service, or the text that says why there is none.</summary>
+public sealed record ServiceChain(DiscoveryChain? Chain, string Refusal) : IComputed;
+
+/// <summary>The <see cref="ServiceChain"/> of a service.</summary>
 internal sealed class ChainTopic : ComputedTopic
 {
     public static readonly ChainTopic Instance = new();
@@ -141,18 +144,19 @@ internal sealed class ChainTopic : ComputedTopic
     public override Authorizer? RightsFor(string name, ViewRights rights) =>
         name.Length > 0 && rights.Caller.Authorizer.ServiceRead(name) ? Authorizer.Everything : null;
 
-    public override object Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers)
+    public override IComputed Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers)
     {
         var reads = new PlanReads(visible);
         reads.Ask(TableRead.Authority);
         var compiled = (CompiledChain)reads.Ask(new ChainRead(new(name, settings.Datacenter, visible.CertificateAuthority.TrustDomain)))!;
         answers = reads.Answers;
-        return compiled.Chain ?? (object)compiled.Refusal;
+        return new ServiceChain(compiled.Chain, compiled.Refusal);
     }
 
     public override ViewEnd Write(FieldWriter writer, object row, IRecordHeap values)
     {
-        writer.Bytes(row is not DiscoveryChain chain ? [] : CompactJson.BytesOf(json =>
+        (DiscoveryChain? chain, string refusal) = (ServiceChain)row;
+        writer.Bytes(chain is null ? [] : CompactJson.BytesOf(json =>
         {
             json.BeginObject();
             json.Name("Chain"u8);
@@ -161,9 +165,10 @@ internal sealed class ChainTopic : ComputedTopic
             json.EndObject();
             json.EndObject();
         }));
-        writer.Text(row as string ?? "");
+        writer.Text(chain is null ? refusal : "");
         return ViewEnd.None;
     }
 
-    public override object Read(string key, ref FieldReader reader) => ReadJson(ref reader, ChainReader.Read) ?? (object)reader.Text();
+    public override object Read(string key, ref FieldReader reader) =>
+        ReadJson(ref reader, ChainReader.Read) is { } chain ? new ServiceChain(chain, "") : new(null, reader.Text());
 }

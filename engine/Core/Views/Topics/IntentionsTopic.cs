@@ -12,7 +12,7 @@ namespace Praetor.Core.Views.Topics;
 /// <summary>What decides about the connections to one service. Immutable.</summary>
 /// <param name="Intentions">By precedence.</param>
 /// <param name="PeerDomains">The trust domains whose services never count as local ones.</param>
-public sealed record InboundIntentions(IReadOnlyList<Intention> Intentions, IReadOnlyList<string> PeerDomains)
+public sealed record InboundIntentions(IReadOnlyList<Intention> Intentions, IReadOnlyList<string> PeerDomains) : IComputed
 {
     /// <summary>Returns the trust domains of all peers.</summary>
     public static string[] PeerDomainsOf(StateRoot root) => [.. root.Peerings.All().Select(static peering => peering.Remote.TrustDomain)
@@ -27,7 +27,7 @@ internal sealed class IntentionsTopic : ComputedTopic
     public override Authorizer? RightsFor(string name, ViewRights rights) =>
         name.Length > 0 && rights.Caller.Authorizer.Allows(new(AclResource.Intention, AclLevel.Read, name)) ? Authorizer.Everything : null;
 
-    public override object Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers)
+    public override IComputed Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers)
     {
         var reads = new PlanReads(visible);
         reads.Ask(new SingleEntryRead(ServiceIntentions.Description, name));

@@ -11,7 +11,7 @@ namespace Praetor.Runtime.Mesh.Local;
 /// <summary>Whether one service may open a connection to another, or why that is unknown.</summary>
 /// <param name="Decision">The decision; null without the intentions.</param>
 /// <param name="Read">The intentions, or the error.</param>
-public readonly record struct ConnectionDecision(IntentionDecision? Decision, WatchedRead Read);
+public readonly record struct ConnectionDecision(IntentionDecision? Decision, WatchedRead<InboundIntentions> Read);
 
 /// <summary>Decides about connections to the services of this agent, by intentions that the agent keeps current (mesh 1.7). Thread-safe.</summary>
 /// <param name="answers">Keeps the intentions.</param>
@@ -36,11 +36,10 @@ public sealed class ConnectionDecisions(WatchedAnswers answers, IntentionDecisio
     public async ValueTask<ConnectionDecision> DecideAsync(SpiffeId source, string target, string token, CancellationToken cancellation)
     {
         string path = $"/v1/connect/intentions/match?by=destination&name={Uri.EscapeDataString(target)}&{PeerDomainsParameter}";
-        var topic = new ViewTopic(ViewKind.Intentions, target);
-        WatchedRead read = await answers.ReadAsync(new(path, topic, AnswerOf), token, 0, TimeSpan.Zero, cancellation).ConfigureAwait(false);
-        if (read.Answer.Status != 200)
+        WatchedQuestion<InboundIntentions> question = new(path, new ViewTopic(ViewKind.Intentions, target), AnswerOf, ReadMatches);
+        WatchedRead<InboundIntentions> read = await answers.ReadAsync(question, token, 0, default, cancellation).ConfigureAwait(false);
+        if (read.Answer.Value is not { } matches)
             return new ConnectionDecision(null, read);
-        InboundIntentions matches = read.Answer.Read(ReadMatches);
         return new ConnectionDecision(matches.PeerDomains.Contains(source.TrustDomain) ? s_fromPeer : IntentionMatches.Decide(matches.Intentions, source.Name, otherwise), read);
     }
 
@@ -51,6 +50,9 @@ public sealed class ConnectionDecisions(WatchedAnswers answers, IntentionDecisio
                 [.. (byName.GetValueOrDefault(PeerDomainsMember) as List<object?> ?? []).OfType<string>()])
             : new([], []);
 
-    private static DatacenterAnswer AnswerOf(StateRoot root) =>
-        new(200, 0, default) { Value = root.Computed, Bytes = ((InboundIntentions)root.Computed!).Intentions.Count * BytesPerIntention };
+    private static DatacenterAnswer<InboundIntentions> AnswerOf(StateRoot root)
+    {
+        var inbound = (InboundIntentions)root.Computed!;
+        return new(inbound) { Bytes = inbound.Intentions.Count * BytesPerIntention };
+    }
 }

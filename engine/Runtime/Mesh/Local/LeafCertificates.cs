@@ -78,15 +78,15 @@ public sealed class LeafCertificates : IAsyncDisposable
     /// <exception cref="TooManyWaitersException">All certificates that may be kept have readers.</exception>
     public async ValueTask<LeafRead> ReadAsync(string service, string token, long index, TimeSpan wait, CancellationToken cancellation)
     {
-        WatchedRead roots = await RootsAsync(0, cancellation).ConfigureAwait(false);
-        if (roots.Answer.Status != 200)
+        WatchedRead<TrustedRoots> roots = await RootsAsync(0, cancellation).ConfigureAwait(false);
+        if (roots.Answer.Value is not { } trusted)
             return new LeafRead(new LeafResult(null, roots.Answer), false, TimeSpan.Zero);
         ManagedLeaf leaf = BeginRead(service, token);
         try
         {
             LeafCertificate? before = leaf.Certificate;
             bool isWaiting = before is not null && index > 0;
-            DatacenterAnswer? refusal = isWaiting || !IsRenewalDue(leaf, roots.Answer.Read(TrustedRoots.Read)) ? null
+            DatacenterAnswer? refusal = isWaiting || !IsRenewalDue(leaf, trusted) ? null
                 : await RenewAsync(leaf, before).WaitAsync(cancellation).ConfigureAwait(false);
             if (isWaiting)
                 await WaitAsync(leaf, index, wait, cancellation).ConfigureAwait(false);
@@ -116,7 +116,7 @@ public sealed class LeafCertificates : IAsyncDisposable
         await Task.WhenAll(running).ConfigureAwait(false);
     }
 
-    private ValueTask<WatchedRead> RootsAsync(long index, CancellationToken cancellation) =>
+    private ValueTask<WatchedRead<TrustedRoots>> RootsAsync(long index, CancellationToken cancellation) =>
         _answers.ReadAsync(TrustedRoots.Question, "", index, WatchedAnswers.MaxWait, cancellation);
 
     private ManagedLeaf BeginRead(string service, string token)
@@ -259,13 +259,13 @@ public sealed class LeafCertificates : IAsyncDisposable
 
     private async Task<LeafResult> RequestInTurnAsync(ManagedLeaf leaf)
     {
-        DatacenterAnswer roots = (await RootsAsync(0, _stopping.Token).ConfigureAwait(false)).Answer;
-        if (roots.Status != 200)
+        DatacenterAnswer<TrustedRoots> roots = (await RootsAsync(0, _stopping.Token).ConfigureAwait(false)).Answer;
+        if (roots.Value is not { } trusted)
             return new LeafResult(null, roots);
         string token;
         lock (_gate)
             token = leaf.Token;
-        var identity = SpiffeId.OfService(roots.Read(TrustedRoots.Read).TrustDomain, _datacenter, leaf.Service);
+        var identity = SpiffeId.OfService(trusted.TrustDomain, _datacenter, leaf.Service);
         return await _requests.SignAsync(identity, [], token, leaf.Certificate?.Index ?? 0, _stopping.Token).ConfigureAwait(false);
     }
 
@@ -303,10 +303,10 @@ public sealed class LeafCertificates : IAsyncDisposable
         long index = 0;
         while (!_stopping.IsCancellationRequested)
         {
-            DatacenterAnswer answer = (await RootsAsync(index, _stopping.Token).ConfigureAwait(false)).Answer;
-            index = answer.Status == 200 ? answer.Index : 0;
+            DatacenterAnswer<TrustedRoots> answer = (await RootsAsync(index, _stopping.Token).ConfigureAwait(false)).Answer;
+            index = answer.Value is not null ? answer.Index : 0;
             if (index > 0)
-                RenewOthers(answer.Read(TrustedRoots.Read).SigningKeyId);
+                RenewOthers(answer.Value!.SigningKeyId);
             else
                 await Task.Delay(RenewalTimes.Window, _time, _stopping.Token).ConfigureAwait(false);
         }

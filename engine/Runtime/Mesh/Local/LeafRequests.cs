@@ -12,6 +12,10 @@ namespace Praetor.Runtime.Mesh.Local;
 /// <param name="Refusal">Status and text for the client, if there is no certificate.</param>
 public readonly record struct LeafResult(LeafCertificate? Certificate, DatacenterAnswer? Refusal);
 
+/// <summary>Asks for the <see cref="IssuedCertificate"/> of a signing request in DER.</summary>
+public sealed record WantedCertificate(byte[] Csr)
+    : TypedRequest("PUT", LeafRequests.Target, PemEncoding.WriteUtf8("CERTIFICATE REQUEST"u8, Csr));
+
 /// <summary>Makes keys, and has the datacenter sign certificates for them (mesh 1.5). Thread-safe.</summary>
 /// <param name="ask">Asks the datacenter.</param>
 public sealed class LeafRequests(DatacenterCall ask)
@@ -34,9 +38,11 @@ public sealed class LeafRequests(DatacenterCall ask)
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
             var csr = new CertificateRequest(s_noName, key, HashAlgorithmName.SHA256);
             csr.CertificateExtensions.Add(CertificateForm.Identity(identity.ToString(), hosts));
-            DatacenterAnswer answer = await ask(RequestOf(csr.CreateSigningRequest(), token), cancellation).ConfigureAwait(false);
-            return answer.Status != 200 ? new LeafResult(null, answer)
-                : new LeafResult(LeafOf(answer.Read(body => Read(body, identity)), key, previousIndex), null);
+            var request = new WantedCertificate(csr.CreateSigningRequest()) { Token = token };
+            DatacenterAnswer answer = await ask(request, cancellation).ConfigureAwait(false);
+            return answer.As(body => Read(body, identity)).Value is { } issued
+                ? new LeafResult(LeafOf(issued, key, previousIndex), null)
+                : new LeafResult(null, answer);
         }
 #pragma warning disable CA1031 // Readers wait for the result: every failure must reach them.
         catch (Exception failure)
@@ -45,10 +51,6 @@ public sealed class LeafRequests(DatacenterCall ask)
             return new LeafResult(null, DatacenterAnswer.Failed(failure.Message));
         }
     }
-
-    /// <summary>Asks for the certificate of a request in DER.</summary>
-    public static DatacenterRequest RequestOf(byte[] csr, string token) =>
-        new("PUT", Target) { Subject = csr, Token = token, Body = PemEncoding.WriteUtf8("CERTIFICATE REQUEST"u8, csr) };
 
     private static IssuedCertificate Read(ReadOnlyMemory<byte> answer, SpiffeId identity)
     {

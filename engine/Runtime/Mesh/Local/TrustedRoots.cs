@@ -18,16 +18,14 @@ public sealed record TrustedRoots(string TrustDomain, string SigningKeyId, IRead
     public const string NotReady = "CA has not finished initializing";
 
     /// <summary>Asks for the list.</summary>
-    public static readonly WatchedQuestion Question = new(Path, new(ViewKind.Roots, ""), static root =>
-        root.CertificateAuthority is { ActiveRoot: not null } all
-            ? DatacenterAnswer.Of(Of(all), all.RootsIndex)
-            : DatacenterAnswer.Failed(NotReady));
+    public static readonly WatchedQuestion<TrustedRoots> Question = new(Path, new(ViewKind.Roots, ""), static root =>
+        root.CertificateAuthority is { ActiveRoot: not null } all ? new(Of(all), all.RootsIndex) : new(DatacenterAnswer.Failed(NotReady)),
+        Read);
 
     /// <summary>Has the whole list; null if that came as JSON.</summary>
     public CertificateAuthority? Authority { get; private init; }
 
-    /// <summary>Reads the list.</summary>
-    public static TrustedRoots Read(ReadOnlyMemory<byte> answer)
+    private static TrustedRoots Read(ReadOnlyMemory<byte> answer)
     {
         using JsonDocument json = JsonDocument.Parse(answer);
         JsonElement.ArrayEnumerator roots = json.RootElement.GetProperty("Roots").EnumerateArray();

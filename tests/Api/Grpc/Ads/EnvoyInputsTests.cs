@@ -24,7 +24,7 @@ public sealed class EnvoyInputsTests
             Clusters = [],
         };
 
-        RpcException end = Assert.Throws<RpcException>(() => EnvoyInputs.PlanOf(new Followed(plan, null)));
+        RpcException end = Assert.Throws<RpcException>(() => EnvoyInputs.PlanOf(new(plan)));
 
         Assert.Equal(StatusCode.Unavailable, end.StatusCode);
         Assert.Contains("a server of an older release", end.Status.Detail, StringComparison.Ordinal);

@@ -45,5 +45,5 @@ internal sealed class FakeEnvoy(string id = "web-proxy") : IEnvoyStream
         return this;
     }
 
-    public byte[] Report(string agent = "a1") => EnvoyReport.Of(this, State, agent).ToRequest().Body.ToArray();
+    public byte[] Report(string agent = "a1") => EnvoyReport.Of(this, State, agent).Body.ToArray();
 }

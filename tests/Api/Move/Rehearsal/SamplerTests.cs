@@ -262,7 +262,7 @@ public sealed partial class SamplerTests
             Problems = problem.Length > 0 ? [new(problem)] : [],
             Envoy = new() { ConfigJson = settings },
         };
-        _copy = () => status == 200 ? DatacenterAnswer.Of(plan) : Answer(status, problem);
+        _copy = () => status == 200 ? new DatacenterAnswer<ProxyPlan>(plan) : Answer(status, problem);
 
         await _sampler.CompareFilesAsync(data.Path, new(LocalServices.IdentityOf(config), new(), LocalServices.DefinitionsOf(config)),
             static (_, _) => new(Answer(200, "{}")), "agent", TestContext.Current.CancellationToken);

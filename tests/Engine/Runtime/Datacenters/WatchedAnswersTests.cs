@@ -18,7 +18,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     [Fact]
     public async Task The_first_read_asks_and_later_ones_are_answered_from_the_cache()
     {
-        Task<WatchedRead> first = ReadAsync();
+        Task<WatchedRead<string>> first = ReadAsync();
         AskedRequest asked = await _datacenter.NextAsync();
         Assert.Equal(("/v1/x?a=b", "t", TimeSpan.Zero), (asked.Target, asked.Token, asked.Wait));
         asked.Reply(200, 7, "seven");
@@ -33,7 +33,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     public async Task A_read_with_the_current_index_waits_for_the_next_answer()
     {
         await StoreAsync(7, "seven");
-        Task<WatchedRead> waiting = ReadAsync(index: 7);
+        Task<WatchedRead<string>> waiting = ReadAsync(index: 7);
         Assert.False(waiting.IsCompleted);
 
         (await _datacenter.NextAsync()).Reply(200, 9, "nine");
@@ -45,7 +45,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     public async Task A_read_without_a_change_ends_with_the_same_answer()
     {
         await StoreAsync(7, "seven");
-        Task<WatchedRead> waiting = ReadAsync(index: 7);
+        Task<WatchedRead<string>> waiting = ReadAsync(index: 7);
 
         _time.Advance(TimeSpan.FromMinutes(1));
 
@@ -57,7 +57,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     [InlineData(403, "Permission denied")]
     public async Task An_error_is_the_answer_once_and_the_next_read_asks_again(int status, string text)
     {
-        Task<WatchedRead> first = ReadAsync();
+        Task<WatchedRead<string>> first = ReadAsync();
         (await _datacenter.NextAsync()).Reply(status, 0, text);
         DatacenterAnswer refused = (await first).Answer;
         Assert.Equal((status, text), (refused.Status, refused.Text));
@@ -68,7 +68,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     [Fact]
     public async Task Without_servers_the_first_read_fails_with_their_error()
     {
-        Task<WatchedRead> first = ReadAsync();
+        Task<WatchedRead<string>> first = ReadAsync();
         (await _datacenter.NextAsync()).Fail("No known Consul servers");
 
         DatacenterAnswer refused = (await first).Answer;
@@ -85,7 +85,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
         _time.Advance(TimeSpan.FromMinutes(2));
         Assert.Equal(("seven", 7, true, TimeSpan.FromMinutes(2)), Shown(await ReadAsync()));
 
-        Task<WatchedRead> waiting = ReadAsync(index: 7);
+        Task<WatchedRead<string>> waiting = ReadAsync(index: 7);
         (await _datacenter.NextAsync()).Reply(200, 8, "eight");
         Assert.Equal(("eight", 8, true, TimeSpan.Zero), Shown(await waiting));
     }
@@ -94,7 +94,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     public async Task A_token_that_loses_its_rights_loses_the_answer()
     {
         await StoreAsync(7, "seven");
-        Task<WatchedRead> waiting = ReadAsync(index: 7);
+        Task<WatchedRead<string>> waiting = ReadAsync(index: 7);
 
         (await _datacenter.NextAsync()).Reply(403, 0, "ACL not found");
 
@@ -106,7 +106,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     public async Task Tokens_do_not_share_answers()
     {
         await StoreAsync(7, "seven");
-        Task<WatchedRead> other = ReadAsync(token: "other");
+        Task<WatchedRead<string>> other = ReadAsync(token: "other");
         await _datacenter.NextAsync();
         AskedRequest asked = await _datacenter.NextAsync();
         Assert.Equal(("/v1/x?a=b", "other"), (asked.Target, asked.Token));
@@ -140,7 +140,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
 
         await using var answers = new WatchedAnswers(AskAsync, _time, new Random(1), NullLogger.Instance) { MaxBytes = 1_000_000 };
         for (int i = 0; i < 10; i++)
-            await answers.ReadAsync(new($"/v1/{i}"), new string('t', tokenLength), 0, TimeSpan.Zero, TestContext.Current.CancellationToken);
+            await answers.ReadAsync(Question($"/v1/{i}"), new string('t', tokenLength), 0, default, TestContext.Current.CancellationToken);
 
         Assert.Equal(3, answers.Count);
     }
@@ -158,24 +158,28 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
         }, _time, new Random(1), NullLogger.Instance);
         for (int number = 0; number <= WatchedAnswers.MaxAnswers; number++)
         {
-            await answers.ReadAsync(new($"/v1/{number}"), "", 0, default, default);
+            await answers.ReadAsync(Question($"/v1/{number}"), "", 0, default, default);
             _time.Advance(TimeSpan.FromMilliseconds(1));
         }
 
         Assert.Equal(WatchedAnswers.MaxAnswers, answers.Count);
-        Assert.True((await answers.ReadAsync(new("/v1/1"), "", 0, default, default)).IsCached);
-        Assert.False((await answers.ReadAsync(new("/v1/0"), "", 0, default, default)).IsCached);
+        Assert.True((await answers.ReadAsync(Question("/v1/1"), "", 0, default, default)).IsCached);
+        Assert.False((await answers.ReadAsync(Question("/v1/0"), "", 0, default, default)).IsCached);
         Assert.Equal(WatchedAnswers.MaxAnswers + 2, asked);
     }
 
-    private static (string Body, long Index, bool IsCached, TimeSpan Age) Shown(WatchedRead read) => (read.Answer.Text, read.Answer.Index, read.IsCached, read.Age);
+    private static (string Body, long Index, bool IsCached, TimeSpan Age) Shown(WatchedRead<string> read) =>
+        (read.Answer.Text, read.Answer.Index, read.IsCached, read.Age);
 
-    private Task<WatchedRead> ReadAsync(long index = 0, string token = "t") =>
-        _answers.ReadAsync(new("/v1/x?a=b"), token, index, TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken).AsTask();
+    private static WatchedQuestion<string> Question(string target) =>
+        new(target, null, static _ => throw new InvalidOperationException("it has no topic"), static _ => "");
+
+    private Task<WatchedRead<string>> ReadAsync(long index = 0, string token = "t") =>
+        _answers.ReadAsync(Question("/v1/x?a=b"), token, index, TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken).AsTask();
 
     private async Task StoreAsync(long index, string body)
     {
-        Task<WatchedRead> first = ReadAsync();
+        Task<WatchedRead<string>> first = ReadAsync();
         (await _datacenter.NextAsync()).Reply(200, index, body);
         Assert.Equal(body, (await first).Answer.Text);
     }

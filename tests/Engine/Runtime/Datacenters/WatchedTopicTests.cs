@@ -1,3 +1,4 @@
+using System.Text;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
@@ -13,8 +14,8 @@ namespace Praetor.Tests.Runtime.Datacenters;
 /// <summary>Answers that the agent keeps current by following a topic.</summary>
 public sealed class WatchedTopicTests : IAsyncDisposable
 {
-    private static readonly WatchedQuestion s_question =
-        new("/v1/x", new(ViewKind.Roots, ""), static root => new(200, (long)root.Computed!, default) { Value = "of the topic" });
+    private static readonly WatchedQuestion<string> s_question = new("/v1/x", new(ViewKind.Roots, ""),
+        static root => new("of the topic", ((Topic)root.Computed!).Index), static body => Encoding.UTF8.GetString(body.Span));
 
     private readonly ManualTime _time = new();
     private readonly AskedDatacenter _datacenter = new();
@@ -41,14 +42,14 @@ public sealed class WatchedTopicTests : IAsyncDisposable
         _topic.Change(7);
         AskedRequest asked = await _datacenter.NextAsync();
         asked.Reply(500, 0, "No cluster leader");
-        Assert.Equal(("/v1/x", "of the topic"), (asked.Target, (await ReadAsync()).Value as string));
+        Assert.Equal(("/v1/x", "of the topic"), (asked.Target, (await ReadAsync()).Value));
     }
 
     [Fact]
     public async Task A_token_that_loses_its_rights_gets_the_refusal_of_a_server()
     {
         await ReadAsync();
-        Task<DatacenterAnswer> waiting = ReadAsync(index: 7);
+        Task<DatacenterAnswer<string>> waiting = ReadAsync(index: 7);
         _topic.IsOpen = false;
         _topic.Change(7);
         (await _datacenter.NextAsync()).Reply(403, 0, "ACL not found");
@@ -59,22 +60,23 @@ public sealed class WatchedTopicTests : IAsyncDisposable
     public async Task Blocking_queries_answer_until_there_is_a_view()
     {
         _topic.IsOpen = false;
-        Task<DatacenterAnswer> first = ReadAsync();
+        Task<DatacenterAnswer<string>> first = ReadAsync();
         (await _datacenter.NextAsync()).Reply(200, 5, "five");
         AskedRequest blocking = await _datacenter.NextAsync();
-        Assert.Equal(("five", WatchedAnswers.MaxWait), ((await first).Text, blocking.Wait));
+        Assert.Equal(("five", WatchedAnswers.MaxWait), ((await first).Value, blocking.Wait));
         _topic.IsOpen = true;
         blocking.Reply(200, 6, "six");
         Assert.Equal("of the topic", (await ReadAsync(index: 6)).Value);
     }
 
-    private async Task<DatacenterAnswer> ReadAsync(long index = 0) =>
+    private async Task<DatacenterAnswer<string>> ReadAsync(long index = 0) =>
         (await _answers.ReadAsync(s_question, "t", index, TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken)).Answer;
 
-    private sealed class Topic : ITopicSource, ITopicWatch
+    private sealed class Topic : ITopicSource, ITopicWatch, IComputed
     {
         private readonly Channel<long> _changes = Channel.CreateUnbounded<long>();
-        private long _index = 7;
+
+        public long Index { get; private set; } = 7;
 
         public Caller Caller => Caller.Unrestricted;
 
@@ -87,11 +89,11 @@ public sealed class WatchedTopicTests : IAsyncDisposable
         public ValueTask<ITopicWatch?> OpenAsync(string token, ViewTopic topic, string datacenter, CancellationToken cancellation) =>
             new(IsOpen ? this : null);
 
-        public StateRoot? Read() => StateRoot.Empty with { Computed = _index };
+        public StateRoot? Read() => StateRoot.Empty with { Computed = this };
 
         public async ValueTask<bool> ChangeAsync(CancellationToken cancellation)
         {
-            _index = await _changes.Reader.ReadAsync(cancellation);
+            Index = await _changes.Reader.ReadAsync(cancellation);
             return IsOpen;
         }
 

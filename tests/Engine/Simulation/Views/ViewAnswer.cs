@@ -70,14 +70,15 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
 
     public bool HasRowsOf(ViewAnswer other) => Rows == other.Rows && HasHidden == other.HasHidden;
 
-    private static string TextOfValue(object computed) => computed switch
+    private static string TextOfValue(IComputed computed) => computed switch
     {
         PlanLayout { Plan: { } plan } layout => MeshState.Json(plan) + string.Join(' ', layout.Sets),
         PlanLayout refused => $"no plan for {refused.Service}",
         EndpointSet set => string.Join("; ", set),
         InboundIntentions inbound => string.Join("; ", inbound.Intentions.Select(static each => Core.Json.CompactJson.Of(each.Write))),
-        DiscoveryChain chain => $"{chain.Protocol} {string.Join(' ', chain.Targets.Values.Select(static target => target.Sni))}",
-        _ => (string)computed,
+        ServiceChain { Chain: { } chain } =>
+            $"{chain.Protocol} {string.Join(' ', chain.Targets.Values.Select(static target => target.Sni))}",
+        _ => ((ServiceChain)computed).Refusal,
     };
 
     private static ViewAnswer OfNames(Func<string, bool> exists) => new(string.Join("; ", RandomLog.Names.Where(exists)), false, 0);

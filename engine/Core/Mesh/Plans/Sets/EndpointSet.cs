@@ -1,12 +1,13 @@
 using System.Collections;
 using System.Text;
 using Praetor.Core.Json;
+using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans.Sets;
 
 /// <summary>The endpoints of a cluster. Proxies with the same target share one set, its hash and its edits. Thread-safe.</summary>
-public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>
+public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>, IComputed
 {
     /// <summary>No endpoints.</summary>
     public static readonly EndpointSet Empty = new([]);

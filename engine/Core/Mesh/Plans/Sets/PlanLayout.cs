@@ -8,7 +8,7 @@ namespace Praetor.Core.Mesh.Plans.Sets;
 /// <param name="Service">What the proxy stands for; null if the caller knows of no such proxy.</param>
 /// <param name="Plan">Null unless the caller may act as the proxy.</param>
 /// <param name="Sets">For each cluster, the name of its set; empty if the cluster has its endpoints.</param>
-public sealed record PlanLayout(string? Service, ProxyPlan? Plan, IReadOnlyList<string> Sets)
+public sealed record PlanLayout(string? Service, ProxyPlan? Plan, IReadOnlyList<string> Sets) : IComputed
 {
     /// <summary>Changes with the intentions, the required tokens, and the listeners that have them.</summary>
     public string AccessHash => field ??= Plan is null ? "" : PlanJson.HashOf(json => PlanJson.Write(json, Plan with
