@@ -2,10 +2,10 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Praetor.Api.Client;
 using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Jwt;
 using Praetor.Core.Codec;
-using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.AuthMethods;
 

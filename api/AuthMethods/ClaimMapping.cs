@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
+using Praetor.Api.Client;
 using Praetor.Api.Jwt;
-using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.AuthMethods;
 

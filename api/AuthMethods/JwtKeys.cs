@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
+using Praetor.Api.Client;
 using Praetor.Api.Jwt;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Outbound;

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
+using Praetor.Api.Client;
 using Praetor.Api.Jwt;
 using Praetor.Core.State.Acl;
-using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.AuthMethods;
 

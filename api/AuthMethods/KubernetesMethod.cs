@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Praetor.Api.Client;
 using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Jwt;
 using Praetor.Core;

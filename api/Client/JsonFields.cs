@@ -3,12 +3,24 @@ using System.Text.Json;
 
 namespace Praetor.Api.Client;
 
-/// <summary>Reads answers of the agent leniently: an absent or null field counts as empty.</summary>
+/// <summary>Reads JSON in which any value may be missing or have another type. An absent or null field counts as empty.</summary>
 internal static class JsonFields
 {
     /// <summary>Text of a field; numbers and booleans as they are written.</summary>
-    public static string Text(this JsonElement element, string name) =>
-        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var field) ? field.AsText() : "";
+    public static string Text(this JsonElement element, string name) => element.Field(name).AsText();
+
+    /// <summary>Text of a string; empty for other types, and for one with half of a surrogate pair.</summary>
+    public static string Text(this JsonElement? value)
+    {
+        try
+        {
+            return value is { ValueKind: JsonValueKind.String } text ? text.GetString()! : "";
+        }
+        catch (InvalidOperationException)
+        {
+            return "";
+        }
+    }
 
     /// <summary>Text of a value.</summary>
     public static string AsText(this JsonElement value) => value.ValueKind switch
@@ -41,8 +53,22 @@ internal static class JsonFields
     }
 
     /// <summary>A field; undefined if absent.</summary>
-    public static JsonElement Field(this JsonElement element, string name) =>
-        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var field) ? field : default;
+    public static JsonElement Field(this JsonElement element, string name)
+    {
+        try
+        {
+            return element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var field) ? field : default;
+        }
+        catch (InvalidOperationException)
+        {
+            // A name has half of a surrogate pair.
+            return default;
+        }
+    }
+
+    /// <summary>A field; null if it is absent or null.</summary>
+    public static JsonElement? Member(this JsonElement? element, string name) =>
+        element?.Field(name) is { ValueKind: not (JsonValueKind.Undefined or JsonValueKind.Null) } field ? field : null;
 
     /// <summary>The field at a path of snake_case names in protobuf's JSON form, which also allows lowerCamelCase.</summary>
     public static JsonElement At(this JsonElement message, params ReadOnlySpan<string> path)

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Schema;
 using Praetor.Api.Grpc.Xds;
 
 namespace Praetor.Api.Grpc.Patches;
@@ -14,8 +15,7 @@ internal static class Shapes
     private const string TypeUrl = "type.googleapis.com/";
 
     /// <summary>A member that is a string; empty if there is none.</summary>
-    public static string Text(this JsonObject? parent, string name) =>
-        parent?[name] is JsonValue value && value.TryGetValue(out string? text) ? text : "";
+    public static string Text(this JsonObject? parent, string name) => JsonScalars.Text(parent?[name]) ?? "";
 
     /// <summary>The objects in a member that is a list.</summary>
     public static IEnumerable<JsonObject> Items(this JsonObject? parent, string name) =>
@@ -81,7 +81,7 @@ internal static class Shapes
                 .Select(static share => share["name"])
                 .Append(part["cluster"]))
             .OfType<JsonValue>()
-            .Where(static value => value.TryGetValue(out string? _)),
+            .Where(static value => JsonScalars.Text(value) is not null),
     ];
 
     public static bool LeadsTo(JsonNode? node, IReadOnlyList<string> clusters) =>
@@ -93,9 +93,7 @@ internal static class Shapes
         var message = new JsonObject();
         foreach ((string name, JsonNode? value) in members)
         {
-            bool isEmpty = value is JsonValue plain
-                && ((plain.TryGetValue(out bool flag) && !flag) || (plain.TryGetValue(out string? text) && text.Length == 0));
-            if (value is not null && !isEmpty)
+            if (value is not null && JsonScalars.Bool(value) != false && JsonScalars.Text(value) != "")
                 message[name] = value;
         }
 

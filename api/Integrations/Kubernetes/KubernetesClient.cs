@@ -133,7 +133,7 @@ internal sealed class KubernetesClient(Func<CancellationToken, Task<KubernetesCl
                 if (response.StatusCode != HttpStatusCode.TooManyRequests || throttles == MaxThrottles)
                 {
                     byte[]? error = await BoundedHttp.ReadAsync(body, MaxErrorBytes, either.Token);
-                    throw Refusal(response.StatusCode, JsonText.ParseObject(error ?? []) ?? default);
+                    throw Refusal(response.StatusCode, BoundedHttp.ParseObject(error ?? []) ?? default);
                 }
 
                 await Task.Delay(response.Headers.RetryAfter?.Delta ?? s_pause, time, either.Token);

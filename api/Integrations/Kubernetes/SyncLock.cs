@@ -113,7 +113,7 @@ internal sealed class SyncLock(DatacenterCall ask, string node, string agent, Ti
 
     private static string ErrorOf(DatacenterAnswer answer)
     {
-        string text = JsonText.ParseObject(answer.Body.ToArray()) is { } outcome
+        string text = BoundedHttp.ParseObject(answer.Body.ToArray()) is { } outcome
             ? outcome.Field("Errors").Elements().FirstOrDefault().Text("What")
             : answer.Text;
         return text[..Math.Min(text.Length, MaxErrorChars)];

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Praetor.Api.Client;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Outbound;
 
@@ -12,7 +13,7 @@ internal sealed partial class VaultAnswer(int status, byte[] body)
 {
     private const int MaxErrorChars = 300;
 
-    private readonly JsonElement? _json = JsonText.ParseObject(body);
+    private readonly JsonElement? _json = BoundedHttp.ParseObject(body);
 
     /// <summary>The HTTP status.</summary>
     public int Status => status;

@@ -1,10 +1,10 @@
 using System.Text.Json;
+using Praetor.Api.Client;
 using Praetor.Api.Proxy.Routing;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
-using Praetor.Runtime.Outbound;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Security;

@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
+using Praetor.Api.Client;
 using Praetor.Api.Jwt;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Runtime.Outbound;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Security;
