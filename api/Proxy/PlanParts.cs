@@ -10,7 +10,7 @@ using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
-using Praetor.Core.Mesh.Entries.Rates;
+using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Proxy;

@@ -3,7 +3,6 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
-using Praetor.Core.Mesh.Plans.Direct;
 using Praetor.Core.State;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Topics;

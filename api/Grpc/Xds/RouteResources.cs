@@ -1,10 +1,10 @@
 using System.Text.Json.Nodes;
 using Praetor.Api.Proxy.Routing;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Transport.Http1;
+
 using static Praetor.Api.Grpc.Xds.Messages;
 
 namespace Praetor.Api.Grpc.Xds;

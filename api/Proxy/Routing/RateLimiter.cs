@@ -1,4 +1,4 @@
-using Praetor.Core.Mesh.Entries.Rates;
+using Praetor.Core.Mesh.Entries;
 using Praetor.Runtime;
 using Praetor.Transport.Http1;
 

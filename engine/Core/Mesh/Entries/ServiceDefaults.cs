@@ -1,5 +1,4 @@
 using Praetor.Core.Codec;
-using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;

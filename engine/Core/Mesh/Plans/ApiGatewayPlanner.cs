@@ -2,7 +2,6 @@ using Praetor.Core.Mesh.Binding;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
-using Praetor.Core.Mesh.Plans.Routers;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 

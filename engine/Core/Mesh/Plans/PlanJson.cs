@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.Mesh.Proxies;

@@ -1,7 +1,6 @@
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.Mesh.Proxies;

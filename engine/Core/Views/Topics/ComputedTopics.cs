@@ -3,7 +3,6 @@ using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans;
-using Praetor.Core.Mesh.Plans.Direct;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Ports;
 using Praetor.Core.State;

@@ -4,7 +4,6 @@ using Praetor.Api.Grpc.Proxyless;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans;
-using Praetor.Core.Mesh.Plans.Direct;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Tests.Grpc.Xds;
 using Praetor.Tests.Mesh.Plans;

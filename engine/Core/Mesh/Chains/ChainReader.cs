@@ -1,9 +1,8 @@
 using Praetor.Core.Json;
-using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Fields;
 
-namespace Praetor.Core.Mesh.Plans.Direct;
+namespace Praetor.Core.Mesh.Chains;
 
 /// <summary>Reads a discovery chain for callers that follow it without a proxy, and so without a plan (dataplane 2.6).</summary>
 public static class ChainReader

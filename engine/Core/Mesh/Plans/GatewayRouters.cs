@@ -1,7 +1,7 @@
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
 
-namespace Praetor.Core.Mesh.Plans.Routers;
+namespace Praetor.Core.Mesh.Plans;
 
 /// <summary>Divides a rule of an API gateway by the service-routers of its services (dataplane 7.3). Use once for each rule.</summary>
 internal sealed class GatewayRouters(Action<string> report)

@@ -1,6 +1,6 @@
 using Praetor.Core.Codec;
 
-namespace Praetor.Core.Mesh.Entries.Rates;
+namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>How many requests a service takes (dataplane 12.10).</summary>
 public sealed partial class RateLimits : IDocument

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Praetor.Core.Filtering;
 using Praetor.Core.Mesh.Entries;
 
-namespace Praetor.Core.Mesh.Plans.Routers;
+namespace Praetor.Core.Mesh.Plans;
 
 /// <summary>
 /// Finds the conditions for requests that match two routes. A route has one test of the path, so a second one tests the header
