@@ -49,6 +49,11 @@ public static class HelpText
         return text.ToString().TrimEnd('\n') + "\n";
     }
 
+    /// <summary>Help of a flag, with its default.</summary>
+    public static string Of(CliFlag flag) => flag.DefaultText is null || flag.Help.Contains("default", StringComparison.OrdinalIgnoreCase)
+        ? flag.Help
+        : $"{flag.Help} The default value is {flag.DefaultText}.";
+
     /// <summary>The flag list that follows a flag error.</summary>
     public static string FlagUsage(CliCommand command)
     {
@@ -83,8 +88,7 @@ public static class HelpText
         foreach (var flag in sorted)
         {
             text.Append("  -").Append(flag.Name).Append(flag.IsBoolean ? "" : $"=<{flag.TypeWord}>").Append('\n');
-            var help = flag.DefaultText is null || flag.Help.Contains("default", StringComparison.OrdinalIgnoreCase) ? flag.Help : $"{flag.Help} The default value is {flag.DefaultText}.";
-            foreach (var line in BalancedWrap.Wrap(help, TextWidth))
+            foreach (var line in BalancedWrap.Wrap(Of(flag), TextWidth))
                 text.Append(' ', TextIndent).Append(line).Append('\n');
             text.Append('\n');
         }
