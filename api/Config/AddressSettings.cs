@@ -4,23 +4,34 @@ using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Config;
 
 /// <summary>Ports (config 5.2). -1 means off.</summary>
 public sealed class PortSettings(ConfigReader keys)
 {
+    [Setting("Port of DNS, for TCP and UDP; -1 turns it off.", Shown = "DNSPort")]
     public int Dns { get; } = keys.Port("ports.dns", 8600);
+    [Setting("Port of the HTTP API; -1 turns it off.", Shown = "HTTPPort")]
     public int Http { get; } = keys.Port("ports.http", 8500);
+    [Setting("Port of the HTTP API with TLS; -1 turns it off.", Shown = "HTTPSPort")]
     public int Https { get; } = keys.Port("ports.https", -1);
+    [Setting("Port of gRPC without TLS; -1 turns it off.", Shown = "GRPCPort")]
     public int Grpc { get; } = keys.Port("ports.grpc", -1);
+    [Setting("Port of gRPC with TLS; -1 turns it off.", Shown = "GRPCTLSPort")]
     public int GrpcTls { get; } = keys.Port("ports.grpc_tls", keys.Flag("server") ? 8503 : -1);
+    [Setting("Port of a server for RPC and Raft.", Shown = "ServerPort")]
     public int Server { get; } = keys.Port("ports.server", 8300);
+    [Setting("Port of gossip in the datacenter.", Shown = "SerfPortLAN")]
     public int SerfLan { get; } = keys.Port("ports.serf_lan", 8301);
+    [Setting("Port of gossip between datacenters; -1 turns it off.", Shown = "SerfPortWAN")]
     public int SerfWan { get; } = keys.Port("ports.serf_wan", 8302);
-    /// <summary>Ports for sidecars.</summary>
+    [Setting("ports.sidecar_min_port", "First port given to sidecars that name none.", Part = "Min", Shown = "ConnectSidecarMinPort")]
+    [Setting("ports.sidecar_max_port", "Last such port; 0 for both gives out none.", Part = "Max", Shown = "ConnectSidecarMaxPort")]
     public PortRange Sidecar { get; } = Range(keys, "sidecar", 21000, 21255);
-    /// <summary>Ports for checks that a proxy exposes.</summary>
+    [Setting("ports.expose_min_port", "First port for checks that a proxy exposes.", Part = "Min", Shown = "ExposeMinPort")]
+    [Setting("ports.expose_max_port", "Last such port; 0 for both gives out none.", Part = "Max", Shown = "ExposeMaxPort")]
     public PortRange Expose { get; } = Range(keys, "expose", 21500, 21755);
 
     internal string? Check(ConfigReader keys)
@@ -47,33 +58,47 @@ public readonly record struct PortRange(int Min, int Max);
 /// <summary>Addresses to bind, to advertise and to listen at (config 3.2, 5.2).</summary>
 public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAddress bind, IPAddress advertise, IPAddress advertiseWan, IReadOnlyList<IPAddress> client)
 {
-    /// <summary>bind_addr.</summary>
+    [Setting("bind_addr", "Address for gossip and RPC.")]
     public IPAddress Bind { get; } = bind;
     /// <summary>advertise_addr. If it is unset, it is derived from bind_addr; never 0.0.0.0.</summary>
+    [Setting("advertise_addr", "Address at which other members reach this node.", Default = "`bind_addr`, or the only private address")]
     public IPAddress Advertise { get; } = advertise;
-    /// <summary>advertise_addr_wan, or advertise_addr.</summary>
+    [Setting("advertise_addr_wan", "Address at which other datacenters reach this node.", Default = "`advertise_addr`")]
     public IPAddress AdvertiseWan { get; } = advertiseWan;
-    /// <summary>client_addr.</summary>
+    [Setting("client_addr", "Addresses for HTTP, DNS and gRPC, separated by spaces.", Type = ConfigType.String)]
     public IReadOnlyList<IPAddress> Client { get; } = client;
+    [Setting("Address for gossip in the datacenter.", Default = "`bind_addr`")]
     public IPEndPoint SerfLan { get; } = new(keys.Address("serf_lan") ?? bind, ports.SerfLan);
     /// <summary>Null if WAN gossip is off.</summary>
+    [Setting("Address for gossip between datacenters.", Default = "`bind_addr`")]
     public IPEndPoint? SerfWan { get; } = ports.SerfWan > 0 ? new IPEndPoint(keys.Address("serf_wan") ?? bind, ports.SerfWan) : null;
-    /// <summary>For TCP and UDP.</summary>
+    [Setting("addresses.dns", "Addresses for DNS.", Type = ConfigType.String, Default = "`client_addr`")]
     public IReadOnlyList<ListenAddress> Dns { get; } = Listeners(keys, "dns", client, ports.Dns);
+    [Setting("addresses.http", "Addresses for HTTP, or `unix:///path`.", Type = ConfigType.String, Default = "`client_addr`")]
     public IReadOnlyList<ListenAddress> Http { get; } = Listeners(keys, "http", client, ports.Http);
+    [Setting("addresses.https", "Addresses for HTTPS, or `unix:///path`.", Type = ConfigType.String, Default = "`client_addr`")]
     public IReadOnlyList<ListenAddress> Https { get; } = Listeners(keys, "https", client, ports.Https);
+    [Setting("addresses.grpc", "Addresses for gRPC, or `unix:///path`.", Type = ConfigType.String, Default = "`client_addr`")]
     public IReadOnlyList<ListenAddress> Grpc { get; } = Listeners(keys, "grpc", client, ports.Grpc);
+    [Setting("addresses.grpc_tls", "Addresses for gRPC with TLS, or `unix:///path`.", Type = ConfigType.String, Default = "`client_addr`")]
     public IReadOnlyList<ListenAddress> GrpcTls { get; } = Listeners(keys, "grpc_tls", client, ports.GrpcTls);
     /// <summary>tagged_addresses with lan, wan, lan_ipv4 and so on, sorted by name.</summary>
+    [Setting("tagged_addresses", "Further addresses of this node in the catalog, by name.", Type = ConfigType.StringMap)]
+    [Setting("advertise_addr_{ipv4,ipv6}", "The node's address of that family in the catalog.", Default = "`advertise_addr`")]
+    [Setting("advertise_addr_wan_{ipv4,ipv6}", "The node's WAN address of that family in the catalog.", Default = "`advertise_addr_wan`")]
     public IReadOnlyDictionary<string, string> Tagged { get; } = TaggedAddresses(keys, advertise, advertiseWan);
     /// <summary>Where other servers reach this one.</summary>
     public IPEndPoint RpcAdvertise { get; } = new(advertise, ports.Server);
-    /// <summary>DNS servers for all other domains: host:port or host.</summary>
+    [Setting("DNS servers for all other domains, as `host` or `host:port`.", Reloads = true, Shown = "DNSRecursors")]
     public IReadOnlyList<string> Recursors { get; private set; } =
         [.. keys.List("recursors").SelectMany(recursor => keys.Expand("recursors", recursor)).Distinct()];
+    [Setting("Name or id of the owner of the agent's Unix sockets.", Shown = "UnixSocketUser")]
     public string SocketUser { get; } = keys.Text("unix_sockets.user");
+    [Setting("Id of their group.", Shown = "UnixSocketGroup")]
     public string SocketGroup { get; } = keys.Text("unix_sockets.group");
+    [Setting("Their permissions, in octal.", Shown = "UnixSocketMode")]
     public string SocketMode { get; } = keys.Text("unix_sockets.mode");
+    public UnixSocketFile SocketFile => new(SocketUser, SocketGroup, SocketMode);
 
     /// <summary>Reads the addresses. Some errors are returned at once, others are reported with all bad values.</summary>
     internal static string? Read(ConfigReader keys, PortSettings ports, out AddressSettings? addresses)

@@ -12,16 +12,21 @@ namespace Praetor.Api.Config;
 /// <summary>Log (config 5.9).</summary>
 public sealed class LogSettings(ConfigReader keys)
 {
-    /// <summary>Checked when the agent starts.</summary>
+    [Setting("`trace`, `debug`, `info`, `warn` or `error`, in any case.", Reloads = true)]
     public string Level { get; } = keys.Text("log_level", "INFO");
+    [Setting("Writes each line of the log as a JSON object.")]
     public bool Json { get; } = keys.Flag("log_json");
+    [Setting("File that also gets the log; a path that ends with `/` means `consul.log` there.")]
     public string File { get; } = keys.Text("log_file");
+    [Setting("Age at which `log_file` is rotated.")]
     public TimeSpan RotateDuration { get; } = keys.Duration("log_rotate_duration", TimeSpan.FromHours(24));
-    /// <summary>0 means no limit.</summary>
+    [Setting("Size at which `log_file` is rotated; 0 means no limit.")]
     public long RotateBytes { get; } = keys.Long("log_rotate_bytes");
-    /// <summary>0 keeps all files, -1 keeps none.</summary>
+    [Setting("Rotated files to keep; 0 keeps all, -1 keeps none.")]
     public int RotateMaxFiles { get; } = keys.Integer("log_rotate_max_files");
+    [Setting("Sends the log to syslog, too.")]
     public bool Syslog { get; } = keys.Flag("enable_syslog");
+    [Setting("Facility of the lines for syslog.")]
     public string SyslogFacility { get; } = keys.Text("syslog_facility", "LOCAL0");
     /// <summary>The file with its rotation.</summary>
     public LogFile ToFile => new(File, RotateDuration, RotateBytes, RotateMaxFiles, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead);
@@ -30,13 +35,18 @@ public sealed class LogSettings(ConfigReader keys)
 /// <summary>How checks run (config 5.1).</summary>
 public sealed class CheckSettings(ConfigReader keys)
 {
-    /// <summary>Scripts may come from files and over HTTP.</summary>
+    [Setting("Allows checks that run programs, also if registered over HTTP.", Shown = "EnableRemoteScriptChecks")]
     public bool ScriptsFromRemote { get; } = keys.Flag("enable_script_checks");
-    /// <summary>Scripts may come from files.</summary>
+    [Setting("Allows checks that run programs, if configuration files define them.", Default = "`enable_script_checks`",
+        Shown = "EnableLocalScriptChecks")]
     public bool ScriptsFromFiles { get; } = keys.Flag("enable_local_script_checks", keys.Flag("enable_script_checks"));
+    [Setting("How long a change of a check's output alone may wait for the catalog.", Shown = "CheckUpdateInterval")]
     public TimeSpan UpdateInterval { get; } = keys.Duration("check_update_interval", TimeSpan.FromMinutes(5));
-    public int OutputMaxSizeBytes { get; } = keys.Integer("check_output_max_size", 4096);
+    [Setting("Bytes of a check's output that are kept.", Shown = "CheckOutputMaxSize")]
+    public int OutputMaxSizeBytes { get; } = keys.Integer("check_output_max_size", new CheckRunnerOptions().OutputMaxSizeBytes);
+    [Setting("Keeps no output of checks, which saves writes.", Reloads = true, Shown = "DiscardCheckOutput")]
     public bool DiscardOutput { get; } = keys.Flag("discard_check_output");
+    [Setting("Checks use the agent's CAs and certificate.", Shown = "EnableAgentTLSForChecks")]
     public bool AgentTls { get; } = keys.Flag("enable_agent_tls_for_checks");
     /// <summary>The engine of Docker checks; empty for the default.</summary>
     public string DockerHost { get; } = keys.Host.Variable("DOCKER_HOST") ?? "";
@@ -51,40 +61,48 @@ public sealed class MeshSettings(ConfigReader keys)
     /// <summary>Default of <see cref="TcpIdleTimeout"/>.</summary>
     public static readonly TimeSpan DefaultTcpIdleTimeout = TimeSpan.FromHours(1);
 
+    [Setting("Turns on the mesh; `auto_encrypt.allow_tls` and `auto_config` force it on.", Shown = "ConnectEnabled")]
     public bool ConnectEnabled { get; } = keys.Flag("connect.enabled", true) || keys.Flag("auto_encrypt.allow_tls") || keys.Flag("auto_config.enabled") || keys.Flag("auto_config.authorization.enabled");
-    /// <summary>Who runs the sidecars and gateways that are registered here: built-in or external.</summary>
+    [Setting("Who runs the sidecars and gateways of this agent: `built-in` or `external`.")]
     public string Proxy { get; } = keys.Text("connect.proxy", "external");
     public bool RunsProxies => ConnectEnabled && Proxy == "built-in";
-    /// <summary>Directories with the files and sockets that proxies inside the agent may use.</summary>
+    [Setting("Directories with the files and sockets that built-in proxies may use.")]
     public IReadOnlyList<string> ProxyPaths { get; } = keys.List("connect.proxy_paths");
     /// <summary>How long the connections of a proxy that ends may go on; zero if the agent runs none.</summary>
+    [Setting("How long the connections of a built-in proxy that ends may go on.")]
     public TimeSpan DrainTime { get => RunsProxies ? field : TimeSpan.Zero; } = keys.Duration("connect.drain_time", DefaultDrainTime);
-    /// <summary>How long the sockets of proxies wait for the next agent. Zero closes them at a stop.</summary>
+    [Setting("How long the sockets of built-in proxies wait for the next agent; 0 closes them at a stop.")]
     public TimeSpan HandoverTime { get; } = keys.Duration("connect.handover_time", TimeSpan.FromSeconds(5));
-    /// <summary>How long a TCP session of a proxy may be without a byte; zero for no limit.</summary>
+    [Setting("How long a TCP session of a proxy may be silent; 0 means no limit.")]
     public TimeSpan TcpIdleTimeout { get; } = keys.Duration("connect.tcp_idle_timeout", DefaultTcpIdleTimeout);
-    /// <summary>Proxies renew their certificates within this time after a change of the root.</summary>
+    [Setting("Proxies renew their certificates within this time after a change of the root.")]
     public TimeSpan RootChangeSpread { get; } = keys.Duration("connect.test_ca_leaf_root_change_spread", RenewalTimes.Window);
-    /// <summary>Empty means consul.</summary>
+    [Setting("Who signs the mesh's certificates: `consul` (also if empty) or `vault`.", Shown = "ConnectCAProvider")]
     public string CaProvider { get; } = keys.Text("connect.ca_provider");
-    /// <summary>Directories with the files that settings for Vault may name, beside /run/secrets.</summary>
+    [Setting("Directories with the files that settings for Vault may name, beside `/run/secrets`.")]
     public IReadOnlyList<string> VaultPaths { get; } = keys.List("connect.vault_paths");
-    /// <summary>True if a read of the authority's settings shows their secrets.</summary>
+    [Setting("Shows the secrets in the CA's settings to tokens with `operator:write`.")]
     public bool RevealsCaSecrets { get; } = keys.Flag("connect.reveal_ca_secrets");
-    /// <summary>config_entries.bootstrap.</summary>
+    [Setting("config_entries.bootstrap", "Config entries that the leader creates if they do not exist.", Type = ConfigType.OpaqueList,
+        Reloads = true)]
     public IReadOnlyList<ConfigEntry> Entries { get; } = BootstrapEntries.Of(keys);
     /// <summary>Settings of the certificate authority, as clients of the HTTP API know them. Secret.</summary>
+    [Setting("Settings of the CA provider.", Type = ConfigType.OpaqueMap)]
     public byte[] CaSettings { get; } = AuthoritySettings.FromFile(keys.Root.FindPath("connect.ca_config") is { } given ? ConfigBlockValues.ToJson(given) as SortedList<string, object?> : null);
-    /// <summary>Most updates that all streams of xDS send in a second.</summary>
+    [Setting("Most updates that all Envoys together get in a second.", Reloads = true)]
     public double XdsMaxPerSecond { get; } = keys.Number("xds.update_max_per_second", 250);
-    /// <summary>True if servers share the streams of xDS evenly.</summary>
+    [Setting("Servers share the streams of Envoys evenly.")]
     public bool BalancesXds { get; } = keys.Flag("performance.enable_xds_load_balancing", true);
+    [Setting("Allows peering with other clusters.", Shown = "PeeringEnabled")]
     public bool PeeringEnabled { get; } = keys.Flag("peering.enabled", true);
-    /// <summary>Imported instances turn critical this long after the last contact with their peer; zero for never.</summary>
+    [Setting("Imported instances turn critical this long after the last contact with their peer; 0 means never.")]
     public TimeSpan PeerCriticalAfter { get; } = keys.Duration("peering.critical_after");
     /// <summary>The network of virtual IPv4 addresses; null keeps that of the datacenter.</summary>
+    [Setting("connect.virtual_ip_cidr_v4", "Network of the virtual IPv4 addresses of services.",
+        Default = "unchanged; at first `240.0.0.0/4`")]
     public VirtualRange? VirtualRange4 { get; } = RangeOf(keys, "virtual_ip_cidr_v4", isIPv6: false);
-    /// <summary>The same for IPv6.</summary>
+    [Setting("connect.virtual_ip_cidr_v6", "Network of the virtual IPv6 addresses of services.",
+        Default = "unchanged; at first `2000::/3`")]
     public VirtualRange? VirtualRange6 { get; } = RangeOf(keys, "virtual_ip_cidr_v6", isIPv6: true);
 
     private static VirtualRange? RangeOf(ConfigReader keys, string key, bool isIPv6)
@@ -104,29 +122,35 @@ public sealed class MeshSettings(ConfigReader keys)
 /// <summary>How metrics are kept, and where they are sent (config 5.11).</summary>
 public sealed class TelemetrySettings(ConfigReader keys)
 {
+    [Setting("First part of the name of each metric.")]
     public string Prefix { get; } = keys.Text("telemetry.metrics_prefix", "consul");
-    /// <summary>Names to keep (+) or to drop (-).</summary>
+    [Setting("Prefixes of metrics to keep (`+name`) or to drop (`-name`); the longest match decides.", Reloads = true)]
     public IReadOnlyList<string> Filters { get; } = [.. keys.List("telemetry.prefix_filter").Where(static rule => rule.Length > 0 && rule[0] is '+' or '-')];
-    /// <summary>Names without a filter are kept.</summary>
+    [Setting("Keeps the metrics that no filter matches.")]
     public bool FilterDefault { get; } = keys.Flag("telemetry.filter_default", true);
+    [Setting("Leaves the host's name out of the names of gauges.")]
     public bool DisableHostName { get; } = keys.Flag("telemetry.disable_hostname");
+    [Setting("Adds the `host.*` gauges of memory, processor and disk.")]
     public bool OfHost { get; } = keys.Flag("telemetry.enable_host_metrics");
-    /// <summary>Zero means off.</summary>
+    [Setting("Above 0, turns on the Prometheus format, which keeps an idle series this long.")]
     public TimeSpan PrometheusRetention { get; } = keys.Duration("telemetry.prometheus_retention_time");
-    /// <summary>host:port, over UDP.</summary>
+    [Setting("`host:port` of a statsd daemon, over UDP.")]
     public string StatsdAddress { get; } = keys.Text("telemetry.statsd_address");
-    /// <summary>host:port, over TCP.</summary>
+    [Setting("`host:port` of a statsite daemon, over TCP.")]
     public string StatsiteAddress { get; } = keys.Text("telemetry.statsite_address");
-    /// <summary>host:port or unix:///path.</summary>
+    [Setting("`host:port` or `unix:///path` of a DogStatsD daemon.")]
     public string DogstatsdAddress { get; } = keys.Text("telemetry.dogstatsd_addr");
+    [Setting("Tags added to each metric for DogStatsD.")]
     public IReadOnlyList<string> DogstatsdTags { get; } = keys.List("telemetry.dogstatsd_tags");
-    /// <summary>The agent starts even if an address cannot be used yet.</summary>
+    [Setting("The agent starts even if such a daemon cannot be reached yet.")]
     public bool RetryFailedConnection { get; } = keys.Flag("telemetry.retry_failed_connection", true);
-    /// <summary>Metrics should go to Circonus.</summary>
-    public bool HasCirconus { get; } = keys.Text("telemetry.circonus_api_token").Length > 0 || keys.Text("telemetry.circonus_submission_url").Length > 0;
     public TraceSettings Traces { get; } = new(keys);
-    /// <summary>The expiry of certificates is measured and logged.</summary>
+    [Setting("Measures and logs when certificates end.")]
     public bool WatchesCertificates { get; } = keys.Flag("telemetry.certificate.enabled", true);
+    [Setting("telemetry.certificate.critical_threshold_days", "With fewer days left, an error is logged.", Part = "CriticalDays")]
+    [Setting("telemetry.certificate.warning_threshold_days", "With fewer days left, a warning is logged.", Part = "WarningDays")]
+    [Setting("telemetry.certificate.info_threshold_days", "With fewer days left, a note is logged.", Part = "InfoDays")]
+    [Setting("telemetry.certificate.exclude_auto_renewable", "Logs no certificate that renews itself.", Part = "ExcludesRenewable")]
     public ExpiryThresholds Expiry { get; } = new(
         Days(keys, "critical", ExpiryThresholds.Default.CriticalDays), Days(keys, "warning", ExpiryThresholds.Default.WarningDays),
         Days(keys, "info", ExpiryThresholds.Default.InfoDays), keys.Flag("telemetry.certificate.exclude_auto_renewable"));
@@ -165,20 +189,25 @@ public sealed class TraceSettings
     }
 
     /// <summary>URL of the collector; null while traces are off.</summary>
+    [Setting("telemetry.traces.endpoint", "URL of an OTLP collector, which turns [traces](../Guides/traces.md) on.")]
     public Uri? Endpoint { get; }
-    /// <summary>Headers for the collector. Secret.</summary>
+    [Setting("telemetry.traces.headers", "Secret headers for the collector, such as `Authorization`.")]
     public IReadOnlyDictionary<string, string> Headers { get; }
+    [Setting("telemetry.traces.sample_ratio", "Share of the requests without `traceparent` that are traced, from 0 to 1.")]
     public double SampleRatio { get; }
+    [Setting("telemetry.traces.max_per_second", "Most requests that this agent traces in a second.")]
     public int MaxPerSecond { get; }
 }
 
 /// <summary>Services, checks and watches that files define, in order of the sources (config 5.12).</summary>
 public sealed class RegistrationSettings(ConfigReader keys)
 {
-    /// <summary>Services with their checks.</summary>
+    [Setting("Services of this node with their checks; a block `service` adds one.", Type = ConfigType.BlockList, Reloads = true)]
     public IReadOnlyList<ServiceDefinition> Services { get; } = [.. keys.Items("services").Select(block => ServiceBlock.Read(block, keys))];
-    /// <summary>Checks of the node, and checks that name their service.</summary>
+    [Setting("Checks of this node, or of the service that they name; a block `check` adds one.", Type = ConfigType.BlockList,
+        Reloads = true)]
     public IReadOnlyList<CheckSpec> Checks { get; } = [.. keys.Items("checks").Select(block => CheckBlock.Read(block, keys))];
     /// <summary>Watches. They are validated when they start.</summary>
+    [Setting("Queries whose changes run a program or call a URL.", Type = ConfigType.OpaqueList, Reloads = true)]
     public IReadOnlyList<ConfigValue> Watches { get; } = keys.Items("watches");
 }

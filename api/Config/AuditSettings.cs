@@ -34,10 +34,11 @@ public sealed class AuditSettings
             keys.Warnings.NoEffect("audit.enabled", "audit.enabled has no effect: without a usable audit.sink no audit log is written");
     }
 
-    /// <summary>Requests are logged.</summary>
+    [Setting("audit.enabled", "Writes each HTTP request to the audit log, which needs a sink.")]
     public bool Enabled { get; }
 
-    /// <summary>Files that get every line.</summary>
+    [Setting("audit.sink", "Files of the audit log, by name; each needs `path`, and `rotate_duration` or `rotate_bytes`.",
+        Type = ConfigType.BlockMap)]
     public IReadOnlyList<LogFile> Sinks { get; }
 
     private static LogFile? Read(ConfigValue sink, out string problem)

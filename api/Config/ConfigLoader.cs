@@ -1,3 +1,4 @@
+using System.Net;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
 using Praetor.Core.State.Catalog;
@@ -44,6 +45,14 @@ public static class ConfigLoader
         return new ConfigLoad(error is null ? config : null, error, []);
     }
 
+    /// <summary>Returns the defaults, on a host without a name. Nothing is read.</summary>
+    public static AgentConfig Empty()
+    {
+        var keys = new ConfigReader(ConfigValue.NewObject(), devMode: false, new HostFacts("", static () => []), []);
+        var ports = new PortSettings(keys);
+        return new AgentConfig(keys, ports, new AddressSettings(keys, ports, IPAddress.Any, IPAddress.Any, IPAddress.Any, []));
+    }
+
     /// <summary>The configuration that is in effect when an agent that started with one has reloaded another.</summary>
     internal static AgentConfig AfterReload(AgentConfig running, AgentConfig loaded)
     {
@@ -71,7 +80,7 @@ public static class ConfigLoader
         if (rules.CheckMeaning() is { } error)
             return error;
         TlsSettings.ReportValues(keys);
-        ConfigRules.ReportModes(keys);
+        rules.ReportModes();
         return keys.Errors.Count > 0 ? ServiceRules.Combine(keys.Errors) : rules.CheckLast();
     }
 }

@@ -29,14 +29,14 @@ internal sealed class ConfigRules(AgentConfig config)
     public static string? CheckDataDirectoryGiven(ConfigReader keys) => !keys.DevMode && keys.Text("data_dir").Length == 0 ? "data_dir cannot be empty" : null;
 
     /// <summary>Reports unknown modes with the other bad values.</summary>
-    public static void ReportModes(ConfigReader keys)
+    public void ReportModes()
     {
-        if (keys.Text("limits.request_limits.mode", "disabled") is var mode and not ("disabled" or "permissive" or "enforcing"))
-            keys.Report($"limits.request_limits.mode: invalid mode: {Quoted(mode)}");
-        if (LimitSettings.MemoryPercentOf(keys) is > 99 and var percent)
-            keys.Report($"limits.state.memory_percent cannot be {percent}. Must be between 0 and 99");
-        if (keys.Text("dns_config.recursor_strategy", "sequential") is var strategy and not ("sequential" or "random"))
-            keys.Report($"dns_config.recursor_strategy: invalid strategy: {Quoted(strategy)}");
+        if (config.Limits.RequestMode is var mode and not ("disabled" or "permissive" or "enforcing"))
+            _keys.Report($"limits.request_limits.mode: invalid mode: {Quoted(mode)}");
+        if (config.Limits.State.MemoryPercent is > 99 and var percent)
+            _keys.Report($"limits.state.memory_percent cannot be {percent}. Must be between 0 and 99");
+        if (config.Dns.RecursorStrategy is var strategy and not ("sequential" or "random"))
+            _keys.Report($"dns_config.recursor_strategy: invalid strategy: {Quoted(strategy)}");
     }
 
     /// <summary>Names consist of few characters.</summary>

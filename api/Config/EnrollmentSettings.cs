@@ -13,22 +13,41 @@ public sealed class EnrollmentSettings(ConfigReader keys)
 {
     private const string Static = "auto_config.authorization.static";
 
+    [Setting("This client agent gets its certificate from the servers.", Shown = "AutoEncryptTLS")]
     public bool AutoEncrypt { get; } = keys.Flag("auto_encrypt.tls");
+    [Setting("This server issues certificates to client agents.", Shown = "AutoEncryptAllowTLS")]
     public bool AllowsAutoEncrypt { get; } = keys.Flag("auto_encrypt.allow_tls");
+    [Setting("This client agent gets its certificate, token and gossip key from the servers.")]
     public bool AutoConfig { get; } = keys.Flag("auto_config.enabled");
+    [Setting("This server answers `auto_config` requests that bring a valid JWT.")]
     public bool AllowsAutoConfig { get; } = keys.Flag("auto_config.authorization.enabled");
     /// <summary>True if this agent gets its certificate from the servers.</summary>
     public bool Enrolls => AutoEncrypt || AutoConfig;
-    /// <summary>Secret.</summary>
+    [Setting("auto_config.intro_token", "The secret JWT for that request; `CONSUL_INTRO_TOKEN` wins.")]
     public string IntroToken { get; } = Environment.GetEnvironmentVariable("CONSUL_INTRO_TOKEN") is { Length: > 0 } given ? given : keys.Text("auto_config.intro_token");
+    [Setting("File that holds the JWT.")]
     public string IntroTokenFile { get; } = keys.Text("auto_config.intro_token_file");
+    [Setting("Servers to ask, in the forms of `retry_join`.")]
     public IReadOnlyList<string> Servers { get; } = ClusterSettings.Addresses(keys, "auto_config.server_addresses");
     /// <summary>Entries of server_addresses that ask a cloud for addresses.</summary>
     public IReadOnlyList<CloudJoinLine> ServersCloud { get; } = ClusterSettings.Clouds(keys, "auto_config.server_addresses");
+    [Setting("auto_config.dns_sans", "Further DNS names for the agent's certificate.", Type = ConfigType.StringList)]
+    [Setting("auto_encrypt.dns_san", "Further DNS names for the agent's certificate.", Type = ConfigType.StringList)]
     public IReadOnlyList<string> Names { get; } = keys.List(keys.Flag("auto_config.enabled") ? "auto_config.dns_sans" : "auto_encrypt.dns_san");
+    [Setting("auto_config.ip_sans", "Further addresses for the agent's certificate.", Type = ConfigType.StringList)]
+    [Setting("auto_encrypt.ip_san", "Further addresses for the agent's certificate.", Type = ConfigType.StringList)]
     public IReadOnlyList<IPAddress> Addresses { get; } = AddressesOf(keys, keys.Flag("auto_config.enabled") ? "auto_config.ip_sans" : "auto_encrypt.ip_san");
+    [Setting(Static + ".claim_assertions", "Filter expressions that the mapped claims must satisfy.")]
     public IReadOnlyList<string> Assertions { get; } = keys.List($"{Static}.claim_assertions");
     /// <summary>authorization.static in JSON, as the settings of an auth method.</summary>
+    [Setting(Static + ".jwt_validation_pub_keys", "Public keys that verify the JWT, in PEM.", Type = ConfigType.StringList)]
+    [Setting(Static + ".{jwks_url,oidc_discovery_url}", "URL from which such keys come instead.")]
+    [Setting(Static + ".{jwks,oidc_discovery}_ca_cert", "The CA of that URL, in PEM.")]
+    [Setting(Static + ".jwt_supported_algs", "Accepted signature algorithms.", Type = ConfigType.StringList)]
+    [Setting(Static + ".bound_issuer", "The issuer that the JWT must name.")]
+    [Setting(Static + ".bound_audiences", "Audiences of which the JWT must name one.", Type = ConfigType.StringList)]
+    [Setting(Static + ".{claim,list_claim}_mappings", "Names under which assertions see claims.", Type = ConfigType.StringMap)]
+    [Setting(Static + ".{expiration,not_before,clock_skew}_leeway", "A duration by which the JWT's times may be off.")]
     public string Method { get; } = MethodOf(keys);
 
     /// <summary>Start errors, as <see cref="ConfigRules"/> takes them.</summary>

@@ -11,34 +11,44 @@ public sealed class HttpSettings(ConfigReader keys)
     /// <summary>Characters of a token (RFC 9110 5.6.2).</summary>
     private static readonly SearchValues<char> s_headerNameChars = SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
 
-    /// <summary>Paths that begin so are answered with 403.</summary>
+    [Setting("Paths that begin so are answered with 403.", Shown = "HTTPBlockEndpoints")]
     public IReadOnlyList<string> BlockEndpoints { get; } = keys.List("http_config.block_endpoints");
+    [Setting("http_config.response_headers", "Headers added to each answer.", Shown = "HTTPResponseHeaders")]
     public IReadOnlyDictionary<string, string> ResponseHeaders { get; } = ReadResponseHeaders(keys);
-    /// <summary>Networks that may change the agent; empty means all.</summary>
+    [Setting("Networks that may send writes; empty means all.")]
     public IReadOnlyList<IPNetwork> AllowWriteFrom { get; } = keys.Networks("http_config.allow_write_http_from");
-    /// <summary>Host names that requests may use; empty means all. Consul has no such key.</summary>
+    [Setting("Names that `Host` and `Origin` may have; empty means all.")]
     public IReadOnlyList<string> AllowedHosts { get; } = keys.List("http_config.allowed_hosts");
+    [Setting("False ignores `?cached`.", Shown = "HTTPUseCache")]
     public bool UseCache { get; } = keys.Flag("http_config.use_cache", true);
 
-    /// <summary>False to serve HTTP with the sockets of the runtime also on Linux.</summary>
+    [Setting("False uses the slower sockets of .NET, also for RPC and proxies.")]
     public bool UseEventLoops { get; } = keys.Flag("http_config.use_event_loops", true);
-    /// <summary>0 means 1 MiB.</summary>
+    [Setting("Bytes of a request's line and headers; 0 means 1 MiB.", Shown = "HTTPMaxHeaderBytes")]
     public int MaxHeaderBytes { get; } = keys.Integer("http_config.max_header_bytes");
     /// <summary>Null if none is set.</summary>
+    [Setting("http_config.read_header_timeout", "Time for the head of a request; 0 means no limit.", Part = "ReadHeader")]
+    [Setting("http_config.read_timeout", "Time for a whole request; 0 means no limit.", Part = "Read")]
+    [Setting("http_config.write_timeout", "Time for an answer, with the wait of a blocking query; 0 means no limit.", Part = "Write")]
+    [Setting("http_config.idle_timeout", "Time between two requests of a connection; 0 means no limit.", Part = "Idle")]
     public HttpTimeouts? Timeouts { get; } = HttpTimeouts.Of(keys);
     /// <summary>True refuses odd names of keys, false warns of them. Null, if the key is unset, does neither (http-core 5.5).</summary>
+    [Setting("False refuses odd names of keys, true warns of them, and unset does neither.")]
     public bool? ValidatesKeys { get; } = keys.IsSet("disable_kv_key_validation") ? !keys.Flag("disable_kv_key_validation") : null;
+    [Setting("Serves [the web UI](../Guides/ui.md).")]
     public bool UiEnabled { get; } = keys.Flag("ui_config.enabled");
+    [Setting("Serves a web UI from this directory in place of the built-in one.")]
     public string UiDirectory { get; } = keys.Text("ui_config.dir");
     /// <summary>Begins and ends with a slash.</summary>
+    [Setting("Path of the web UI.")]
     public string UiContentPath { get; } = keys.Text("ui_config.content_path").Trim('/') is { Length: > 0 } path ? $"/{path}/" : "/ui/";
-    /// <summary>Addresses of dashboards with placeholders, by name.</summary>
+    [Setting("URLs of dashboards that the UI links to, with placeholders.", Reloads = true)]
     public IReadOnlyDictionary<string, string> Dashboards { get; } = keys.Map("ui_config.dashboard_url_templates");
-    /// <summary>Name of the provider of the UI's metrics; empty for none.</summary>
+    [Setting("Provider of the UI's charts, such as `prometheus`.", Reloads = true)]
     public string MetricsProvider { get; } = keys.Text("ui_config.metrics_provider");
-    /// <summary>Scripts that register providers.</summary>
+    [Setting("Scripts that register further providers.", Reloads = true)]
     public IReadOnlyList<string> MetricsProviderFiles { get; } = keys.List("ui_config.metrics_provider_files");
-    /// <summary>Options for that provider, as a JSON object. Optional.</summary>
+    [Setting("Options for the provider, as a JSON object.", Reloads = true)]
     public string MetricsOptionsJson { get; } = keys.Text("ui_config.metrics_provider_options_json");
     /// <summary>Where the UI's metrics come from.</summary>
     public MetricsProxySettings MetricsProxy { get; } = new(keys);
@@ -94,10 +104,12 @@ public sealed record HttpTimeouts(TimeSpan ReadHeader, TimeSpan Read, TimeSpan W
 /// <summary>Where the UI's metrics come from.</summary>
 public sealed class MetricsProxySettings(ConfigReader keys)
 {
+    [Setting("URL of the store to which the agent passes the UI's queries for metrics.", Reloads = true)]
     public string BaseUrl { get; } = keys.Text("ui_config.metrics_proxy.base_url");
+    [Setting("Headers added to those queries.", Type = ConfigType.BlockList, Reloads = true)]
     public IReadOnlyList<KeyValuePair<string, string>> AddHeaders { get; } =
         [.. keys.Items("ui_config.metrics_proxy.add_headers").Select(static header => KeyValuePair.Create(header.Text("name"), header.Text("value")))];
-    /// <summary>Empty means all paths. With the built-in provider, the default is what that provider asks for.</summary>
+    [Setting("Paths that may be asked there; empty means all, or with `prometheus` its two query paths.", Reloads = true)]
     public IReadOnlyList<string> PathAllowlist { get; } = keys.List("ui_config.metrics_proxy.path_allowlist") is { Count: > 0 } paths ? paths
         : keys.Text("ui_config.metrics_provider") == "prometheus" ? ["/api/v1/query", "/api/v1/query_range"] : [];
 }

@@ -31,7 +31,8 @@ internal static class InitialTokenBlocks
         if (tokens.Count(static token => token.Rules is null) != 1)
             keys.Report($"{Key}: exactly one token must have management = true");
         string primary = keys.Text("primary_datacenter");
-        bool isPrimary = primary.Length == 0 || primary.Equals(keys.Text("datacenter", "dc1"), StringComparison.OrdinalIgnoreCase);
+        bool isPrimary = primary.Length == 0
+            || primary.Equals(keys.Text("datacenter", AgentConfig.DefaultDatacenter), StringComparison.OrdinalIgnoreCase);
         if (!keys.Flag("server") || !keys.Flag("acl.enabled") || !isPrimary)
             keys.Warnings.NoEffect(Key,
                 $"{Key} has no effect: only servers of the primary datacenter with acl.enabled create these tokens");

@@ -13,7 +13,7 @@ internal static class KeyReplicationBlocks
     /// <summary>Reads and checks the rules. The source leaves its own ones out, so that all datacenters can have the same file.</summary>
     public static IReadOnlyList<KeyRule> Read(ConfigReader keys)
     {
-        string datacenter = keys.Text("datacenter", "dc1").ToLowerInvariant();
+        string datacenter = keys.Text("datacenter", AgentConfig.DefaultDatacenter).ToLowerInvariant();
         List<KeyRule> rules = [];
         foreach (ConfigValue block in keys.Items("kv_replication"))
         {

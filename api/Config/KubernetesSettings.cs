@@ -8,19 +8,31 @@ namespace Praetor.Api.Config;
 /// <param name="keys">The merged keys.</param>
 public sealed partial class KubernetesSettings(ConfigReader keys)
 {
-    /// <summary>Empty for the cluster of this pod, or the user's kubeconfig.</summary>
+    [Setting("File that names the Kubernetes cluster; empty means that of this pod, or the user's file.")]
     public string Kubeconfig { get; } = keys.Text("kubernetes.kubeconfig");
 
-    /// <summary>NAMESPACE/NAME of this server's pod; empty if it follows no StatefulSet.</summary>
+    [Setting("kubernetes.stateful_set_pod", "`NAMESPACE/NAME` of this server's pod, so that it follows its StatefulSet.")]
     public string StatefulSetPod { get; } = PodOf(keys);
 
-    /// <summary>Whether this agent offers to write the catalog.</summary>
+    [Setting("This agent offers to copy [Kubernetes Services](../Guides/kubernetes.md) into the catalog.")]
     public bool Syncs { get; } = keys.Flag("kubernetes.sync.enabled");
 
-    /// <summary>Empty for the agent's token. Secret.</summary>
+    [Setting("Secret token for those writes; empty means the agent's token.")]
     public string SyncToken { get; } = keys.Text("kubernetes.sync.token");
 
-    /// <summary>What is synced, and how.</summary>
+    [Setting("kubernetes.sync.node_name", "The node that gets all instances; each Kubernetes cluster needs its own.", Part = "NodeName")]
+    [Setting("kubernetes.sync.owner", "Tells apart several syncs of one cluster.", Part = "Owner")]
+    [Setting("kubernetes.sync.take_over", "Adopts the node of HashiCorp's sync, which must have stopped.", Part = "TakesOver")]
+    [Setting("kubernetes.sync.default", "Syncs Services that lack the annotation `service-sync`.", Part = "IsDefault")]
+    [Setting("kubernetes.sync.service_prefix", "Begins the name of each service.", Part = "Prefix")]
+    [Setting("kubernetes.sync.add_namespace_suffix", "Ends the name of each service with `-NAMESPACE`.", Part = "AddsNamespace")]
+    [Setting("kubernetes.sync.tag", "First tag of each instance.", Part = "Tag")]
+    [Setting("kubernetes.sync.allow_namespaces", "Namespaces that are synced; `*` means all.", Part = "Allowed")]
+    [Setting("kubernetes.sync.deny_namespaces", "Namespaces that are never synced.", Part = "Denied")]
+    [Setting("kubernetes.sync.cluster_ip_services", "Syncs Services of the type ClusterIP.", Part = "HasClusterIps")]
+    [Setting("kubernetes.sync.load_balancer_endpoints", "A LoadBalancer gets the addresses of its pods.",
+        Part = "HasLoadBalancerEndpoints")]
+    [Setting("kubernetes.sync.node_port_address", "For NodePorts: `ExternalFirst`, `ExternalOnly` or `InternalOnly`.", Part = "NodePorts")]
     public SyncRules Sync { get; } = RulesOf(keys, new SyncRules());
 
     private static string PodOf(ConfigReader keys)

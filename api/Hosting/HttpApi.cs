@@ -15,9 +15,7 @@ using Praetor.Api.Http.Ui;
 using Praetor.Api.Move;
 using Praetor.Api.ProxyFeed;
 using Praetor.Api.Ui;
-using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Events;
-using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Hosting;
@@ -99,41 +97,7 @@ internal sealed class HttpApi
     }
 
     /// <summary>Returns the HTTP settings of a configuration.</summary>
-    public static HttpOptions OptionsOf(AgentConfig config) => new()
-    {
-        Datacenter = config.Datacenter,
-        PrimaryDatacenter = config.PrimaryDatacenter,
-        NodeName = config.NodeName,
-        AlwaysIndentJson = config.DevMode,
-        PatchProblem = PatchRules.Problem,
-        DefaultQueryTime = config.DefaultQueryTime,
-        MaxQueryTime = config.MaxQueryTime,
-        KvMaxValueSizeBytes = Math.Min(config.Limits.KvMaxValueSizeBytes, UploadLimits.MaxValueBytes),
-        TxnMaxRequestBytes = Math.Min(config.Limits.TxnMaxRequestBytes, Http.Txn.TxnBuffer.MaxBytes),
-        TxnMaxOps = Math.Min(config.Limits.TxnMaxOps, UploadLimits.MaxTxnOps),
-        MaxConnectionsPerClient = config.Limits.HttpMaxConnsPerClient,
-        ResponseHeaders = config.Http.ResponseHeaders.ToDictionary(static header => header.Key, static header => HeaderText.Of(header.Value).Trim(), StringComparer.OrdinalIgnoreCase),
-        BlockEndpoints = config.Http.BlockEndpoints,
-        AllowWriteFrom = config.Http.AllowWriteFrom,
-        AllowedHosts = config.Http.AllowedHosts,
-        UseCache = config.Http.UseCache,
-        Timeouts = config.Http.Timeouts,
-        ValidatesKeys = config.Http.ValidatesKeys,
-        RevealsCaSecrets = config.Mesh.RevealsCaSecrets,
-        UseEventLoops = config.Http.UseEventLoops,
-        MaxHeaderBytes = config.Http.MaxHeaderBytes > 0 ? config.Http.MaxHeaderBytes : new HttpOptions().MaxHeaderBytes,
-        AllowUnprintablePath = config.AllowUnprintableInPaths,
-        DiscoveryMaxStale = config.DiscoveryMaxStale,
-        TranslateWanAddresses = config.TranslateWanAddresses,
-        HasAccessControl = config.Acl.Enabled,
-        HasMesh = config.Mesh.ConnectEnabled,
-        DefaultAclPolicy = config.Acl.DefaultPolicy,
-        EnableKeyListPolicy = config.Acl.EnableKeyListPolicy,
-        UiEnabled = config.Http.UiEnabled || config.Http.UiDirectory.Length > 0,
-        HttpsHandshakeTimeout = config.Limits.HttpsHandshakeTimeout,
-        UiPath = config.Http.UiContentPath,
-        UnixSockets = new UnixSocketFile(config.Addresses.SocketUser, config.Addresses.SocketGroup, config.Addresses.SocketMode),
-    };
+    public static HttpOptions OptionsOf(AgentConfig config) => new(config) { PatchProblem = PatchRules.Problem };
 
     /// <summary>Stops listening, and waits briefly for running requests.</summary>
     public Task StopAsync() => StopAsync(_server, _context.Time);

@@ -30,7 +30,7 @@ internal static class UnsupportedSettings
     /// <summary>Returns a warning for each enabled feature that is unsupported, or works although it seems off.</summary>
     public static IEnumerable<string> Warnings(AgentConfig config)
     {
-        if (config.Telemetry.HasCirconus)
+        if (config.Keys.Text("telemetry.circonus_api_token").Length > 0 || config.Keys.Text("telemetry.circonus_submission_url").Length > 0)
             yield return "telemetry.circonus_* is set: this version does not send metrics to Circonus";
         if (config is { Acl: { Enabled: false, DefaultPolicy: "deny" }, DefaultIntentionPolicy: "", Mesh.ConnectEnabled: true })
         {

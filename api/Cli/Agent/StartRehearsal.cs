@@ -48,7 +48,7 @@ internal static class StartRehearsal
 
     private static string? SocketRefusal(AddressSettings addresses) =>
         addresses.Http.Concat(addresses.Https).Any(static listener => listener.SocketPath is not null)
-            ? new UnixSocketFile(addresses.SocketUser, addresses.SocketGroup, addresses.SocketMode).SyntaxError()
+            ? addresses.SocketFile.SyntaxError()
             : null;
 
     private static string OnThisMachine(string obstacle) => $"An agent would not start on this machine: {obstacle}";

@@ -2,7 +2,7 @@ using static Praetor.Api.Config.Schema.ConfigKeys;
 
 namespace Praetor.Api.Config.Schema;
 
-/// <summary>Keys of services, checks and watches.</summary>
+/// <summary>Keys of services and checks.</summary>
 internal static partial class AgentSchema
 {
     private static IEnumerable<ConfigField> Registrations()
@@ -11,7 +11,7 @@ internal static partial class AgentSchema
         var service = Service(check);
         // A sidecar is itself a service. That it must not have one in turn is a rule with a text of its own.
         service.Add(Block("connect", Bools("native"), Block("sidecar_service", service)));
-        return [.. Block("service", service), .. Blocks("services", service), .. Block("check", check), .. Blocks("checks", check), .. OpaqueLists("watches")];
+        return [.. Block("service", service), .. Blocks("services", service), .. Block("check", check), .. Blocks("checks", check)];
     }
 
     private static ConfigBlock Check() => new ConfigBlock(

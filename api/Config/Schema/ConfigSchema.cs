@@ -73,11 +73,16 @@ internal sealed class ConfigBlock
             Add(group);
     }
 
-    /// <summary>Adds keys, such as one that leads back to this block.</summary>
+    /// <summary>Adds keys, such as one that leads back to this block. Blocks of one name are joined.</summary>
     public void Add(IEnumerable<ConfigField> fields)
     {
         foreach (var field in fields)
-            _fields.Add(field.Name, field);
+        {
+            if (field.Type == ConfigType.Block && Find(field.Name) is { Type: ConfigType.Block } known)
+                known.Block!.Add(field.Block!.Fields);
+            else
+                _fields.Add(field.Name, field);
+        }
     }
 
     /// <summary>Adds other spellings of keys, written as <c>alias=name</c>.</summary>
@@ -104,7 +109,8 @@ internal static class ConfigKeys
 {
     public static IEnumerable<ConfigField> Strings(params string[] names) => Of(ConfigType.String, names);
 
-    public static IEnumerable<ConfigField> Size(string name) => [new ConfigField(name, ConfigType.String) { IsSize = true }];
+    public static IEnumerable<ConfigField> Sizes(params string[] names) =>
+        names.Select(static name => new ConfigField(name, ConfigType.String) { IsSize = true });
 
     public static IEnumerable<ConfigField> Bools(params string[] names) => Of(ConfigType.Bool, names);
 
@@ -122,8 +128,6 @@ internal static class ConfigKeys
 
     public static IEnumerable<ConfigField> Opaque(params string[] names) => Of(ConfigType.OpaqueMap, names);
 
-    public static IEnumerable<ConfigField> OpaqueLists(params string[] names) => Of(ConfigType.OpaqueList, names);
-
     public static IEnumerable<ConfigField> Block(string name, params IEnumerable<ConfigField>[] groups) =>
         [new ConfigField(name, ConfigType.Block, new ConfigBlock(groups))];
 
@@ -133,5 +137,5 @@ internal static class ConfigKeys
 
     public static IEnumerable<ConfigField> BlockMap(string name, ConfigBlock block) => [new ConfigField(name, ConfigType.BlockMap, block)];
 
-    private static IEnumerable<ConfigField> Of(ConfigType type, string[] names) => names.Select(name => new ConfigField(name, type));
+    public static IEnumerable<ConfigField> Of(ConfigType type, params string[] names) => names.Select(name => new ConfigField(name, type));
 }

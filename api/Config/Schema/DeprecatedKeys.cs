@@ -53,6 +53,9 @@ internal static class DeprecatedKeys
         ("telemetry.certificate.cache_duration", "the time left is computed whenever it is read"),
     ];
 
+    /// <summary>All old keys with their replacements.</summary>
+    public static IEnumerable<(string Old, string New)> All => [.. s_moves, .. s_appends];
+
     /// <summary>Moves what is old in one canonical source.</summary>
     public static void Apply(ConfigValue source, ConfigWarnings warnings)
     {

@@ -1,23 +1,17 @@
 namespace Praetor.Api.Config.Schema;
 
 /// <summary>Which keys may change while the agent runs (config 4). Pure.</summary>
-internal static class ReloadableKeys
+internal static partial class ReloadableKeys
 {
-    /// <summary>Keys, or blocks with all that is below them.</summary>
+    /// <summary>Keys, each with all that is below it. Those written here have no property.</summary>
     private static readonly string[] s_keys =
     [
-        "log_level", "services", "checks", "node_meta", "acl.tokens", "tls", "watches", "limits.http_max_conns_per_client", "limits.rpc_rate", "limits.rpc_max_burst", "limits.rpc_client_timeout",
-        "limits.rpc_max_conns_per_client", "limits.request_limits", "limits.fairness", "dns_config", "recursors", "config_entries.bootstrap", "raft_snapshot_threshold", "raft_snapshot_interval", "raft_trailing_logs",
-        "limits.grpc_max_conns_per_client",
-        "performance.raft_multiplier", "cache", "telemetry.prefix_filter", "discard_check_output", "enable_debug", "xds.update_max_per_second", "ui_config", "kv_replication",
-        "limits.state", "acl.prefer_configured_tokens",
+        .. Declared(), "limits.state", "cache", "dns_config.prefer_namespace", "acl.tokens.managed_service_provider",
     ];
 
-    /// <summary>What of those blocks is fixed.</summary>
-    private static readonly string[] s_fixed = ["ui_config.enabled", "ui_config.dir", "ui_config.content_path"];
-
-    /// <summary>Whether a key, or all that is below it, may change.</summary>
-    public static bool Contains(string path) => !s_fixed.Contains(path) && s_keys.Any(key => path == key || path.StartsWith(key + ".", StringComparison.Ordinal));
+    /// <summary>Whether a key may change.</summary>
+    public static bool Contains(string path) => Array.Exists(s_keys, key =>
+        path.StartsWith(key, StringComparison.Ordinal) && (path.Length == key.Length || path[key.Length] == '.'));
 
     /// <summary>Keys that differ between two configurations and take effect at the next start only; in order of their names.</summary>
     public static IReadOnlyList<string> Pending(ConfigValue running, ConfigValue loaded)

@@ -1,14 +1,20 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Praetor.Api.Config;
 using Praetor.Api.Http.Connections;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Grpc.Serving;
 
 /// <summary>Settings and limits of the gRPC ports (dataplane 1).</summary>
-internal sealed record GrpcOptions
+internal sealed record GrpcOptions(AgentConfig Config)
 {
     private const int MaxStreams = 2048;
     private const int MaxHeaderBytes = 32 * 1024;
+
+    /// <summary>The defaults.</summary>
+    public GrpcOptions() : this(ConfigLoader.Empty())
+    {
+    }
 
     /// <summary>The limit of the heap. Callers need no token to fill the next four bounds, so a small heap lowers them.</summary>
     public long HeapBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
@@ -26,19 +32,19 @@ internal sealed record GrpcOptions
     public int MaxUnprovenConnections => (int)Math.Min(int.MaxValue, HeapBytes / (512 * 1024));
 
     /// <summary>A connection without traffic is pinged after this time.</summary>
-    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan KeepAliveInterval { get; init; } = Config.Raft.GrpcKeepaliveInterval;
 
     /// <summary>It is closed if the answer takes longer than this.</summary>
-    public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(20);
+    public TimeSpan KeepAliveTimeout { get; init; } = Config.Raft.GrpcKeepaliveTimeout;
 
     /// <summary>Time for TLS and the first bytes of HTTP/2.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>False to use the runtime's sockets even where event loops are available.</summary>
-    public bool UseEventLoops { get; init; } = true;
+    public bool UseEventLoops { get; init; } = Config.Http.UseEventLoops;
 
     /// <summary>Owner and mode of Unix sockets.</summary>
-    public UnixSocketFile UnixSockets { get; init; } = UnixSocketFile.Unchanged;
+    public UnixSocketFile UnixSockets { get; init; } = Config.Addresses.SocketFile;
 
     /// <summary>Sets Kestrel's limits.</summary>
     public void Limit(KestrelServerLimits limits)

@@ -31,7 +31,7 @@ internal sealed class GrpcApi
 
     private AgentConfig Config => _context.Config;
 
-    private GrpcServer Server => _server ??= _context.Keep(new GrpcServer(OptionsOf(Config), _context.Time, _log));
+    private GrpcServer Server => _server ??= _context.Keep(new GrpcServer(new GrpcOptions(Config), _context.Time, _log));
 
     /// <summary>Sets the certificate that a server shows if <c>tls.grpc</c> names none.</summary>
     public void UseMeshCertificate(Func<Task<SslStreamCertificateContext>> get) => _meshCertificate = get;
@@ -80,14 +80,6 @@ internal sealed class GrpcApi
         _context.OnReload(changed => Apply(changed, parts.Agent));
         Server.Start();
     }
-
-    private static GrpcOptions OptionsOf(AgentConfig config) => new()
-    {
-        KeepAliveInterval = config.Raft.GrpcKeepaliveInterval,
-        KeepAliveTimeout = config.Raft.GrpcKeepaliveTimeout,
-        UseEventLoops = config.Http.UseEventLoops,
-        UnixSockets = new UnixSocketFile(config.Addresses.SocketUser, config.Addresses.SocketGroup, config.Addresses.SocketMode),
-    };
 
     /// <summary>agent/self lists only ports that serve. Otherwise an Envoy might send its token to another program.</summary>
     private void Apply(AgentConfig config, AgentDependencies agent)

@@ -1,111 +1,113 @@
 using System.Net;
 using Praetor.Api.Config;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Uploads;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Pipeline;
 
 /// <summary>Settings of the HTTP API. Immutable.</summary>
-public sealed record HttpOptions
+/// <param name="Config">The configuration at the start. Only a setting that is derived, or differs by listener, needs a property.</param>
+public sealed record HttpOptions(AgentConfig Config)
 {
+    /// <summary>The defaults without a mesh, for a server that is no agent.</summary>
+    public HttpOptions() : this(ConfigLoader.Empty()) => HasMesh = false;
+
     /// <summary>Datacenter of this agent, in lower case.</summary>
-    public string Datacenter { get; init; } = "dc1";
+    public string Datacenter { get; init; } = Config.Datacenter;
 
     /// <summary>The datacenter that owns access control and config entries; the local one unless set.</summary>
-    public string PrimaryDatacenter { get => field.Length > 0 ? field : Datacenter; init; } = "";
+    public string PrimaryDatacenter { get => field.Length > 0 ? field : Datacenter; init; } =
+        Config.IsPrimary ? "" : Config.PrimaryDatacenter;
 
     /// <summary>True in the primary datacenter.</summary>
     public bool IsPrimary => PrimaryDatacenter == Datacenter;
 
     /// <summary>Node name of this agent.</summary>
-    public string NodeName { get; init; } = "";
+    public string NodeName { get; init; } = Config.NodeName;
 
     /// <summary>Indent JSON always (<c>-dev</c>); the final newline still needs <c>?pretty</c> (http-core 1.5).</summary>
-    public bool AlwaysIndentJson { get; init; }
+    public bool AlwaysIndentJson { get; init; } = Config.DevMode;
 
     /// <summary>Returns what is wrong with an override or extension for Envoy, or null. Without this rule all are accepted.</summary>
     public Func<ProxyPatch, string?>? PatchProblem { get; init; }
 
     /// <summary>Default wait of blocking queries (http-core 2.1).</summary>
-    public TimeSpan DefaultQueryTime { get; init; } = TimeSpan.FromSeconds(300);
+    public TimeSpan DefaultQueryTime { get; init; } = Config.DefaultQueryTime;
 
     /// <summary>Maximum wait of blocking queries, without jitter.</summary>
-    public TimeSpan MaxQueryTime { get; init; } = TimeSpan.FromSeconds(600);
+    public TimeSpan MaxQueryTime { get; init; } = Config.MaxQueryTime;
 
     /// <summary><c>limits.kv_max_value_size</c>: largest Content-Length of a KV PUT.</summary>
-    public long KvMaxValueSizeBytes { get; init; } = 524_288;
+    public long KvMaxValueSizeBytes { get; init; } = Math.Min(Config.Limits.KvMaxValueSizeBytes, UploadLimits.MaxValueBytes);
 
     /// <summary><c>limits.txn_max_req_len</c>: longest body of a transaction.</summary>
-    public long TxnMaxRequestBytes { get; init; } = 524_288;
+    public long TxnMaxRequestBytes { get; init; } = Math.Min(Config.Limits.TxnMaxRequestBytes, HttpBudgets.LongTransactionBytes);
 
     /// <summary><c>limits.txn_max_ops</c>: most operations of a transaction.</summary>
-    public long TxnMaxOps { get; init; } = 128;
+    public long TxnMaxOps { get; init; } = Math.Min(Config.Limits.TxnMaxOps, UploadLimits.MaxTxnOps);
 
     /// <summary><c>limits.http_max_conns_per_client</c>; 0 = no limit.</summary>
-    public int MaxConnectionsPerClient { get; init; } = 200;
+    public int MaxConnectionsPerClient { get; init; } = Config.Limits.HttpMaxConnsPerClient;
 
     /// <summary><c>http_config.response_headers</c>, sent with every API, index and 404 answer.</summary>
-    public IReadOnlyDictionary<string, string> ResponseHeaders { get; init; } = new Dictionary<string, string>();
+    public IReadOnlyDictionary<string, string> ResponseHeaders { get; init; } = Config.Http.ResponseHeaders.ToDictionary(
+        static header => header.Key, static header => HeaderText.Of(header.Value).Trim(), StringComparer.OrdinalIgnoreCase);
 
     /// <summary><c>http_config.block_endpoints</c>: path prefixes that answer 403.</summary>
-    public IReadOnlyList<string> BlockEndpoints { get; init; } = [];
+    public IReadOnlyList<string> BlockEndpoints { get; init; } = Config.Http.BlockEndpoints;
 
     /// <summary><c>http_config.allow_write_http_from</c>; empty for all clients.</summary>
-    public IReadOnlyList<IPNetwork> AllowWriteFrom { get; init; } = [];
+    public IReadOnlyList<IPNetwork> AllowWriteFrom { get; init; } = Config.Http.AllowWriteFrom;
 
     /// <summary><c>http_config.allowed_hosts</c>; empty for any name.</summary>
-    public IReadOnlyList<string> AllowedHosts { get; init; } = [];
+    public IReadOnlyList<string> AllowedHosts { get; init; } = Config.Http.AllowedHosts;
 
     /// <summary><c>http_config.use_cache</c>: true if <c>?cached</c> has an effect.</summary>
-    public bool UseCache { get; init; } = true;
+    public bool UseCache { get; init; } = Config.Http.UseCache;
 
     /// <summary><c>http_config.max_header_bytes</c>: request line and headers together.</summary>
-    public int MaxHeaderBytes { get; init; } = 1 << 20;
+    public int MaxHeaderBytes { get; init; } = Config.Http.MaxHeaderBytes > 0 ? Config.Http.MaxHeaderBytes : 1 << 20;
 
     /// <summary>The time-outs of <c>http_config</c>; null for none.</summary>
-    public HttpTimeouts? Timeouts { get; init; }
+    public HttpTimeouts? Timeouts { get; init; } = Config.Http.Timeouts;
 
     /// <summary>The opposite of <c>disable_kv_key_validation</c>; null if that is unset.</summary>
-    public bool? ValidatesKeys { get; init; }
+    public bool? ValidatesKeys { get; init; } = Config.Http.ValidatesKeys;
 
-    /// <summary><c>connect.reveal_ca_secrets</c>.</summary>
-    public bool RevealsCaSecrets { get; init; }
+    public bool RevealsCaSecrets { get; init; } = Config.Mesh.RevealsCaSecrets;
 
     /// <summary><c>http_config.use_event_loops</c>: false for the sockets of the runtime also on Linux.</summary>
-    public bool UseEventLoops { get; init; } = true;
+    public bool UseEventLoops { get; init; } = Config.Http.UseEventLoops;
 
-    /// <summary><c>disable_http_unprintable_char_filter</c>.</summary>
-    public bool AllowUnprintablePath { get; init; }
+    public bool AllowUnprintablePath { get; init; } = Config.AllowUnprintableInPaths;
 
     /// <summary><c>discovery_max_stale</c>: above zero, reads of catalog and health are stale by default.</summary>
-    public TimeSpan DiscoveryMaxStale { get; init; }
+    public TimeSpan DiscoveryMaxStale { get; init; } = Config.DiscoveryMaxStale;
 
     /// <summary><c>translate_wan_addrs</c>: announced by a header.</summary>
-    public bool TranslateWanAddresses { get; init; }
+    public bool TranslateWanAddresses { get; init; } = Config.TranslateWanAddresses;
 
-    /// <summary><c>acl.enabled</c>.</summary>
-    public bool HasAccessControl { get; init; }
+    public bool HasAccessControl { get; init; } = Config.Acl.Enabled;
 
-    /// <summary><c>connect.enabled</c>.</summary>
-    public bool HasMesh { get; init; }
+    public bool HasMesh { get; init; } = Config.Mesh.ConnectEnabled;
 
     /// <summary><c>acl.default_policy</c> as shown to clients: allow or deny.</summary>
-    public string DefaultAclPolicy { get; init; } = "allow";
+    public string DefaultAclPolicy { get; init; } = Config.Acl.DefaultPolicy;
 
     /// <summary>acl.enable_key_list_policy: listing keys needs the right <c>key:list</c>.</summary>
-    public bool EnableKeyListPolicy { get; init; }
+    public bool EnableKeyListPolicy { get; init; } = Config.Acl.EnableKeyListPolicy;
 
-    /// <summary><c>ui_config.enabled</c>.</summary>
-    public bool UiEnabled { get; init; }
+    public bool UiEnabled { get; init; } = Config.Http.UiEnabled || Config.Http.UiDirectory.Length > 0;
 
     /// <summary>Maximum time of a TLS handshake.</summary>
-    public TimeSpan HttpsHandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan HttpsHandshakeTimeout { get; init; } = Config.Limits.HttpsHandshakeTimeout;
 
     /// <summary>Target of the redirect from <c>/</c>, if the UI is enabled.</summary>
-    public string UiPath { get; init; } = "/ui/";
+    public string UiPath { get; init; } = Config.Http.UiContentPath;
 
     /// <summary>Owner and mode of Unix sockets (<c>unix_sockets</c>).</summary>
-    public UnixSocketFile UnixSockets { get; init; } = UnixSocketFile.Unchanged;
+    public UnixSocketFile UnixSockets { get; init; } = Config.Addresses.SocketFile;
 
     /// <summary>Maximum size of all output buffers for long answers. Beyond that, answers are sent in pieces as fast as the clients read.</summary>
     public long OutputBudgetBytes { get; init; } = 4 << 20;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Praetor.Api.Config;
 using Praetor.Core.Json;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Config;
 
@@ -30,6 +31,12 @@ public class DebugConfigTests
         Assert.Equal("8503", shown.GetProperty("GRPCTLSPort").GetRawText());
         Assert.Equal("true", shown.GetProperty("ConnectEnabled").GetRawText());
     }
+
+    [Fact]
+    public void Names_and_values_are_those_that_clients_know() => Assert.Equal(
+        File.ReadAllLines(Repository.PathOf("tests/Api/Config/Pinned/debug-config.txt")),
+        Shown("{}").EnumerateObject().Where(member => member.Name is not ("BuildDate" or "Revision" or "Version"))
+            .Select(member => $"{member.Name}={member.Value.GetRawText()}"));
 
     [Fact]
     public void Names_are_sorted()

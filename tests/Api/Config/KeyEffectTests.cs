@@ -30,6 +30,7 @@ public class KeyEffectTests
     private static readonly string[] s_values =
     [
         "true", "false", "7", "8", """{"port": 7}""", """{"port": 8}""",
+        "\"InternalOnly\"", "\"10.128.0.0/9\"",
         .. "7h 8h 7MB 10.0.0.7 fd00::7 10.0.0.0/8 fd00::/64 http://a +a built-in mesh-gateway 640".Split(' ').Select(text => $"\"{text}\""),
     ];
 
@@ -134,7 +135,7 @@ public class KeyEffectTests
         || config.Keys.Warnings.Exists(each => each.Kind != WarningKind.Advice) || ConfigRules.CheckKeys(config.Keys) is not null);
 
     /// <summary>A server's configuration for each value of the key's type. Rules between keys are not applied.</summary>
-    private static IEnumerable<AgentConfig> Loads(string path)
+    internal static IEnumerable<AgentConfig> Loads(string path)
     {
         var companions = s_companions.Where(each => path.StartsWith(each.Key + ".", StringComparison.Ordinal));
         foreach (string value in s_values)

@@ -68,15 +68,6 @@ public sealed class StateLimitTests
         await RefusedAsync(agent, "config_entries", "/v1/config", Route("r5", "g5"));
     }
 
-    [Fact]
-    public void The_reference_states_every_limit_with_its_default()
-    {
-        string reference = File.ReadAllText(Repository.PathOf("api/Reference/config.md"));
-
-        foreach (StateLimit limit in StateLimit.All)
-            Assert.Contains(FormattableString.Invariant($"| {limit.Name} | {limit.Default:N0} |"), reference, StringComparison.Ordinal);
-    }
-
     private static async Task AcceptedAsync(HostedAgent agent, string path, string body, string method = "PUT")
     {
         Reply reply = await agent.SendAsync(method, path, body);

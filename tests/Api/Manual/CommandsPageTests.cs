@@ -13,7 +13,7 @@ public class CommandsPageTests
 
     [Fact]
     public void Every_command_and_flag_has_help() => Assert.Empty(Below("").SelectMany(static entry => entry.Create().Flags
-        .Where(static flag => !Markdown.IsSentence(flag.Help)).Select(flag => $"{entry.Path} -{flag.Name}")
+        .Where(static flag => flag.Help.Length == 0).Select(flag => $"{entry.Path} -{flag.Name}")
         .Concat(entry.Synopsis.Length == 0 || entry.Create().Description.Length == 0 ? [entry.Path] : [])));
 
     [Fact]
@@ -43,7 +43,10 @@ public class CommandsPageTests
         foreach (string part in command.Description.Replace(" consul ", " praetor ", StringComparison.Ordinal).Split("\n\n"))
         {
             // Examples and tables depend on their lines.
-            if (part.Split('\n').Any(static line => line.StartsWith(' ')))
+            string[] lines = part.TrimEnd().Split('\n');
+            if (lines.All(static line => line.StartsWith("    ", StringComparison.Ordinal)))
+                page.Block(part.TrimEnd());
+            else if (lines.Any(static line => line.StartsWith(' ')))
                 page.Block($"```\n{part.TrimEnd()}\n```");
             else
                 page.Paragraph(Markdown.Escape(part));

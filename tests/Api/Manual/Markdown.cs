@@ -30,8 +30,6 @@ internal sealed partial class Markdown
         ? choices.Split(',').SelectMany(choice => Expand(before + choice + after))
         : [name];
 
-    public static bool IsSentence(string text) => text is [not ' ', _, .., '.'];
-
     private static string Wrap(string words, string indent)
     {
         List<string> lines = [];
