@@ -27,11 +27,11 @@ public sealed class PortSettings(ConfigReader keys)
     public int SerfLan { get; } = keys.Port("ports.serf_lan", 8301);
     [Setting("Port of gossip between datacenters; -1 turns it off.", Shown = "SerfPortWAN")]
     public int SerfWan { get; } = keys.Port("ports.serf_wan", 8302);
-    [Setting("ports.sidecar_min_port", "First port given to sidecars that name none.", Part = "Min", Shown = "ConnectSidecarMinPort")]
-    [Setting("ports.sidecar_max_port", "Last such port; 0 for both gives out none.", Part = "Max", Shown = "ConnectSidecarMaxPort")]
+    [Setting("ports.sidecar_min_port", "First port for sidecars that name none.", Part = "Min", Shown = "ConnectSidecarMinPort")]
+    [Setting("ports.sidecar_max_port", "Last port for sidecars; 0 for both gives out none.", Part = "Max", Shown = "ConnectSidecarMaxPort")]
     public PortRange Sidecar { get; } = Range(keys, "sidecar", 21000, 21255);
     [Setting("ports.expose_min_port", "First port for checks that a proxy exposes.", Part = "Min", Shown = "ExposeMinPort")]
-    [Setting("ports.expose_max_port", "Last such port; 0 for both gives out none.", Part = "Max", Shown = "ExposeMaxPort")]
+    [Setting("ports.expose_max_port", "Last port for exposed checks; 0 for both gives out none.", Part = "Max", Shown = "ExposeMaxPort")]
     public PortRange Expose { get; } = Range(keys, "expose", 21500, 21755);
 
     internal string? Check(ConfigReader keys)
@@ -94,9 +94,9 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
         [.. keys.List("recursors").SelectMany(recursor => keys.Expand("recursors", recursor)).Distinct()];
     [Setting("Name or id of the owner of the agent's Unix sockets.", Shown = "UnixSocketUser")]
     public string SocketUser { get; } = keys.Text("unix_sockets.user");
-    [Setting("Id of their group.", Shown = "UnixSocketGroup")]
+    [Setting("Id of the group of the agent's Unix sockets.", Shown = "UnixSocketGroup")]
     public string SocketGroup { get; } = keys.Text("unix_sockets.group");
-    [Setting("Their permissions, in octal.", Shown = "UnixSocketMode")]
+    [Setting("Permissions of the agent's Unix sockets, in octal.", Shown = "UnixSocketMode")]
     public string SocketMode { get; } = keys.Text("unix_sockets.mode");
     public UnixSocketFile SocketFile => new(SocketUser, SocketGroup, SocketMode);
 

@@ -121,7 +121,7 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     [Setting(Interfaces + ".ca_file", "PEM file with the trusted CAs.", Part = "Https.CaFile", Reloads = true)]
     [Setting(Interfaces + ".ca_path", "Directory of PEM files with trusted CAs.", Part = "Https.CaPath", Reloads = true)]
     [Setting(Interfaces + ".cert_file", "PEM file with the agent's certificate.", Part = "Https.CertFile", Reloads = true)]
-    [Setting(Interfaces + ".key_file", "PEM file with its ECDSA or RSA key.", Part = "Https.KeyFile", Reloads = true)]
+    [Setting(Interfaces + ".key_file", "PEM file with the agent's ECDSA or RSA key.", Part = "Https.KeyFile", Reloads = true)]
     [Setting(Interfaces + ".tls_min_version", "`TLSv1_0` to `TLSv1_3`, or `TLS_AUTO`.", Part = "Https.MinVersion", Reloads = true)]
     [Setting(Interfaces + ".tls_cipher_suites", "Cipher suites below TLS 1.3, separated by commas.", Reloads = true)]
     [Setting(Interfaces + ".tls_ecdh_curves", "No effect: the system's TLS library chooses the curves.", Reloads = true)]

@@ -142,7 +142,7 @@ public sealed class TelemetrySettings(ConfigReader keys)
     public string DogstatsdAddress { get; } = keys.Text("telemetry.dogstatsd_addr");
     [Setting("Tags added to each metric for DogStatsD.")]
     public IReadOnlyList<string> DogstatsdTags { get; } = keys.List("telemetry.dogstatsd_tags");
-    [Setting("The agent starts even if such a daemon cannot be reached yet.")]
+    [Setting("The agent starts even if a daemon for metrics cannot be reached yet.")]
     public bool RetryFailedConnection { get; } = keys.Flag("telemetry.retry_failed_connection", true);
     public TraceSettings Traces { get; } = new(keys);
     [Setting("Measures and logs when certificates end.")]

@@ -11,7 +11,7 @@ public sealed class ClusterSettings(ConfigReader keys)
     public IReadOnlyList<string> RetryJoin { get; } = Addresses(keys, "retry_join");
     /// <summary>Entries of retry_join that ask a cloud for addresses.</summary>
     public IReadOnlyList<CloudJoinLine> RetryJoinCloud { get; } = Clouds(keys, "retry_join");
-    [Setting("Servers of other datacenters to join, in the same forms.")]
+    [Setting("Servers of other datacenters to join, in the forms of `retry_join`.")]
     public IReadOnlyList<string> RetryJoinWan { get; } = Addresses(keys, "retry_join_wan");
     /// <summary>Entries of retry_join_wan that ask a cloud for addresses.</summary>
     public IReadOnlyList<CloudJoinLine> RetryJoinWanCloud { get; } = Clouds(keys, "retry_join_wan");

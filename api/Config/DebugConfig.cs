@@ -100,10 +100,11 @@ public static partial class DebugConfig
             ("ACLRoleTTL", Duration(acl.RoleTtl)), ("ACLTokenTTL", Duration(acl.TokenTtl)), ("ACLsEnabled", acl.Enabled),
             ("Datacenter", config.Datacenter), ("EnterpriseMeta", Object()), ("NodeName", config.NodeName));
         fields["ACLTokens"] = Object(
-            ("ACLAgentRecoveryToken", Hidden), ("ACLAgentToken", Hidden), ("ACLConfigFileRegistrationToken", Hidden), ("ACLDNSToken", Hidden),
-            ("ACLDefaultToken", Hidden), ("ACLReplicationToken", Hidden), ("DataDir", config.DataDirectory), ("EnablePersistence", acl.EnableTokenPersistence),
-            ("EnterpriseConfig", Object()));
-        fields["DNSSOA"] = Object(("Expire", Number(dns.Soa.Expire)), ("Minttl", Number(dns.Soa.MinTtl)), ("Refresh", Number(dns.Soa.Refresh)), ("Retry", Number(dns.Soa.Retry)));
+            ("ACLAgentRecoveryToken", Hidden), ("ACLAgentToken", Hidden), ("ACLConfigFileRegistrationToken", Hidden),
+            ("ACLDNSToken", Hidden), ("ACLDefaultToken", Hidden), ("ACLReplicationToken", Hidden), ("DataDir", config.DataDirectory),
+            ("EnablePersistence", acl.EnableTokenPersistence), ("EnterpriseConfig", Object()));
+        fields["DNSSOA"] = Object(("Expire", Number(dns.Soa.Expire)), ("Minttl", Number(dns.Soa.MinTtl)),
+            ("Refresh", Number(dns.Soa.Refresh)), ("Retry", Number(dns.Soa.Retry)));
         fields["DNSServiceTTL"] = Object([.. dns.ServiceTtl.Select(pair => (pair.Key, (object?)Duration(pair.Value)))]);
         fields["AllowWriteHTTPFrom"] = Networks(http.AllowWriteFrom);
         fields["HTTPReadHeaderTimeout"] = Duration(http.Timeouts?.ReadHeader ?? default);
@@ -113,16 +114,20 @@ public static partial class DebugConfig
         fields["UIConfig"] = Object(("ContentPath", http.UiContentPath), ("Dir", http.UiDirectory), ("Enabled", http.UiEnabled));
         fields["ConnectCAConfig"] = Object();
         fields["Logging"] = Object(
-            ("EnableSyslog", log.Syslog), ("LogFilePath", log.File), ("LogJSON", log.Json), ("LogLevel", log.Level), ("LogRotateBytes", Number(log.RotateBytes)),
-            ("LogRotateDuration", Duration(log.RotateDuration)), ("LogRotateMaxFiles", Number(log.RotateMaxFiles)), ("Name", ""), ("SyslogFacility", log.SyslogFacility));
+            ("EnableSyslog", log.Syslog), ("LogFilePath", log.File), ("LogJSON", log.Json), ("LogLevel", log.Level),
+            ("LogRotateBytes", Number(log.RotateBytes)), ("LogRotateDuration", Duration(log.RotateDuration)),
+            ("LogRotateMaxFiles", Number(log.RotateMaxFiles)), ("Name", ""), ("SyslogFacility", log.SyslogFacility));
         fields["TLS"] = Object(
-            ("Domain", config.Dns.Domain), ("GRPC", Tls(config.Tls.Grpc)), ("HTTPS", Tls(config.Tls.Https)), ("InternalRPC", Tls(config.Tls.InternalRpc)),
-            ("NodeName", config.NodeName), ("ServerMode", config.Server), ("ServerName", config.ServerName), ("VerifyServerHostname", config.Tls.VerifyServerHostname));
+            ("Domain", config.Dns.Domain), ("GRPC", Tls(config.Tls.Grpc)), ("HTTPS", Tls(config.Tls.Https)),
+            ("InternalRPC", Tls(config.Tls.InternalRpc)), ("NodeName", config.NodeName), ("ServerMode", config.Server),
+            ("ServerName", config.ServerName), ("VerifyServerHostname", config.Tls.VerifyServerHostname));
         fields["Telemetry"] = Object(
-            ("DisableHostname", telemetry.DisableHostName), ("DogstatsdAddr", telemetry.DogstatsdAddress), ("DogstatsdTags", Texts(telemetry.DogstatsdTags)),
-            ("EnableHostMetrics", telemetry.OfHost), ("FilterDefault", telemetry.FilterDefault), ("MetricsPrefix", telemetry.Prefix),
-            ("PrometheusOpts", Object(("Expiration", Duration(telemetry.PrometheusRetention)))), ("RetryFailedConfiguration", telemetry.RetryFailedConnection),
-            ("StatsdAddr", telemetry.StatsdAddress), ("StatsiteAddr", telemetry.StatsiteAddress));
+            ("DisableHostname", telemetry.DisableHostName), ("DogstatsdAddr", telemetry.DogstatsdAddress),
+            ("DogstatsdTags", Texts(telemetry.DogstatsdTags)), ("EnableHostMetrics", telemetry.OfHost),
+            ("FilterDefault", telemetry.FilterDefault), ("MetricsPrefix", telemetry.Prefix),
+            ("PrometheusOpts", Object(("Expiration", Duration(telemetry.PrometheusRetention)))),
+            ("RetryFailedConfiguration", telemetry.RetryFailedConnection), ("StatsdAddr", telemetry.StatsdAddress),
+            ("StatsiteAddr", telemetry.StatsiteAddress));
     }
 
     // The JSON writer takes every number as a double; all of these are exact in it.
@@ -145,8 +150,9 @@ public static partial class DebugConfig
     }
 
     private static SortedList<string, object?> Tls(TlsInterfaceSettings tls) => Object(
-        ("CAFile", tls.CaFile), ("CAPath", tls.CaPath), ("CertFile", tls.CertFile), ("CipherSuites", Texts(tls.CipherSuites)), ("KeyFile", Hidden),
-        ("TLSMinVersion", tls.MinVersion), ("UseAutoCert", tls.UseAutoCert), ("VerifyIncoming", tls.VerifyIncoming), ("VerifyOutgoing", tls.VerifyOutgoing));
+        ("CAFile", tls.CaFile), ("CAPath", tls.CaPath), ("CertFile", tls.CertFile), ("CipherSuites", Texts(tls.CipherSuites)),
+        ("KeyFile", Hidden), ("TLSMinVersion", tls.MinVersion), ("UseAutoCert", tls.UseAutoCert), ("VerifyIncoming", tls.VerifyIncoming),
+        ("VerifyOutgoing", tls.VerifyOutgoing));
 
     private static List<object?> Networks(IReadOnlyList<IPNetwork> networks)
     {

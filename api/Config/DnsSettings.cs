@@ -9,9 +9,9 @@ public sealed class DnsSettings(ConfigReader keys)
 {
     private static readonly DnsOptions s_unset = new();
 
-    [Setting("The domain that the agent answers for.", Shown = "DNSDomain")]
+    [Setting("The DNS domain that the agent answers for.", Shown = "DNSDomain")]
     public string Domain { get; } = keys.Text("domain", "consul.");
-    [Setting("A second such domain.", Shown = "DNSAltDomain")]
+    [Setting("A second domain that the agent answers for.", Shown = "DNSAltDomain")]
     public string AltDomain { get; } = keys.Text("alt_domain");
     /// <summary>Those of the two domains that are set, without outer dots.</summary>
     public IReadOnlyList<string> Domains => [.. new[] { Domain, AltDomain }.Select(static domain => domain.Trim('.')).Where(static domain => domain.Length > 0)];
@@ -36,7 +36,7 @@ public sealed class DnsSettings(ConfigReader keys)
     public bool DisableCompression { get; } = keys.Flag("dns_config.disable_compression");
     [Setting("No effect: answers come from the state and its views.", Reloads = true, Shown = "DNSUseCache")]
     public bool UseCache { get; } = keys.Flag("dns_config.use_cache");
-    [Setting("No effect, as `use_cache`.", Reloads = true, Shown = "DNSCacheMaxAge")]
+    [Setting("No effect: answers come from the state and its views.", Reloads = true, Shown = "DNSCacheMaxAge")]
     public TimeSpan CacheMaxAge { get; } = keys.Duration("dns_config.cache_max_age");
     [Setting("Most addresses in an answer about a service; 0 means no limit.", Reloads = true, Shown = "DNSARecordLimit")]
     public int ARecordLimit { get; } = keys.Integer("dns_config.a_record_limit");
@@ -51,7 +51,7 @@ public sealed class DnsSettings(ConfigReader keys)
     [Setting("How many of the nearest datacenters are asked for a service without a healthy instance.", Type = ConfigType.Uint,
         Reloads = true)]
     public int FailoverNearest { get; } = keys.Integer("dns_config.failover.nearest_n");
-    [Setting("Datacenters that are asked after those, in this order.", Reloads = true)]
+    [Setting("Datacenters that are asked after the nearest ones, in this order.", Reloads = true)]
     public IReadOnlyList<string> FailoverDatacenters { get; } = [.. keys.List("dns_config.failover.datacenters").Select(static name => name.ToLowerInvariant())];
     [Setting("dns_config.soa.refresh", "Refresh interval of the SOA record, in seconds.", Part = "Refresh", Reloads = true)]
     [Setting("dns_config.soa.retry", "Retry interval of the SOA record, in seconds.", Part = "Retry", Reloads = true)]

@@ -23,7 +23,7 @@ public sealed class EnrollmentSettings(ConfigReader keys)
     public bool AllowsAutoConfig { get; } = keys.Flag("auto_config.authorization.enabled");
     /// <summary>True if this agent gets its certificate from the servers.</summary>
     public bool Enrolls => AutoEncrypt || AutoConfig;
-    [Setting("auto_config.intro_token", "The secret JWT for that request; `CONSUL_INTRO_TOKEN` wins.")]
+    [Setting("auto_config.intro_token", "The secret JWT that a client agent shows; `CONSUL_INTRO_TOKEN` wins.")]
     public string IntroToken { get; } = Environment.GetEnvironmentVariable("CONSUL_INTRO_TOKEN") is { Length: > 0 } given ? given : keys.Text("auto_config.intro_token");
     [Setting("File that holds the JWT.")]
     public string IntroTokenFile { get; } = keys.Text("auto_config.intro_token_file");
@@ -41,8 +41,8 @@ public sealed class EnrollmentSettings(ConfigReader keys)
     public IReadOnlyList<string> Assertions { get; } = keys.List($"{Static}.claim_assertions");
     /// <summary>authorization.static in JSON, as the settings of an auth method.</summary>
     [Setting(Static + ".jwt_validation_pub_keys", "Public keys that verify the JWT, in PEM.", Type = ConfigType.StringList)]
-    [Setting(Static + ".{jwks_url,oidc_discovery_url}", "URL from which such keys come instead.")]
-    [Setting(Static + ".{jwks,oidc_discovery}_ca_cert", "The CA of that URL, in PEM.")]
+    [Setting(Static + ".{jwks_url,oidc_discovery_url}", "URL of the keys that verify the JWT.")]
+    [Setting(Static + ".{jwks,oidc_discovery}_ca_cert", "The CA of the URL of keys, in PEM.")]
     [Setting(Static + ".jwt_supported_algs", "Accepted signature algorithms.", Type = ConfigType.StringList)]
     [Setting(Static + ".bound_issuer", "The issuer that the JWT must name.")]
     [Setting(Static + ".bound_audiences", "Audiences of which the JWT must name one.", Type = ConfigType.StringList)]

@@ -46,7 +46,7 @@ public sealed class HttpSettings(ConfigReader keys)
     public IReadOnlyDictionary<string, string> Dashboards { get; } = keys.Map("ui_config.dashboard_url_templates");
     [Setting("Provider of the UI's charts, such as `prometheus`.", Reloads = true)]
     public string MetricsProvider { get; } = keys.Text("ui_config.metrics_provider");
-    [Setting("Scripts that register further providers.", Reloads = true)]
+    [Setting("Scripts that register further providers of charts.", Reloads = true)]
     public IReadOnlyList<string> MetricsProviderFiles { get; } = keys.List("ui_config.metrics_provider_files");
     [Setting("Options for the provider, as a JSON object.", Reloads = true)]
     public string MetricsOptionsJson { get; } = keys.Text("ui_config.metrics_provider_options_json");
@@ -106,10 +106,10 @@ public sealed class MetricsProxySettings(ConfigReader keys)
 {
     [Setting("URL of the store to which the agent passes the UI's queries for metrics.", Reloads = true)]
     public string BaseUrl { get; } = keys.Text("ui_config.metrics_proxy.base_url");
-    [Setting("Headers added to those queries.", Type = ConfigType.BlockList, Reloads = true)]
+    [Setting("Headers added to the UI's queries for metrics.", Type = ConfigType.BlockList, Reloads = true)]
     public IReadOnlyList<KeyValuePair<string, string>> AddHeaders { get; } =
         [.. keys.Items("ui_config.metrics_proxy.add_headers").Select(static header => KeyValuePair.Create(header.Text("name"), header.Text("value")))];
-    [Setting("Paths that may be asked there; empty means all, or with `prometheus` its two query paths.", Reloads = true)]
+    [Setting("Paths that may be asked at `base_url`; empty means all, or with `prometheus` its two query paths.", Reloads = true)]
     public IReadOnlyList<string> PathAllowlist { get; } = keys.List("ui_config.metrics_proxy.path_allowlist") is { Count: > 0 } paths ? paths
         : keys.Text("ui_config.metrics_provider") == "prometheus" ? ["/api/v1/query", "/api/v1/query_range"] : [];
 }

@@ -17,7 +17,7 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
     [Setting("This agent offers to copy [Kubernetes Services](../Guides/kubernetes.md) into the catalog.")]
     public bool Syncs { get; } = keys.Flag("kubernetes.sync.enabled");
 
-    [Setting("Secret token for those writes; empty means the agent's token.")]
+    [Setting("Secret token of the sync; empty means the agent's token.")]
     public string SyncToken { get; } = keys.Text("kubernetes.sync.token");
 
     [Setting("kubernetes.sync.node_name", "The node that gets all instances; each Kubernetes cluster needs its own.", Part = "NodeName")]

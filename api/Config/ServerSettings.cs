@@ -41,7 +41,7 @@ public sealed class RaftSettings(ConfigReader keys)
     public TimeSpan RpcHoldTimeout { get; } = keys.Duration("performance.rpc_hold_timeout", TimeSpan.FromSeconds(7));
     [Setting("A gRPC connection is pinged after this much silence; at least 1s.", Shown = "GRPCKeepaliveInterval")]
     public TimeSpan GrpcKeepaliveInterval { get; } = keys.DurationAtLeast("performance.grpc_keepalive_interval", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(1));
-    [Setting("How long such a ping waits for its answer; at least 1s.", Shown = "GRPCKeepaliveTimeout")]
+    [Setting("How long a gRPC ping waits for its answer; at least 1s.", Shown = "GRPCKeepaliveTimeout")]
     public TimeSpan GrpcKeepaliveTimeout { get; } = keys.DurationAtLeast("performance.grpc_keepalive_timeout", TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(1));
 
     internal static int MultiplierOf(ConfigReader keys) => keys.Integer("performance.raft_multiplier", 5);

@@ -19,13 +19,14 @@ public sealed class DeclaredSettingTests
             .Concat(StateLimit.All.Select(limit => $"limits.state.{limit.Name} {unset.Limits.State[limit]}"));
 
         string[] pinned = File.ReadAllLines(Repository.PathOf("tests/Api/Config/Pinned/defaults.txt"));
-        Assert.Equal("", string.Join("; ", pinned.Except(defaults).Select(static line => $"was {line}").Concat(defaults.Except(pinned))));
+        Assert.Empty(defaults.Except(pinned));
+        Assert.Empty(pinned.Except(defaults));
     }
 
     [Fact]
-    public void Each_key_sets_the_value_that_declares_it() => Assert.Equal("", string.Join(' ', DeclaredSetting.All
+    public void Each_key_sets_the_value_that_declares_it() => Assert.Empty(DeclaredSetting.All
         .Where(static setting => setting.Members.Length > 0 && !Markdown.Expand(setting.Key).Any(key => Changes(setting, key)))
-        .Select(static setting => setting.Key)));
+        .Select(static setting => setting.Key));
 
     /// <summary>Blocks have tests of their own.</summary>
     private static bool Changes(DeclaredSetting setting, string key) => DeclaredSetting.FieldOf(key).Type switch

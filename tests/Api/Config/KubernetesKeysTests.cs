@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Praetor.Api.Config;
 
 namespace Praetor.Tests.Config;
@@ -12,9 +11,6 @@ public class KubernetesKeysTests
          "add_namespace_suffix": false, "tag": "g", "allow_namespaces": ["a"], "deny_namespaces": [], "cluster_ip_services": false,
          "load_balancer_endpoints": true, "node_port_address": "InternalOnly"}
         """;
-
-    public static IEnumerable<string> Keys => JsonNode.Parse(Sync)!.AsObject().Select(each => $"kubernetes.sync.{each.Key}")
-        .Concat(["kubernetes.kubeconfig", "kubernetes.stateful_set_pod"]);
 
     [Theory]
     [InlineData("{}", """[false,"","k8s-sync","",false,true,"",true,"k8s",["*"],["kube-system","kube-public"],true,false,0]""")]

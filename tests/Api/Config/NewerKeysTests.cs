@@ -7,15 +7,6 @@ namespace Praetor.Tests.Config;
 /// <summary>The keys of Consul 1.22 to 2.1 (config 5.6, 5.8, 5.11, 6).</summary>
 public sealed class NewerKeysTests
 {
-    /// <summary>The keys that these tests cover in place of <see cref="ReferenceTests"/>.</summary>
-    internal static IEnumerable<string> Keys =>
-    [
-        .. "read_header read write idle".Split(' ').Select(static name => $"http_config.{name}_timeout"),
-        .. "defaults internal_rpc https grpc".Split(' ').Select(static name => $"tls.{name}.tls_ecdh_curves"),
-        .. "enabled cache_duration exclude_auto_renewable critical_threshold_days warning_threshold_days info_threshold_days".Split(' ')
-            .Select(static name => $"telemetry.certificate.{name}"),
-    ];
-
     [Theory]
     [InlineData("""snapshot_agent { x = 1 }""", "snapshot_agent has no effect: ")]
     [InlineData("""feature_gates { bootstrap { localized-dns = "enabled" } }""", "feature_gates.bootstrap has no effect: ")]

@@ -49,7 +49,10 @@ public class SettingsPageTests
         page.Paragraph("These still work, with a warning.");
         page.Table("old | new", DeprecatedKeys.All.Select(static each => $"`{each.Old}` | `{each.New}`"));
         page.Block("## Keys without effect");
-        page.Paragraph("These are accepted so that Consul's files load. The log or `praetor doctor` says why one has no effect.");
+        page.Paragraph("""
+            These are accepted so that Consul's files load. The log or `praetor doctor` says why one has no effect. A network segment, or
+            a `raft_protocol` other than 3, stops the start.
+            """);
         page.Paragraph(Names(Leaves(AgentSchema.Root, "").Select(static each => each.Key).Except(
             [.. all.SelectMany(static each => Markdown.Expand(each.Key)), .. DeprecatedKeys.All.Select(static each => each.Old)])));
 
