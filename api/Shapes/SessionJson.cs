@@ -30,7 +30,7 @@ internal static class SessionJson
         json.EndObject();
     }
 
-    private static void WriteServiceChecks(GoJsonWriter json, IReadOnlyList<(string Id, string Namespace)> checks)
+    private static void WriteServiceChecks(GoJsonWriter json, IReadOnlyList<BoundServiceCheck> checks)
     {
         if (checks.Count == 0)
         {

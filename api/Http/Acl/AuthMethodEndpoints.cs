@@ -59,7 +59,7 @@ internal sealed partial class AuthMethodEndpoints(LoginMethods logins)
             await AclRequests.SetAsync<AuthMethod>(request, request.Authorized(new SetAuthMethod(wanted)), static (json, method) => AclJson.Method(json, method, isListed: false)).ConfigureAwait(false);
     }
 
-    private static AuthMethod Read(ref GoJsonReader json)
+    public static AuthMethod Read(ref GoJsonReader json)
     {
         var method = new AuthMethod();
         if (!json.BeginObject("structs.ACLAuthMethod"))

@@ -54,7 +54,7 @@ internal sealed class BindingRuleEndpoints(Func<Guid> newId, LoginMethods logins
             await AclRequests.SetAsync<BindingRule>(request, request.Authorized(new SetBindingRule(wanted, isNew ? AclWrite.Create : AclWrite.Update)), AclJson.Rule).ConfigureAwait(false);
     }
 
-    private static BindingRule Read(ref GoJsonReader json)
+    public static BindingRule Read(ref GoJsonReader json)
     {
         var rule = new BindingRule();
         if (!json.BeginObject("structs.ACLBindingRule"))

@@ -54,7 +54,7 @@ internal sealed partial class RoleEndpoints(Func<Guid> newId)
             await AclRequests.SetAsync<AclRole>(request, request.Authorized(new SetRole(wanted, isNew ? AclWrite.Create : AclWrite.Update)), (json, role) => AclJson.Role(json, role, tables)).ConfigureAwait(false);
     }
 
-    private static (AclRole Role, GrantsBody Grants) Read(ref GoJsonReader json)
+    public static (AclRole Role, GrantsBody Grants) Read(ref GoJsonReader json)
     {
         var role = new AclRole();
         var grants = new GrantsBody(Kind);

@@ -56,7 +56,7 @@ internal static class AutopilotConfiguration
         await request.RespondBoolAsync(result.Outcome == CommandOutcome.Applied).ConfigureAwait(false);
     }
 
-    private static AutopilotConfig Read(ReadOnlySpan<byte> body)
+    public static AutopilotConfig Read(ReadOnlySpan<byte> body)
     {
         var config = new AutopilotConfig();
         var json = new GoJsonReader(body);

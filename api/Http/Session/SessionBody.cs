@@ -89,9 +89,9 @@ internal readonly record struct SessionBody(SessionRecord Session, string Behavi
         return (long)Math.Clamp(number < LeastNanoseconds ? number * 1e9 : number, 0, long.MaxValue / 2);
     }
 
-    private static List<(string Id, string Namespace)> ReadServiceChecks(ref GoJsonReader json)
+    private static List<BoundServiceCheck> ReadServiceChecks(ref GoJsonReader json)
     {
-        var checks = new List<(string, string)>();
+        var checks = new List<BoundServiceCheck>();
         if (!json.BeginArray("[]structs.ServiceCheck"))
             return checks;
         while (json.NextElement())
@@ -110,7 +110,7 @@ internal readonly record struct SessionBody(SessionRecord Session, string Behavi
                 }
             }
 
-            checks.Add((id, scope));
+            checks.Add(new(id, scope));
         }
 
         return checks;

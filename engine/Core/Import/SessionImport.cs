@@ -35,7 +35,7 @@ internal sealed class SessionImport(ImportContext context)
             Ttl = from.Text("TTL"),
             TtlNs = ttlNs,
             NodeChecks = [.. from.Texts("NodeChecks") ?? [], .. from.Texts("Checks") ?? []],
-            ServiceChecks = Array.ConvertAll(from.Objects("ServiceChecks", static check => check.Text("ID")) ?? [], static check => (check, "")),
+            ServiceChecks = Array.ConvertAll(from.Objects("ServiceChecks", static check => check.Text("ID")) ?? [], static check => new BoundServiceCheck(check, "")),
             CreateIndex = from.CreateIndex,
             ModifyIndex = from.ModifyIndex,
         };

@@ -22,14 +22,14 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Shapes;
 
 /// <summary>
-/// Sends random nodes, services and checks through each of their mappings. <c>Reference/record-mappings.txt</c> has a digest of the
-/// results, taken from release 0.4.0. Each run leaves the results beside the test program, to compare those of two commits.
+/// Sends random records through each of their mappings. <c>Reference/record-mappings.txt</c> has a digest of the results, taken from
+/// mappings that were written by hand. Each run leaves the results beside the test program, to compare those of two commits.
 /// </summary>
 public partial class PinnedMappingTests
 {
     private const int Seeds = 64;
 
-    private static readonly Dictionary<string, Func<IEnumerable<string>>> s_mappings = new()
+    private static readonly Dictionary<string, Func<IEnumerable<string>>> s_mappings = new(OtherRecords())
     {
         ["stored.node"] = () => Stored<NodeRecord>(CatalogCodec.Write, CatalogCodec.ReadNode),
         ["stored.service"] = () => Stored<ServiceRecord>(CatalogCodec.Write, CatalogCodec.ReadService),

@@ -26,6 +26,8 @@ internal sealed class RandomRecords(int seed)
     private static StringBuilder Describe(StringBuilder text, object? value) => value switch
     {
         null => text.Append("null"),
+        DateTimeOffset time => Describe(text, time.UtcTicks),
+        ReadOnlyMemory<byte> bytes => Describe(text, bytes.ToArray()),
         string or bool or IFormattable => text.Append(CultureInfo.InvariantCulture, $"'{value}'"),
         IEnumerable items => items.Cast<object>().Aggregate(text.Append('['), Describe).Append(']'),
         _ => PropertiesOf(value.GetType())
@@ -50,12 +52,15 @@ internal sealed class RandomRecords(int seed)
         foreach (PropertyInfo property in PropertiesOf(type).Where(static each => each.SetMethod is { IsPublic: true }))
         {
             property.SetValue(record, IsOptional(property) && IsOdd() && _random.Next(2) == 0 ? null
-                : property.Name.EndsWith("Json", StringComparison.Ordinal) ? s_objects[IsOdd() ? _random.Next(s_objects.Length) : 0]
+                : property.Name.EndsWith("Json", StringComparison.Ordinal) ? Opaque(property)
                 : Value(property.PropertyType));
         }
 
         return record;
     }
+
+    private string? Opaque(PropertyInfo property) =>
+        s_objects[IsOdd() ? _random.Next(s_objects.Length) : 0] ?? (IsOptional(property) ? null : "null");
 
     private object Value(Type type) => type switch
     {
@@ -64,6 +69,12 @@ internal sealed class RandomRecords(int seed)
         _ when type == typeof(int) => Number(),
         _ when type == typeof(long) => Math.Abs((long)Number()) * 1_000_003,
         _ when type == typeof(TimeSpan) => TimeSpan.FromMilliseconds(Number()),
+        _ when type == typeof(ulong) => unchecked((ulong)Number()),
+        _ when type == typeof(byte) => unchecked((byte)Number()),
+        _ when type == typeof(ReadOnlyMemory<byte>) => new ReadOnlyMemory<byte>((byte[])List(typeof(byte))),
+        _ when type == typeof(DateTimeOffset) => DateTimeOffset.UnixEpoch.AddTicks(Number() * 1_000_003L),
+        _ when Nullable.GetUnderlyingType(type) is { } given => Value(given),
+        { IsEnum: true } when Enum.GetValues(type) is var all => all.GetValue(_random.Next(all.Length))!,
         _ when type == typeof(ServicePort[]) =>
             new ServicePort[] { new($"P{_random.Next(9)}", Number(), IsDefault: true), new("other", 81, IsDefault: IsOdd()) },
         { IsArray: true } => List(type.GetElementType()!),

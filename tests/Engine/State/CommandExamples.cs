@@ -358,7 +358,7 @@ internal static class CommandExamples
             Ttl = "10s",
             TtlNs = 10_000_000_000,
             NodeChecks = ["check-1"],
-            ServiceChecks = [("check-1", "ns")],
+            ServiceChecks = [new("check-1", "ns")],
             Checks = ["check-1"],
             CreateIndex = 13,
             ModifyIndex = 14,

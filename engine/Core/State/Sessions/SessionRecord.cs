@@ -12,6 +12,9 @@ public enum SessionBehavior : byte
     Delete = 1,
 }
 
+/// <summary>A check of a service that a session depends on.</summary>
+public sealed record BoundServiceCheck(string Id, string Namespace);
+
 /// <summary>A session (http-core 7). Immutable. Renewing it writes nothing.</summary>
 public sealed record SessionRecord
 {
@@ -47,8 +50,8 @@ public sealed record SessionRecord
     /// <summary>Node checks that it depends on.</summary>
     public IReadOnlyList<string> NodeChecks { get; init; } = [];
 
-    /// <summary>Service checks that it depends on: id and namespace.</summary>
-    public IReadOnlyList<(string Id, string Namespace)> ServiceChecks { get; init; } = [];
+    /// <summary>Service checks that it depends on.</summary>
+    public IReadOnlyList<BoundServiceCheck> ServiceChecks { get; init; } = [];
 
     /// <summary>Checks from the deprecated field.</summary>
     public IReadOnlyList<string> Checks { get; init; } = [];
@@ -102,8 +105,8 @@ public sealed record SessionRecord
         };
     }
 
-    private static (string Id, string Namespace)[] Pairs(string[] flat) => flat.Length % 2 == 0
-        ? [.. Enumerable.Range(0, flat.Length / 2).Select(i => (flat[2 * i], flat[(2 * i) + 1]))]
+    private static BoundServiceCheck[] Pairs(string[] flat) => flat.Length % 2 == 0
+        ? [.. Enumerable.Range(0, flat.Length / 2).Select(i => new BoundServiceCheck(flat[2 * i], flat[(2 * i) + 1]))]
         : throw new InvalidDataException("a service check without its other half");
 }
 
