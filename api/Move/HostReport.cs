@@ -11,16 +11,18 @@ namespace Praetor.Api.Move;
 /// <param name="Known">The revision that it has stored.</param>
 /// <param name="Done">The revision that it has carried out.</param>
 /// <param name="Counts">Its counts of the last rehearsal, once; otherwise empty.</param>
-internal sealed record HostReport(string Node, string Id, string Token, long Known, long Done, byte[] Counts)
+internal sealed partial record HostReport(
+    [Field(1)] string Node, [Field(2)] string Id, [Field(3)] string Token, [Field(4)] long Known, [Field(5)] long Done,
+    [Field(6)] byte[] Counts)
 {
     /// <summary>The revision in a server's own copy; 0 on a client. Null from release 0.3.0.</summary>
-    public long? Applied { get; init; }
+    [Field(7, FieldStyle.Appended)] public long? Applied { get; init; }
 
     /// <summary>What its last check has found.</summary>
-    public Objection[] Objections { get; init; } = [];
+    [Field(8, FieldStyle.Appended)] public Objection[] Objections { get; init; } = [];
 
     /// <summary>True if it has failed to store the last revision. It then confirms none, so its objections count for each.</summary>
-    public bool IsStuck { get; init; }
+    [Field(9, FieldStyle.Appended)] public bool IsStuck { get; init; }
 
     /// <summary>Returns a few short objections, those first that cannot be given up.</summary>
     public static Objection[] Bounded(IReadOnlyList<Objection> all) =>
@@ -32,34 +34,11 @@ internal sealed record HostReport(string Node, string Id, string Token, long Kno
     /// <summary>The longest wait of an answer. During an attempt it is short, so that a host soon leaves a leader that has hung.</summary>
     public static TimeSpan WaitIn(MoveState? move) => TimeSpan.FromSeconds(move is { IsSwitching: true } ? 1 : 10);
 
-    public static HostReport Decode(ReadOnlySpan<byte> bytes)
-    {
-        var from = new FieldReader(bytes);
-        return new HostReport(from.Text(), from.Text(), from.Text(), from.Int(), from.Int(), from.Bytes().ToArray())
-        {
-            Applied = from.AtEnd ? null : from.OptionalInt(),
-            Objections = from.AtEnd ? [] : from.List(3, static (ref each) => new Objection(each.Text(), each.Text(), each.Bool())) ?? [],
-            IsStuck = !from.AtEnd && from.Bool(),
-        };
-    }
+    [Mapping]
+    public static partial HostReport Decode(ReadOnlySpan<byte> bytes);
 
-    public byte[] Encode() => FieldWriter.ToBytes(to =>
-    {
-        to.Text(Node);
-        to.Text(Id);
-        to.Text(Token);
-        to.Int(Known);
-        to.Int(Done);
-        to.Bytes(Counts);
-        to.OptionalInt(Applied);
-        to.List(Objections, static (writer, objection) =>
-        {
-            writer.Text(objection.Text);
-            writer.Text(objection.Remedy);
-            writer.Bool(objection.CanGiveUp);
-        });
-        to.Bool(IsStuck);
-    });
+    [Mapping]
+    public partial byte[] Encode();
 
     public override string ToString() => Node;
 }

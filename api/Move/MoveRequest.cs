@@ -28,30 +28,30 @@ internal enum MoveVerb : byte
 /// <summary>A request about the move, on its way to the leader (move 1).</summary>
 /// <param name="Verb">What it asks for.</param>
 /// <param name="Token">The caller's token. Secret.</param>
-internal sealed record MoveRequest(MoveVerb Verb, string Token = "")
+internal sealed partial record MoveRequest([Field(1)] MoveVerb Verb, [Field(2)] string Token = "")
 {
     /// <summary>The subjects of obstacles that are not to stop the step.</summary>
-    public string[] GivenUp { get; init; } = [];
+    [Field(3)] public string[] GivenUp { get; init; } = [];
 
-    public bool AcceptsLosses { get; init; }
+    [Field(4)] public bool AcceptsLosses { get; init; }
 
     /// <summary>How long a rehearsal compares reads.</summary>
-    public TimeSpan Duration { get; init; }
+    [Field(5)] public TimeSpan Duration { get; init; }
 
     /// <summary>For <see cref="MoveVerb.Join"/>: the asking datacenter.</summary>
-    public string Decider { get; init; } = "";
+    [Field(6)] public string Decider { get; init; } = "";
 
     /// <summary>For <see cref="MoveVerb.Join"/>: its attempt.</summary>
-    public long Attempt { get; init; }
+    [Field(7)] public long Attempt { get; init; }
 
     /// <summary>True if a leader has just seen that all clients have moved. Its successor has not heard a silent one.</summary>
-    public bool AreClientsChecked { get; init; }
+    [Field(8)] public bool AreClientsChecked { get; init; }
 
     /// <summary>How often a server has passed it on.</summary>
-    public byte Hops { get; init; }
+    [Field(9)] public byte Hops { get; init; }
 
     /// <summary>For <see cref="MoveVerb.Read"/>: the path and query.</summary>
-    public string Target { get; init; } = "";
+    [Field(10, FieldStyle.Appended)] public string Target { get; init; } = "";
 
     public bool IsRead => Verb is MoveVerb.Status or MoveVerb.Progress or MoveVerb.Read;
 
@@ -61,37 +61,17 @@ internal sealed record MoveRequest(MoveVerb Verb, string Token = "")
 
     public bool GivesUp(string name) => GivenUp.Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    public static MoveRequest Decode(ReadOnlySpan<byte> bytes)
-    {
-        var from = new FieldReader(bytes);
-        return new MoveRequest((MoveVerb)from.Byte(), from.Text())
-        {
-            GivenUp = from.TextList() ?? [],
-            AcceptsLosses = from.Bool(),
-            Duration = TimeSpan.FromMilliseconds(from.Int32()),
-            Decider = from.Text(),
-            Attempt = from.Int(),
-            AreClientsChecked = from.Bool(),
-            Hops = from.Byte(),
-            Target = from.AtEnd ? "" : from.Text(),
-        };
-    }
+    [Mapping]
+    public static partial MoveRequest Decode(ReadOnlySpan<byte> bytes);
 
-    public byte[] Encode() => FieldWriter.ToBytes(to =>
-    {
-        to.Byte((byte)Verb);
-        to.Text(Token);
-        to.TextList(GivenUp);
-        to.Bool(AcceptsLosses);
-        to.Int((int)Duration.TotalMilliseconds);
-        to.Text(Decider);
-        to.Int(Attempt);
-        to.Bool(AreClientsChecked);
-        to.Byte(Hops);
-        to.Text(Target);
-    });
+    [Mapping]
+    public partial byte[] Encode();
 
     public override string ToString() => Verb.ToString();
+
+    private void DurationOfEncode(FieldWriter writer) => writer.Int((int)Duration.TotalMilliseconds);
+
+    private static TimeSpan DurationOfDecode(ref FieldReader reader) => TimeSpan.FromMilliseconds(reader.Int32());
 }
 
 /// <summary>An HTTP status, with JSON or the text of an error.</summary>

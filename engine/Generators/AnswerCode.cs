@@ -23,25 +23,21 @@ internal sealed class AnswerCode(MappingClass owner, Mapping mapping)
 
         Field field = member.Field!;
         string value = mapping.ValueOf(member);
-        string? condition = member.IsShown ? null : IsSet(field.Type, value);
+        string? condition = member.IsShown ? null : owner.IsSet(field.Type, value);
         string write = field.Type.Kind switch
         {
             Kind.Duration when field.Has(FieldStyle.AsText) => $"{_json}.Member({name}, GoDuration.Format({value}));",
-            Kind.Text or Kind.Flag or Kind.Int32 or Kind.Int64 or Kind.Index or Kind.Duration => $"{_json}.Member({name}, {value});",
+            Kind.Text or Kind.Flag or Kind.Int32 or Kind.Int64 or Kind.UInt64 or Kind.Index or Kind.Duration =>
+                $"{_json}.Member({name}, {value});",
+            Kind.Time when !(member.IsShown && field.Type.IsOptional) =>
+                $"{_json}.Member({name}, GoTime.Format({value}{(field.Type.IsOptional ? ".Value" : "")}));",
+            Kind.List when member.IsShown && field.Has(FieldStyle.ShownAsNull) => $"{_json}.Name({name});\n"
+                + $"if ({owner.IsSet(field.Type, value)}) {Source.Block([Value(field, field.Type, value, mayBeNull: false)])}\n"
+                + $"else {_json}.Null();",
             _ => Source.Block([$"{_json}.Name({name});", Value(field, field.Type, value, member.IsShown && field.Type.IsOptional)]),
         };
         return condition is null ? write : $"if ({condition}) {write}";
     }
-
-    private string? IsSet(FieldType type, string value) => type.Kind switch
-    {
-        Kind.Text => $"{value}.Length > 0",
-        Kind.Opaque => $$"""{{value}} is not (null or "{}" or "null")""",
-        Kind.Flag => value,
-        Kind.List or Kind.Map => $"{value} is {{ {(type.Name.EndsWith("[]", StringComparison.Ordinal) ? "Length" : "Count")}: > 0 }}",
-        Kind.Record => $"{value} is not null" + (type.Record!.IsBlock ? $" && {value} != {owner.Empty(type.Record)}" : ""),
-        _ => $"{value} != 0",
-    };
 
     /// <summary>A record that is absent is shown as an empty one, and all else as null.</summary>
     private string Value(Field field, FieldType type, string value, bool mayBeNull) => type switch

@@ -9,7 +9,7 @@ internal sealed class BodyCode(MappingClass owner, Mapping mapping)
 
     public IEnumerable<string> Read() =>
     [
-        $"if (!{_json}.BeginObject(\"structs.{mapping.GoType}\")) return null;",
+        $"if (!{_json}.BeginObject({(mapping.GoType == "" ? "" : $"\"structs.{mapping.GoType}\"")})) return {mapping.Given ?? "null"};",
         .. mapping.Leaves.Select(each => $"var {each.Variable} = {DefaultOf(each)};"),
         Loop(mapping.Members, "name", mapping.OtherHook),
         mapping.Return(),
@@ -24,7 +24,7 @@ internal sealed class BodyCode(MappingClass owner, Mapping mapping)
 
     private static string GoListOf(Record item) => item.GoList is null ? $"[]structs.{item.GoType}" : $"structs.{item.GoList}";
 
-    private string DefaultOf(Member member) => $"{owner.Empty(mapping.Record)}.{member.Field!.Property}";
+    private string DefaultOf(Member member) => $"{mapping.Given ?? owner.Empty(mapping.Record)}.{member.Field!.Property}";
 
     private string Loop(List<Member> members, string name, string? other) =>
         $"while ({_json}.NextField(out string {name})) switch ({name})\n" + Source.Block(
@@ -35,10 +35,13 @@ internal sealed class BodyCode(MappingClass owner, Mapping mapping)
 
     private string Member(Member member) => member switch
     {
-        { Hook: not null } => $"{member.Variable} = {member.Hook};",
-        // A group of one is a single value, which a repeated name replaces. A larger one is merged.
-        { Group: { } group } => (group.Count == 1 ? $"{group[0].Variable} = {DefaultOf(group[0])}; " : "")
-            + $"if ({_json}.BeginObject(\"structs.{member.Name}Config\")) {Loop(group, "inner", null)}",
+        { Hook: not null } => (member.Hook.Contains("current") ? $"var current = {member.Variable}; " : "")
+            + $"{member.Variable} = {member.Hook};",
+        // In a new record, a group of one is a single value, which a repeated name replaces. All others are merged.
+        { Group: { } group } => (group.Count == 1 && mapping.Given is null ? $"{group[0].Variable} = {DefaultOf(group[0])}; " : "")
+            + $"if ({_json}.BeginObject(\"structs.{mapping.Record.GoGroup.Replace("*", member.Name)}\")) {Loop(group, "inner", null)}",
+        _ when member.Field!.Has(FieldStyle.Status) => $"{_json}.SkipValue();",
+        _ when mapping.Given is not null && Change(member, member.Field.Type) is { } change => change,
         { Field.Type: (Kind.List, Kind.Record) list } => $$"""
             List<{{list.Item!.Name}}>? items = null;
             if ({{_json}}.BeginArray("{{GoListOf(list.Item.Record!)}}"))
@@ -56,9 +59,24 @@ internal sealed class BodyCode(MappingClass owner, Mapping mapping)
         _ => $"{(member.Field!.Has(FieldStyle.FromServers) ? "_" : member.Variable)} = {Value(member, member.Field)};",
     };
 
+    /// <summary>In a given record, an inner one is merged, and a list or map is replaced, also by null or by an empty one.</summary>
+    private string? Change(Member member, FieldType type) => type switch
+    {
+        (Kind.Record, _) when !type.IsOptional => $"{member.Variable} = {Inner(type.Record!, member.Variable)};",
+        (Kind.List or Kind.Map, Kind.Text) => $"{member.Variable} = {_json}.ReadString{type.Kind}(){(type.IsOptional ? "" : " ?? []")};",
+        (Kind.List, Kind.Record) => $$"""
+            List<{{type.Item!.Name}}>? items = {{_json}}.BeginArray("{{GoListOf(type.Item.Record!)}}") ? [] : null;
+            while (items is not null && {{_json}}.NextElement()) items.Add({{Inner(type.Item.Record!, owner.Empty(type.Item.Record!))}});
+            {{member.Variable}} = items?.ToArray(){{(type.IsOptional ? "" : " ?? []")}};
+            """,
+        (Kind.Record or Kind.List or Kind.Map, _) => $"_ = {owner.Unsupported(mapping, member.Field!)};",
+        _ => null,
+    };
+
     private string Item(FieldType outer) => $"{Inner(outer.Item!.Record!)} ?? {owner.Empty(outer.Item.Record!)}";
 
-    private string Inner(Record record) => $"{owner.MethodFor(mapping, record)}(ref {_json})";
+    private string Inner(Record record, string? given = null) =>
+        $"{owner.MethodFor(mapping, record)}(ref {_json}{(given is null ? "" : $", {given}")})";
 
     private string Value(Member member, Field field) => field.Type switch
     {
@@ -66,6 +84,7 @@ internal sealed class BodyCode(MappingClass owner, Mapping mapping)
         (Kind.Flag, _) => $"{_json}.ReadBool({member.Variable})",
         (Kind.Int32, _) => $"{_json}.ReadInt({member.Variable})",
         (Kind.Int64, _) => $"{_json}.ReadLong({member.Variable})",
+        (Kind.UInt64, _) => $"{_json}.ReadULong({member.Variable})",
         (Kind.Index, _) => $"(long)Math.Min({_json}.ReadULong(), long.MaxValue)",
         (Kind.Duration, _) => $"{_json}.ReadDurationNs({member.Variable})",
         (Kind.Span, _) => $"ReadSpan(ref {_json}, {member.Variable})",

@@ -10,14 +10,18 @@ internal enum Kind
     Text,
     Opaque,
     Flag,
+    Byte,
+    Bytes,
     Int32,
     Int64,
+    UInt64,
     Index,
     Duration,
     OptionalNumber,
     OptionalDuration,
     Real,
     Span,
+    Time,
     Record,
     List,
     Map,
@@ -39,6 +43,9 @@ internal sealed class FieldType(Kind kind, string name, bool isOptional)
     /// <summary>Set for a record.</summary>
     public Record? Record { get; set; }
 
+    /// <summary>The expression for a value that sets nothing.</summary>
+    public string Zero => isOptional ? "default" : kind switch { Kind.Text => "\"\"", Kind.List => "[]", _ => "default" };
+
     public void Deconstruct(out Kind outer, out Kind? inner) => (outer, inner) = (kind, Item?.Kind);
 }
 
@@ -58,6 +65,9 @@ internal sealed class Field(string property, string name, FieldType type, FieldS
 
     /// <summary>The place in the stored form, from 1; 0 if it has none.</summary>
     public int Position { get; set; }
+
+    /// <summary>The first version of the stored form that has it; 0 if all have it.</summary>
+    public int Since { get; set; }
 
     /// <summary>True if the constructor takes it.</summary>
     public bool IsPositional { get; set; }

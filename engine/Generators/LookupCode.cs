@@ -63,6 +63,8 @@ internal sealed class LookupCode(MappingClass owner, Mapping mapping)
         (Kind.Text or Kind.Flag or Kind.Index, _) type => $"{from}.{type.Kind}({NameOf(member)})",
         (Kind.Int32, _) => $"{from}.Int({NameOf(member)})",
         (Kind.Int64 or Kind.Duration, _) => $"{from}.Long({NameOf(member)})",
+        (Kind.UInt64, _) => $"{from}.ULong({NameOf(member)})",
+        (Kind.Time, _) type => $"{from}.Time({NameOf(member)}){(type.IsOptional ? "" : " ?? default")}",
         (Kind.Opaque, _) => $"{from}.Json({NameOf(member)})",
         (Kind.Record, _) => IfFound(member, $"{from}.Optional({NameOf(member)})"),
         (Kind.List, Kind.Text) => $"{from}.Texts({NameOf(member)})",

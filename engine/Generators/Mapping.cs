@@ -38,8 +38,14 @@ internal sealed class Mapping(Form form, Record record, string owner, string met
     /// <summary>Its type, with <c>ref</c> if it is passed so.</summary>
     public string StreamType { get; set; } = "";
 
-    /// <summary>The name of the parameter that is the record.</summary>
+    /// <summary>The name of the parameter that is the record, or <c>this</c>.</summary>
     public string Value { get; set; } = "value";
+
+    /// <summary>The name of the parameter that is the record which a body changes; null if the body makes a new one.</summary>
+    public string? Given { get; set; }
+
+    /// <summary>True if it returns or takes the bytes of a whole message, and has no writer or reader as a parameter.</summary>
+    public bool IsMessage { get; set; }
 
     public bool TakesNull { get; set; }
 
@@ -65,7 +71,9 @@ internal sealed class Mapping(Form form, Record record, string owner, string met
     public string ValueOf(Member member) => member.Argument ?? $"{Value}.{member.Field!.Property}";
 
     /// <summary>The statement that ends a reader, which has a variable for each member.</summary>
-    public string Return() => $"return {record.Create(field => Leaves.FirstOrDefault(each => each.Field == field)?.Variable)};";
+    public string Return() => Given is null
+        ? $"return {record.Create(field => Leaves.FirstOrDefault(each => each.Field == field)?.Variable)};"
+        : $"return {Given} with {{ {string.Join(", ", Leaves.Select(static each => $"{each.Field!.Property} = {each.Variable}"))} }};";
 }
 
 /// <summary>A field as one mapping has it, a group of fields, or a member that only a hook knows.</summary>

@@ -15,15 +15,32 @@ internal sealed class MappingClass(string owner, Mapping[] declared, MappingPars
         return ["#nullable enable annotations", .. _statics, .. methods];
     }
 
-    /// <summary>The method for an inner record: one of this class, else one that another class shares, else a new one.</summary>
-    public string MethodFor(Mapping outer, Record record)
+    /// <summary>The mapping for an inner record: one of this class, else one that another class shares, else a new one.</summary>
+    public Mapping MappingFor(Mapping outer, Record record)
     {
-        Mapping? found = _own.Concat(declared.Where(static each => each.IsShared))
-            .FirstOrDefault(each => each.Form == outer.Form && each.Record == record && each.Extras.Length == 0);
+        Mapping? found = _own.Concat(declared.Where(static each => each.IsShared)).FirstOrDefault(each =>
+            each.Form == outer.Form && each.Record == record && each is { Extras.Length: 0, IsMessage: false }
+            && (each.Given is null) == (outer.Given is null));
         if (found is null)
             _own.Add(found = parser.Implicit(outer, record));
-        return found.Owner == owner ? found.Method : $"{found.Owner}.{found.Method}";
+        return found;
     }
+
+    public string MethodFor(Mapping outer, Record record) =>
+        MappingFor(outer, record) is var found && found.Owner == owner ? found.Method : $"{found.Owner}.{found.Method}";
+
+    /// <summary>The condition that a value is not empty.</summary>
+    public string IsSet(FieldType type, string value) => type.Kind switch
+    {
+        Kind.Text or Kind.Time when type.IsOptional => $"{value} is not null",
+        Kind.Text => $"{value}.Length > 0",
+        Kind.Time => $"{value} != default",
+        Kind.Opaque => $$"""{{value}} is not (null or "{}" or "null")""",
+        Kind.Flag => value,
+        Kind.List or Kind.Map => $"{value} is {{ {(type.Name.EndsWith("[]", StringComparison.Ordinal) ? "Length" : "Count")}: > 0 }}",
+        Kind.Record => $"{value} is not null" + (type.Record!.IsBlock ? $" && {value} != {Empty(type.Record)}" : ""),
+        _ => $"{value} != 0",
+    };
 
     /// <summary>The name of a static instance that sets nothing.</summary>
     public string Empty(Record record)

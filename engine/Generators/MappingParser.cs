@@ -16,6 +16,7 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
     {
         ["FieldWriter"] = Form.StoredWrite,
         ["FieldReader"] = Form.StoredRead,
+        ["ReadOnlySpan"] = Form.StoredRead,
         ["GoJsonWriter"] = Form.Answer,
         ["GoJsonReader"] = Form.Body,
         ["Utf8JsonWriter"] = Form.FileWrite,
@@ -31,11 +32,13 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
         {
             Location = outer.Location,
             StreamType = outer.StreamType,
+            Given = outer.Given,
         };
+        string given = mapping.Given is null ? "" : $", {record.FullName} {mapping.Given}";
         mapping.Signature = "private static " + (
             mapping.Form == Form.Selectors ? $"global::Praetor.Core.Filtering.SelectorSchema<{record.FullName}> {mapping.Method}()"
             : mapping.IsWriter ? $"void {mapping.Method}({mapping.StreamType} {mapping.Stream}, {record.FullName} {mapping.Value})"
-            : $"{record.FullName} {mapping.Method}({mapping.StreamType} {mapping.Stream})");
+            : $"{record.FullName} {mapping.Method}({mapping.StreamType} {mapping.Stream}{given})");
         mapping.Members = MembersOf(mapping, [], []);
         return mapping;
     }
@@ -45,13 +48,16 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
     {
         IParameterSymbol? stream = method.Parameters.FirstOrDefault(static each => s_forms.ContainsKey(each.Type.Name));
         IParameterSymbol? value = method.Parameters.FirstOrDefault(each => method.ReturnsVoid && each.Ordinal == stream?.Ordinal + 1);
-        ITypeSymbol? type = stream is not null ? value?.Type ?? method.ReturnType
+        ITypeSymbol? type = !method.IsStatic ? method.ContainingType
+            : stream is not null ? value?.Type ?? method.ReturnType
             : method.ReturnType is INamedTypeSymbol { Name: "SelectorSchema" } schema ? schema.TypeArguments[0] : null;
-        Form form = stream is null ? Form.Selectors : s_forms[stream.Type.Name];
+        Form form = stream is not null ? s_forms[stream.Type.Name] : method.IsStatic ? Form.Selectors : Form.StoredWrite;
+        bool encodes = stream is null && !method.IsStatic;
         Mapping? mapping = type is not null && RecordParser.IsRecord(type)
             ? new Mapping(form, records.Parse(type), RecordParser.NameOf(method.ContainingType), method.Name)
             : null;
-        if (mapping is null || !method.IsStatic || !method.IsPartialDefinition || mapping.IsWriter != method.ReturnsVoid)
+        if (mapping is null || !method.IsPartialDefinition || !(method.IsStatic || form == Form.StoredWrite)
+            || mapping.IsWriter != (method.ReturnsVoid || encodes))
         {
             problems.NoForm(method);
             return null;
@@ -59,17 +65,22 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
 
         AttributeData[] options = [.. RecordParser.Attributes(method, "Mapping")];
         mapping.Location = method.Locations[0];
-        mapping.Signature = $"{SyntaxFacts.GetText(method.DeclaredAccessibility)} static partial "
+        mapping.Signature = $"{SyntaxFacts.GetText(method.DeclaredAccessibility)} {(method.IsStatic ? "static " : "")}partial "
             + $"{method.ReturnType.ToDisplayString(s_withNulls)} {method.Name}"
             + $"({string.Join(", ", method.Parameters.Select(static each => $"{TypeOf(each)} {each.Name}"))})";
         mapping.IsShared = method.DeclaredAccessibility != Accessibility.Private;
-        mapping.Stream = stream?.Name ?? "";
-        mapping.StreamType = stream is null ? "" : TypeOf(stream);
-        mapping.Value = value?.Name ?? mapping.Value;
+        mapping.IsMessage = encodes || stream?.Type.Name == "ReadOnlySpan";
+        mapping.Stream = stream?.Name ?? "writer";
+        mapping.StreamType = encodes ? "FieldWriter" : mapping.IsMessage ? "ref FieldReader" : stream is null ? "" : TypeOf(stream);
+        mapping.Value = method.IsStatic ? value?.Name ?? mapping.Value : "this";
+        mapping.Given = method.Parameters
+            .FirstOrDefault(each => form == Form.Body && SymbolEqualityComparer.Default.Equals(each.Type, type))?.Name;
         mapping.TakesNull = value?.NullableAnnotation == NullableAnnotation.Annotated;
-        mapping.Extras = [.. method.Parameters.Select(static each => each.Name).Except([stream?.Name, value?.Name]).OfType<string>()];
+        mapping.Extras =
+            [.. method.Parameters.Select(static each => each.Name).Except([stream?.Name, value?.Name, mapping.Given]).OfType<string>()];
         mapping.GoType = RecordParser.Option(options, "GoType") as string ?? mapping.GoType;
-        Dictionary<string, string> hooks = HooksOf(method, stream?.Type ?? type!);
+        Dictionary<string, string> hooks = HooksOf(method, !mapping.IsMessage ? (stream?.Type ?? type!).Name
+            : encodes ? "FieldWriter" : "FieldReader");
         mapping.OtherHook = mapping.Form == Form.Body ? Take(hooks, "Other") : null;
         mapping.Members = MembersOf(mapping, options, hooks);
         foreach (string unused in hooks.Keys)
@@ -85,13 +96,13 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
         $"{hook.Name}({string.Join(", ", hook.Parameters.Select(static each => Ref(each) + each.Name))})";
 
     /// <summary>The calls of the methods <c>XOfStem</c> that take the same stream, by X. Arguments are passed by their names.</summary>
-    private static Dictionary<string, string> HooksOf(IMethodSymbol method, ITypeSymbol stream)
+    private static Dictionary<string, string> HooksOf(IMethodSymbol method, string stream)
     {
         string verb = Array.Find(["Read", "Write"], each => method.Name.StartsWith(each, StringComparison.Ordinal)) ?? "";
-        string ending = "Of" + method.Name.Substring(verb.Length);
+        string ending = "Of" + (method.Name == verb ? verb : method.Name.Substring(verb.Length));
         return method.ContainingType.GetMembers().OfType<IMethodSymbol>()
             .Where(each => each.Name.EndsWith(ending, StringComparison.Ordinal) && !each.IsPartialDefinition
-                && each.Parameters.Any(parameter => SymbolEqualityComparer.Default.Equals(parameter.Type, stream)))
+                && each.Parameters.Any(parameter => parameter.Type.Name == stream))
             .ToDictionary(each => each.Name.Remove(each.Name.Length - ending.Length), CallOf);
     }
 

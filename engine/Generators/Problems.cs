@@ -13,7 +13,8 @@ internal sealed class Problems
     private static readonly DiagnosticDescriptor s_behindIndex = Rule(5, "{0} is stored behind an index, but the indexes end a record");
     private static readonly DiagnosticDescriptor s_sameName = Rule(6, "{0} has two fields with the name {1}");
     private static readonly DiagnosticDescriptor s_unknownName = Rule(7, "{0} names {1}, which is no member of {2}");
-    private static readonly DiagnosticDescriptor s_noForm = Rule(8, "{0} must be a static partial method with a record and a known form");
+    private static readonly DiagnosticDescriptor s_noForm = Rule(8, "{0} must be a partial method with a record and a known form");
+    private static readonly DiagnosticDescriptor s_noVersion = Rule(9, "{0} is stored since version {1}, which its record must have");
 
     private readonly HashSet<Record> _checked = [];
 
@@ -47,6 +48,8 @@ internal sealed class Problems
             return;
         foreach (Field field in record.Fields.Where(static each => each.Position <= 0 && !each.Has(FieldStyle.Unstored)))
             Add(s_noPosition, field.Location, $"{record.Name}.{field.Property}");
+        foreach (Field field in record.Stored.Where(each => each.Since > record.Version))
+            Add(s_noVersion, field.Location, $"{record.Name}.{field.Property}", field.Since);
         Field? previous = null;
         foreach (Field field in record.Stored)
         {

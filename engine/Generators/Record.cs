@@ -14,12 +14,14 @@ internal sealed class Record(string name, string fullName, bool isDocument)
     /// <summary>In the order in which answers have them.</summary>
     public List<Field> Fields { get; } = [];
 
-    /// <summary>The first byte of its stored form; 0 for a record that is stored only inside another.</summary>
+    /// <summary>The newest version of its stored form; 0 for a record that is stored only inside another.</summary>
     public int Version { get; set; }
 
     public string GoType { get; set; } = "";
 
     public string? GoList { get; set; }
+
+    public string GoGroup { get; set; } = "";
 
     public Field[] Stored => [.. Fields.Where(static each => each.Position > 0).OrderBy(static each => each.Position)];
 
@@ -30,12 +32,10 @@ internal sealed class Record(string name, string fullName, bool isDocument)
     public string Create(Func<Field, string?> valueOf)
     {
         ILookup<bool, string> parts = Fields
-            .Select(field => (field, Value: valueOf(field) ?? (field.IsPositional || field.IsRequired ? ZeroOf(field.Type) : null)))
+            .Select(field => (field, Value: valueOf(field) ?? (field.IsPositional || field.IsRequired ? field.Type.Zero : null)))
             .Where(static each => each.Value is not null)
             .ToLookup(static each => each.field.IsPositional,
                 static each => $"{each.field.Property}{(each.field.IsPositional ? ":" : " =")} {each.Value}");
         return $"new {fullName}({string.Join(", ", parts[true])}) {{ {string.Join(", ", parts[false])} }}";
     }
-
-    private static string ZeroOf(FieldType type) => type.Kind == Kind.Text ? "\"\"" : "default";
 }

@@ -32,7 +32,16 @@ internal sealed class RecordParser
         record.Version = Option(attributes, "Version") as byte? ?? 0;
         record.GoType = Option(attributes, "GoType") as string ?? type.Name;
         record.GoList = Option(attributes, "GoList") as string;
+        record.GoGroup = Option(attributes, "GoGroup") as string ?? "*Config";
         record.Fields.AddRange(Declared(type).Select(FieldOf).OfType<Field>().OrderBy(static field => field.Has(FieldStyle.Last)));
+        // The fields of a base record follow, also in the stored form.
+        int own = record.Stored.Length;
+        foreach (Field field in (type.BaseType is { IsRecord: true } shared ? Declared(shared) : []).Select(FieldOf).OfType<Field>())
+        {
+            field.Position += field.Position > 0 ? own : 0;
+            record.Fields.Add(field);
+        }
+
         return record;
     }
 
@@ -58,6 +67,7 @@ internal sealed class RecordParser
         return new Field(property.Name, name, type, style, property.Locations.FirstOrDefault(static each => each.IsInSource))
         {
             Position = plain.OfType<int>().FirstOrDefault(),
+            Since = Option(attributes, "Since") as byte? ?? 0,
             IsPositional = parameter is not null,
             IsRequired = property.IsRequired,
             Alias = Option(attributes, "Alias") as string,
@@ -77,7 +87,12 @@ internal sealed class RecordParser
             "Int32" => Kind.Int32,
             "Int64" => style.HasFlag(FieldStyle.Index) ? Kind.Index : isDuration ? Kind.Duration : Kind.Int64,
             "Nullable" when inner!.Name == "Int64" => isDuration ? Kind.OptionalDuration : Kind.OptionalNumber,
+            "UInt64" => Kind.UInt64,
             "TimeSpan" => Kind.Span,
+            "DateTimeOffset" => Kind.Time,
+            "Nullable" when inner!.Name == "DateTimeOffset" => Kind.Time,
+            "" or "ReadOnlyMemory" when inner?.Name == "Byte" => Kind.Bytes,
+            _ when ((type as INamedTypeSymbol)?.EnumUnderlyingType ?? type).Name == "Byte" => Kind.Byte,
             "IReadOnlyList" => Kind.List,
             "IReadOnlyDictionary" when ((INamedTypeSymbol)type).TypeArguments[0].Name == "String" => Kind.Map,
             _ when type is IArrayTypeSymbol => Kind.List,

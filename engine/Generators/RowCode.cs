@@ -1,3 +1,5 @@
+using Praetor.Core.Codec;
+
 namespace Praetor.Generators;
 
 /// <summary>Emits the members of a row: a property for each stored field, which skips the fields before it and allocates nothing.</summary>
@@ -51,7 +53,8 @@ internal static class RowCode
 
     private static string Skip(Record record, Field field, FieldType type, int depth, Problems problems) => type.Kind switch
     {
-        Kind.Text => "from.Bytes();",
+        _ when field.Since > 0 || field.Has(FieldStyle.Appended) => problems.Unsupported(record, field, "Row"),
+        Kind.Text when !type.IsOptional => "from.Bytes();",
         Kind.Opaque => "if (from.Bool()) from.Bytes();",
         Kind.Flag => "from.Bool();",
         Kind.Int32 => "from.Int32();",

@@ -21,7 +21,7 @@ internal static class Source
         #pragma warning disable CS0108 // Fields hides that of a base class.
         {string.Concat(namespaces.Select(static each => $"using {each};\n"))}
         namespace {type.ContainingNamespace};
-        partial {(type.IsValueType ? "struct" : "class")} {type.Name}
+        partial {(type.IsRecord ? "record " : "")}{(type.IsValueType ? "struct" : "class")} {type.Name}
         {Block(members)}
 
         """;

@@ -59,37 +59,12 @@ internal sealed partial class AuthMethodEndpoints(LoginMethods logins)
             await AclRequests.SetAsync<AuthMethod>(request, request.Authorized(new SetAuthMethod(wanted)), static (json, method) => AclJson.Method(json, method, isListed: false)).ConfigureAwait(false);
     }
 
-    public static AuthMethod Read(ref GoJsonReader json)
-    {
-        var method = new AuthMethod();
-        if (!json.BeginObject("structs.ACLAuthMethod"))
-            return method;
-        while (json.NextField(out string name))
-        {
-            switch (name)
-            {
-                case "name": method = method with { Name = json.ReadString(method.Name) }; break;
-                case "type": method = method with { Type = json.ReadString(method.Type) }; break;
-                case "displayname": method = method with { DisplayName = json.ReadString(method.DisplayName) }; break;
-                case "description": method = method with { Description = json.ReadString(method.Description) }; break;
-                case "maxtokenttl": method = method with { MaxTokenTtlNs = json.ReadDurationNs(method.MaxTokenTtlNs) }; break;
-                case "tokenlocality": method = method with { TokenLocality = json.ReadString(method.TokenLocality) }; break;
-                case "tokennameformat": method = method with { TokenNameFormat = json.ReadString(method.TokenNameFormat) }; break;
-                case "config": method = method with { ConfigJson = ReadConfig(ref json) }; break;
-                case "createindex" or "modifyindex": json.SkipValue(); break;
-                default: json.UnknownField(); break;
-            }
-        }
+    public static AuthMethod Read(ref GoJsonReader json) => ReadMethod(ref json, new AuthMethod());
 
-        return method;
-    }
+    [Mapping]
+    private static partial AuthMethod ReadMethod(ref GoJsonReader json, AuthMethod given);
 
-    private static string ReadConfig(ref GoJsonReader json)
-    {
-        if (json.NextKind() is not (GoJsonKind.Object or GoJsonKind.Null))
-            json.BeginObject("map[string]interface {}");
-        return json.ReadRawCompact();
-    }
+    private static string ConfigJsonOfMethod(ref GoJsonReader json) => json.ReadRawObject() ?? "null";
 
     private static string? Refusal(AuthMethod method)
     {

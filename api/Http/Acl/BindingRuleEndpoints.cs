@@ -11,7 +11,7 @@ namespace Praetor.Api.Http.Acl;
 /// <summary>Binding rules: <c>/v1/acl/binding-rule</c> (acl 5.6). Thread-safe.</summary>
 /// <param name="newId">A new UUID.</param>
 /// <param name="logins">Knows which fields a login has.</param>
-internal sealed class BindingRuleEndpoints(Func<Guid> newId, LoginMethods logins)
+internal sealed partial class BindingRuleEndpoints(Func<Guid> newId, LoginMethods logins)
 {
     private const string Kind = "binding rule";
 
@@ -54,29 +54,12 @@ internal sealed class BindingRuleEndpoints(Func<Guid> newId, LoginMethods logins
             await AclRequests.SetAsync<BindingRule>(request, request.Authorized(new SetBindingRule(wanted, isNew ? AclWrite.Create : AclWrite.Update)), AclJson.Rule).ConfigureAwait(false);
     }
 
-    public static BindingRule Read(ref GoJsonReader json)
-    {
-        var rule = new BindingRule();
-        if (!json.BeginObject("structs.ACLBindingRule"))
-            return rule;
-        while (json.NextField(out string name))
-        {
-            switch (name)
-            {
-                case "id": rule = rule with { Id = json.ReadString(rule.Id) }; break;
-                case "description": rule = rule with { Description = json.ReadString(rule.Description) }; break;
-                case "authmethod": rule = rule with { AuthMethod = json.ReadString(rule.AuthMethod) }; break;
-                case "selector": rule = rule with { Selector = json.ReadString(rule.Selector) }; break;
-                case "bindtype": rule = rule with { BindType = json.ReadString(rule.BindType) }; break;
-                case "bindname": rule = rule with { BindName = json.ReadString(rule.BindName) }; break;
-                case "bindvars": rule = rule with { BindVariable = GrantsBody.ReadVariables(ref json) }; break;
-                case "createindex" or "modifyindex": json.SkipValue(); break;
-                default: json.UnknownField(); break;
-            }
-        }
+    public static BindingRule Read(ref GoJsonReader json) => ReadRule(ref json, new BindingRule());
 
-        return rule;
-    }
+    [Mapping]
+    private static partial BindingRule ReadRule(ref GoJsonReader json, BindingRule given);
+
+    private static string? BindVariableOfRule(ref GoJsonReader json) => GrantsBody.ReadVariables(ref json);
 
     /// <summary>What is wrong with a rule; null if nothing is, or if the write will find out.</summary>
     private string? Refusal(BindingRule rule, bool isNew, AclTables tables)

@@ -97,13 +97,7 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
             return;
         }
 
-        await request.RespondJsonAsync(json =>
-        {
-            json.BeginObject();
-            json.Member("ID"u8, stored.SecretId);
-            AclJson.TokenFields(json, stored, tables, hasSecret: true);
-            json.EndObject();
-        }).ConfigureAwait(false);
+        await request.RespondJsonAsync(json => AclJson.Token(json, stored, tables, hasSecret: true, hasId: true)).ConfigureAwait(false);
     }
 
     /// <summary>

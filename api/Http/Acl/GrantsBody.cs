@@ -7,40 +7,45 @@ using Praetor.Core.State.Acl;
 namespace Praetor.Api.Http.Acl;
 
 /// <summary>A link to a policy or role in a request. The id takes precedence over the name.</summary>
-internal readonly record struct GivenLink(string Id, string Name);
+[Record(GoType = "ACLTokenPolicyLink")]
+internal sealed record GivenLink([Field("ID")] string Id, string Name);
 
 /// <summary>A templated policy in a request.</summary>
 /// <param name="TemplateName">Name of the template.</param>
 /// <param name="Name">Value of the variable; null if the request has no variables.</param>
 /// <param name="Datacenters">Datacenters where it applies; empty for all.</param>
-internal sealed record GivenTemplate(string TemplateName, string? Name, IReadOnlyList<string> Datacenters);
+[Record(GoType = "ACLTemplatedPolicy"), Field(FieldStyle.OneWord)]
+internal sealed record GivenTemplate(string TemplateName, [Field("TemplateVariables")] string? Name, IReadOnlyList<string> Datacenters);
 
 /// <summary>The common fields of token and role bodies (acl 5.2, 5.4).</summary>
 /// <param name="owner"><c>token</c> or <c>role</c>, for error texts.</param>
-internal sealed class GrantsBody(string owner)
+internal sealed partial class GrantsBody(string owner)
 {
+    /// <summary>The fields that it reads for both.</summary>
+    public const string Fields = "Policies ServiceIdentities NodeIdentities TemplatedPolicies";
+
     private List<GivenLink> _policies = [];
     private List<GivenLink> _roles = [];
     private List<ServiceIdentity> _services = [];
     private List<NodeIdentity> _nodes = [];
     private List<GivenTemplate> _templates = [];
 
+    private delegate T ReadItem<T>(ref GoJsonReader json, T given);
+
     private bool IsToken => owner == "token";
 
-    /// <summary>Reads a field. Returns false for fields that are not common.</summary>
-    public bool TryRead(string field, ref GoJsonReader json)
+    /// <summary>Reads a field. Refuses one that is not common.</summary>
+    public void Read(string field, ref GoJsonReader json)
     {
         switch (field)
         {
-            case "policies": _policies = ReadList(ref json, ReadLink); break;
-            case "roles" when IsToken: _roles = ReadList(ref json, ReadLink); break;
-            case "serviceidentities": _services = ReadList(ref json, ReadService); break;
-            case "nodeidentities": _nodes = ReadList(ref json, ReadNode); break;
-            case "templatedpolicies": _templates = ReadList(ref json, ReadTemplate); break;
-            default: return false;
+            case "policies": _policies = ReadList(ref json, ReadLink, new GivenLink("", "")); break;
+            case "roles" when IsToken: _roles = ReadList(ref json, ReadLink, new GivenLink("", "")); break;
+            case "serviceidentities": _services = ReadList(ref json, ReadService, new ServiceIdentity("", [])); break;
+            case "nodeidentities": _nodes = ReadList(ref json, ReadNode, new NodeIdentity("", "")); break;
+            case "templatedpolicies": _templates = ReadList(ref json, ReadTemplate, new GivenTemplate("", null, [])); break;
+            default: json.UnknownField(); break;
         }
-
-        return true;
     }
 
     /// <summary>Validates links and identities and copies them to a record, without duplicates. Returns false with the refusal.</summary>
@@ -113,90 +118,38 @@ internal sealed class GrantsBody(string owner)
     private static string[] Union(IEnumerable<ServiceIdentity> same) =>
         [.. same.SelectMany(static service => service.Datacenters).Distinct().Order(StringComparer.Ordinal)];
 
-    private static List<T> ReadList<T>(ref GoJsonReader json, ReadBody<T> read)
+    private static List<T> ReadList<T>(ref GoJsonReader json, ReadItem<T> read, T empty)
     {
         var items = new List<T>();
         if (json.BeginArray("[]structs.ACL"))
         {
             while (json.NextElement())
-                items.Add(read(ref json));
+                items.Add(read(ref json, empty));
         }
 
         return items;
     }
 
-    private static GivenLink ReadLink(ref GoJsonReader json)
+    [Mapping]
+    private static partial GivenLink ReadLink(ref GoJsonReader json, GivenLink given);
+
+    [Mapping]
+    private static partial ServiceIdentity ReadService(ref GoJsonReader json, ServiceIdentity given);
+
+    [Mapping]
+    private static partial NodeIdentity ReadNode(ref GoJsonReader json, NodeIdentity given);
+
+    [Mapping]
+    private static partial GivenTemplate ReadTemplate(ref GoJsonReader json, GivenTemplate given);
+
+    private static string? NameOfTemplate(ref GoJsonReader json) => ReadVariables(ref json);
+
+    private static void OtherOfTemplate(ref GoJsonReader json, string name)
     {
-        (string id, string linked) = ("", "");
-        if (!json.BeginObject("structs.ACLTokenPolicyLink"))
-            return default;
-        while (json.NextField(out string field))
-        {
-            switch (field)
-            {
-                case "id": id = json.ReadString(id); break;
-                case "name": linked = json.ReadString(linked); break;
-                default: json.UnknownField(); break;
-            }
-        }
-
-        return new GivenLink(id, linked);
-    }
-
-    private static ServiceIdentity ReadService(ref GoJsonReader json)
-    {
-        var identity = new ServiceIdentity("", []);
-        if (!json.BeginObject("structs.ACLServiceIdentity"))
-            return identity;
-        while (json.NextField(out string field))
-        {
-            switch (field)
-            {
-                case "servicename": identity = identity with { ServiceName = json.ReadString(identity.ServiceName) }; break;
-                case "datacenters": identity = identity with { Datacenters = json.ReadStringList() ?? [] }; break;
-                default: json.UnknownField(); break;
-            }
-        }
-
-        return identity;
-    }
-
-    private static NodeIdentity ReadNode(ref GoJsonReader json)
-    {
-        var identity = new NodeIdentity("", "");
-        if (!json.BeginObject("structs.ACLNodeIdentity"))
-            return identity;
-        while (json.NextField(out string field))
-        {
-            switch (field)
-            {
-                case "nodename": identity = identity with { NodeName = json.ReadString(identity.NodeName) }; break;
-                case "datacenter": identity = identity with { Datacenter = json.ReadString(identity.Datacenter) }; break;
-                default: json.UnknownField(); break;
-            }
-        }
-
-        return identity;
-    }
-
-    private static GivenTemplate ReadTemplate(ref GoJsonReader json)
-    {
-        var use = new GivenTemplate("", null, []);
-        if (!json.BeginObject("structs.ACLTemplatedPolicy"))
-            return use;
-        while (json.NextField(out string field))
-        {
-            switch (field)
-            {
-                case "templateid": json.ReadString(); break;
-                case "templatename": use = use with { TemplateName = json.ReadString(use.TemplateName) }; break;
-                case "templatevariables": use = use with { Name = ReadVariables(ref json) }; break;
-                case "datacenters": use = use with { Datacenters = json.ReadStringList() ?? [] }; break;
-                default: json.UnknownField(); break;
-            }
-        }
-
-        return use;
+        // Answers have it, and clients send them back.
+        if (name != "templateid")
+            json.UnknownField();
+        json.ReadString();
     }
 
     /// <summary>Reads the variables of a template and returns the only one, <c>name</c>. Returns null for null.</summary>

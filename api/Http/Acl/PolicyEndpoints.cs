@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
+using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
@@ -63,29 +64,18 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
     /// <exception cref="GoJsonException">The body is malformed.</exception>
     public static (AclPolicyRecord Policy, bool HasDatacenters) Read(ref GoJsonReader json)
     {
-        var policy = new AclPolicyRecord();
         bool hasDatacenters = false;
-        if (!json.BeginObject("structs.ACLPolicy"))
-            return (policy, false);
-        while (json.NextField(out string name))
-        {
-            switch (name)
-            {
-                case "id": policy = policy with { Id = json.ReadString(policy.Id) }; break;
-                case "name": policy = policy with { Name = json.ReadString(policy.Name) }; break;
-                case "description": policy = policy with { Description = json.ReadString(policy.Description) }; break;
-                case "rules": policy = policy with { Rules = json.ReadString(policy.Rules) }; break;
-                case "datacenters":
-                    string[]? datacenters = json.ReadStringList();
-                    hasDatacenters = datacenters is not null;
-                    policy = policy with { Datacenters = datacenters ?? [] };
-                    break;
-                case "hash" or "createindex" or "modifyindex": json.SkipValue(); break;
-                default: json.UnknownField(); break;
-            }
-        }
+        return (ReadPolicy(ref json, new AclPolicyRecord(), ref hasDatacenters), hasDatacenters);
+    }
 
-        return (policy, hasDatacenters);
+    [Mapping]
+    private static partial AclPolicyRecord ReadPolicy(ref GoJsonReader json, AclPolicyRecord given, ref bool hasDatacenters);
+
+    private static string[] DatacentersOfPolicy(ref GoJsonReader json, ref bool hasDatacenters)
+    {
+        string[]? datacenters = json.ReadStringList();
+        hasDatacenters = datacenters is not null;
+        return datacenters ?? [];
     }
 
     /// <summary>Returns why a policy is refused, or null. The state checks what depends on other policies.</summary>

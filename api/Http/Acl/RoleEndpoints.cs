@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Shapes;
+using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
@@ -56,25 +57,14 @@ internal sealed partial class RoleEndpoints(Func<Guid> newId)
 
     public static (AclRole Role, GrantsBody Grants) Read(ref GoJsonReader json)
     {
-        var role = new AclRole();
         var grants = new GrantsBody(Kind);
-        if (!json.BeginObject("structs.ACLRole"))
-            return (role, grants);
-        while (json.NextField(out string name))
-        {
-            switch (name)
-            {
-                case "id": role = role with { Id = json.ReadString(role.Id) }; break;
-                case "name": role = role with { Name = json.ReadString(role.Name) }; break;
-                case "description": role = role with { Description = json.ReadString(role.Description) }; break;
-                case "hash" or "createindex" or "modifyindex": json.SkipValue(); break;
-                case var _ when grants.TryRead(name, ref json): break;
-                default: json.UnknownField(); break;
-            }
-        }
-
-        return (role, grants);
+        return (ReadRole(ref json, new AclRole(), grants), grants);
     }
+
+    [Mapping(Except = GrantsBody.Fields)]
+    private static partial AclRole ReadRole(ref GoJsonReader json, AclRole given, GrantsBody grants);
+
+    private static void OtherOfRole(ref GoJsonReader json, string name, GrantsBody grants) => grants.Read(name, ref json);
 
     private static string? Refusal(string name, string? id)
     {

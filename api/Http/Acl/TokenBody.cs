@@ -9,37 +9,16 @@ namespace Praetor.Api.Http.Acl;
 /// <param name="Token">The fields that are not in <paramref name="Grants"/>.</param>
 /// <param name="Grants">Links and identities.</param>
 /// <param name="TtlNs">ExpirationTTL; 0 for none.</param>
-internal sealed record TokenBody(AclToken Token, GrantsBody Grants, long TtlNs)
+internal sealed partial record TokenBody(AclToken Token, GrantsBody Grants, long TtlNs)
 {
     private static readonly TimeSpan s_minimumLife = TimeSpan.FromMinutes(1);
 
     /// <exception cref="GoJsonException">The body is malformed or contains an unknown field.</exception>
     public static TokenBody Read(ref GoJsonReader json)
     {
-        var token = new AclToken();
         var grants = new GrantsBody("token");
         long ttlNs = 0;
-        if (!json.BeginObject("structs.ACLToken"))
-            return new TokenBody(token, grants, ttlNs);
-        while (json.NextField(out string name))
-        {
-            switch (name)
-            {
-                case "accessorid": token = token with { AccessorId = json.ReadString(token.AccessorId) }; break;
-                case "secretid": token = token with { SecretId = json.ReadString(token.SecretId) }; break;
-                case "name": token = token with { Name = json.ReadString(token.Name) }; break;
-                case "description": token = token with { Description = json.ReadString(token.Description) }; break;
-                case "local": token = token with { IsLocal = json.ReadBool(token.IsLocal) }; break;
-                case "authmethod": token = token with { AuthMethod = json.ReadString(token.AuthMethod) }; break;
-                case "expirationttl": ttlNs = json.ReadDurationNs(ttlNs); break;
-                case "expirationtime": token = token with { ExpirationTime = ReadTime(ref json) }; break;
-                case "createtime" or "hash" or "createindex" or "modifyindex": json.SkipValue(); break;
-                case var _ when grants.TryRead(name, ref json): break;
-                default: json.UnknownField(); break;
-            }
-        }
-
-        return new TokenBody(token, grants, ttlNs);
+        return new TokenBody(ReadToken(ref json, new AclToken(), grants, ref ttlNs), grants, ttlNs);
     }
 
     /// <summary>Sets creation and expiration time of a new token, or returns false with the refusal.</summary>
@@ -61,7 +40,18 @@ internal sealed record TokenBody(AclToken Token, GrantsBody Grants, long TtlNs)
         return refusal is null;
     }
 
-    private static DateTimeOffset? ReadTime(ref GoJsonReader json)
+    [Mapping(Except = "Roles " + GrantsBody.Fields)]
+    private static partial AclToken ReadToken(ref GoJsonReader json, AclToken given, GrantsBody grants, ref long ttlNs);
+
+    private static void OtherOfToken(ref GoJsonReader json, string name, GrantsBody grants, ref long ttlNs)
+    {
+        if (name == "expirationttl")
+            ttlNs = json.ReadDurationNs(ttlNs);
+        else
+            grants.Read(name, ref json);
+    }
+
+    private static DateTimeOffset? ExpirationTimeOfToken(ref GoJsonReader json)
     {
         if (json.TryReadNull())
             return null;

@@ -67,23 +67,17 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
     private ValueTask GetAsync(ApiRequest request, string id)
     {
         bool hasSecrets = request.Caller.Authorizer.AclWrite;
-        bool isExpanded = request.Query.Has("expanded");
         string node = request.Options.NodeName;
         string defaultPolicy = request.Options.DefaultAclPolicy;
-        return AnswerAsync(request, tables => tables.FindToken(id), (json, token, tables) =>
+        Action<GoJsonWriter, AclToken, AclTables>? expand = !request.Query.Has("expanded") ? null : (json, token, tables) =>
         {
-            json.BeginObject();
-            AclJson.TokenFields(json, token, tables, hasSecrets);
-            if (isExpanded)
-            {
-                AclJson.Expansion(json, token, tables);
-                json.Member("AgentACLDefaultPolicy"u8, defaultPolicy);
-                json.Member("AgentACLDownPolicy"u8, downPolicy);
-                json.Member("ResolvedByAgent"u8, node);
-            }
-
-            json.EndObject();
-        });
+            AclJson.Expansion(json, token, tables);
+            json.Member("AgentACLDefaultPolicy"u8, defaultPolicy);
+            json.Member("AgentACLDownPolicy"u8, downPolicy);
+            json.Member("ResolvedByAgent"u8, node);
+        };
+        return AnswerAsync(request, tables => tables.FindToken(id),
+            (json, token, tables) => AclJson.Token(json, token, tables, hasSecrets, more: expand));
     }
 
     /// <summary>Returns the token of the request. The secret is sufficient; no right is needed.</summary>

@@ -8,7 +8,7 @@ using Praetor.Core.State.Autopilot;
 namespace Praetor.Api.Http.Operator;
 
 /// <summary>The autopilot's settings: <c>/v1/operator/autopilot/configuration</c> (http-core 10). Thread-safe.</summary>
-internal static class AutopilotConfiguration
+internal static partial class AutopilotConfiguration
 {
     private const int MaxBodyBytes = 64 * 1024;
 
@@ -58,44 +58,19 @@ internal static class AutopilotConfiguration
 
     public static AutopilotConfig Read(ReadOnlySpan<byte> body)
     {
-        var config = new AutopilotConfig();
         var json = new GoJsonReader(body);
-        if (!json.BeginObject())
-            return config;
-        while (json.NextField(out string name))
-        {
-            switch (name)
-            {
-                case "cleanupdeadservers":
-                    config = config with { CleanupDeadServers = json.ReadBool(config.CleanupDeadServers) };
-                    break;
-                case "lastcontactthreshold":
-                    config = config with { LastContactThresholdNs = json.ReadDurationNs(config.LastContactThresholdNs) };
-                    break;
-                case "maxtrailinglogs":
-                    config = config with { MaxTrailingLogs = json.ReadULong(config.MaxTrailingLogs) };
-                    break;
-                case "minquorum":
-                    config = config with { MinQuorum = json.ReadULong(config.MinQuorum) };
-                    break;
-                case "serverstabilizationtime":
-                    config = config with { ServerStabilizationTimeNs = json.ReadDurationNs(config.ServerStabilizationTimeNs) };
-                    break;
-                case "redundancyzonetag":
-                    config = config with { RedundancyZoneTag = json.ReadString() };
-                    break;
-                case "disableupgrademigration":
-                    config = config with { DisableUpgradeMigration = json.ReadBool() };
-                    break;
-                case "upgradeversiontag":
-                    config = config with { UpgradeVersionTag = json.ReadString() };
-                    break;
-                default:
-                    json.SkipValue();
-                    break;
-            }
-        }
-
-        return config;
+        return ReadConfig(ref json, new AutopilotConfig());
     }
+
+    [Mapping]
+    private static partial AutopilotConfig ReadConfig(ref GoJsonReader json, AutopilotConfig given);
+
+    private static void OtherOfConfig(ref GoJsonReader json) => json.SkipValue();
+
+    // A null clears these three, also after a value.
+    private static string RedundancyZoneTagOfConfig(ref GoJsonReader json) => json.ReadString();
+
+    private static bool DisableUpgradeMigrationOfConfig(ref GoJsonReader json) => json.ReadBool();
+
+    private static string UpgradeVersionTagOfConfig(ref GoJsonReader json) => json.ReadString();
 }

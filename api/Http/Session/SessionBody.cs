@@ -7,7 +7,7 @@ namespace Praetor.Api.Http.Session;
 /// <summary>The body of session/create (http-core 7.1), decoded and not yet judged. Unknown fields are accepted. Pure.</summary>
 /// <param name="Session">The session as it would be.</param>
 /// <param name="Behavior">Its behavior as given.</param>
-internal readonly record struct SessionBody(SessionRecord Session, string Behavior)
+internal readonly partial record struct SessionBody(SessionRecord Session, string Behavior)
 {
     private const string SerfHealth = "serfHealth";
     private const long DefaultLockDelayNs = 15_000_000_000;
@@ -19,34 +19,18 @@ internal readonly record struct SessionBody(SessionRecord Session, string Behavi
     /// <exception cref="GoJsonException">Malformed.</exception>
     public static SessionBody Read(ReadOnlySpan<byte> body, string id, string ownNode)
     {
-        var given = new SessionRecord { Id = id, Node = ownNode, LockDelayNs = DefaultLockDelayNs };
-        IReadOnlyList<string> nodeChecks = [SerfHealth];
-        IReadOnlyList<string>? checks = null;
+        // The old list has no effect while it holds only the default check.
+        IReadOnlyList<string> usual = [SerfHealth];
+        var given = new SessionRecord { Id = id, Node = ownNode, LockDelayNs = DefaultLockDelayNs, NodeChecks = usual, Checks = usual };
         string behavior = "";
-        if (body.IsEmpty)
-            return new SessionBody(given with { NodeChecks = nodeChecks }, "");
-        var json = new GoJsonReader(body);
-        if (json.BeginObject())
+        var json = new GoJsonReader(body.IsEmpty ? "null"u8 : body);
+        given = ReadSession(ref json, given, ref behavior);
+        return new SessionBody(given switch
         {
-            while (json.NextField(out string name))
-            {
-                switch (name)
-                {
-                    case "name": given = given with { Name = json.ReadString(given.Name) }; break;
-                    case "node": given = given with { Node = json.ReadString(given.Node) }; break;
-                    case "lockdelay": given = given with { LockDelayNs = ReadLockDelay(ref json, given.LockDelayNs) }; break;
-                    case "behavior": behavior = json.ReadString(behavior); break;
-                    case "ttl": given = given with { Ttl = json.ReadString(given.Ttl) }; break;
-                    case "nodechecks": nodeChecks = json.ReadStringList() ?? []; break;
-                    case "servicechecks": given = given with { ServiceChecks = ReadServiceChecks(ref json) }; break;
-                    case "checks": checks = json.ReadStringList() ?? []; break;
-                    default: json.SkipValue(); break;
-                }
-            }
-        }
-
-        (nodeChecks, checks) = Combine(nodeChecks, checks);
-        return new SessionBody(given with { NodeChecks = nodeChecks, Checks = checks }, behavior);
+            { Checks: [SerfHealth] } => given with { Checks = [] },
+            { Checks: [] } or { NodeChecks: [] } => given with { NodeChecks = [], Checks = [] },
+            _ => given,
+        }, behavior);
     }
 
     /// <summary>The session that is asked for; null with what is wrong with it.</summary>
@@ -68,16 +52,23 @@ internal readonly record struct SessionBody(SessionRecord Session, string Behavi
         return refusal is null ? Session with { TtlNs = ttlNs, Behavior = Behavior == "delete" ? SessionBehavior.Delete : SessionBehavior.Release } : null;
     }
 
-    /// <summary>The old list beside the new ones.</summary>
-    private static (IReadOnlyList<string> NodeChecks, IReadOnlyList<string> Checks) Combine(IReadOnlyList<string> nodeChecks, IReadOnlyList<string>? checks) => checks switch
-    {
-        null => (nodeChecks, []),
-        { Count: 0 } => ([], []),
-        [SerfHealth] => (nodeChecks, []),
-        _ => nodeChecks.Count == 0 ? ([], []) : (nodeChecks, checks),
-    };
+    [Mapping(Except = "ID Behavior TTLNs")]
+    private static partial SessionRecord ReadSession(ref GoJsonReader json, SessionRecord given, ref string behavior);
 
-    private static long ReadLockDelay(ref GoJsonReader json, long current)
+    [Mapping]
+    private static partial BoundServiceCheck ReadCheck(ref GoJsonReader json, BoundServiceCheck given);
+
+    private static void OtherOfCheck(ref GoJsonReader json) => json.SkipValue();
+
+    private static void OtherOfSession(ref GoJsonReader json, string name, ref string behavior)
+    {
+        if (name == "behavior")
+            behavior = json.ReadString(behavior);
+        else
+            json.SkipValue();
+    }
+
+    private static long LockDelayNsOfSession(ref GoJsonReader json, long current)
     {
         if (json.NextKind() == GoJsonKind.String)
         {
@@ -87,32 +78,5 @@ internal readonly record struct SessionBody(SessionRecord Session, string Behavi
 
         double number = json.ReadDouble(current);
         return (long)Math.Clamp(number < LeastNanoseconds ? number * 1e9 : number, 0, long.MaxValue / 2);
-    }
-
-    private static List<BoundServiceCheck> ReadServiceChecks(ref GoJsonReader json)
-    {
-        var checks = new List<BoundServiceCheck>();
-        if (!json.BeginArray("[]structs.ServiceCheck"))
-            return checks;
-        while (json.NextElement())
-        {
-            (string id, string scope) = ("", "");
-            if (json.BeginObject("structs.ServiceCheck"))
-            {
-                while (json.NextField(out string name))
-                {
-                    if (name == "id")
-                        id = json.ReadString(id);
-                    else if (name == "namespace")
-                        scope = json.ReadString(scope);
-                    else
-                        json.SkipValue();
-                }
-            }
-
-            checks.Add(new(id, scope));
-        }
-
-        return checks;
     }
 }

@@ -31,6 +31,9 @@ public sealed class FieldAttribute(string? name = null, FieldStyle style = defau
 
     public FieldStyle Style => style;
 
+    /// <summary>The first version of the stored form that has it. A record that leaves it empty is stored in an older version.</summary>
+    public byte Since { get; set; }
+
     /// <summary>A member of <c>FieldTypes</c>, if the type of the property does not tell it.</summary>
     public string? Type { get; set; }
 

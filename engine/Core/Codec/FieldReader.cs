@@ -100,6 +100,14 @@ public ref struct FieldReader(ReadOnlySpan<byte> input)
     /// <summary>Reads an optional signed number.</summary>
     public long? OptionalInt() => Bool() ? Int() : null;
 
+    /// <summary>Reads a time.</summary>
+    public DateTimeOffset Time() => Int() is var ticks && ticks >= 0 && ticks <= DateTime.MaxValue.Ticks
+        ? new DateTimeOffset(ticks, TimeSpan.Zero)
+        : throw new InvalidDataException($"{ticks} is no time");
+
+    /// <summary>Reads an optional time.</summary>
+    public DateTimeOffset? OptionalTime() => Bool() ? Time() : null;
+
     /// <summary>Reads an index of the state, at most <see cref="HighestIndex"/>.</summary>
     public long Index()
     {

@@ -16,7 +16,7 @@ public enum FieldStyle
     /// <summary>A duration is written as text, such as <c>5s</c>.</summary>
     AsText = 4,
 
-    /// <summary>Written as null when it was not given.</summary>
+    /// <summary>Written as null when it was not given. In an answer, so is a shown list without items.</summary>
     ShownAsNull = 8,
 
     /// <summary>Written before the kind and the name of the entry.</summary>
@@ -25,7 +25,7 @@ public enum FieldStyle
     /// <summary>Set by the servers: ignored in documents of clients.</summary>
     FromServers = 32,
 
-    /// <summary>Set by the servers, and not part of the hash.</summary>
+    /// <summary>Set by the servers, and not part of the hash. A body may give any value for it.</summary>
     Status = FromServers | 64,
 
     /// <summary>Written after the fields without this style, also those of a derived class.</summary>
@@ -40,6 +40,9 @@ public enum FieldStyle
     /// <summary>The text is a JSON object of any content, in compact form.</summary>
     Opaque = 1024,
 
-    /// <summary>A Raft index. Files and filters have none, and the stored form only on demand.</summary>
+    /// <summary>A Raft index. Files and filters have none, and a stored form with <c>withIndexes</c> only on demand.</summary>
     Index = 2048 | Shown,
+
+    /// <summary>The messages of older releases end before it. It is then empty.</summary>
+    Appended = 4096,
 }

@@ -49,6 +49,12 @@ public readonly ref struct FieldWriter(IBufferWriter<byte> output)
             Int(given);
     }
 
+    /// <summary>Writes a time as ticks in UTC.</summary>
+    public void Time(DateTimeOffset value) => Int(value.UtcTicks);
+
+    /// <summary>Writes an optional time.</summary>
+    public void OptionalTime(DateTimeOffset? value) => OptionalInt(value?.UtcTicks);
+
     /// <summary>Writes bytes with their length.</summary>
     public void Bytes(ReadOnlySpan<byte> value)
     {

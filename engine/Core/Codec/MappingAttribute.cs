@@ -1,7 +1,7 @@
 namespace Praetor.Core.Codec;
 
 /// <summary>
-/// Has engine/Generators write a static partial method, which takes a record to or from the form that its signature tells. The options
+/// Has engine/Generators write a partial method, which takes a record to or from the form that its signature tells. The options
 /// list fields by their names in JSON, with blanks between them. A method <c>PropertyOfMethod</c> maps that property by hand.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
@@ -27,14 +27,17 @@ public sealed class MappingAttribute : Attribute
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class RecordAttribute : Attribute
 {
-    /// <summary>The first byte of its stored form. A record that is stored only inside another has none.</summary>
+    /// <summary>The newest version of its stored form, which is the first byte. A record inside another has none.</summary>
     public byte Version { get; set; }
 
-    /// <summary>How the refusal of a body names it after <c>structs.</c>, if not as the class.</summary>
+    /// <summary>How the refusal of a body names it after <c>structs.</c>, if not as the class. Empty for <c>struct</c>.</summary>
     public string? GoType { get; set; }
 
     /// <summary>The same for a list of them, if Go has a type for that.</summary>
     public string? GoList { get; set; }
+
+    /// <summary>The same for its groups, with <c>*</c> for the name of the group, if not <c>*Config</c>.</summary>
+    public string? GoGroup { get; set; }
 }
 
 /// <summary>Gives a partial ref struct a property for each stored field of a record, which reads it from the stored bytes.</summary>

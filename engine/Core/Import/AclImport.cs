@@ -7,7 +7,7 @@ using Praetor.Core.State.Acl;
 namespace Praetor.Core.Import;
 
 /// <summary>Tokens, policies, roles, auth methods and binding rules (consul-snapshot 4.8, 4.9, 4.10, 4.11). Secrets stay, and hashes are computed again.</summary>
-internal sealed class AclImport(ImportContext context)
+internal sealed partial class AclImport(ImportContext context)
 {
     private readonly HashSet<string> _legacyPolicies = [];
     private readonly HashSet<string> _secrets = [];
@@ -49,16 +49,7 @@ internal sealed class AclImport(ImportContext context)
 
     public void AddPolicy(PackMap from)
     {
-        var policy = new AclPolicyRecord
-        {
-            Id = from.Required("ID"),
-            Name = from.Required("Name"),
-            Description = from.Text("Description"),
-            Rules = from.Text("Rules"),
-            Datacenters = from.Texts("Datacenters") ?? [],
-            CreateIndex = from.CreateIndex,
-            ModifyIndex = from.ModifyIndex,
-        };
+        AclPolicyRecord policy = ReadPolicy(from.Having("ID").Having("Name"));
         if (from.Without("Hash").Long("Syntax") == 1)
         {
             policy = policy with { Rules = Translated(policy.Rules) };
@@ -85,19 +76,7 @@ internal sealed class AclImport(ImportContext context)
 
     public void AddMethod(PackMap from)
     {
-        var method = new AuthMethod
-        {
-            Name = from.Required("Name"),
-            Type = from.Text("Type"),
-            DisplayName = from.Text("DisplayName"),
-            Description = from.Text("Description"),
-            MaxTokenTtlNs = from.Long("MaxTokenTTL"),
-            TokenLocality = from.Text("TokenLocality"),
-            TokenNameFormat = from.Text("TokenNameFormat"),
-            ConfigJson = from.Json("Config") ?? "null",
-            CreateIndex = from.CreateIndex,
-            ModifyIndex = from.ModifyIndex,
-        };
+        AuthMethod method = ReadMethod(from.Having("Name"));
         if (method.Type is not ("jwt" or "kubernetes" or "aws-iam"))
         {
             context.Report.LeftOut.Add("auth methods of types that Praetor does not have", $"{method.Name}: {method.Type}");
@@ -114,18 +93,7 @@ internal sealed class AclImport(ImportContext context)
     {
         context.Claim("rule ID", from.Required("ID"));
         Touch("acl-binding-rules", from.ModifyIndex);
-        _rules.Add(new BindingRule
-        {
-            Id = from.Text("ID"),
-            Description = from.Text("Description"),
-            AuthMethod = from.Text("AuthMethod"),
-            Selector = from.Text("Selector"),
-            BindType = from.Text("BindType"),
-            BindName = from.Text("BindName"),
-            BindVariable = from.Optional("BindVars")?.Text("Name"),
-            CreateIndex = from.CreateIndex,
-            ModifyIndex = from.ModifyIndex,
-        });
+        _rules.Add(ReadRule(from));
     }
 
     public void AddBootstrap(PackMap from) => context.Raise("acl-token-bootstrap", from.Flag("AllowBootstrap") ? 0 : from.ModifyIndex);
@@ -143,6 +111,19 @@ internal sealed class AclImport(ImportContext context)
         Acl.RestoreIndexes(context.IndexOf("acl-tokens"), context.IndexOf("acl-policies"), context.IndexOf("acl-roles"), context.IndexOf("acl-auth-methods"),
             context.IndexOf("acl-binding-rules"), context.IndexOf("acl-token-bootstrap"));
     }
+
+    [Mapping(Except = "Hash")]
+    private static partial AclPolicyRecord ReadPolicy(PackMap from);
+
+    [Mapping]
+    private static partial AuthMethod ReadMethod(PackMap from);
+
+    private static string ConfigJsonOfMethod(PackMap from) => from.Json("Config") ?? "null";
+
+    [Mapping]
+    private static partial BindingRule ReadRule(PackMap from);
+
+    private static string? BindVariableOfRule(PackMap from) => from.Optional("BindVars")?.Text("Name");
 
     private T WithGrants<T>(PackMap from, string descriptionField, T holder) where T : AclGrants => holder with
     {

@@ -1,11 +1,12 @@
 using System.Text;
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Mesh;
 
 namespace Praetor.Core.Import;
 
 /// <summary>Settings, roots and private keys of the certificate authority (consul-snapshot 4.14).</summary>
-internal sealed class AuthorityImport(ImportContext context)
+internal sealed partial class AuthorityImport(ImportContext context)
 {
     /// <summary>Each rotation adds a root for some days. All of them are parsed, and stored in one record.</summary>
     private const int MaxRecords = 1000;
@@ -26,25 +27,15 @@ internal sealed class AuthorityImport(ImportContext context)
     {
         context.Claim("root ID", from.Required("ID"));
         context.Raise("connect-ca-roots", from.ModifyIndex);
-        _roots.Add(new AuthorityRoot
-        {
-            Id = from.Text("ID"),
-            Name = from.Text("Name"),
-            SerialNumber = from.ULong("SerialNumber"),
-            SigningKeyId = from.Text("SigningKeyID"),
-            ExternalTrustDomain = from.Text("ExternalTrustDomain"),
-            NotBefore = from.Time("NotBefore") ?? default,
-            NotAfter = from.Time("NotAfter") ?? default,
-            Certificate = WithNewline(from.Text("RootCert")),
-            Intermediates = Array.ConvertAll(from.Texts("IntermediateCerts") ?? [], WithNewline),
-            IsActive = from.Flag("Active"),
-            TrustedUntil = from.Time("RotatedOutAt"),
-            PrivateKeyType = from.Text("PrivateKeyType"),
-            PrivateKeyBits = from.Int("PrivateKeyBits"),
-            CreateIndex = from.CreateIndex,
-            ModifyIndex = from.ModifyIndex,
-        });
+        _roots.Add(ReadRoot(from));
     }
+
+    [Mapping]
+    private static partial AuthorityRoot ReadRoot(PackMap from);
+
+    private static string CertificateOfRoot(PackMap from) => WithNewline(from.Text("RootCert"));
+
+    private static string[] IntermediatesOfRoot(PackMap from) => Array.ConvertAll(from.Texts("IntermediateCerts") ?? [], WithNewline);
 
     public void Configure(PackMap from)
     {

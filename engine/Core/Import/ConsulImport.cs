@@ -10,7 +10,7 @@ namespace Praetor.Core.Import;
 /// Translates Consul's state.bin into a snapshot of this program (consul-snapshot 6). The first pass checks everything and builds all tables except the keys. The second
 /// one streams the keys. Reading blocks, so do not use it on a pool thread.
 /// </summary>
-public sealed class ConsulImport
+public sealed partial class ConsulImport
 {
     /// <summary>Reason for leaving out a field.</summary>
     internal const string UnknownFields = "fields that Praetor does not have";
@@ -190,21 +190,12 @@ public sealed class ConsulImport
             Report.LeftOut.Add("internal settings of the old servers", key);
     }
 
+    [Mapping]
+    private static partial AutopilotConfig ReadAutopilot(PackMap from);
+
     private void SetAutopilot(PackMap from)
     {
-        var config = new AutopilotConfig
-        {
-            CleanupDeadServers = from.Flag("CleanupDeadServers"),
-            LastContactThresholdNs = from.Long("LastContactThreshold"),
-            MaxTrailingLogs = from.ULong("MaxTrailingLogs"),
-            MinQuorum = from.ULong("MinQuorum"),
-            ServerStabilizationTimeNs = from.Long("ServerStabilizationTime"),
-            RedundancyZoneTag = from.Text("RedundancyZoneTag"),
-            DisableUpgradeMigration = from.Flag("DisableUpgradeMigration"),
-            UpgradeVersionTag = from.Text("UpgradeVersionTag"),
-            CreateIndex = from.CreateIndex,
-            ModifyIndex = from.ModifyIndex,
-        };
+        AutopilotConfig config = ReadAutopilot(from);
         if (_context.Options.MinQuorum is > 0 and var own && own != config.MinQuorum)
         {
             Report.Changed.Add("MinQuorum of autopilot, which stays as this cluster has it", $"{config.MinQuorum} to {own}");

@@ -52,6 +52,13 @@ internal sealed class PackMap
     /// <summary>A text without which the object cannot be stored.</summary>
     public string Required(string name) => Text(name) is { Length: > 0 } text ? text : throw new FormatException($"{name} is missing");
 
+    /// <summary>Returns this object if it has a <see cref="Required"/> text.</summary>
+    public PackMap Having(string name)
+    {
+        Required(name);
+        return this;
+    }
+
     public bool Flag(string name) => (Any(name) ?? false) as bool? ?? throw Unexpected(name);
 
     public long Long(string name) => (Any(name) ?? 0L) as long? ?? throw Unexpected(name);

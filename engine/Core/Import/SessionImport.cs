@@ -6,7 +6,7 @@ using Praetor.Core.State.Sessions;
 namespace Praetor.Core.Import;
 
 /// <summary>Sessions, and prepared queries, which may end with one (consul-snapshot 4.3, 4.5).</summary>
-internal sealed class SessionImport(ImportContext context)
+internal sealed partial class SessionImport(ImportContext context)
 {
     private readonly List<SessionRecord> _sessions = [];
     private readonly List<PreparedQuery> _queries = [];
@@ -25,20 +25,7 @@ internal sealed class SessionImport(ImportContext context)
         long ttlNs = 0;
         if (from.Text("TTL") is { Length: > 0 } ttl && (!GoDuration.TryParse(ttl, out ttlNs, out _) || ttlNs is < 0 or > TimeSpan.SecondsPerDay * GoDuration.Second))
             throw new FormatException("TTL has an unexpected value");
-        var session = new SessionRecord
-        {
-            Id = from.Text("ID") is { Length: SessionRecord.MaxIdChars } id ? id : throw new FormatException("ID is not a UUID"),
-            Name = from.Text("Name"),
-            Node = from.Text("Node"),
-            LockDelayNs = from.Long("LockDelay"),
-            Behavior = from.Text("Behavior") == "delete" ? SessionBehavior.Delete : SessionBehavior.Release,
-            Ttl = from.Text("TTL"),
-            TtlNs = ttlNs,
-            NodeChecks = [.. from.Texts("NodeChecks") ?? [], .. from.Texts("Checks") ?? []],
-            ServiceChecks = Array.ConvertAll(from.Objects("ServiceChecks", static check => check.Text("ID")) ?? [], static check => new BoundServiceCheck(check, "")),
-            CreateIndex = from.CreateIndex,
-            ModifyIndex = from.ModifyIndex,
-        };
+        SessionRecord session = ReadSession(from, ttlNs);
         context.Claim("session ID", session.Id);
         context.Raise("sessions", session.ModifyIndex);
         _sessions.Add(session);
@@ -52,21 +39,7 @@ internal sealed class SessionImport(ImportContext context)
             return;
         }
 
-        PackMap template = from.Inner("Template");
-        var query = new PreparedQuery
-        {
-            Id = from.Required("ID"),
-            Name = from.Text("Name"),
-            Session = from.Text("Session"),
-            Token = from.Text("Token"),
-            TemplateType = template.Text("Type"),
-            TemplateRegexp = template.Text("Regexp"),
-            RemoveEmptyTags = template.Flag("RemoveEmptyTags"),
-            Service = Queried(from.Inner("Service")),
-            DnsTtl = from.Inner("DNS").Text("TTL"),
-            CreateIndex = from.CreateIndex,
-            ModifyIndex = from.ModifyIndex,
-        };
+        PreparedQuery query = ReadQuery(from.Having("ID"));
         if (query.IsTemplate && !QueryTemplate.TryCompile(query, out _, out string? refusal))
             throw new FormatException($"prepared query {GoQuote.Quote(query.Name)}: {refusal}");
         context.Claim("query ID", query.Id);
@@ -105,19 +78,25 @@ internal sealed class SessionImport(ImportContext context)
         context.State.Queries.RestoreIndex(context.IndexOf("prepared-queries"));
     }
 
-    private static QueriedService Queried(PackMap from) => new()
-    {
-        Name = from.Text("Service"),
-        NearestN = from.Inner("Failover").Int("NearestN"),
-        FailoverDatacenters = from.Inner("Failover").Texts("Datacenters"),
-        FailoverTargets = from.Inner("Failover").Objects("Targets", static target => new FailoverTarget(target.Text("Peer"), target.Text("Datacenter"))),
-        OnlyPassing = from.Flag("OnlyPassing"),
-        IgnoreCheckIds = from.Texts("IgnoreCheckIDs"),
-        Near = from.Text("Near"),
-        Tags = from.Texts("Tags"),
-        NodeMeta = from.TextMap("NodeMeta"),
-        ServiceMeta = from.TextMap("ServiceMeta"),
-        Connect = from.Flag("Connect"),
-        Peer = from.Text("Peer"),
-    };
+    [Mapping(Except = "Checks")]
+    private static partial SessionRecord ReadSession(PackMap from, long ttlNs);
+
+    private static string IdOfSession(PackMap from) =>
+        from.Text("ID") is { Length: SessionRecord.MaxIdChars } id ? id : throw new FormatException("ID is not a UUID");
+
+    private static SessionBehavior BehaviorOfSession(PackMap from) =>
+        from.Text("Behavior") == "delete" ? SessionBehavior.Delete : SessionBehavior.Release;
+
+    private static string[] NodeChecksOfSession(PackMap from) => [.. from.Texts("NodeChecks") ?? [], .. from.Texts("Checks") ?? []];
+
+    private static BoundServiceCheck[] ServiceChecksOfSession(PackMap from) =>
+        from.Objects("ServiceChecks", static check => new BoundServiceCheck(check.Text("ID"), "")) ?? [];
+
+    [Mapping]
+    private static partial PreparedQuery ReadQuery(PackMap from);
+
+    private static QueriedService ServiceOfQuery(PackMap from) => ReadService(from.Inner("Service"));
+
+    [Mapping(Except = "SamenessGroup")]
+    private static partial QueriedService ReadService(PackMap from);
 }

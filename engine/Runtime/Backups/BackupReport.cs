@@ -9,26 +9,18 @@ namespace Praetor.Runtime.Backups;
 /// <param name="UnrestoredId">The newest one that this cluster took while it was not restored.</param>
 /// <param name="EarlierId">The newest archive of another cluster.</param>
 /// <param name="Error">What is wrong there. Optional.</param>
-public sealed record BackupReport(string Node, string Directory, long LastId, long UnrestoredId, long EarlierId, string? Error)
+public sealed partial record BackupReport(
+    [Field(1)] string Node, [Field(2)] string Directory, [Field(3)] long LastId, [Field(4)] long UnrestoredId, [Field(5)] long EarlierId,
+    [Field(6)] string? Error)
 {
     /// <summary>Where the archive with an id is.</summary>
     public string PlaceOf(long id) => BackupFile.PathIn(Directory, id) + (BackupFile.IsInBucket(Directory) ? "" : $" on {Node}");
 
-    internal byte[] Encode() => FieldWriter.ToBytes(writer =>
-    {
-        writer.Text(Node);
-        writer.Text(Directory);
-        writer.Int(LastId);
-        writer.Int(UnrestoredId);
-        writer.Int(EarlierId);
-        writer.OptionalText(Error);
-    });
+    [Mapping]
+    internal partial byte[] Encode();
 
     /// <summary>Ignores what a later release appends.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
-    internal static BackupReport Decode(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new FieldReader(bytes);
-        return new BackupReport(reader.Text(), reader.Text(), reader.Int(), reader.Int(), reader.Int(), reader.OptionalText());
-    }
+    [Mapping]
+    internal static partial BackupReport Decode(ReadOnlySpan<byte> bytes);
 }

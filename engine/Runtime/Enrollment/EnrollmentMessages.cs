@@ -7,24 +7,17 @@ namespace Praetor.Runtime.Enrollment;
 /// <param name="Node">Its node name.</param>
 /// <param name="Secret">Its agent token or intro token.</param>
 /// <param name="Csr">The certificate signing request in DER. Empty to ask only for the trust domain.</param>
-public sealed record EnrollmentRequest(string Datacenter, string Node, string Secret, ReadOnlyMemory<byte> Csr = default)
+public sealed partial record EnrollmentRequest(
+    [Field(1)] string Datacenter, [Field(2)] string Node, [Field(3)] string Secret, [Field(4)] ReadOnlyMemory<byte> Csr = default)
 {
     /// <summary>Encodes the request.</summary>
-    public byte[] Encode() => FieldWriter.ToBytes(writer =>
-    {
-        writer.Text(Datacenter);
-        writer.Text(Node);
-        writer.Text(Secret);
-        writer.Bytes(Csr.Span);
-    });
+    [Mapping]
+    public partial byte[] Encode();
 
     /// <summary>Reads a request. Ignores fields that a later build appends.</summary>
     /// <exception cref="InvalidDataException">It is malformed.</exception>
-    public static EnrollmentRequest Decode(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new FieldReader(bytes);
-        return new EnrollmentRequest(reader.Text(), reader.Text(), reader.Text(), reader.Bytes().ToArray());
-    }
+    [Mapping]
+    public static partial EnrollmentRequest Decode(ReadOnlySpan<byte> bytes);
 }
 
 /// <summary>The answer to an <see cref="EnrollmentRequest"/>.</summary>
@@ -34,24 +27,16 @@ public sealed record EnrollmentRequest(string Datacenter, string Node, string Se
 /// <param name="VerifyServerHostname">The server's verify_server_hostname.</param>
 /// <param name="Settings">auto_config: keys of the configuration as a JSON object. Secret.</param>
 /// <param name="Token">auto_config: the agent token; empty while access control is off. Secret.</param>
-public sealed record EnrollmentAnswer(string TrustDomain, string Chain = "", string Authorities = "", bool VerifyServerHostname = false, string Settings = "{}", string Token = "")
+public sealed partial record EnrollmentAnswer(
+    [Field(1)] string TrustDomain, [Field(2)] string Chain = "", [Field(3)] string Authorities = "",
+    [Field(4)] bool VerifyServerHostname = false, [Field(5)] string Settings = "{}", [Field(6)] string Token = "")
 {
     /// <summary>Encodes the answer.</summary>
-    public byte[] Encode() => FieldWriter.ToBytes(writer =>
-    {
-        writer.Text(TrustDomain);
-        writer.Text(Chain);
-        writer.Text(Authorities);
-        writer.Bool(VerifyServerHostname);
-        writer.Text(Settings);
-        writer.Text(Token);
-    });
+    [Mapping]
+    public partial byte[] Encode();
 
     /// <summary>Reads an answer. Ignores fields that a later build appends.</summary>
     /// <exception cref="InvalidDataException">It is malformed.</exception>
-    public static EnrollmentAnswer Decode(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new FieldReader(bytes);
-        return new EnrollmentAnswer(reader.Text(), reader.Text(), reader.Text(), reader.Bool(), reader.Text(), reader.Text());
-    }
+    [Mapping]
+    public static partial EnrollmentAnswer Decode(ReadOnlySpan<byte> bytes);
 }

@@ -52,24 +52,17 @@ internal sealed record AuthorityRequest(string Token, long After, byte[] Csr, st
 /// <param name="ClusterId">Cluster id of the mesh.</param>
 /// <param name="Certificate">The root in PEM.</param>
 /// <param name="CrossSigned">The same, signed by the root before it, in PEM; empty without one.</param>
-internal sealed record PrimaryRoot(long Index, string ClusterId, string Certificate, string CrossSigned)
+internal sealed partial record PrimaryRoot(
+    [Field(1)] long Index, [Field(2)] string ClusterId, [Field(3)] string Certificate, [Field(4)] string CrossSigned)
 {
     /// <summary>Encodes the root.</summary>
-    public byte[] Encode() => FieldWriter.ToBytes(writer =>
-    {
-        writer.Int(Index);
-        writer.Text(ClusterId);
-        writer.Text(Certificate);
-        writer.Text(CrossSigned);
-    });
+    [Mapping]
+    public partial byte[] Encode();
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
-    public static PrimaryRoot Decode(ReadOnlySpan<byte> answer)
-    {
-        var reader = new FieldReader(answer);
-        return new PrimaryRoot(reader.Int(), reader.Text(), reader.Text(), reader.Text());
-    }
+    [Mapping]
+    public static partial PrimaryRoot Decode(ReadOnlySpan<byte> answer);
 }
 
 /// <summary>The side of the primary datacenter: tells others its root, and signs their intermediate certificates for those with <c>operator:write</c> (mesh 1.6). Thread-safe.</summary>

@@ -30,9 +30,9 @@ public sealed record StreamStatus(string Id)
         to.Text(Id);
         to.Bool(IsConnected);
         to.Text(Error);
-        PeeringRecord.WriteTime(to, LastHeartbeat);
-        PeeringRecord.WriteTime(to, LastReceive);
-        PeeringRecord.WriteTime(to, LastSend);
+        to.OptionalTime(LastHeartbeat);
+        to.OptionalTime(LastReceive);
+        to.OptionalTime(LastSend);
     }
 
     internal static StreamStatus Read(ref FieldReader from) => new(from.Text())

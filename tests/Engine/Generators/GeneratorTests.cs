@@ -25,6 +25,7 @@ public class GeneratorTests
     [InlineData("[Field(1)] int A, [Field(3)] int B", Stores, "Item has no field at position 2")]
     [InlineData("[Field(1, FieldStyle.Index)] long A, [Field(2)] int B", Stores,
         "Item.B is stored behind an index, but the indexes end a record")]
+    [InlineData("[Field(1, Since = 2)] int A", Stores, "Item.A is stored since version 2, which its record must have")]
     [InlineData("[Field(1)] System.Guid A", Stores, "The type of Item.A is not supported in the form StoredWrite")]
     [InlineData("[Field(1)] int[] A", Stores, "The type of Item.A is not supported in the form StoredWrite")]
     [InlineData("int A, [Field(\"a\")] int B", "[Mapping] private static partial void Show(GoJsonWriter json, Item item);",
@@ -37,9 +38,9 @@ public class GeneratorTests
         "[Mapping] private static partial void Show(GoJsonWriter json, Item item); static void BOfShow(GoJsonWriter json) { }",
         "Show names B, which is no member of Item")]
     [InlineData("int A", "[Mapping] private static partial void Show(string text, Item item);",
-        "Show must be a static partial method with a record and a known form")]
+        "Show must be a partial method with a record and a known form")]
     [InlineData("int A", "[Mapping] private static partial void Read(ref FieldReader from, Item item);",
-        "Read must be a static partial method with a record and a known form")]
+        "Read must be a partial method with a record and a known form")]
     public void A_wrong_declaration_is_one_error_at_its_place(string fields, string methods, string expected)
     {
         Diagnostic found = Assert.Single(Generate(fields, methods, out _));
@@ -77,6 +78,25 @@ public class GeneratorTests
             try { return Read(ref json)!.ToString(); } catch (GoJsonException refusal) { return refusal.Message; }
         }
         """""));
+
+    [Fact]
+    public void A_message_of_an_older_release_may_end_before_an_appended_field() => Assert.Equal("Item { A = 3, B =  }", Run(
+        "[Field(1)] int A, [Field(2, FieldStyle.Appended)] string B", """
+        [Mapping] private static partial Item Decode(System.ReadOnlySpan<byte> bytes);
+        public static string Run() => Decode([6]).ToString();
+        """));
+
+    [Fact]
+    public void A_body_changes_only_what_it_names_in_a_given_record() => Assert.Equal(
+        "Item { A = kept, B = Inner { Number = 2, Flag = True } }",
+        Run("string A, Inner B", """"
+            [Mapping] private static partial Item Read(ref GoJsonReader json, Item given);
+            public static string Run()
+            {
+                var json = new GoJsonReader("""{"B":{"Number":2}}"""u8);
+                return Read(ref json, new("kept", new(1, true))).ToString();
+            }
+            """"));
 
     private static Diagnostic[] Generate(string fields, string methods, out Compilation completed)
     {

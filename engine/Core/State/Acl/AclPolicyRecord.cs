@@ -5,33 +5,32 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Core.State.Acl;
 
 /// <summary>A policy as clients write it and the state stores it (acl 5.3). <see cref="Compile"/> parses its rules. Immutable.</summary>
-public sealed record AclPolicyRecord : IAclRecord<AclPolicyRecord>
+[Record(Version = 1, GoType = "ACLPolicy"), Field(FieldStyle.OneWord)]
+public sealed partial record AclPolicyRecord : IAclRecord<AclPolicyRecord>
 {
-    private const byte Format = 1;
-
     /// <summary>UUID.</summary>
-    public string Id { get; init; } = "";
+    [Field(1, "ID", FieldStyle.Shown)] public string Id { get; init; } = "";
 
     /// <summary>Unique name; case is ignored.</summary>
-    public string Name { get; init; } = "";
+    [Field(2, FieldStyle.Shown)] public string Name { get; init; } = "";
 
     /// <summary>Free text.</summary>
-    public string Description { get; init; } = "";
+    [Field(3, FieldStyle.Shown)] public string Description { get; init; } = "";
 
     /// <summary>The original text of the rules.</summary>
-    public string Rules { get; init; } = "";
+    [Field(4, FieldStyle.Shown)] public string Rules { get; init; } = "";
 
     /// <summary>Datacenters where it applies; empty for all.</summary>
-    public IReadOnlyList<string> Datacenters { get; init; } = [];
+    [Field(5, FieldStyle.ShownAsNull)] public IReadOnlyList<string> Datacenters { get; init; } = [];
 
     /// <summary>Hash of the fields that clients can change (acl 2). The state sets it.</summary>
-    public string Hash { get; init; } = "";
+    [Field(FieldStyle.Shown | FieldStyle.Status | FieldStyle.Unstored)] public string Hash { get; init; } = "";
 
     /// <summary>Log index of creation.</summary>
-    public long CreateIndex { get; init; }
+    [Field(6, FieldStyle.Index | FieldStyle.Status)] public long CreateIndex { get; init; }
 
     /// <summary>Log index of the last change.</summary>
-    public long ModifyIndex { get; init; }
+    [Field(7, FieldStyle.Index | FieldStyle.Status)] public long ModifyIndex { get; init; }
 
     /// <summary>Converts a built-in or generated policy.</summary>
     public static AclPolicyRecord Of(AclPolicy policy) =>
@@ -59,32 +58,11 @@ public sealed record AclPolicyRecord : IAclRecord<AclPolicyRecord>
     AclPolicyRecord IAclRecord<AclPolicyRecord>.Stamped(long createIndex, long modifyIndex) => this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
 
     /// <summary>Encodes the record for the log, snapshots and other nodes.</summary>
-    public void Write(FieldWriter writer)
-    {
-        writer.Byte(Format);
-        writer.Text(Id);
-        writer.Text(Name);
-        writer.Text(Description);
-        writer.Text(Rules);
-        writer.TextList(Datacenters);
-        writer.Int(CreateIndex);
-        writer.Int(ModifyIndex);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter writer);
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
     /// <exception cref="InvalidDataException">The record is malformed.</exception>
-    public static AclPolicyRecord Read(ref FieldReader reader)
-    {
-        reader.Version(Format);
-        return new AclPolicyRecord
-        {
-            Id = reader.Text(),
-            Name = reader.Text(),
-            Description = reader.Text(),
-            Rules = reader.Text(),
-            Datacenters = reader.TextList() ?? [],
-            CreateIndex = reader.Index(),
-            ModifyIndex = reader.Index(),
-        };
-    }
+    [Mapping]
+    public static partial AclPolicyRecord Read(ref FieldReader reader);
 }

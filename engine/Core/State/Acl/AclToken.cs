@@ -6,34 +6,32 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Core.State.Acl;
 
 /// <summary>A token (acl 5.2). Immutable.</summary>
-public sealed record AclToken : AclGrants, IAclRecord<AclToken>
+[Record(Version = 2, GoType = "ACLToken"), Field(FieldStyle.OneWord)]
+public sealed partial record AclToken : AclGrants, IAclRecord<AclToken>
 {
-    private const byte Format = 1;
-    private const byte NamedFormat = 2;
-
     /// <summary>Public id, a UUID.</summary>
-    public string AccessorId { get; init; } = "";
+    [Field(2, "AccessorID", FieldStyle.Shown)] public string AccessorId { get; init; } = "";
 
     /// <summary>The secret that requests contain.</summary>
-    public string SecretId { get; init; } = "";
+    [Field(3, "SecretID", FieldStyle.Shown)] public string SecretId { get; init; } = "";
 
     /// <summary>A display name; usually empty. It needs <see cref="FeatureLevel.Consul2"/>.</summary>
-    public string Name { get; init; } = "";
+    [Field(1, Since = 2)] public string Name { get; init; } = "";
 
     /// <summary>Linked roles. Links to deleted roles have no effect.</summary>
-    public IReadOnlyList<string> RoleIds { get; init; } = [];
+    [Field(4, "Roles")] public IReadOnlyList<string> RoleIds { get; init; } = [];
 
     /// <summary>True if the token is valid in this datacenter only.</summary>
-    public bool IsLocal { get; init; }
+    [Field(5, "Local", FieldStyle.Shown)] public bool IsLocal { get; init; }
 
     /// <summary>Auth method of the login that created the token; empty for other tokens.</summary>
-    public string AuthMethod { get; init; } = "";
+    [Field(6)] public string AuthMethod { get; init; } = "";
 
     /// <summary>Time from which the token is refused; null if it does not expire.</summary>
-    public DateTimeOffset? ExpirationTime { get; init; }
+    [Field(7)] public DateTimeOffset? ExpirationTime { get; init; }
 
     /// <summary>Time of creation.</summary>
-    public DateTimeOffset CreateTime { get; init; }
+    [Field(8, FieldStyle.Shown | FieldStyle.Status)] public DateTimeOffset CreateTime { get; init; }
 
     /// <summary>True if the token has expired.</summary>
     public bool IsExpired(DateTimeOffset now) => ExpirationTime <= now;
@@ -50,38 +48,11 @@ public sealed record AclToken : AclGrants, IAclRecord<AclToken>
         this with { Hash = AclHash.Of([Description, IsLocal ? "local" : "global", .. PolicyIds, .. RoleIds, .. IdentityTexts()]) };
 
     /// <summary>Encodes the record for the log, snapshots and other nodes.</summary>
-    public void Write(FieldWriter writer)
-    {
-        writer.Byte(Name.Length > 0 ? NamedFormat : Format);
-        if (Name.Length > 0)
-            writer.Text(Name);
-        writer.Text(AccessorId);
-        writer.Text(SecretId);
-        writer.TextList(RoleIds);
-        writer.Bool(IsLocal);
-        writer.Text(AuthMethod);
-        writer.OptionalInt(ExpirationTime?.UtcTicks);
-        writer.Int(CreateTime.UtcTicks);
-        WriteGrants(writer);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter writer);
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
     /// <exception cref="InvalidDataException">The record is malformed.</exception>
-    public static AclToken Read(ref FieldReader reader)
-    {
-        return ReadGrants(ref reader, new AclToken
-        {
-            Name = reader.Version(NamedFormat) == NamedFormat ? reader.Text() : "",
-            AccessorId = reader.Text(),
-            SecretId = reader.Text(),
-            RoleIds = reader.TextList() ?? [],
-            IsLocal = reader.Bool(),
-            AuthMethod = reader.Text(),
-            ExpirationTime = reader.OptionalInt() is { } ticks ? Time(ticks) : null,
-            CreateTime = Time(reader.Int()),
-        });
-    }
-
-    private static DateTimeOffset Time(long ticks) =>
-        ticks >= 0 && ticks <= DateTimeOffset.MaxValue.UtcTicks ? new DateTimeOffset(ticks, TimeSpan.Zero) : throw new InvalidDataException($"{ticks} is no time");
+    [Mapping]
+    public static partial AclToken Read(ref FieldReader reader);
 }

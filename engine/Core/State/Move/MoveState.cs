@@ -33,52 +33,53 @@ public enum MovePhase : byte
 /// <param name="Name">Node name.</param>
 /// <param name="Address">host:port of its usual RPC port.</param>
 /// <param name="GossipPort">Its port in the LAN pool, or in the WAN pool for another datacenter.</param>
-public sealed record MoveServer(string Datacenter, string Id, string Name, string Address, int GossipPort);
+public sealed record MoveServer(
+    [Field(1)] string Datacenter, [Field(2)] string Id, [Field(3)] string Name, [Field(4)] string Address, [Field(5)] int GossipPort);
 
 /// <summary>A move from Consul, as the log has it. No import replaces it, and no archive has it. Immutable.</summary>
-public sealed record MoveState
+public sealed partial record MoveState
 {
     /// <summary>A copy that is formed anew begins after the next multiple of this revision, above all that any host has stored.</summary>
     public const long Formation = 1L << 32;
 
     /// <summary>Rises by one with each change. A host follows the highest that it has seen.</summary>
-    public long Revision { get; init; }
+    [Field(1)] public long Revision { get; init; }
 
     /// <summary>How far the move has come.</summary>
-    public MovePhase Phase { get; init; } = MovePhase.Copying;
+    [Field(2)] public MovePhase Phase { get; init; } = MovePhase.Copying;
 
     /// <summary>Number of the running or last attempt to switch.</summary>
-    public long Attempt { get; init; }
+    [Field(3)] public long Attempt { get; init; }
 
     /// <summary>The servers of all datacenters. Agents find them here until they gossip.</summary>
-    public MoveServer[] Servers { get; init; } = [];
+    [Field(4)] public MoveServer[] Servers { get; init; } = [];
 
     /// <summary>Id of the server whose Consul leads in this attempt, and gives the last snapshot.</summary>
-    public string Survivor { get; init; } = "";
+    [Field(5)] public string Survivor { get; init; } = "";
 
     /// <summary>Ids of the servers that must not run Consul.</summary>
-    public string[] Fenced { get; init; } = [];
+    [Field(6)] public string[] Fenced { get; init; } = [];
 
     /// <summary>The datacenter whose log has the outcome of this attempt; empty if it is this one.</summary>
-    public string Decider { get; init; } = "";
+    [Field(7)] public string Decider { get; init; } = "";
 
     /// <summary>The number of this attempt in that log.</summary>
-    public long DecidersAttempt { get; init; }
+    [Field(8)] public long DecidersAttempt { get; init; }
 
     /// <summary>Why the last attempt was aborted; empty if it was not.</summary>
-    public string Abort { get; init; } = "";
+    [Field(9)] public string Abort { get; init; } = "";
 
     /// <summary>Consul's index that the copy has; 0 before the first import.</summary>
-    public long CopyIndex { get; init; }
+    [Field(10)] public long CopyIndex { get; init; }
 
     /// <summary>Unix time of that import.</summary>
-    public long CopiedAtMs { get; init; }
+    [Field(11)] public long CopiedAtMs { get; init; }
 
     /// <summary>Number of the running rehearsal; 0 without one.</summary>
-    public long Rehearsal { get; init; }
+    [Field(12)] public long Rehearsal { get; init; }
 
     /// <summary>The management token with which servers read Consul. Empty after the switch. Secret.</summary>
-    public string Token { get; init; } = "";
+    [Field(13)] public string Token { get; init; } = "";
 
     /// <summary>The servers of this datacenter.</summary>
     public MoveServer[] OwnServers => Array.FindAll(Servers, static each => each.Datacenter.Length == 0);
@@ -99,47 +100,15 @@ public sealed record MoveState
     public override string ToString() => $"revision {Revision}: {Phase}, attempt {Attempt}";
 
     /// <summary>Writes it with its token.</summary>
-    public void Write(FieldWriter to)
-    {
-        to.Int(Revision);
-        to.Byte((byte)Phase);
-        to.Int(Attempt);
-        to.List(Servers, static (writer, server) =>
-        {
-            writer.Text(server.Datacenter);
-            writer.Text(server.Id);
-            writer.Text(server.Name);
-            writer.Text(server.Address);
-            writer.Int(server.GossipPort);
-        });
-        to.Text(Survivor);
-        to.TextList(Fenced);
-        to.Text(Decider);
-        to.Int(DecidersAttempt);
-        to.Text(Abort);
-        to.Int(CopyIndex);
-        to.Int(CopiedAtMs);
-        to.Int(Rehearsal);
-        to.Text(Token);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
-    public static MoveState Read(ref FieldReader from) => new()
-    {
-        Revision = from.Int(),
-        Phase = (MovePhase)from.Byte() is >= MovePhase.Copying and <= MovePhase.Finished and var phase
+    [Mapping]
+    public static partial MoveState Read(ref FieldReader from);
+
+    private static MovePhase PhaseOfRead(ref FieldReader from) =>
+        (MovePhase)from.Byte() is >= MovePhase.Copying and <= MovePhase.Finished and var phase
             ? phase
-            : throw new InvalidDataException("unknown phase of a move"),
-        Attempt = from.Int(),
-        Servers = from.List(5, static (ref each) => new MoveServer(each.Text(), each.Text(), each.Text(), each.Text(), each.Int32())) ?? [],
-        Survivor = from.Text(),
-        Fenced = from.TextList() ?? [],
-        Decider = from.Text(),
-        DecidersAttempt = from.Int(),
-        Abort = from.Text(),
-        CopyIndex = from.Int(),
-        CopiedAtMs = from.Int(),
-        Rehearsal = from.Int(),
-        Token = from.Text(),
-    };
+            : throw new InvalidDataException("unknown phase of a move");
 }

@@ -3,42 +3,41 @@ using Praetor.Core.Codec;
 namespace Praetor.Core.State.PreparedQueries;
 
 /// <summary>A prepared query (http-core 9): a stored query for a service, with an id and an optional name. Immutable.</summary>
-public sealed record PreparedQuery
+[Record(Version = 1, GoType = "", GoGroup = "Query*Options"), Field(FieldStyle.Shown | FieldStyle.OneWord)]
+public sealed partial record PreparedQuery
 {
-    private const byte Format = 1;
-
     /// <summary>UUID.</summary>
-    public string Id { get; init; } = "";
+    [Field(1, "ID")] public string Id { get; init; } = "";
 
     /// <summary>Unique name, ignoring case. Optional. A template answers for all names with this prefix.</summary>
-    public string Name { get; init; } = "";
+    [Field(2)] public string Name { get; init; } = "";
 
     /// <summary>Session whose end deletes the query. Optional.</summary>
-    public string Session { get; init; } = "";
+    [Field(3)] public string Session { get; init; } = "";
 
     /// <summary>Token to execute the query with; empty uses the caller's. Secret.</summary>
-    public string Token { get; init; } = "";
+    [Field(4)] public string Token { get; init; } = "";
 
-    /// <summary>Template.Type; empty if the query is no template.</summary>
-    public string TemplateType { get; init; } = "";
+    /// <summary>The type of the template; empty if the query is no template.</summary>
+    [Field(5, "Template.Type")] public string TemplateType { get; init; } = "";
 
-    /// <summary>Template.Regexp.</summary>
-    public string TemplateRegexp { get; init; } = "";
+    /// <summary>The expression that a template applies to the requested name.</summary>
+    [Field(6, "Template.Regexp")] public string TemplateRegexp { get; init; } = "";
 
-    /// <summary>Template.RemoveEmptyTags.</summary>
-    public bool RemoveEmptyTags { get; init; }
+    /// <summary>True if a template drops the tags that it renders as empty.</summary>
+    [Field(7, "Template.RemoveEmptyTags")] public bool RemoveEmptyTags { get; init; }
 
     /// <summary>The service to find.</summary>
-    public QueriedService Service { get; init; } = new();
+    [Field(8)] public QueriedService Service { get; init; } = new();
 
     /// <summary>TTL of DNS answers as text; empty uses that of the service.</summary>
-    public string DnsTtl { get; init; } = "";
+    [Field(9, "DNS.TTL")] public string DnsTtl { get; init; } = "";
 
     /// <summary>Log index of creation.</summary>
-    public long CreateIndex { get; init; }
+    [Field(10, FieldStyle.Index | FieldStyle.FromServers)] public long CreateIndex { get; init; }
 
     /// <summary>Log index of the last change.</summary>
-    public long ModifyIndex { get; init; }
+    [Field(11, FieldStyle.Index | FieldStyle.FromServers)] public long ModifyIndex { get; init; }
 
     /// <summary>True if the query is a template, which is rendered for the requested name.</summary>
     public bool IsTemplate => TemplateType.Length > 0;
@@ -47,125 +46,80 @@ public sealed record PreparedQuery
     public bool IsUnnamed => Name.Length == 0 && !IsTemplate;
 
     /// <summary>Writes the query for the log, snapshots and other nodes.</summary>
-    public void Write(FieldWriter writer)
-    {
-        writer.Byte(Format);
-        foreach (string text in (ReadOnlySpan<string>)[Id, Name, Session, Token, TemplateType, TemplateRegexp])
-            writer.Text(text);
-        writer.Bool(RemoveEmptyTags);
-        Service.Write(writer);
-        writer.Text(DnsTtl);
-        writer.Int(CreateIndex);
-        writer.Int(ModifyIndex);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter writer);
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
     /// <exception cref="InvalidDataException">The record is malformed.</exception>
-    public static PreparedQuery Read(ref FieldReader reader)
-    {
-        reader.Version(Format);
-        return new PreparedQuery
-        {
-            Id = reader.Text(),
-            Name = reader.Text(),
-            Session = reader.Text(),
-            Token = reader.Text(),
-            TemplateType = reader.Text(),
-            TemplateRegexp = reader.Text(),
-            RemoveEmptyTags = reader.Bool(),
-            Service = QueriedService.Read(ref reader),
-            DnsTtl = reader.Text(),
-            CreateIndex = reader.Index(),
-            ModifyIndex = reader.Index(),
-        };
-    }
+    [Mapping]
+    public static partial PreparedQuery Read(ref FieldReader reader);
 }
 
 /// <summary>A place to query if the datacenter has no instance. Exactly one of the two is set.</summary>
 /// <param name="Peer">Name of a cluster peer, or empty.</param>
 /// <param name="Datacenter">Name of a datacenter, or empty.</param>
+[Record(GoType = "QueryFailoverTarget"), Field(FieldStyle.Shown)]
 public sealed record FailoverTarget(string Peer, string Datacenter);
 
 /// <summary>The service part of a prepared query. Immutable.</summary>
-public sealed record QueriedService
+[Record(GoType = "ServiceQuery", GoGroup = "Query*Options"), Field(FieldStyle.Shown | FieldStyle.OneWord)]
+public sealed partial record QueriedService
 {
     /// <summary>Name of the service.</summary>
-    public string Name { get; init; } = "";
+    [Field(1, "Service")] public string Name { get; init; } = "";
 
     /// <summary>An Enterprise field; refused unless empty.</summary>
-    public string SamenessGroup { get; init; } = "";
+    [Field(2)] public string SamenessGroup { get; init; } = "";
 
-    /// <summary>Failover.NearestN: number of other datacenters to try, by round-trip time.</summary>
-    public int NearestN { get; init; }
+    /// <summary>Number of other datacenters to try, by round-trip time.</summary>
+    [Field(3, "Failover.NearestN")] public int NearestN { get; init; }
 
-    /// <summary>Failover.Datacenters, in order.</summary>
-    public IReadOnlyList<string>? FailoverDatacenters { get; init; }
+    /// <summary>Other datacenters to try, in order.</summary>
+    [Field(4, "Failover.Datacenters")] public IReadOnlyList<string>? FailoverDatacenters { get; init; }
 
-    /// <summary>Failover.Targets, in order.</summary>
-    public IReadOnlyList<FailoverTarget>? FailoverTargets { get; init; }
+    /// <summary>Other places to try, in order.</summary>
+    [Field(5, "Failover.Targets")] public IReadOnlyList<FailoverTarget>? FailoverTargets { get; init; }
 
     /// <summary>True to exclude instances with warnings.</summary>
-    public bool OnlyPassing { get; init; }
+    [Field(6)] public bool OnlyPassing { get; init; }
 
     /// <summary>Ids of checks to ignore.</summary>
-    public IReadOnlyList<string>? IgnoreCheckIds { get; init; }
+    [Field(7, "IgnoreCheckIDs")] public IReadOnlyList<string>? IgnoreCheckIds { get; init; }
 
     /// <summary>Node from which to sort by round-trip time; <c>_agent</c> and <c>_ip</c> stand for the client.</summary>
-    public string Near { get; init; } = "";
+    [Field(8)] public string Near { get; init; } = "";
 
     /// <summary>Tags that an instance must have; with a leading '!' it must not have them.</summary>
-    public IReadOnlyList<string>? Tags { get; init; }
+    [Field(9)] public IReadOnlyList<string>? Tags { get; init; }
 
     /// <summary>Metadata that the node must have.</summary>
-    public IReadOnlyDictionary<string, string>? NodeMeta { get; init; }
+    [Field(10)] public IReadOnlyDictionary<string, string>? NodeMeta { get; init; }
 
     /// <summary>Metadata that the instance must have.</summary>
-    public IReadOnlyDictionary<string, string>? ServiceMeta { get; init; }
+    [Field(11)] public IReadOnlyDictionary<string, string>? ServiceMeta { get; init; }
 
     /// <summary>True to return the mesh endpoints of the service.</summary>
-    public bool Connect { get; init; }
+    [Field(12)] public bool Connect { get; init; }
 
     /// <summary>Cluster peer that the service is imported from. Optional.</summary>
-    public string Peer { get; init; } = "";
+    [Field(13)] public string Peer { get; init; } = "";
 
-    internal void Write(FieldWriter writer)
-    {
-        writer.Text(Name);
-        writer.Text(SamenessGroup);
-        writer.Int(NearestN);
-        writer.TextList(FailoverDatacenters);
-        writer.TextList(FailoverTargets is null ? null : [.. FailoverTargets.SelectMany(static target => new[] { target.Peer, target.Datacenter })]);
-        writer.Bool(OnlyPassing);
-        writer.TextList(IgnoreCheckIds);
-        writer.Text(Near);
-        writer.TextList(Tags);
-        writer.TextMap(NodeMeta);
-        writer.TextMap(ServiceMeta);
-        writer.Bool(Connect);
-        writer.Text(Peer);
-    }
+    [Mapping]
+    internal partial void Write(FieldWriter writer);
 
-    internal static QueriedService Read(ref FieldReader reader) => new()
-    {
-        Name = reader.Text(),
-        SamenessGroup = reader.Text(),
-        NearestN = (int)Math.Clamp(reader.Int(), int.MinValue, int.MaxValue),
-        FailoverDatacenters = reader.TextList(),
-        FailoverTargets = Targets(reader.TextList()),
-        OnlyPassing = reader.Bool(),
-        IgnoreCheckIds = reader.TextList(),
-        Near = reader.Text(),
-        Tags = reader.TextList(),
-        NodeMeta = reader.TextMap(),
-        ServiceMeta = reader.TextMap(),
-        Connect = reader.Bool(),
-        Peer = reader.Text(),
-    };
+    [Mapping]
+    internal static partial QueriedService Read(ref FieldReader reader);
 
-    private static FailoverTarget[]? Targets(string[]? flat) => flat switch
+    private static int NearestNOfRead(ref FieldReader reader) => (int)Math.Clamp(reader.Int(), int.MinValue, int.MaxValue);
+
+    private void FailoverTargetsOfWrite(FieldWriter writer) =>
+        writer.TextList(FailoverTargets?.SelectMany(static target => new[] { target.Peer, target.Datacenter }).ToArray());
+
+    private static FailoverTarget[]? FailoverTargetsOfRead(ref FieldReader reader) => reader.TextList() switch
     {
         null => null,
-        { Length: var length } when length % 2 == 0 => [.. Enumerable.Range(0, length / 2).Select(i => new FailoverTarget(flat[2 * i], flat[(2 * i) + 1]))],
+        var flat when flat.Length % 2 == 0 =>
+            [.. Enumerable.Range(0, flat.Length / 2).Select(i => new FailoverTarget(flat[2 * i], flat[(2 * i) + 1]))],
         _ => throw new InvalidDataException("a failover target without its other half"),
     };
 }

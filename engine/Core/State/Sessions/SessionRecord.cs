@@ -13,10 +13,12 @@ public enum SessionBehavior : byte
 }
 
 /// <summary>A check of a service that a session depends on.</summary>
-public sealed record BoundServiceCheck(string Id, string Namespace);
+[Record(GoType = "ServiceCheck"), Field(FieldStyle.Shown)]
+public sealed record BoundServiceCheck([Field("ID")] string Id, string Namespace);
 
 /// <summary>A session (http-core 7). Immutable. Renewing it writes nothing.</summary>
-public sealed record SessionRecord
+[Record(Version = 1, GoType = ""), Field(FieldStyle.OneWord)]
+public sealed partial record SessionRecord
 {
     /// <summary>Maximum effective lock-delay, in nanoseconds. A longer one is stored as given but shortened (http-core 7.1).</summary>
     public const long MaxLockDelayNs = 60_000_000_000;
@@ -24,90 +26,66 @@ public sealed record SessionRecord
     /// <summary>Maximum length of an id: that of a UUID.</summary>
     public const int MaxIdChars = 36;
 
-    private const byte Format = 1;
-
     /// <summary>UUID.</summary>
-    public required string Id { get; init; }
+    [Field(1, "ID", FieldStyle.Shown)] public required string Id { get; init; }
 
     /// <summary>Name of the session; not unique.</summary>
-    public string Name { get; init; } = "";
+    [Field(2, FieldStyle.Shown)] public string Name { get; init; } = "";
 
     /// <summary>The node that the session depends on.</summary>
-    public required string Node { get; init; }
+    [Field(3, FieldStyle.Shown)] public required string Node { get; init; }
 
     /// <summary>Lock-delay of its keys, in nanoseconds, as given.</summary>
-    public long LockDelayNs { get; init; }
+    [Field(4, FieldStyle.Shown)] public long LockDelayNs { get; init; }
 
     /// <summary>What happens to its keys when it ends.</summary>
-    public SessionBehavior Behavior { get; init; }
+    [Field(5, FieldStyle.Shown)] public SessionBehavior Behavior { get; init; }
 
     /// <summary>TTL as text; empty without one.</summary>
-    public string Ttl { get; init; } = "";
+    [Field(6, "TTL", FieldStyle.Shown)] public string Ttl { get; init; } = "";
 
     /// <summary>TTL in nanoseconds; 0 without one.</summary>
-    public long TtlNs { get; init; }
+    [Field(7, "TTLNs")] public long TtlNs { get; init; }
 
     /// <summary>Node checks that it depends on.</summary>
-    public IReadOnlyList<string> NodeChecks { get; init; } = [];
+    [Field(8, FieldStyle.Shown)] public IReadOnlyList<string> NodeChecks { get; init; } = [];
 
     /// <summary>Service checks that it depends on.</summary>
-    public IReadOnlyList<BoundServiceCheck> ServiceChecks { get; init; } = [];
+    [Field(9, FieldStyle.Shown | FieldStyle.ShownAsNull)] public IReadOnlyList<BoundServiceCheck> ServiceChecks { get; init; } = [];
 
     /// <summary>Checks from the deprecated field.</summary>
-    public IReadOnlyList<string> Checks { get; init; } = [];
+    [Field(10)] public IReadOnlyList<string> Checks { get; init; } = [];
 
     /// <summary>Log index of creation.</summary>
-    public long CreateIndex { get; init; }
+    [Field(11, FieldStyle.Index | FieldStyle.Status)] public long CreateIndex { get; init; }
 
     /// <summary>Log index of the last change, which is that of creation.</summary>
-    public long ModifyIndex { get; init; }
+    [Field(12, FieldStyle.Index | FieldStyle.Status)] public long ModifyIndex { get; init; }
 
     /// <summary>Ids of all checks that it depends on.</summary>
     public IEnumerable<string> BoundChecks => NodeChecks.Concat(ServiceChecks.Select(static check => check.Id)).Concat(Checks);
 
     /// <summary>Writes the session for the log, snapshots and other nodes.</summary>
-    public void Write(FieldWriter writer)
-    {
-        writer.Byte(Format);
-        writer.Text(Id);
-        writer.Text(Name);
-        writer.Text(Node);
-        writer.Int(LockDelayNs);
-        writer.Byte((byte)Behavior);
-        writer.Text(Ttl);
-        writer.Int(TtlNs);
-        writer.TextList(NodeChecks);
-        writer.TextList([.. ServiceChecks.SelectMany(static check => new[] { check.Id, check.Namespace })]);
-        writer.TextList(Checks);
-        writer.Int(CreateIndex);
-        writer.Int(ModifyIndex);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter writer);
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
     /// <exception cref="InvalidDataException">The record is malformed.</exception>
-    public static SessionRecord Read(ref FieldReader reader)
-    {
-        reader.Version(Format);
-        return new SessionRecord
-        {
-            Id = reader.Text(),
-            Name = reader.Text(),
-            Node = reader.Text(),
-            LockDelayNs = reader.Int(),
-            Behavior = reader.Byte() switch { 0 => SessionBehavior.Release, 1 => SessionBehavior.Delete, _ => throw new InvalidDataException("a session behavior that is not known") },
-            Ttl = reader.Text(),
-            TtlNs = reader.Int(),
-            NodeChecks = reader.TextList() ?? [],
-            ServiceChecks = Pairs(reader.TextList() ?? []),
-            Checks = reader.TextList() ?? [],
-            CreateIndex = reader.Index(),
-            ModifyIndex = reader.Index(),
-        };
-    }
+    [Mapping]
+    public static partial SessionRecord Read(ref FieldReader reader);
 
-    private static BoundServiceCheck[] Pairs(string[] flat) => flat.Length % 2 == 0
-        ? [.. Enumerable.Range(0, flat.Length / 2).Select(i => new BoundServiceCheck(flat[2 * i], flat[(2 * i) + 1]))]
-        : throw new InvalidDataException("a service check without its other half");
+    private void ServiceChecksOfWrite(FieldWriter writer) =>
+        writer.TextList([.. ServiceChecks.SelectMany(static check => new[] { check.Id, check.Namespace })]);
+
+    private static BoundServiceCheck[] ServiceChecksOfRead(ref FieldReader reader) =>
+        (reader.TextList() ?? []) is var flat && flat.Length % 2 == 0
+            ? [.. Enumerable.Range(0, flat.Length / 2).Select(i => new BoundServiceCheck(flat[2 * i], flat[(2 * i) + 1]))]
+            : throw new InvalidDataException("a service check without its other half");
+
+    private static SessionBehavior BehaviorOfRead(ref FieldReader reader) =>
+        (SessionBehavior)reader.Byte() is <= SessionBehavior.Delete and var known
+            ? known
+            : throw new InvalidDataException("a session behavior that is not known");
 }
 
 /// <summary>
