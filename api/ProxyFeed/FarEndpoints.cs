@@ -36,8 +36,7 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
 
     private PlanCluster? OfQuery(PlanCluster cluster, ProxyPlan plan)
     {
-        string far = cluster.Remote?.Datacenter ?? "";
-        var query = new WantedQuery(cluster.Query, plan.TrustDomain, plan.Datacenter, far) { Datacenter = far };
+        var query = new WantedQuery(cluster.Query, plan.TrustDomain, plan.Datacenter, cluster.Remote?.Datacenter ?? "");
         Followed<FoundInstances> result = inputs.Get(
             $"prepared query {cluster.Query}", query.Target + plan.TrustDomain, follow.Polled(query, query.Read, s_queryInterval));
         return InstancesOf(result) is { } found ? With(cluster, found) : null;

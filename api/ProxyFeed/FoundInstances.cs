@@ -54,12 +54,13 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
 
 /// <summary>A prepared query, with the trust domain and the home datacenter of its proxy. It runs there, or in a far one.</summary>
 internal sealed record WantedQuery(string Name, string TrustDomain, string Home, string Far) : TypedRequest("GET",
-    new ApiQuery($"/v1/query/{Uri.EscapeDataString(Name)}/execute").With("connect", "true").WithOptional("dc", Far).ToString())
+    new ApiQuery($"/v1/query/{Uri.EscapeDataString(Name)}/execute").With("connect", "true").WithOptional("dc", Far).ToString(),
+    datacenter: Far)
 {
     public FoundInstances Read(ReadOnlyMemory<byte> answer)
     {
         using var json = JsonDocument.Parse(answer);
-        (JsonElement result, string datacenter) = (json.RootElement, json.RootElement.Text(nameof(Datacenter)));
+        (JsonElement result, string datacenter) = (json.RootElement, json.RootElement.Text("Datacenter"));
         return ResultOf(result.Text("Service"), datacenter,
             result.Field("Nodes").Elements().Select(row => FoundInstances.EndpointOf(row, datacenter != Home, onlyPassing: false)));
     }

@@ -11,10 +11,10 @@ internal static partial class AclJson
     private const string Hidden = "<hidden>";
 
     /// <summary>Writes a token. Links have the current names; links to deleted objects are omitted.</summary>
-    /// <remarks>With <paramref name="hasId"/>, the secret also stands first as <c>ID</c>. <paramref name="more"/> adds members.</remarks>
+    /// <remarks><paramref name="more"/> adds members at the end.</remarks>
     [Mapping(Order = "Id AccessorID SecretID Name Description Policies Roles ServiceIdentities NodeIdentities TemplatedPolicies * More")]
     public static partial void Token(GoJsonWriter json, AclToken token, AclTables tables, bool hasSecret,
-        bool hasId = false, Action<GoJsonWriter, AclToken, AclTables>? more = null);
+        bool repeatsSecretAsId = false, Action<GoJsonWriter, AclToken, AclTables>? more = null);
 
     /// <summary>Writes the additional fields of an expanded token: all its policies and roles.</summary>
     public static void Expansion(GoJsonWriter json, AclToken token, AclTables tables)
@@ -96,9 +96,9 @@ internal static partial class AclJson
         json.Raw(Encoding.UTF8.GetBytes(method.ConfigJson));
     }
 
-    private static void IdOfToken(GoJsonWriter json, AclToken token, bool hasId)
+    private static void IdOfToken(GoJsonWriter json, AclToken token, bool hasSecret, bool repeatsSecretAsId)
     {
-        if (hasId)
+        if (hasSecret && repeatsSecretAsId)
             json.Member("ID"u8, token.SecretId);
     }
 

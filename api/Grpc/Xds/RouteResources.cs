@@ -4,7 +4,6 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Transport.Http1;
-
 using static Praetor.Api.Grpc.Xds.Messages;
 
 namespace Praetor.Api.Grpc.Xds;

@@ -97,7 +97,8 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
             return;
         }
 
-        await request.RespondJsonAsync(json => AclJson.Token(json, stored, tables, hasSecret: true, hasId: true)).ConfigureAwait(false);
+        await request.RespondJsonAsync(json => AclJson.Token(json, stored, tables, hasSecret: true, repeatsSecretAsId: true))
+            .ConfigureAwait(false);
     }
 
     /// <summary>

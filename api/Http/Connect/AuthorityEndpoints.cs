@@ -63,7 +63,7 @@ internal static class AuthorityEndpoints
     private static async ValueTask GetConfigurationAsync(ApiRequest request)
     {
         StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
-        bool reveals = request.Options.RevealsCaSecrets;
+        bool reveals = request.Options.Config.Mesh.RevealsCaSecrets;
         if (root.CertificateAuthority.Configuration is { } configuration)
             await request.RespondJsonAsync(json => AuthorityJson.Write(json, configuration, reveals)).ConfigureAwait(false);
         else

@@ -68,7 +68,8 @@ public sealed class HttpServer : IAsyncDisposable
     {
         HttpOptions options = _services.Options;
         TlsListener? securing = secured is { Count: > 0 }
-            ? new(tls ?? throw new ArgumentNullException(nameof(tls)), options.HttpsHandshakeTimeout, _services.Time, _services.Log)
+            ? new(tls ?? throw new ArgumentNullException(nameof(tls)), options.Config.Limits.HttpsHandshakeTimeout,
+                _services.Time, _services.Log)
             : null;
         try
         {

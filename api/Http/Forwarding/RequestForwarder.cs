@@ -137,8 +137,8 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
             return TimeSpan.Zero;
         TimeSpan wait = GoDuration.TryParse(request.Query.Get("wait"), out long nanoseconds, out _) && nanoseconds > 0
             ? TimeSpan.FromTicks(nanoseconds / 100)
-            : request.Options.DefaultQueryTime;
-        return wait < request.Options.MaxQueryTime ? wait : request.Options.MaxQueryTime;
+            : request.Options.Config.DefaultQueryTime;
+        return wait < request.Options.Config.MaxQueryTime ? wait : request.Options.Config.MaxQueryTime;
     }
 
     /// <summary>A current answer of a server is a miss here, even if it was reused there. One with an age stays a hit.</summary>

@@ -16,7 +16,7 @@ internal readonly struct VisibleKeys
     public static VisibleKeys Below(ApiRequest request, ReadOnlySpan<byte> prefix)
     {
         Authorizer rights = request.Caller.Authorizer;
-        if (request.Options.EnableKeyListPolicy)
+        if (request.Options.Config.Acl.EnableKeyListPolicy)
             request.Caller.RefuseIfMissing(rights.MissingKey(AclLevel.List, prefix));
         return new VisibleKeys(rights.KeyReadTree(prefix) ? null : rights);
     }

@@ -130,11 +130,11 @@ internal static class CommonParameters
             return Refuse("Invalid index", out refusal);
         if (index == 0)
             return true;
-        wait = wait <= TimeSpan.Zero ? request.Options.DefaultQueryTime : wait;
+        wait = wait <= TimeSpan.Zero ? request.Options.Config.DefaultQueryTime : wait;
         options = options with
         {
             Index = (long)Math.Min(index, long.MaxValue),
-            Wait = wait > request.Options.MaxQueryTime ? request.Options.MaxQueryTime : wait,
+            Wait = wait > request.Options.Config.MaxQueryTime ? request.Options.Config.MaxQueryTime : wait,
         };
         return true;
     }

@@ -7,7 +7,7 @@ using Praetor.Transport.Sockets;
 namespace Praetor.Api.Http.Pipeline;
 
 /// <summary>Settings of the HTTP API. Immutable.</summary>
-/// <param name="Config">The configuration at the start. Only a setting that is derived, or differs by listener, needs a property.</param>
+/// <param name="Config">The configuration at the start. A setting needs a property only if it is derived, or is overridden.</param>
 public sealed record HttpOptions(AgentConfig Config)
 {
     /// <summary>The defaults without a mesh, for a server that is no agent.</summary>
@@ -31,12 +31,6 @@ public sealed record HttpOptions(AgentConfig Config)
 
     /// <summary>Returns what is wrong with an override or extension for Envoy, or null. Without this rule all are accepted.</summary>
     public Func<ProxyPatch, string?>? PatchProblem { get; init; }
-
-    /// <summary>Default wait of blocking queries (http-core 2.1).</summary>
-    public TimeSpan DefaultQueryTime { get; init; } = Config.DefaultQueryTime;
-
-    /// <summary>Maximum wait of blocking queries, without jitter.</summary>
-    public TimeSpan MaxQueryTime { get; init; } = Config.MaxQueryTime;
 
     /// <summary><c>limits.kv_max_value_size</c>: largest Content-Length of a KV PUT.</summary>
     public long KvMaxValueSizeBytes { get; init; } = Math.Min(Config.Limits.KvMaxValueSizeBytes, UploadLimits.MaxValueBytes);
@@ -75,8 +69,6 @@ public sealed record HttpOptions(AgentConfig Config)
     /// <summary>The opposite of <c>disable_kv_key_validation</c>; null if that is unset.</summary>
     public bool? ValidatesKeys { get; init; } = Config.Http.ValidatesKeys;
 
-    public bool RevealsCaSecrets { get; init; } = Config.Mesh.RevealsCaSecrets;
-
     /// <summary><c>http_config.use_event_loops</c>: false for the sockets of the runtime also on Linux.</summary>
     public bool UseEventLoops { get; init; } = Config.Http.UseEventLoops;
 
@@ -95,13 +87,7 @@ public sealed record HttpOptions(AgentConfig Config)
     /// <summary><c>acl.default_policy</c> as shown to clients: allow or deny.</summary>
     public string DefaultAclPolicy { get; init; } = Config.Acl.DefaultPolicy;
 
-    /// <summary>acl.enable_key_list_policy: listing keys needs the right <c>key:list</c>.</summary>
-    public bool EnableKeyListPolicy { get; init; } = Config.Acl.EnableKeyListPolicy;
-
     public bool UiEnabled { get; init; } = Config.Http.UiEnabled || Config.Http.UiDirectory.Length > 0;
-
-    /// <summary>Maximum time of a TLS handshake.</summary>
-    public TimeSpan HttpsHandshakeTimeout { get; init; } = Config.Limits.HttpsHandshakeTimeout;
 
     /// <summary>Target of the redirect from <c>/</c>, if the UI is enabled.</summary>
     public string UiPath { get; init; } = Config.Http.UiContentPath;

@@ -38,10 +38,12 @@ public record DatacenterRequest(string Method, string Target)
 }
 
 /// <summary>A request whose members say what its target and body say. A server that makes one answers it from these.</summary>
+/// <remarks>Target and body are made once, so a copy must not change those members.</remarks>
 public abstract record TypedRequest : DatacenterRequest
 {
     /// <summary>Takes the form in which another process gets it.</summary>
-    protected TypedRequest(string method, string target, ReadOnlyMemory<byte> body = default) : base(method, target) => Body = body;
+    protected TypedRequest(string method, string target, ReadOnlyMemory<byte> body = default, string datacenter = "")
+        : base(method, target) => (Body, Datacenter) = (body, datacenter);
 }
 
 /// <summary>The answer to a <see cref="DatacenterRequest"/>. Thread-safe.</summary>

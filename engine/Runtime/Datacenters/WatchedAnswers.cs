@@ -185,7 +185,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 if (answer.Index > index || time.GetElapsedTime(begun) > s_backoff.First)
                     continue;
             }
-            else if (query.Answer is null || answer.IsFinal)
+            else if (query.Answer is null || answer is { IsFinal: true, Status: >= 400 })
             {
                 Remove(key, query);
                 query.End(answer);

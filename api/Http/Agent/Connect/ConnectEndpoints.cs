@@ -34,6 +34,7 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
 
         request.SetMetadata(read.Answer.Index, default, effectiveConsistency: false);
         SetCacheHeaders(request, read.IsCached, read.Age);
+        // An answer that came as JSON is passed on without being parsed.
         await request.RespondJsonAsync(read.Answer.Body.IsEmpty && read.Answer.Value?.Authority is { } authority
             ? json => AuthorityJson.Write(json, authority, authority.ActiveRoot!)
             : json => json.Raw(read.Answer.Body.Span)).ConfigureAwait(false);

@@ -31,7 +31,8 @@ internal sealed class ChangesTopic(HttpOptions options) : LiveTopic
 
     /// <summary>True if a caller may learn of a change. It tells the name of a key, which can need the right to list (acl 1).</summary>
     public static bool IsListed(StateChange change, Authorizer rights, HttpOptions options) => change.IsVisibleTo(rights)
-        && (change.Thing != ChangedThing.Key || !options.EnableKeyListPolicy || rights.MissingKey(AclLevel.List, Encoding.UTF8.GetBytes(change.Name)) is null);
+        && (change.Thing != ChangedThing.Key || !options.Config.Acl.EnableKeyListPolicy
+                || rights.MissingKey(AclLevel.List, Encoding.UTF8.GetBytes(change.Name)) is null);
 
     private static (byte[] Key, LiveRow Row) RowOf(RecentChange change)
     {

@@ -70,6 +70,7 @@ public sealed class TokenTests : IAsyncLifetime
             PUT /v1/acl/token|{"AccessorID": "00000000-0000-0000-0000-000000000012"}|500|=Invalid Token: AccessorID - UUIDs with the prefix "00000000-0000-0000-0000-0000000000" are reserved
             PUT /v1/acl/token|{"AccessorID": "{{{{Secret}}}}"}|500|=Invalid Token: AccessorID is already in use
             PUT /v1/acl/token|{"SecretID": "{{{{Accessor}}}}"}|500|=Invalid Token: SecretID is already in use
+            PUT /v1/acl/token|{"Policies": [null]}|500|=No such ACL policy with name ""
             PUT /v1/acl/token|{"Policies": [{"Name": "x"}]}|500|=No such ACL policy with name "x"
             PUT /v1/acl/token|{"Policies": [{"ID": "x", "Name": "global-management"}]}|500|=No such ACL policy with ID "x"
             PUT /v1/acl/token|{"Roles": [{"Name": "x"}]}|500|=No such ACL role with name "x"
