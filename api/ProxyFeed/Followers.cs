@@ -134,29 +134,27 @@ internal sealed class Followers(
         TimeSpan spread, LeafGauges? gauges = null) => async (publish, stopping) =>
     {
         var requests = new LeafRequests(AskAsync);
-        var watched = new WatchedLeaf(identity.Kind == IdentityKind.MeshGateway ? "mesh-gateway" : identity.Name);
-        using var unwatch = new Unwatch(gauges, watched);
-        var due = Moment.Of(time);
+        using var renewal = new LeafRenewal(
+            identity.Kind == IdentityKind.MeshGateway ? "mesh-gateway" : identity.Name, new RenewalTimes(Random.Shared), gauges);
         if (held is not null)
         {
             publish(new(held));
-            due += spread * Random.Shared.NextDouble();
+            renewal.Due = Moment.Of(time) + (spread * Random.Shared.NextDouble());
         }
 
-        for (int failures = 0; !stopping.IsCancellationRequested;)
+        while (!stopping.IsCancellationRequested)
         {
             // Certificates expire by the wall clock, and timers stand still while a machine sleeps.
-            while (Moment.Of(time).UntilEither(due) is { TotalMilliseconds: >= 1 } left)
+            while (Moment.Of(time).UntilEither(renewal.Due) is { TotalMilliseconds: >= 1 } left)
                 await Task.Delay(left < s_wait ? left : s_wait, time, stopping).ConfigureAwait(false);
             (LeafCertificate? leaf, DatacenterAnswer? refusal) = await requests.SignAsync(identity, hosts, "", 0, stopping).ConfigureAwait(false);
             held = leaf is null ? held : new ProxyCertificate(leaf.Chain, leaf.PrivateKey);
-            if (gauges is not null && (leaf?.ValidBefore ?? EndOf(held)) is { } end)
-                gauges.Set(watched, end, hasFailed: leaf is null);
-            publish(new(held, refusal));
-            failures = leaf is null ? failures + 1 : 0;
+            renewal.End ??= leaf is null && gauges is not null ? EndOf(held) : null;
+            renewal.Take(leaf, Moment.Of(time), PauseAfter);
             // A server that lags may still have signed with the key before.
-            due = leaf?.SigningKeyId == signingKeyId ? new RenewalTimes(Random.Shared).Regular(leaf, Moment.Of(time))
-                : Moment.Of(time) + (leaf is null ? PauseAfter(failures) : RenewalTimes.Window);
+            if (leaf is not null && leaf.SigningKeyId != signingKeyId)
+                renewal.Due = Moment.Of(time) + RenewalTimes.Window;
+            publish(new(held, refusal));
         }
     };
 
@@ -210,10 +208,5 @@ internal sealed class Followers(
         using var limit = new CancellationTokenSource(request.Wait + (s_wait / 2), time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, limit.Token);
         return await ask(request, either.Token).ConfigureAwait(false);
-    }
-
-    private sealed class Unwatch(LeafGauges? gauges, WatchedLeaf leaf) : IDisposable
-    {
-        public void Dispose() => gauges?.Remove(leaf);
     }
 }

@@ -128,7 +128,7 @@ public sealed class LeafCertificates : IAsyncDisposable
             {
                 if (_leaves.Count >= MaxLeaves)
                     MakeRoom();
-                _leaves[service] = leaf = new ManagedLeaf(service);
+                _leaves[service] = leaf = new ManagedLeaf(service, _times, Gauges);
                 _watching ??= BackgroundLoop.Run("leaf certificates", WatchRootsAsync, _time, _log, null, _stopping.Token);
             }
 
@@ -165,7 +165,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     private void Drop(ManagedLeaf leaf)
     {
         leaf.Timer?.Dispose();
-        Gauges?.Remove(leaf);
+        leaf.Dispose();
         if (_leaves.GetValueOrDefault(leaf.Service) == leaf)
             _leaves.Remove(leaf.Service);
     }
@@ -178,7 +178,7 @@ public sealed class LeafCertificates : IAsyncDisposable
         if (certificate.SigningKeyId == roots.SigningKeyId && _time.GetUtcNow() < RenewalTimes.Latest(certificate))
             return false;
         lock (_gate)
-            return leaf.Renewal is not null || leaf.Failures == 0 || Moment.Of(_time).UntilEither(leaf.RenewAt) <= TimeSpan.Zero;
+            return leaf.Renewal is not null || leaf.Failures == 0 || Moment.Of(_time).UntilEither(leaf.Due) <= TimeSpan.Zero;
     }
 
     private async Task WaitAsync(ManagedLeaf leaf, long index, TimeSpan wait, CancellationToken cancellation)
@@ -231,23 +231,11 @@ public sealed class LeafCertificates : IAsyncDisposable
             leaf.Renewal = null;
             if (_stopping.IsCancellationRequested)
                 return result.Refusal;
-            leaf.Failures = result.Certificate is null ? leaf.Failures + 1 : 0;
             if (result.Certificate is { } renewed)
-            {
                 leaf.Replace(renewed);
-                leaf.RenewAt = _times.Regular(renewed, Moment.Of(_time));
-            }
-            else
-            {
-                leaf.RenewAt = Moment.Of(_time) + _times.AfterFailures(leaf.Failures);
-            }
-
-            if (leaf.Certificate is { } current)
-            {
-                Gauges?.Set(leaf, current.ValidBefore, hasFailed: leaf.Failures > 0);
+            leaf.Take(result.Certificate, Moment.Of(_time), _times.AfterFailures);
+            if (leaf.Certificate is not null)
                 Arm(leaf);
-            }
-
             DropIfEmpty(leaf);
         }
 
@@ -274,7 +262,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     {
         var now = Moment.Of(_time);
         TimeSpan idle = WatchedAnswers.IdleTime - (leaf.Readers > 0 ? TimeSpan.Zero : now.Monotonic - leaf.LastRead);
-        var due = TimeSpan.FromTicks(Math.Max(0, Math.Min(idle.Ticks, now.UntilEither(leaf.RenewAt).Ticks)));
+        var due = TimeSpan.FromTicks(Math.Max(0, Math.Min(idle.Ticks, now.UntilEither(leaf.Due).Ticks)));
         if (leaf.Timer is null)
             leaf.Timer = _time.CreateTimer(_ => OnDue(leaf), null, due, Timeout.InfiniteTimeSpan);
         else
@@ -290,7 +278,7 @@ public sealed class LeafCertificates : IAsyncDisposable
             var now = Moment.Of(_time);
             if (leaf is { Readers: 0, Renewal: null } && now.Monotonic - leaf.LastRead >= WatchedAnswers.IdleTime)
                 Drop(leaf);
-            else if (now.UntilEither(leaf.RenewAt) > TimeSpan.Zero)
+            else if (now.UntilEither(leaf.Due) > TimeSpan.Zero)
                 Arm(leaf);
             else
                 RenewAsync(leaf, leaf.Certificate).Detach("leaf renewal");
@@ -322,9 +310,9 @@ public sealed class LeafCertificates : IAsyncDisposable
                 if (leaf.Certificate is not { } certificate || certificate.SigningKeyId == signingKeyId)
                     continue;
                 TimeSpan soon = _times.AfterRootChange();
-                if (now.UntilEither(leaf.RenewAt) <= soon)
+                if (now.UntilEither(leaf.Due) <= soon)
                     continue;
-                leaf.RenewAt = now + soon;
+                leaf.Due = now + soon;
                 Arm(leaf);
             }
         }

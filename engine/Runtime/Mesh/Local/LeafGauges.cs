@@ -6,54 +6,51 @@ namespace Praetor.Runtime.Mesh.Local;
 public sealed class LeafGauges
 {
     private readonly Lock _gate = new();
-    private readonly HashSet<WatchedLeaf> _leaves = [];
+    private readonly HashSet<LeafRenewal> _leaves = [];
 
     /// <summary>Adds the gauges. Where a service has several certificates, the worst counts.</summary>
     public void Observe(Meter meter, string datacenter, TimeProvider time)
     {
         // Gauge [datacenter, namespace, service]: Seconds until the first certificate of a service and its proxies ends.
         meter.CreateObservableGauge("leaf-certs.cert_expiry",
-            () => Measure(datacenter, leaf => (long)(leaf.End - time.GetUtcNow()).TotalSeconds, sign: -1));
+            () => Measure(datacenter, leaf => (long)(leaf.Shown.End - time.GetUtcNow()).TotalSeconds, sign: -1));
         // Gauge [datacenter, namespace, service]: 1 if the last renewal of a service's certificate failed, otherwise 0.
         meter.CreateObservableGauge("leaf-certs.cert_renewal_failure",
-            () => Measure(datacenter, static leaf => leaf.HasFailed ? 1 : 0, sign: 1));
+            () => Measure(datacenter, static leaf => leaf.Shown.HasFailed ? 1 : 0, sign: 1));
     }
 
     /// <summary>Sets the state of a certificate, and shows it until <see cref="Remove"/>.</summary>
-    /// <param name="leaf">The certificate.</param>
-    /// <param name="end">End of its validity.</param>
-    /// <param name="hasFailed">True if the last attempt to renew it has failed.</param>
-    public void Set(WatchedLeaf leaf, DateTimeOffset end, bool hasFailed)
+    internal void Set(LeafRenewal leaf, DateTimeOffset end, bool hasFailed)
     {
         lock (_gate)
         {
-            (leaf.End, leaf.HasFailed) = (end, hasFailed);
+            leaf.Shown = (end, hasFailed);
             _leaves.Add(leaf);
         }
     }
 
     /// <summary>The certificate is no longer renewed.</summary>
-    public void Remove(WatchedLeaf leaf)
+    internal void Remove(LeafRenewal leaf)
     {
         lock (_gate)
             _leaves.Remove(leaf);
     }
 
     /// <summary>With the sign 1 the highest value of a service counts, with -1 the lowest.</summary>
-    private Measurement<long>[] Measure(string datacenter, Func<WatchedLeaf, long> value, int sign)
+    private Measurement<long>[] Measure(string datacenter, Func<LeafRenewal, long> value, int sign)
     {
-        var worst = new Dictionary<string, WatchedLeaf>(StringComparer.Ordinal);
+        var worst = new Dictionary<string, LeafRenewal>(StringComparer.Ordinal);
         lock (_gate)
         {
-            foreach (WatchedLeaf leaf in _leaves)
+            foreach (LeafRenewal leaf in _leaves)
             {
-                if (!worst.TryGetValue(leaf.Service, out WatchedLeaf? other) || sign * value(leaf) > sign * value(other))
+                if (!worst.TryGetValue(leaf.Service, out LeafRenewal? other) || sign * value(leaf) > sign * value(other))
                     worst[leaf.Service] = leaf;
             }
 
             var all = new Measurement<long>[worst.Count];
             int count = 0;
-            foreach (WatchedLeaf leaf in worst.Values)
+            foreach (LeafRenewal leaf in worst.Values)
             {
                 all[count++] = new Measurement<long>(value(leaf), KeyValuePair.Create<string, object?>("datacenter", datacenter),
                     KeyValuePair.Create<string, object?>("namespace", "default"),
@@ -63,16 +60,4 @@ public sealed class LeafGauges
             return all;
         }
     }
-}
-
-/// <summary>One certificate in <see cref="LeafGauges"/>, whose lock guards it.</summary>
-/// <param name="service">Name of its service.</param>
-public class WatchedLeaf(string service)
-{
-    /// <summary>Name of its service.</summary>
-    public string Service => service;
-
-    internal DateTimeOffset End { get; set; }
-
-    internal bool HasFailed { get; set; }
 }

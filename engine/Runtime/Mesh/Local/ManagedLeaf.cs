@@ -3,7 +3,7 @@ using Praetor.Runtime.Datacenters;
 namespace Praetor.Runtime.Mesh.Local;
 
 /// <summary>The certificate of one service, with its readers and its next renewal. The lock of <see cref="LeafCertificates"/> guards everything that changes.</summary>
-internal sealed class ManagedLeaf(string service) : WatchedLeaf(service)
+internal sealed class ManagedLeaf(string service, RenewalTimes times, LeafGauges? gauges) : LeafRenewal(service, times, gauges)
 {
     private readonly ChangeSignal _changed = new();
     private volatile LeafCertificate? _certificate;
@@ -19,12 +19,6 @@ internal sealed class ManagedLeaf(string service) : WatchedLeaf(service)
 
     /// <summary>Fires at the next renewal, or when the certificate may be dropped.</summary>
     public ITimer? Timer { get; set; }
-
-    /// <summary>Time of the next renewal; set with the outcome of the first attempt.</summary>
-    public Moment RenewAt { get; set; } = new(default, default);
-
-    /// <summary>Failed attempts since the last success.</summary>
-    public int Failures { get; set; }
 
     /// <summary>The attempt that runs; null if none does.</summary>
     public Task<DatacenterAnswer?>? Renewal { get; set; }
