@@ -6,7 +6,7 @@ using Praetor.Runtime.Views;
 
 namespace Praetor.Api.ProxyFeed;
 
-/// <summary>Follows an input once for all proxies of an agent that need it. Thread-safe.</summary>
+/// <summary>Follows an input once for all proxies and gRPC clients of an agent that need it. Thread-safe.</summary>
 /// <param name="ask">Asks the datacenter.</param>
 /// <param name="time">Clock.</param>
 /// <param name="topics">Null in an agent without views.</param>
@@ -105,6 +105,7 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
     internal sealed class Group<T> : IAsyncDisposable where T : class
     {
         private readonly SharedFollowers _owner;
+        private readonly Action? _ended;
         private readonly ITimer? _idle;
         private readonly RunningFollower<T>? _running;
         private string _lastToken;
@@ -114,6 +115,7 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
             (_owner, Key, _lastToken) = (owner, input.Key, token);
             if (owner._isDisposed)
                 return;
+            _ended = input.Ended;
             if (input.Lingers)
                 _idle = time.CreateTimer(_ => EndIfUnused(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             _running = new(input.Make(owner.Of(NextToken, input.Accepts)), Publish, time);
@@ -177,6 +179,7 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
                 if (Members.Count > 0 || _owner._groups.GetValueOrDefault((typeof(T), Key)) != this)
                     return;
                 _owner._groups.Remove((typeof(T), Key));
+                _ended?.Invoke();
             }
 
             DisposeAsync().AsTask().Detach("end of a proxy input");
@@ -186,11 +189,12 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
 
 /// <summary>An input that proxies follow together.</summary>
 /// <param name="Key">Equal for equal inputs of one type. It may contain a token.</param>
-/// <param name="Make">Makes the follower, if there is none.</param>
+/// <param name="Make">Makes the follower, if there is none. It runs under the lock of all inputs.</param>
 /// <param name="Lingers">False if it ends with its last proxy.</param>
 /// <param name="Accepts">Tests the rights with which a topic is opened: a member's token may just have lost some. Optional.</param>
-internal sealed record SharedInput<T>(
-    string Key, Func<Followers, Follower<T>> Make, bool Lingers = true, Func<Authorizer, bool>? Accepts = null) where T : class;
+/// <param name="Ended">Called under the same lock when that follower is no longer needed. Optional.</param>
+internal sealed record SharedInput<T>(string Key, Func<Followers, Follower<T>> Make, bool Lingers = true,
+    Func<Authorizer, bool>? Accepts = null, Action? Ended = null) where T : class;
 
 /// <summary>What one proxy may take from <see cref="SharedFollowers"/>. It is made anew when the rights change. Immutable.</summary>
 /// <param name="shared">The followers of the agent.</param>

@@ -13,17 +13,12 @@ namespace Praetor.Api.Grpc.Proxyless;
 /// <summary>Follows the chain and the instances of one service, as one token sees them.</summary>
 internal sealed class FollowedService(string service, Followers follow, AdsResources shared, TimeProvider time, AdsLog log)
 {
-    private volatile ServiceResources? _resources;
+    private ServiceResources? _resources;
     private EncodedService? _encoded;
     private HashSet<string> _problems = [];
 
-    /// <summary>Null until all is known. Thread-safe.</summary>
-    public ServiceResources? Resources => _resources;
-
-    /// <summary>Runs until it is cancelled.</summary>
-    /// <param name="changed">Called after new resources, and after a failure, which may mean that the token is gone.</param>
-    /// <param name="stopping">Ends it.</param>
-    public async Task RunAsync(Action changed, CancellationToken stopping)
+    /// <summary>A follower. It also publishes after a failure, which may mean that the token is gone.</summary>
+    public async Task RunAsync(Action<Followed<ServiceResources>> publish, CancellationToken stopping)
     {
         var inputs = new FollowedInputs(time);
         await using (inputs.ConfigureAwait(false))
@@ -40,7 +35,7 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
                 if (isNew)
                     _resources = next;
                 if (isNew || inputs.Failures.Any())
-                    changed();
+                    publish(new(_resources));
                 await inputs.ChangeAsync(stopping).ConfigureAwait(false);
             }
         }

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Api.ProxyFeed;
-using Praetor.Runtime;
 
 namespace Praetor.Api.Grpc.Proxyless;
 
@@ -13,9 +12,10 @@ namespace Praetor.Api.Grpc.Proxyless;
 /// <param name="log">Gets the problems of services and clients.</param>
 internal sealed class FollowedServices(SharedFollowers followers, TimeProvider time, ILogger log)
 {
-    private readonly Lock _gate = new();
     private readonly AdsResources _shared = new();
-    private readonly Dictionary<string, Dictionary<string, Entry>> _byToken = new(StringComparer.Ordinal);
+
+    /// <summary>How many services each token follows. The lock of the followers guards it.</summary>
+    private readonly Dictionary<string, int> _counts = new(StringComparer.Ordinal);
 
     /// <summary>For each token, so that one caller cannot use up the limit of others.</summary>
     public int MaxForToken { get; init; } = 4096;
@@ -25,67 +25,26 @@ internal sealed class FollowedServices(SharedFollowers followers, TimeProvider t
     /// <summary>Returns the resources with which all calls fail. They reveal nothing about the service.</summary>
     public ServiceResources Closed(string service) => new EncodedService(service, null, _shared).With(static _ => TargetInstances.None);
 
-    /// <summary>Follows a service until <see cref="LeaveAsync"/> is called with the same arguments.</summary>
+    /// <summary>Follows a service until the result is disposed. Its value is null until all is known.</summary>
     /// <exception cref="RpcException">The token follows too many.</exception>
-    public FollowedService Join(string token, string service, Action changed)
+    public SharedFollowers.Member<ServiceResources> Join(string token, string service, Action changed)
     {
-        lock (_gate)
-        {
-            Dictionary<string, Entry> entries = _byToken.GetValueOrDefault(token) ?? (_byToken[token] = new(StringComparer.Ordinal));
-            if (!entries.TryGetValue(service, out Entry? entry))
-            {
-                if (entries.Count >= MaxForToken)
-                    throw GrpcStatus.Of(StatusCode.ResourceExhausted, $"a token can follow {MaxForToken} services at most");
-                entries.Add(service, entry = Start(token, service));
-            }
+        var input = new SharedInput<ServiceResources>($"{token.Length} {token} {service}", Start, Lingers: false, Ended: End);
+        return followers.Join(input, token, _ => changed());
 
-            entry.Users.Add(changed);
-            return entry.Service;
-        }
-    }
-
-    public async ValueTask LeaveAsync(string token, string service, Action changed)
-    {
-        Entry entry;
-        lock (_gate)
+        Follower<ServiceResources> Start(Followers follow)
         {
-            Dictionary<string, Entry> entries = _byToken[token];
-            entry = entries[service];
-            entry.Users.Remove(changed);
-            if (entry.Users.Count > 0)
-                return;
-            entries.Remove(service);
-            if (entries.Count == 0)
-                _byToken.Remove(token);
+            int count = _counts.GetValueOrDefault(token);
+            if (count >= MaxForToken)
+                throw GrpcStatus.Of(StatusCode.ResourceExhausted, $"a token can follow {MaxForToken} services at most");
+            _counts[token] = count + 1;
+            return new FollowedService(service, follow, _shared, time, Log).RunAsync;
         }
 
-        await entry.Stopping.CancelAsync().ConfigureAwait(false);
-        await entry.Running.ConfigureAwait(false);
-        entry.Stopping.Dispose();
-    }
-
-    private Entry Start(string token, string service)
-    {
-        var entry = new Entry(new FollowedService(service, followers.Of(token), _shared, time, Log), new CancellationTokenSource());
-        CancellationToken stopping = entry.Stopping.Token;
-        Task RunAsync() => entry.Service.RunAsync(() => Wake(entry), stopping);
-        entry.Running = BackgroundLoop.Run("gRPC service", RunAsync, time, log, null, stopping);
-        return entry;
-    }
-
-    private void Wake(Entry entry)
-    {
-        Action[] users;
-        lock (_gate)
-            users = [.. entry.Users];
-        foreach (Action changed in users)
-            changed();
-    }
-
-    private sealed record Entry(FollowedService Service, CancellationTokenSource Stopping)
-    {
-        public HashSet<Action> Users { get; } = [];
-
-        public Task Running { get; set; } = Task.CompletedTask;
+        void End()
+        {
+            if (--_counts[token] == 0)
+                _counts.Remove(token);
+        }
     }
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Grpc.Core;
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Serving;
+using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime.Acl;
 
@@ -38,15 +39,15 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
         return true;
     }
 
-    public async ValueTask UpdateAsync(CancellationToken ending)
+    public ValueTask UpdateAsync(CancellationToken ending)
     {
         if (_wanted is null)
-            return;
+            return default;
         foreach ((string name, Called called) in _called)
         {
             if (_wanted.Contains(name))
                 continue;
-            await LeaveAsync(name, called).ConfigureAwait(false);
+            called.Leave();
             _hasNewLayout |= _called.Remove(name);
         }
 
@@ -54,7 +55,7 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
         foreach (string name in _wanted)
         {
             Called called = _called.GetValueOrDefault(name) ?? (_called[name] = new Called());
-            if (await LatestAsync(name, called).ConfigureAwait(false) is not { } latest || ReferenceEquals(latest, called.Resources))
+            if (Latest(name, called) is not { } latest || ReferenceEquals(latest, called.Resources))
                 continue;
             if (latest.Layout != called.Resources?.Layout)
             {
@@ -70,6 +71,7 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
         Deliver(endpoints);
         if (EndFirstSteps())
             Deliver([]);
+        return default;
     }
 
     /// <summary>Rights are those of each service, and <see cref="UpdateAsync"/> applies them.</summary>
@@ -77,10 +79,11 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
     {
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        foreach ((string name, Called called) in _called)
-            await LeaveAsync(name, called).ConfigureAwait(false);
+        foreach (Called called in _called.Values)
+            called.Leave();
+        return default;
     }
 
     private void Deliver(List<XdsResource> endpoints)
@@ -145,12 +148,12 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
     }
 
     /// <summary>The HTTP API decides what the token sees. Asking here first only spares it queries that it would refuse.</summary>
-    private async ValueTask<ServiceResources?> LatestAsync(string name, Called called)
+    private ServiceResources? Latest(string name, Called called)
     {
         if (client.Caller.Authorizer.ServiceRead(name))
         {
             called.IsDenied = false;
-            return (called.Followed ??= services.Join(client.Token, name, _wake)).Resources;
+            return (called.Followed ??= services.Join(client.Token, name, _wake)).Latest.Value;
         }
 
         // The client keeps what it has and tries again. A closed service would fail its calls throughout the outage.
@@ -159,22 +162,14 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
         if (called.IsDenied)
             return called.Resources;
         called.IsDenied = true;
-        await LeaveAsync(name, called).ConfigureAwait(false);
+        called.Leave();
         services.Log.Denied(client.Node.Id, name, client.Caller.AccessorId);
         return services.Closed(name);
     }
 
-    private ValueTask LeaveAsync(string name, Called called)
-    {
-        if (called.Followed is null)
-            return default;
-        called.Followed = null;
-        return services.LeaveAsync(client.Token, name, _wake);
-    }
-
     private sealed class Called
     {
-        public FollowedService? Followed { get; set; }
+        public SharedFollowers.Member<ServiceResources>? Followed { get; set; }
 
         /// <summary>What the stream has, or gets with its first configuration.</summary>
         public ServiceResources? Resources { get; set; }
@@ -183,5 +178,11 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
         public FirstStep? Step { get; set; }
 
         public bool IsDenied { get; set; }
+
+        public void Leave()
+        {
+            Followed?.Dispose();
+            Followed = null;
+        }
     }
 }

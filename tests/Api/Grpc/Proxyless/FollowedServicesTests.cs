@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Grpc.Proxyless;
+using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Runtime.Datacenters;
 using Praetor.Tests.Mesh.Plans;
@@ -21,7 +22,7 @@ public sealed class FollowedServicesTests
     [Fact]
     public async Task The_streams_of_one_token_share_their_queries()
     {
-        await using User first = new(_services, "a", "web"), second = new(_services, "a", "web");
+        using User first = new(_services, "a", "web"), second = new(_services, "a", "web");
         Assert.Same(await first.ResourcesAsync(), await second.ResourcesAsync());
         Assert.Equal(["a /v1/discovery-chain/web", "a /v1/health/service/web"], _asked);
     }
@@ -29,7 +30,7 @@ public sealed class FollowedServicesTests
     [Fact]
     public async Task Tokens_ask_for_themselves_and_share_equal_resources()
     {
-        await using User first = new(_services, "a", "web"), second = new(_services, "b", "web");
+        using User first = new(_services, "a", "web"), second = new(_services, "b", "web");
         (ServiceResources one, ServiceResources other) = (await first.ResourcesAsync(), await second.ResourcesAsync());
         Assert.All(one.Layout.Concat(one.Endpoints).Zip(other.Layout.Concat(other.Endpoints)), static p => Assert.Same(p.First, p.Second));
         Assert.Contains("b /v1/health/service/web", _asked);
@@ -38,16 +39,16 @@ public sealed class FollowedServicesTests
     [Fact]
     public async Task A_refusal_of_the_server_closes_the_service()
     {
-        await using User user = new(_services, "denied", "web");
+        using User user = new(_services, "denied", "web");
         Assert.Equal(_services.Closed("web").Layout, (await user.ResourcesAsync()).Layout);
     }
 
     [Fact]
     public async Task A_token_follows_a_bounded_number_of_services_at_a_time()
     {
-        await using (new User(_services, "a", "web"))
+        using (new User(_services, "a", "web"))
             Assert.Equal(StatusCode.ResourceExhausted, Assert.Throws<RpcException>(() => new User(_services, "a", "db")).StatusCode);
-        await using User later = new(_services, "a", "db");
+        using User later = new(_services, "a", "db");
         Assert.NotNull(await later.ResourcesAsync());
     }
 
@@ -62,26 +63,21 @@ public sealed class FollowedServicesTests
         return new(new DatacenterAnswer(200, 1, body));
     }
 
-    private sealed class User : IAsyncDisposable
+    private sealed class User : IDisposable
     {
         private readonly SemaphoreSlim _changes = new(0);
-        private readonly FollowedService _followed;
-        private readonly Func<ValueTask> _leave;
+        private readonly SharedFollowers.Member<ServiceResources> _followed;
 
-        public User(FollowedServices services, string token, string service)
-        {
-            Action changed = () => _changes.Release();
-            _followed = services.Join(token, service, changed);
-            _leave = () => services.LeaveAsync(token, service, changed);
-        }
+        public User(FollowedServices services, string token, string service) =>
+            _followed = services.Join(token, service, () => _changes.Release());
 
         public async Task<ServiceResources> ResourcesAsync()
         {
-            while (_followed.Resources is null)
+            while (_followed.Latest.Value is null)
                 Assert.True(await _changes.WaitAsync(TimeSpan.FromMinutes(1)));
-            return _followed.Resources;
+            return _followed.Latest.Value;
         }
 
-        public ValueTask DisposeAsync() => _leave();
+        public void Dispose() => _followed.Dispose();
     }
 }
