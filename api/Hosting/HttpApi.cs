@@ -56,7 +56,9 @@ internal sealed class HttpApi
         {
             var facts = new NodeFactsEndpoint(agent.Agent, agent.Mesh, config.Dns.Domains);
             Func<string, int, Task>? free = proxies is null ? null : proxies.FreeMetricsPortAsync;
+            // GET /v1/internal/mesh/node/: Tells a proxy the address, the DNS domains and the exposed checks of its agent.
             routes.Map("GET", NodeFacts.Path, facts.AnswerAsync, RouteRules.Agent);
+            // PUT /v1/internal/mesh/node/: Makes this agent free the port at which an Envoy will serve its metrics.
             routes.Map("PUT", NodeFacts.Path, request => facts.ClaimPortAsync(request, free), RouteRules.Agent);
         }
 

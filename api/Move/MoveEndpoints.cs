@@ -18,10 +18,15 @@ internal sealed class MoveEndpoints(Func<MoveRequest, CancellationToken, Task<Mo
     public void Map(RouteTable routes)
     {
         RouteRules change = RouteRules.Agent.Needing(AclResource.Operator, AclLevel.Write);
+        // GET /v1/operator/move: Shows the phase, the hosts and the obstacles of a move from Consul.
         routes.Map("GET", Path, AnswerOf(MoveVerb.Status), RouteRules.Agent.Needing(AclResource.Operator, AclLevel.Read));
+        // PUT /v1/operator/move/start: Starts a move from Consul by copying its state.
         routes.Map("PUT", Path + "/start", AnswerOf(MoveVerb.Start), change);
+        // PUT /v1/operator/move/rehearse: Compares the answers of Consul to real reads with those of the copy.
         routes.Map("PUT", Path + "/rehearse", AnswerOf(MoveVerb.Rehearse), change);
+        // PUT /v1/operator/move/switch: Makes Praetor answer in place of Consul.
         routes.Map("PUT", Path + "/switch", AnswerOf(MoveVerb.Switch), change);
+        // PUT /v1/operator/move/finish: Ends the move, and sets the files of Consul aside.
         routes.Map("PUT", Path + "/finish", AnswerOf(MoveVerb.Finish), change);
     }
 

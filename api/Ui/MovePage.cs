@@ -13,6 +13,7 @@ internal static class MovePage
 
     private static readonly UiPages s_pages = new(EmbeddedUi.Instance, new UiFacts(), []);
 
+    // GET /v1/operator/move/ui/: Serves the web page that shows a move from Consul.
     /// <summary>Adds the route to an ordinary agent that has a web UI.</summary>
     public static void Map(RouteTable routes) => routes.Map("GET", $"{Root}/", AnswerAsync, RouteRules.Public);
 

@@ -23,9 +23,13 @@ public sealed class AclEndpoints(string downPolicy, string dataDirectory, Func<G
         RouteRules write = RouteRules.State.Needing(AclResource.Acl, AclLevel.Write);
         // An operator who resets access control may still have a token that no longer exists.
         RouteRules open = RouteRules.State with { IsPublic = true };
+        // PUT /v1/acl/bootstrap: Creates the first management token.
         routes.Map("PUT", "/v1/acl/bootstrap", new BootstrapEndpoint(newId, dataDirectory).AnswerAsync, open);
+        // GET /v1/acl/replication: Shows how far this datacenter has copied the ACLs of the primary.
         routes.Map("GET", "/v1/acl/replication", ReplicationEndpoint.AnswerAsync, open);
+        // POST /v1/internal/acl/authorize: Tells which of up to 64 rights the request's token has.
         routes.Map("POST", "/v1/internal/acl/authorize", AuthorizeEndpoint.AnswerAsync, RouteRules.State);
+        // POST /v1/acl/explain: Tells which rule decides about a right, who has the right, or what a draft policy would change.
         routes.Map("POST", "/v1/acl/explain", ExplainEndpoint.AnswerAsync, RouteRules.State);
         new TokenEndpoints(newId, downPolicy, hasLocalTokens).Map(routes, read, write);
         new PolicyEndpoints(newId).Map(routes, read, write.OfPrimary());
@@ -35,6 +39,7 @@ public sealed class AclEndpoints(string downPolicy, string dataDirectory, Func<G
         new AuthMethodEndpoints(logins).Map(ofLogins, read, write);
         new BindingRuleEndpoints(newId, logins).Map(ofLogins, read, write);
         new LoginEndpoints(logins, newId).Map(ofLogins);
+        // POST /v1/acl/login/explain: Tells what the binding rules of an auth method would grant for some claims.
         ofLogins.Map("POST", "/v1/acl/login/explain", new LoginExplainEndpoint(logins).AnswerAsync, read);
         // A login creates a local token.
         routes.AddAll(ofLogins, route => hasLocalTokens ? route : route with { Handler = RefuseLoginAsync });

@@ -19,12 +19,17 @@ internal sealed partial class AuthMethodEndpoints(LoginMethods logins)
 
     public void Map(RouteTable routes, RouteRules read, RouteRules write)
     {
+        // GET /v1/acl/auth-methods: Lists the auth methods, without their configuration.
         routes.Map("GET", "/v1/acl/auth-methods", static request =>
             new AclListQuery<AuthMethod>(static tables => tables.AuthMethods, static _ => true, static (json, method, _) => AclJson.Method(json, method, isListed: true)).AnswerAsync(request), read);
+        // GET /v1/acl/auth-method/: Reads an auth method.
         routes.Map("GET", "/v1/acl/auth-method/", static request => WithName(request, static (request, name) => AclRequests.GetAsync(
             request, Kind, static tables => tables.AuthMethods, tables => tables.FindAuthMethod(name), static (json, method, _) => AclJson.Method(json, method, isListed: false))), read);
+        // PUT /v1/acl/auth-method: Creates an auth method.
         routes.Map("PUT", "/v1/acl/auth-method", SetAsync, write);
+        // PUT /v1/acl/auth-method/: Replaces an auth method.
         routes.Map("PUT", "/v1/acl/auth-method/", SetAsync, write);
+        // DELETE /v1/acl/auth-method/: Deletes an auth method.
         routes.Map("DELETE", "/v1/acl/auth-method/", static request =>
             WithName(request, static (request, name) => AclRequests.DeleteAsync(request, request.Authorized(new DeleteAuthMethod(name)), Kind)), AclRequests.Deleting(write, Kind));
     }

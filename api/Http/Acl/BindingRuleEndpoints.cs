@@ -17,11 +17,16 @@ internal sealed partial class BindingRuleEndpoints(Func<Guid> newId, LoginMethod
 
     public void Map(RouteTable routes, RouteRules read, RouteRules write)
     {
+        // GET /v1/acl/binding-rules: Lists the binding rules.
         routes.Map("GET", "/v1/acl/binding-rules", ListAsync, read);
+        // GET /v1/acl/binding-rule/: Reads a binding rule.
         routes.Map("GET", "/v1/acl/binding-rule/", AclRequests.ById("binding rule ID", Kind, static (request, id) =>
             AclRequests.GetAsync(request, Kind, static tables => tables.BindingRules, tables => tables.FindBindingRule(id), static (json, rule, _) => AclJson.Rule(json, rule))), read);
+        // PUT /v1/acl/binding-rule: Creates a binding rule.
         routes.Map("PUT", "/v1/acl/binding-rule", SetAsync, write);
+        // PUT /v1/acl/binding-rule/: Replaces a binding rule.
         routes.Map("PUT", "/v1/acl/binding-rule/", SetAsync, write);
+        // DELETE /v1/acl/binding-rule/: Deletes a binding rule.
         routes.Map("DELETE", "/v1/acl/binding-rule/", AclRequests.ById("binding rule ID", Kind, static (request, id) =>
             AclRequests.DeleteAsync(request, request.Authorized(new DeleteBindingRule(id)), Kind)), AclRequests.Deleting(write, Kind));
     }

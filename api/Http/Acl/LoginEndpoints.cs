@@ -23,7 +23,9 @@ internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
 
     public void Map(RouteTable routes)
     {
+        // POST /v1/acl/login: Exchanges a credential of another system for a token.
         routes.Map("POST", "/v1/acl/login", LoginAsync, RouteRules.State with { IsPublic = true });
+        // POST /v1/acl/logout: Deletes the request's token, which must come from a login.
         routes.Map("POST", "/v1/acl/logout", LogoutAsync, RouteRules.State);
     }
 

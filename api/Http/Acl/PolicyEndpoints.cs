@@ -19,14 +19,20 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
 
     public void Map(RouteTable routes, RouteRules read, RouteRules write)
     {
+        // GET /v1/acl/policies: Lists the policies, without their rules.
         routes.Map("GET", "/v1/acl/policies", static request =>
             new AclListQuery<AclPolicyRecord>(static tables => tables.Policies, static _ => true, static (json, policy, _) => AclJson.ListedPolicy(json, policy)).AnswerAsync(request), read);
+        // GET /v1/acl/policy/name/: Reads a policy by its name.
         routes.Map("GET", "/v1/acl/policy/name/", static request => NameOf(request) is { Length: > 0 } name
             ? GetAsync(request, tables => tables.FindPolicyByName(name))
             : request.RespondErrorAsync(400, "Missing policy Name"), read);
+        // GET /v1/acl/policy/: Reads a policy by its ID.
         routes.Map("GET", "/v1/acl/policy/", AclRequests.ById("policy ID", Kind, static (request, id) => GetAsync(request, tables => tables.FindPolicy(id))), read);
+        // PUT /v1/acl/policy: Creates a policy.
         routes.Map("PUT", "/v1/acl/policy", SetAsync, write);
+        // PUT /v1/acl/policy/: Replaces a policy.
         routes.Map("PUT", "/v1/acl/policy/", SetAsync, write);
+        // DELETE /v1/acl/policy/: Deletes a policy.
         routes.Map("DELETE", "/v1/acl/policy/", AclRequests.ById("policy ID", Kind, static (request, id) => AclRequests.DeleteAsync(request, request.Authorized(new DeletePolicy(id)), Kind)), AclRequests.Deleting(write, Kind));
     }
 

@@ -16,13 +16,19 @@ internal sealed partial class RoleEndpoints(Func<Guid> newId)
 
     public void Map(RouteTable routes, RouteRules read, RouteRules write)
     {
+        // GET /v1/acl/roles: Lists the roles.
         routes.Map("GET", "/v1/acl/roles", ListAsync, read);
+        // GET /v1/acl/role/name/: Reads a role by its name.
         routes.Map("GET", "/v1/acl/role/name/", static request => PolicyEndpoints.NameOf(request) is { Length: > 0 } name
             ? GetAsync(request, tables => tables.FindRoleByName(name))
             : request.RespondErrorAsync(400, "Missing role Name"), read);
+        // GET /v1/acl/role/: Reads a role by its ID.
         routes.Map("GET", "/v1/acl/role/", AclRequests.ById("role ID", Kind, static (request, id) => GetAsync(request, tables => tables.FindRole(id))), read);
+        // PUT /v1/acl/role: Creates a role.
         routes.Map("PUT", "/v1/acl/role", SetAsync, write);
+        // PUT /v1/acl/role/: Replaces a role.
         routes.Map("PUT", "/v1/acl/role/", SetAsync, write);
+        // DELETE /v1/acl/role/: Deletes a role.
         routes.Map("DELETE", "/v1/acl/role/", AclRequests.ById("role ID", Kind, static (request, id) => AclRequests.DeleteAsync(request, request.Authorized(new DeleteRole(id)), Kind)), AclRequests.Deleting(write, Kind));
     }
 

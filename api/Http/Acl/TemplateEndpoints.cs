@@ -12,6 +12,7 @@ internal static class TemplateEndpoints
 {
     public static void Map(RouteTable routes, RouteRules read)
     {
+        // GET /v1/acl/templated-policies: Lists the templates of policies.
         routes.Map("GET", "/v1/acl/templated-policies", static request => request.RespondJsonAsync(static json =>
         {
             json.BeginObject();
@@ -23,10 +24,12 @@ internal static class TemplateEndpoints
 
             json.EndObject();
         }), read);
+        // GET /v1/acl/templated-policy/name/: Reads the template of a policy.
         routes.Map("GET", "/v1/acl/templated-policy/name/", static request =>
             request.Tail.Length == 0 ? request.RespondErrorAsync(400, "Missing templated policy Name")
             : AclTemplate.Find(request.Tail) is { } template ? request.RespondJsonAsync(json => Write(json, template))
             : request.RespondErrorAsync(400, $"Invalid templated policy Name: {request.Tail}"), read);
+        // POST /v1/acl/templated-policy/preview/: Shows the policy that a template gives for a name.
         routes.Map("POST", "/v1/acl/templated-policy/preview/", PreviewAsync, read);
     }
 

@@ -30,11 +30,17 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
         RouteRules self = RouteRules.Read with { IsPublic = true };
         if (!hasLocalTokens)
             (read, self) = (read.OfPrimary(), self.OfPrimary());
+        // GET /v1/acl/tokens: Lists the tokens.
         routes.Map("GET", "/v1/acl/tokens", ListAsync, read);
+        // GET /v1/acl/token/self: Reads the request's own token.
         routes.Map("GET", "/v1/acl/token/self", SelfAsync, self);
+        // GET /v1/acl/token/: Reads a token.
         routes.Map("GET", "/v1/acl/token/", AclRequests.ById("token AccessorID", Kind, GetAsync), read);
+        // PUT /v1/acl/token: Creates a token.
         routes.Map("PUT", "/v1/acl/token", CreateAsync, write);
+        // PUT /v1/acl/token/: Replaces a token, or copies it (ID/clone).
         routes.Map("PUT", "/v1/acl/token/", PutAsync, write);
+        // DELETE /v1/acl/token/: Deletes a token.
         routes.Map("DELETE", "/v1/acl/token/", DeleteAsync, AclRequests.Deleting(write, Kind));
     }
 

@@ -21,16 +21,27 @@ public static class CatalogEndpoints
     {
         // The body names the datacenter.
         RouteRules write = RouteRules.State with { HasDatacenter = false };
+        // PUT /v1/catalog/register: Adds or updates a node, with a service and checks, directly in the catalog.
         routes.Map("PUT", "/v1/catalog/register", CatalogWrites.RegisterAsync, write.Leasing());
+        // PUT /v1/catalog/deregister: Removes a node, a service instance or a check from the catalog.
         routes.Map("PUT", "/v1/catalog/deregister", CatalogWrites.DeregisterAsync, write);
+        // PUT /v1/internal/service-virtual-ip: Sets the virtual addresses that an operator has chosen for a service.
         routes.Map("PUT", "/v1/internal/service-virtual-ip", VirtualIpWrites.SetAsync, write);
+        // GET /v1/catalog/datacenters: Lists the known datacenters, the nearest first.
         routes.Map("GET", "/v1/catalog/datacenters", DatacentersAsync, new RouteRules { IsPublic = true, HasReadParameters = true, IsLimited = true });
+        // GET /v1/catalog/nodes: Lists the nodes.
         MapRead(routes, "/v1/catalog/nodes", TryMakeNodes, s_quick);
+        // GET /v1/catalog/services: Lists the names of the services, each with the tags of its instances.
         MapRead(routes, "/v1/catalog/services", TryMakeServices, s_quick);
+        // GET /v1/catalog/service/: Lists the instances of a service.
         MapRead(routes, "/v1/catalog/service/", TryMakeService, s_quick, "catalog.service");
+        // GET /v1/catalog/connect/: Lists the proxies and native instances that accept calls to a service in the mesh.
         MapRead(routes, "/v1/catalog/connect/", TryMakeConnect, s_quick, "catalog.connect");
+        // GET /v1/catalog/node/: Reads a node with its services by ID; the answer is null for an unknown node.
         MapRead(routes, "/v1/catalog/node/", TryMakeNode);
+        // GET /v1/catalog/node-services/: Reads a node with its services as a list.
         MapRead(routes, "/v1/catalog/node-services/", TryMakeNodeServices);
+        // GET /v1/catalog/gateway-services/: Lists the services to which a gateway leads.
         MapRead(routes, "/v1/catalog/gateway-services/", TryMakeGatewayServices);
     }
 

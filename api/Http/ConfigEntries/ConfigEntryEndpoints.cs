@@ -23,9 +23,13 @@ public static class ConfigEntryEndpoints
     public static void Map(RouteTable routes)
     {
         // The kind of an entry decides whose it is, so the body is read first.
+        // PUT /v1/config: Creates or replaces a config entry.
         routes.Map("PUT", "/v1/config", SetAsync, RouteRules.State with { HasDatacenter = false });
+        // GET /v1/config/: Reads a config entry (KIND/NAME), or lists those of a kind (KIND).
         routes.Map("GET", "/v1/config/", GetAsync, RouteRules.Read);
+        // DELETE /v1/config/: Deletes a config entry.
         routes.Map("DELETE", "/v1/config/", DeleteAtOwnerAsync, RouteRules.State with { HasDatacenter = false });
+        // GET /v1/exported-services: Lists the services that peers may use.
         routes.Map("GET", "/v1/exported-services", GetExportedAsync, RouteRules.Read);
     }
 

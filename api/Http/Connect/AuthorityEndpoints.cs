@@ -24,10 +24,15 @@ internal static class AuthorityEndpoints
     public static void Map(RouteTable routes)
     {
         RouteRules settings = RouteRules.State.Needing(AclResource.Operator, AclLevel.Write);
+        // GET /v1/connect/ca/roots: Returns the root certificates of the mesh.
         routes.Map("GET", "/v1/connect/ca/roots", RootsAsync, RouteRules.Read with { IsPublic = true });
+        // GET /v1/connect/ca/configuration: Reads the settings of the certificate authority.
         routes.Map("GET", "/v1/connect/ca/configuration", GetConfigurationAsync, settings);
+        // PUT /v1/connect/ca/configuration: Changes the settings of the certificate authority, which can rotate its root.
         routes.Map("PUT", "/v1/connect/ca/configuration", PutConfigurationAsync, settings);
+        // DELETE /v1/connect/ca/trust: Stops trusting the earlier roots of the mesh.
         routes.Map("DELETE", "/v1/connect/ca/trust", DropRootsAsync, settings);
+        // PUT /v1/internal/connect/sign: Signs a certificate request of an agent, a service or a gateway.
         routes.Map("PUT", "/v1/internal/connect/sign", SignAsync, RouteRules.State);
     }
 

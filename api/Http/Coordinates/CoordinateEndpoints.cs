@@ -23,9 +23,13 @@ public sealed class CoordinateEndpoints(bool isEnabled, Func<IReadOnlyList<Datac
     public void Map(RouteTable routes)
     {
         RouteRules state = RouteRules.State with { Scopes = ScopeRefusals.Partition };
+        // GET /v1/coordinate/datacenters: Lists the WAN coordinates of the servers of each datacenter.
         routes.Map("GET", "/v1/coordinate/datacenters", request => Enabled(request, DatacentersAsync), new RouteRules { IsPublic = true, IsLimited = true });
+        // GET /v1/coordinate/nodes: Lists the network coordinates of the nodes.
         routes.Map("GET", "/v1/coordinate/nodes", request => Enabled(request, static asked => new CoordinatesQuery(null, asked.Query.Get("segment")).AnswerAsync(asked)), state with { HasErrorMetadata = true });
+        // GET /v1/coordinate/node/: Reads the network coordinate of a node.
         routes.Map("GET", "/v1/coordinate/node/", request => Enabled(request, OfNodeAsync), state);
+        // PUT /v1/coordinate/update: Stores the network coordinate of a node.
         routes.Map("PUT", "/v1/coordinate/update", request => Enabled(request, UpdateAsync), state);
     }
 

@@ -15,6 +15,7 @@ internal sealed class DoctorEndpoint(Func<Examination> open)
     private readonly Lock _gate = new();
     private Examination? _examination;
 
+    // GET /v1/operator/doctor: Examines the cluster, and lists what is wrong with a remedy for each finding.
     /// <summary>Maps the route. The handler checks the token, because the usual check may wait for a leader or a server.</summary>
     public void Map(RouteTable routes) =>
         routes.Map("GET", "/v1/operator/doctor", AnswerAsync, RouteRules.Public with { HasDatacenter = true });

@@ -25,7 +25,9 @@ public sealed class EventEndpoints(UserEvents events, Func<string, ReadOnlyMemor
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
     {
+        // PUT /v1/event/fire/: Sends a user event, with the body as its payload, to the agents.
         routes.Map("PUT", "/v1/event/fire/", FireAsync, new RouteRules { HasDatacenter = true, UnknownToken = new Refusal(500, "ACL not found") });
+        // GET /v1/event/list: Lists the recent user events that this agent has received.
         routes.Map("GET", "/v1/event/list", ListAsync, RouteRules.None);
     }
 

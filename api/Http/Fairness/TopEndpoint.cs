@@ -19,7 +19,9 @@ internal sealed class TopEndpoint(ClientTable clients)
     /// <summary>Maps one route that this agent answers, and one that a server answers.</summary>
     public void Map(RouteTable ofAgent, RouteTable ofState)
     {
+        // GET /v1/agent/top: Lists the clients and routes that cost this agent the most.
         ofAgent.Map("GET", "/v1/agent/top", AnswerAsync, RouteRules.Agent.Needing(AclResource.Operator, AclLevel.Read).Urgent());
+        // GET /v1/operator/top: Lists the clients and routes that cost a server the most.
         ofState.Map("GET", "/v1/operator/top", AnswerAsync, RouteRules.Cluster.Needing(AclResource.Operator, AclLevel.Read).Urgent());
     }
 

@@ -18,12 +18,19 @@ public static class HealthEndpoints
     /// <summary>Adds the routes of this room.</summary>
     public static void Map(RouteTable routes)
     {
+        // GET /v1/health/node/: Lists the checks of a node and of its services.
         MapRead(routes, "/v1/health/node/", TryMakeNode);
+        // GET /v1/health/checks/: Lists the checks of a service, or their recent changes of status.
         MapRead(routes, "/v1/health/checks/", TryMakeChecks);
+        // GET /v1/health/state/: Lists the checks that have a status.
         MapRead(routes, "/v1/health/state/", TryMakeState);
+        // GET /v1/health/services: Lists the instances of several services, or of all, with their nodes and checks.
         routes.Map("GET", "/v1/health/services", new ReadEndpoint(TryMakeServices).HandleAsync, s_instances);
+        // GET /v1/health/service/: Lists the instances of a service with their nodes and checks.
         MapInstances(routes, "/v1/health/service/", TryMakeService, "health.service");
+        // GET /v1/health/connect/: Lists the mesh endpoints of a service with their nodes and checks.
         MapInstances(routes, "/v1/health/connect/", TryMakeConnect, "health.connect");
+        // GET /v1/health/ingress/: Lists the ingress gateways that lead to a service, with their nodes and checks.
         MapInstances(routes, "/v1/health/ingress/", TryMakeIngress, "health.ingress");
     }
 

@@ -20,11 +20,17 @@ internal sealed class IntentionEndpoints(IntentionDecision otherwise, Func<Guid>
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
     {
+        // GET /v1/connect/intentions: Lists the intentions.
         routes.Map("GET", Root, ListAsync, RouteRules.Read);
+        // GET /v1/connect/intentions/match: Lists the intentions that apply to some sources or destinations.
         routes.Map("GET", $"{Root}/match", MatchAsync, RouteRules.Read);
+        // GET /v1/connect/intentions/check: Tells whether the intentions let one service connect to another.
         routes.Map("GET", $"{Root}/check", CheckAsync, RouteRules.State);
+        // GET /v1/connect/intentions/exact: Reads the intention between a source and a destination.
         routes.Map("GET", $"{Root}/exact", GetAsync, RouteRules.State);
+        // PUT /v1/connect/intentions/exact: Creates or replaces the intention between a source and a destination.
         routes.Map("PUT", $"{Root}/exact", IntentionWrites.PutAsync, RouteRules.State.OfPrimary());
+        // DELETE /v1/connect/intentions/exact: Deletes the intention between a source and a destination.
         routes.Map("DELETE", $"{Root}/exact", IntentionWrites.DeleteAsync, RouteRules.State.OfPrimary());
         new LegacyIntentions(newId).Map(routes);
     }

@@ -15,9 +15,13 @@ internal sealed class LegacyIntentions(Func<Guid> newId)
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
     {
+        // POST /v1/connect/intentions: Creates an intention that has an ID, as older clients do.
         routes.Map("POST", IntentionEndpoints.Root, CreateAsync, RouteRules.State.OfPrimary());
+        // GET /v1/connect/intentions/: Reads an intention by its ID.
         routes.Map("GET", $"{IntentionEndpoints.Root}/", GetAsync, RouteRules.State);
+        // PUT /v1/connect/intentions/: Replaces an intention by its ID.
         routes.Map("PUT", $"{IntentionEndpoints.Root}/", UpdateAsync, RouteRules.State.OfPrimary());
+        // DELETE /v1/connect/intentions/: Deletes an intention by its ID.
         routes.Map("DELETE", $"{IntentionEndpoints.Root}/", DeleteAsync, RouteRules.State.OfPrimary());
     }
 

@@ -13,8 +13,11 @@ public static class KvEndpoints
         var waits = new KvListWaits();
         RouteRules keys = RouteRules.State with { KeyCheck = KeyNames.Apply };
         RouteRules write = keys with { TakesFence = true, IsQuick = static _ => true };
+        // GET /v1/kv/: Reads a key, or lists the keys under a prefix.
         routes.Map("GET", Path, request => GetAsync(request, waits), keys with { IsQuick = IsOfOneKey });
+        // PUT /v1/kv/: Stores the body as the value of a key, and can take or release its lock.
         routes.Map("PUT", Path, KvPut.AnswerAsync, write.Leasing("ttl"));
+        // DELETE /v1/kv/: Deletes a key, or all keys under a prefix.
         routes.Map("DELETE", Path, KvDelete.AnswerAsync, write);
     }
 

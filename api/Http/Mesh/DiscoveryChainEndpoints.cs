@@ -10,7 +10,9 @@ public static class DiscoveryChainEndpoints
     /// <summary>Maps the routes.</summary>
     public static void Map(RouteTable routes)
     {
+        // GET /v1/discovery-chain/: Returns the routes, splits and targets that calls to a service follow.
         routes.Map("GET", "/v1/discovery-chain/", static request => AnswerAsync(request, ChainOverrides.None), RouteRules.State);
+        // POST /v1/discovery-chain/: Returns the discovery chain of a service with some settings overridden.
         routes.Map("POST", "/v1/discovery-chain/", PostAsync, RouteRules.State);
     }
 

@@ -17,8 +17,11 @@ public static class FederationStateEndpoints
     public static void Map(RouteTable routes)
     {
         RouteRules read = RouteRules.State.Needing(AclResource.Operator, AclLevel.Read);
+        // GET /v1/internal/federation-states: Lists the federation state of each datacenter.
         routes.Map("GET", "/v1/internal/federation-states", new StatesQuery(All).AnswerAsync, read);
+        // GET /v1/internal/federation-states/mesh-gateways: Lists the mesh gateways of each datacenter.
         routes.Map("GET", "/v1/internal/federation-states/mesh-gateways", new StatesQuery(Gateways).AnswerAsync, RouteRules.State);
+        // GET /v1/internal/federation-state/: Reads the federation state of a datacenter.
         routes.Map("GET", "/v1/internal/federation-state/", static request => request.Tail is { Length: > 0 } datacenter
             ? new StatesQuery((root, json) => One(root, json, datacenter)).AnswerAsync(request)
             : request.RespondErrorAsync(400, "Missing datacenter name"), read);

@@ -31,12 +31,17 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     {
         // Reports write no state, and must not use up the limit of real writes.
         RouteRules free = RouteRules.State with { IsLimited = false };
+        // PUT /v1/internal/mesh/report/: Takes the report of a built-in proxy about its state.
         routes.Map("PUT", LiveReports.Path, request => RequestForwarder.AtLeaderAsync(request, at => ReportAsync(at, false)), free);
+        // PUT /v1/internal/mesh/envoy/: Takes the report of an agent about an Envoy.
         // A route of its own, because a leader of an older release would show these reports without their rules.
         routes.Map("PUT", EnvoyReport.Path, request => RequestForwarder.AtLeaderAsync(request, at => ReportAsync(at, true)), free);
+        // GET /v1/internal/mesh/live/: Lists the newest reports of the proxies of a service.
         routes.Map("GET", "/v1/internal/mesh/live/", request => RequestForwarder.AtLeaderAsync(request, ListAsync), RouteRules.State);
+        // GET /v1/internal/mesh/troubles: Lists what is wrong in the mesh, the worst first.
         routes.Map("GET", "/v1/internal/mesh/troubles", request => RequestForwarder.AtLeaderAsync(request, TroublesAsync),
             RouteRules.State);
+        // GET /v1/internal/mesh/traffic/: Lists the rates of calls to a service and from it.
         routes.Map("GET", "/v1/internal/mesh/traffic/", request => RequestForwarder.AtLeaderAsync(request, TrafficAsync), RouteRules.State);
     }
 

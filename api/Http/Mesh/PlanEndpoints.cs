@@ -27,7 +27,9 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
     {
+        // GET /v1/internal/mesh/plan/: Returns the plan that a proxy follows, in a form that is private to Praetor.
         routes.Map("GET", "/v1/internal/mesh/plan/", PlanAsync, RouteRules.State);
+        // GET /v1/internal/mesh/explain: Explains whether a call from one service reaches another, and why.
         routes.Map("GET", "/v1/internal/mesh/explain", ExplainAtLeaderAsync, RouteRules.State);
         Live.Map(routes);
     }

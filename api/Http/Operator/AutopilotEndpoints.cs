@@ -22,9 +22,13 @@ public static class AutopilotEndpoints
     public static void Map(RouteTable routes)
     {
         RouteRules read = RouteRules.Cluster.Needing(AclResource.Operator, AclLevel.Read);
+        // GET /v1/operator/autopilot/health: Reports the health of the servers, with status 429 if the cluster is not healthy.
         routes.Map("GET", "/v1/operator/autopilot/health", static request => AnswerAsync(request, WriteHealth, mayBeUnhealthy: false), read);
+        // GET /v1/operator/autopilot/state: Shows all that the autopilot knows about the servers.
         routes.Map("GET", "/v1/operator/autopilot/state", static request => AnswerAsync(request, WriteState, mayBeUnhealthy: true), read);
+        // GET /v1/operator/autopilot/configuration: Reads the settings of the autopilot.
         routes.Map("GET", "/v1/operator/autopilot/configuration", AutopilotConfiguration.GetAsync, read);
+        // PUT /v1/operator/autopilot/configuration: Replaces the settings of the autopilot; omitted ones get their defaults.
         routes.Map("PUT", "/v1/operator/autopilot/configuration", AutopilotConfiguration.PutAsync, RouteRules.Cluster);
     }
 

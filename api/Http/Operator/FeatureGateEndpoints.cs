@@ -23,8 +23,11 @@ internal static class FeatureGateEndpoints
 
     public static void Map(RouteTable routes, RouteRules read, RouteRules write)
     {
+        // GET /v1/operator/features: Lists Consul's feature gates, which are all off in Praetor.
         routes.Map("GET", "/v1/operator/features", static request => new GatesQuery(null).AnswerAsync(request), read);
+        // GET /v1/operator/feature/: Reads a feature gate.
         routes.Map("GET", "/v1/operator/feature/", GetAsync, read);
+        // PUT /v1/operator/feature/: Accepts turning a feature gate off, and refuses turning it on.
         routes.Map("PUT", "/v1/operator/feature/", SetAsync, write);
     }
 

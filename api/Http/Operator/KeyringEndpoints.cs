@@ -32,6 +32,11 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
     {
+        // GET /v1/operator/keyring: Lists the gossip keys of all pools.
+        // POST /v1/operator/keyring: Installs a gossip key on all members.
+        // PUT /v1/operator/keyring: Makes an installed gossip key the one that encrypts.
+        // DELETE /v1/operator/keyring: Removes a gossip key from all members.
+        // GET,POST,PUT,DELETE /v1/internal/keyring: Runs a keyring operation on this LAN pool alone, for another datacenter.
         foreach ((string path, ApiHandler handler) in new[] { ("/v1/operator/keyring", (ApiHandler)AnswerAsync), (OfOneDatacenter, AnswerPartAsync) })
         {
             routes.Map("GET", path, handler, RouteRules.None.Needing(AclResource.Keyring, AclLevel.Read));

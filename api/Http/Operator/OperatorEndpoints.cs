@@ -21,11 +21,17 @@ public sealed class OperatorEndpoints(Func<IReadOnlyList<Member>> lanMembers)
     {
         RouteRules read = RouteRules.Cluster.Needing(AclResource.Operator, AclLevel.Read);
         RouteRules write = RouteRules.Cluster.Needing(AclResource.Operator, AclLevel.Write);
+        // GET /v1/operator/raft/configuration: Lists the servers that take part in Raft.
         routes.Map("GET", "/v1/operator/raft/configuration", ConfigurationAsync, read);
+        // DELETE /v1/operator/raft/peer: Removes a server from Raft, by its ID or by its address.
         routes.Map("DELETE", "/v1/operator/raft/peer", RemovePeerAsync, write);
+        // POST /v1/operator/raft/transfer-leader: Hands the leadership to another server.
         routes.Map("POST", "/v1/operator/raft/transfer-leader", TransferLeaderAsync, write);
+        // GET /v1/operator/usage: Counts the nodes, services and instances.
         routes.Map("GET", "/v1/operator/usage", UsageQuery.ReadAsync, read with { HasErrorMetadata = true });
+        // GET /v1/operator/kv-replication: Shows how far keys are copied from other datacenters.
         routes.Map("GET", "/v1/operator/kv-replication", KeyReplicationEndpoint.AnswerAsync, read);
+        // GET /v1/internal/rpc/methods: Lists the names of the calls that servers answer.
         routes.Map("GET", "/v1/internal/rpc/methods", MethodsAsync, read);
         FeatureGateEndpoints.Map(routes, read, write);
     }

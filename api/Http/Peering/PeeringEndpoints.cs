@@ -15,11 +15,17 @@ internal static class PeeringEndpoints
     {
         RouteRules here = RouteRules.State with { HasDatacenter = false };
         RouteRules read = here.Needing(AclResource.Peering, AclLevel.Read), write = here.Needing(AclResource.Peering, AclLevel.Write);
+        // POST /v1/peering/token: Creates the token with which another cluster can peer with this one.
         routes.Map("POST", "/v1/peering/token", static request => CreateAsync(request, isDialer: false), write);
+        // POST /v1/peering/establish: Peers with the cluster that has created a peering token.
         routes.Map("POST", "/v1/peering/establish", static request => CreateAsync(request, isDialer: true), write);
+        // GET /v1/peering/: Reads a peering.
         routes.Map("GET", "/v1/peering/", static request => request.Tail.Length == 0 ? NoNameAsync(request) : new PeeringsQuery(request.Tail).AnswerAsync(request), read);
+        // DELETE /v1/peering/: Ends a peering.
         routes.Map("DELETE", "/v1/peering/", static request => request.Tail.Length == 0 ? NoNameAsync(request) : DeleteAsync(request), write);
+        // GET /v1/peerings: Lists the peerings.
         routes.Map("GET", "/v1/peerings", static request => new PeeringsQuery(null).AnswerAsync(request), read);
+        // GET /v1/imported-services: Lists the services that peers export to this cluster.
         routes.Map("GET", "/v1/imported-services", ImportedServicesQuery.ReadAsync, RouteRules.Read);
     }
 

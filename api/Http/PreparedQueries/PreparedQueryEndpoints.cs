@@ -29,8 +29,13 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
     public void Map(RouteTable routes)
     {
         RouteRules rules = RouteRules.Read with { Scopes = ScopeRefusals.None };
+        // GET /v1/query: Lists the prepared queries.
         routes.Map("GET", "/v1/query", static request => new DefinitionsQuery(null).AnswerAsync(request), rules);
+        // POST /v1/query: Creates a prepared query.
         routes.Map("POST", "/v1/query", CreateAsync, rules);
+        // GET /v1/query/: Reads a prepared query by its ID, runs it (NAME/execute), or shows it filled in (NAME/explain).
+        // PUT /v1/query/: Replaces a prepared query.
+        // DELETE /v1/query/: Deletes a prepared query.
         // Everything below looks at its methods itself (http-core 1.3).
         routes.Map("", "/v1/query/", SpecificAsync, rules);
     }

@@ -21,11 +21,17 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
     {
+        // PUT /v1/session/create: Creates a session, with which a client can hold locks.
         routes.Map("PUT", "/v1/session/create", CreateAsync, RouteRules.State with { ElsewhereByClients = new Refusal(500, "cross datacenter lock must be created at server agent") });
+        // PUT /v1/session/destroy/: Ends a session, and releases or deletes the keys that it holds.
         routes.Map("PUT", "/v1/session/destroy/", DestroyAsync, RouteRules.State);
+        // PUT /v1/session/renew/: Starts the TTL of a session again.
         routes.Map("PUT", "/v1/session/renew/", RenewAsync, RouteRules.State.Urgent());
+        // GET /v1/session/info/: Reads a session; the list is empty if it does not exist.
         routes.Map("GET", "/v1/session/info/", static request => ReadAsync(request, "Missing session", static id => new SessionsQuery(id, null)), RouteRules.Read);
+        // GET /v1/session/node/: Lists the sessions of a node.
         routes.Map("GET", "/v1/session/node/", static request => ReadAsync(request, "Missing node name", static node => new SessionsQuery(null, node)), RouteRules.Read);
+        // GET /v1/session/list: Lists all sessions.
         routes.Map("GET", "/v1/session/list", static request => new SessionsQuery(null, null).AnswerAsync(request), RouteRules.Read);
     }
 

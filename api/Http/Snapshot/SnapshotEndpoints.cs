@@ -25,7 +25,9 @@ public sealed class SnapshotEndpoints(ArchiveJobs archives, Func<FileStream> new
     {
         // An archive holds every token: reading it takes as much as writing (acl 4).
         RouteRules rules = (RouteRules.State with { Scopes = ScopeRefusals.None }).Needing(AclResource.Acl, AclLevel.Write);
+        // GET /v1/snapshot: Downloads an archive of the whole state.
         routes.Map("GET", "/v1/snapshot", SaveAsync, rules, isStream: true);
+        // PUT /v1/snapshot: Replaces the whole state with an archive of Praetor or of Consul.
         routes.Map("PUT", "/v1/snapshot", RestoreAsync, rules, isStream: true);
     }
 

@@ -12,8 +12,10 @@ public static class StatusEndpoints
     public static void Map(RouteTable routes)
     {
         RouteRules rules = RouteRules.Cluster with { IsPublic = true };
+        // GET /v1/status/leader: Returns the address of the leader, or an empty string if there is none.
         routes.Map("GET", "/v1/status/leader", static request =>
             AnswerAsync(request, static (json, status) => json.String(status.LeaderAddress)), rules);
+        // GET /v1/status/peers: Lists the addresses of the servers.
         routes.Map("GET", "/v1/status/peers", static request =>
             AnswerAsync(request, static (json, status) => json.StringListOrEmpty([.. status.Servers.Select(static server => server.Address)])), rules);
     }

@@ -22,7 +22,7 @@ public static class TxnEndpoints
 
     private const string Advice = "See https://developer.hashicorp.com/docs/agent/config/config-files#txn_max_req_len.";
 
-    /// <summary>Maps the route.</summary>
+    /// <summary>PUT /v1/txn: Runs operations on keys, nodes, services and checks: all of them, or none.</summary>
     public static void Map(RouteTable routes) => routes.Map("PUT", "/v1/txn", AnswerAsync, RouteRules.State with { TakesFence = true });
 
     private static async ValueTask AnswerAsync(ApiRequest request)

@@ -11,7 +11,7 @@ internal static class ChangesEndpoint
 {
     private const int MaxRows = 1000;
 
-    /// <summary>Adds the route.</summary>
+    /// <summary>GET /v1/internal/ui/changes: Lists the recent changes of the state, the newest first.</summary>
     public static void Map(RouteTable routes) => routes.Map("GET", "/v1/internal/ui/changes", AnswerAsync, RouteRules.State);
 
     private static ValueTask AnswerAsync(ApiRequest request)

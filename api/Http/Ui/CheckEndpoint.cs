@@ -19,7 +19,9 @@ internal static class CheckEndpoint
     /// <summary>Adds the route, and the one that names the fields which the check accepts.</summary>
     public static void Map(RouteTable routes)
     {
+        // POST /v1/internal/ui/check: Finds the first error in a text without storing it.
         routes.Map("POST", "/v1/internal/ui/check", AnswerAsync, RouteRules.State);
+        // GET /v1/internal/ui/fields: Describes the fields of a kind of config entry.
         routes.Map("GET", "/v1/internal/ui/fields", DescribeAsync, RouteRules.State);
     }
 

@@ -14,7 +14,7 @@ internal static class KvLevelEndpoint
 {
     private const int MaxRows = 1000;
 
-    /// <summary>Adds the route.</summary>
+    /// <summary>GET /v1/internal/ui/kv/: Lists one level of the tree of keys, page by page.</summary>
     public static void Map(RouteTable routes) => routes.Map("GET", "/v1/internal/ui/kv/", AnswerAsync, RouteRules.Read);
 
     private static async ValueTask AnswerAsync(ApiRequest request)

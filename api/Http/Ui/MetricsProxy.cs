@@ -42,7 +42,7 @@ public sealed class MetricsProxy(bool isUiEnabled, Func<MetricsProxyOptions> opt
             handler.RequestHeaderEncodingSelector = handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
     }.CreateInvoker());
 
-    /// <summary>Adds the route.</summary>
+    /// <summary>GET /v1/internal/ui/metrics-proxy/: Passes a request of the web UI on to the configured store of metrics.</summary>
     public void Map(RouteTable routes) => routes.Map("GET", Prefix + "/", AnswerAsync, RouteRules.Public);
 
     /// <inheritdoc/>

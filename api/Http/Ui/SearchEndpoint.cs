@@ -21,7 +21,7 @@ internal static class SearchEndpoint
     private const int MaxLine = 200;
     private const int KeysPerSlice = 20_000;
 
-    /// <summary>Adds the route.</summary>
+    /// <summary>GET /v1/internal/ui/search: Finds names, and values of keys, that contain some words.</summary>
     public static void Map(RouteTable routes) => routes.Map("GET", "/v1/internal/ui/search", AnswerAsync, RouteRules.Read);
 
     private static async ValueTask AnswerAsync(ApiRequest request)

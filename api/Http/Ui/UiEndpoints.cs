@@ -21,13 +21,21 @@ public static class UiEndpoints
     /// <param name="domains">The domains that DNS answers, such as <c>consul</c>.</param>
     public static void Map(RouteTable routes, IntentionDecision otherwise, IReadOnlyList<string> domains)
     {
+        // GET /v1/internal/ui/nodes: Lists the nodes with their services and checks.
         MapRead(routes, "/v1/internal/ui/nodes", TryMakeNodes);
+        // GET /v1/internal/ui/node/: Reads a node with its services and checks.
         MapRead(routes, "/v1/internal/ui/node/", TryMakeNode);
+        // GET /v1/internal/ui/services: Lists a summary of each service.
         MapRead(routes, "/v1/internal/ui/services", TryMakeServices);
+        // GET /v1/internal/ui/catalog-overview: Counts nodes, services and checks by their health.
         routes.Map("GET", "/v1/internal/ui/catalog-overview", static request => new UiOverviewQuery().AnswerAsync(request), RouteRules.Read);
+        // GET /v1/internal/ui/gateway-services-nodes/: Lists a summary of each service to which a gateway leads.
         MapRead(routes, "/v1/internal/ui/gateway-services-nodes/", OfGateway((gateway, request) => new UiGatewayServicesQuery(gateway, request.Options.Datacenter, domains) { Guard = CatalogEndpoints.ReaderOf(gateway) }));
+        // GET /v1/internal/ui/gateway-intentions/: Lists the intentions of the services to which a gateway leads.
         MapRead(routes, "/v1/internal/ui/gateway-intentions/", OfGateway(static (gateway, _) => new UiGatewayIntentionsQuery(gateway) { Guard = CatalogEndpoints.ReaderOf(gateway) }));
+        // GET /v1/internal/ui/exported-services: Lists the services that are exported to one peer.
         MapRead(routes, "/v1/internal/ui/exported-services", TryMakeExported);
+        // GET /v1/internal/ui/service-topology/: Lists the upstreams and downstreams of a service.
         MapRead(routes, "/v1/internal/ui/service-topology/",
             (ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal) => TryMakeTopology(request, otherwise, out query, out refusal));
         new LiveEndpoint().Map(routes);

@@ -22,7 +22,7 @@ public static class WatchEndpoints
 
     private static readonly Refusal s_invalidId = new(400, "Invalid Last-Event-ID");
 
-    /// <summary>Maps the route.</summary>
+    /// <summary>GET /v1/watch: Streams the changes of keys, services, nodes or checks as server-sent events.</summary>
     public static void Map(RouteTable routes) => routes.Map("GET", Path,
         static request => request.IsCall ? SendWritesAsync(request) : AnswerAsync(request),
         RouteRules.State, isStream: true);

@@ -7,6 +7,7 @@ using Praetor.Api.Config.Sources;
 using Praetor.Api.Hosting;
 using Praetor.Api.Http.Doctor;
 using Praetor.Tests.Cli;
+using Praetor.Tests.Manual;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
 
@@ -195,7 +196,7 @@ internal sealed class HostedAgent : IAsyncDisposable
             if (header.Split(": ", 2) is [var name, var value])
                 request.Headers.TryAddWithoutValidation(name, value);
             using HttpResponseMessage response = await _http.SendAsync(request, TestContext.Current.CancellationToken);
-            return await Reply.ReadAsync(response);
+            return ApiContract.Check(request, await Reply.ReadAsync(response));
         }
         catch (HttpRequestException lost)
         {

@@ -31,6 +31,15 @@ public sealed class OpenApiTests(SharedCluster cluster) : IClassFixture<SharedCl
     }
 
     [Fact]
+    public async Task The_document_has_the_version_of_the_product_and_no_routes_that_are_turned_off()
+    {
+        JsonElement description = await cluster.Client.JsonAsync("/v1/openapi.json");
+
+        Assert.Equal(Core.ProductVersion.Own, description.GetProperty("info").GetProperty("version").GetString());
+        Assert.DoesNotContain("/v1/acl/tokens", await PathsAsync(cluster.Client));
+    }
+
+    [Fact]
     public async Task All_references_are_valid_and_operation_names_are_unique()
     {
         JsonElement description = await cluster.Client.JsonAsync("/v1/openapi.json");
@@ -40,7 +49,7 @@ public sealed class OpenApiTests(SharedCluster cluster) : IClassFixture<SharedCl
             Assert.True(names.Add(operation.Value.GetProperty("operationId").GetString()!));
             if (!operation.Value.TryGetProperty("parameters", out JsonElement parameters))
                 continue;
-            foreach (JsonElement reference in parameters.EnumerateArray())
+            foreach (JsonElement reference in parameters.EnumerateArray().Where(static each => !each.TryGetProperty("name", out _)))
                 Assert.True(description.GetProperty("components").GetProperty("parameters").TryGetProperty(reference.GetProperty("$ref").GetString()!.Split('/')[^1], out _));
         }
     }

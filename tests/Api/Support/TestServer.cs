@@ -18,6 +18,7 @@ using Praetor.Runtime.Server;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;
 using Praetor.Storage.Snapshots;
+using Praetor.Tests.Manual;
 
 namespace Praetor.Tests.Support;
 
@@ -55,8 +56,11 @@ public sealed record TestServerOptions
 /// <summary>A whole server in this process: in-memory stores, the real runtime, the real HTTP server on a free port of 127.0.0.1.</summary>
 public sealed class TestServer : IAsyncDisposable
 {
-    private TestServer(ServerRuntime runtime, TestAuthority authority, ApiServices services, HttpServer http)
+    private readonly RouteTable _routes;
+
+    private TestServer(ServerRuntime runtime, TestAuthority authority, ApiServices services, HttpServer http, RouteTable routes)
     {
+        _routes = routes;
         Runtime = runtime;
         Authority = authority;
         Services = services;
@@ -86,6 +90,9 @@ public sealed class TestServer : IAsyncDisposable
 
     /// <summary>A client that follows no redirects and decompresses nothing.</summary>
     public HttpClient Client { get; }
+
+    /// <summary>False if the server passes on the shortened answers of a fake, which the OpenAPI document does not describe.</summary>
+    public bool ChecksAnswers { get; set; } = true;
 
     /// <summary>Starts a server and waits until it leads.</summary>
     public static async Task<TestServer> StartAsync(TestServerOptions? options = null)
@@ -117,7 +124,7 @@ public sealed class TestServer : IAsyncDisposable
         options.Map(routes, services);
         var http = new HttpServer(services, routes);
         http.Start([new IPEndPoint(IPAddress.Loopback, 0)]);
-        return new TestServer(runtime, authority, services, http);
+        return new TestServer(runtime, authority, services, http, routes);
     }
 
     /// <summary>Sends a request and reads the whole answer. Targets that <see cref="Uri"/> would rewrite need <see cref="RawAsync"/>.</summary>
@@ -129,7 +136,12 @@ public sealed class TestServer : IAsyncDisposable
         foreach ((string name, string value) in headers)
             Assert.True(request.Headers.TryAddWithoutValidation(name, value) || request.Content!.Headers.TryAddWithoutValidation(name, value));
         using HttpResponseMessage response = await Client.SendAsync(request);
-        return await Reply.ReadAsync(response);
+        Reply reply = await Reply.ReadAsync(response);
+        // The OpenAPI document says nothing about a route that a test has made up, or has not mapped.
+        string path = request.RequestUri!.AbsolutePath;
+        bool isReal = _routes.Find(path).Routes?.Find(method)?.Handler.Method.Module == typeof(Route).Module
+            && ApiContract.Find(method, path) is not null;
+        return isReal && ChecksAnswers ? ApiContract.Check(request, reply) : reply;
     }
 
     /// <summary>GET.</summary>

@@ -17,8 +17,11 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
     {
         var endpoints = new ConnectEndpoints(mesh);
         RouteRules read = RouteRules.Agent with { HasReadParameters = true };
+        // GET /v1/agent/connect/ca/roots: Returns the root certificates of the mesh from this agent's cache.
         routes.Map("GET", "/v1/agent/connect/ca/roots", endpoints.RootsAsync, read with { IsPublic = true, HasDatacenter = true });
+        // GET /v1/agent/connect/ca/leaf/: Returns a certificate and a private key for a service.
         routes.Map("GET", "/v1/agent/connect/ca/leaf/", endpoints.LeafAsync, read);
+        // POST /v1/agent/connect/authorize: Tells whether the intentions let a client connect to a service.
         routes.Map("POST", "/v1/agent/connect/authorize", new AuthorizeEndpoint(mesh.Decisions).AnswerAsync, RouteRules.Agent);
     }
 

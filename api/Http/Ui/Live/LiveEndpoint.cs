@@ -28,7 +28,7 @@ internal sealed class LiveEndpoint
     private readonly LiveCache _cache = new();
     private bool _followsServer;
 
-    /// <summary>Adds the route.</summary>
+    /// <summary>GET /v1/internal/ui/live: Streams the rows of the web UI's pages, and their changes, as server-sent events.</summary>
     public void Map(RouteTable routes) => routes.Map("GET", "/v1/internal/ui/live", AnswerAsync, RouteRules.State, isStream: true);
 
     private async ValueTask AnswerAsync(ApiRequest request)

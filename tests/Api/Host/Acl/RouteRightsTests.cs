@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using Praetor.Tests.Manual;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Host.Acl;
@@ -234,6 +235,8 @@ public sealed class RouteRightsTests
                 wrong.Add($"{route}: has no row in this test");
             else if (await FaultAsync(agent, row, ids) is { } fault)
                 wrong.Add($"{route}: {fault}");
+            else if (!IsDescribed(route, row[3]))
+                wrong.Add($"{route}: tests/Api/Manual/operations.txt states other rights than {row[3]}");
         }
 
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
@@ -284,6 +287,20 @@ public sealed class RouteRightsTests
         if (answer.Contains(Secret, StringComparison.Ordinal) || answer.Contains(Convert.ToBase64String("marked"u8), StringComparison.Ordinal))
             return $"tells a secret: {answer}";
         return reply.Header("X-Consul-Results-Filtered-By-ACLs") is null ? null : "reports to a caller without a token that something was left out";
+    }
+
+    /// <summary>The OpenAPI document must name the right that a refusal names, and none for a route that answers without a token.</summary>
+    private static bool IsDescribed(string route, string answer)
+    {
+        JsonElement operation = ApiContract.Find(route.Split(' ')[0], route.Split(' ')[1])!.Value.Operation;
+        string[] rights = [.. ApiContract.Values(operation, "security").SelectMany(static each => ApiContract.Values(each, "token"))
+            .Select(static right => right.GetString()!)];
+        return answer.Split(' ')[0] switch
+        {
+            "200" => rights.Length == 0,
+            "403" when answer == "403 Permission denied" => rights.Length > 0,
+            var first => char.IsAsciiDigit(first[0]) || rights.Contains(first),
+        };
     }
 
     private static string Filled(string text, Dictionary<string, string> ids) => ids.GetValueOrDefault(text, text);

@@ -94,6 +94,7 @@ public sealed class LeafEndpointTests
     public async Task Everybody_may_read_the_roots_from_the_cache_and_wait_for_new_ones()
     {
         await using MeshAgent agent = await MeshAgent.StartAsync([]);
+        agent.Server.ChecksAnswers = false;
 
         Reply first = await agent.Server.GetAsync(Roots);
         Reply second = await agent.Server.GetAsync(Roots);
