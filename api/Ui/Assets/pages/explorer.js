@@ -36,7 +36,9 @@ function parameters({ paths, components }, redraw) {
   function field({ name: key, in: where, description: meaning, schema }) {
     const help = html` <span class="dim">${meaning}</span>`;
     if (where === 'path') return html`<label>Name in the path<input .value=${decoded(path.slice(startOf(name).length))} @input=${event => write(startOf(name) + inPath(event.target.value))}>${help}</label>`;
-    return schema.type === 'boolean' ? html`<label><input type="checkbox" .checked=${query.has(key)} @change=${event => set(key, event.target.checked && (schema.const ?? 'true'))}>${key}${help}</label>`
+    const toggle = event => set(key, event.target.checked && (schema.const ?? 'true'));
+    return schema.type === 'boolean'
+      ? html`<label><input type="checkbox" .checked=${query.has(key)} @change=${toggle}>${key}${help}</label>`
       : html`<label>${key}<input .value=${query.get(key) ?? ''} @input=${event => set(key, event.target.value)}>${help}</label>`;
   }
   return html`<div class="fields">${[...paths[name].parameters ?? [], ...operation.parameters ?? []].map(each => field(each.$ref ? components.parameters[each.$ref.split('/').at(-1)] : each))}</div>`;
