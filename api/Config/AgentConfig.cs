@@ -22,7 +22,8 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     public bool DevMode { get; } = Keys.DevMode;
     [Setting("Makes the agent a server, which keeps the state and takes part in consensus.", Shown = "ServerMode")]
     public bool Server { get; } = Keys.Flag("server");
-    [Setting("Name of the agent's datacenter: letters, digits, `-` and `_`.", Shown = "Datacenter")]
+    [Setting("Name of the agent's datacenter: letters, digits and `-`. `_` is accepted, but does not suit certificates.",
+        Shown = "Datacenter")]
     public string Datacenter { get; } = Keys.Text("datacenter", DefaultDatacenter).ToLowerInvariant();
     [Setting("The datacenter that owns ACLs, config entries and the mesh's root.", Default = "`datacenter`", Shown = "PrimaryDatacenter")]
     public string PrimaryDatacenter { get; } = (Keys.Text("primary_datacenter") is { Length: > 0 } primary

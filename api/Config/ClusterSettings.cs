@@ -15,9 +15,9 @@ public sealed class ClusterSettings(ConfigReader keys)
     public IReadOnlyList<string> RetryJoinWan { get; } = Addresses(keys, "retry_join_wan");
     /// <summary>Entries of retry_join_wan that ask a cloud for addresses.</summary>
     public IReadOnlyList<CloudJoinLine> RetryJoinWanCloud { get; } = Clouds(keys, "retry_join_wan");
-    [Setting("Pause between attempts of `retry_join`.", Shown = "RetryJoinIntervalLAN")]
+    [Setting("Longest pause between attempts of `retry_join`.", Shown = "RetryJoinIntervalLAN")]
     public TimeSpan RetryInterval { get; } = keys.Duration("retry_interval", TimeSpan.FromSeconds(30));
-    [Setting("Pause between attempts of `retry_join_wan`.", Shown = "RetryJoinIntervalWAN")]
+    [Setting("Longest pause between attempts of `retry_join_wan`.", Shown = "RetryJoinIntervalWAN")]
     public TimeSpan RetryIntervalWan { get; } = keys.Duration("retry_interval_wan", TimeSpan.FromSeconds(30));
     [Setting("Attempts of `retry_join` before the agent exits; 0 means no limit.", Shown = "RetryJoinMaxAttemptsLAN")]
     public int RetryMax { get; } = keys.Integer("retry_max");

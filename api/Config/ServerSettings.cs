@@ -22,12 +22,14 @@ public sealed class RaftSettings(ConfigReader keys)
     public TimeSpan ElectionTimeout { get; } = Scaled(keys, 1000, devMs: 52);
     /// <summary>How long a leader without a quorum stays leader.</summary>
     public TimeSpan LeaderLease { get; } = Scaled(keys, 500, devMs: 20);
-    [Setting("Least entries between two snapshots; if unset, bytes decide, too.", Reloads = true, Shown = "RaftSnapshotThreshold")]
+    [Setting("Entries after which a snapshot is due. If unset, the default holds only for a log below 16 MiB.", Reloads = true,
+        Shown = "RaftSnapshotThreshold")]
     public int SnapshotThreshold { get; } = keys.Integer("raft_snapshot_threshold", SnapshotOptions.UsualEntries);
-    [Setting("Least time between two snapshots; if unset, it holds only for a small log.", Reloads = true, Shown = "RaftSnapshotInterval")]
+    [Setting("Least time between two snapshots. If unset, the default holds only for a log below 16 MiB.", Reloads = true,
+        Shown = "RaftSnapshotInterval")]
     public TimeSpan SnapshotInterval { get; } =
         keys.Duration("raft_snapshot_interval", TimeSpan.FromMilliseconds(SnapshotOptions.UsualIntervalMs));
-    [Setting("Entries kept after a snapshot; if unset, within 8 MiB.", Reloads = true, Shown = "RaftTrailingLogs")]
+    [Setting("Entries kept after a snapshot. If unset, at most 8 MiB of them are kept.", Reloads = true, Shown = "RaftTrailingLogs")]
     public int TrailingLogs { get; } = keys.Integer("raft_trailing_logs", (int)new RaftOptions().TrailingEntries);
     /// <summary>Where one of these three keys is not set, bytes decide, and its default holds only for a small log.</summary>
     public bool HasSnapshotThreshold { get; } = keys.IsSet("raft_snapshot_threshold");
@@ -142,7 +144,7 @@ public sealed class AclSettings(ConfigReader keys)
     [Setting("Configured tokens win over those kept in `data_dir`.", Reloads = true)]
     public bool PrefersConfiguredTokens { get; } = keys.Flag("acl.prefer_configured_tokens");
     /// <summary>Tokens by name. Secret.</summary>
-    [Setting("acl.tokens.initial_management", "Secret of a management token that a new leader creates.", Reloads = true)]
+    [Setting("acl.tokens.initial_management", "Secret of a management token that the next new leader creates.", Reloads = true)]
     [Setting("acl.tokens.agent", "Token with which the agent keeps its own node in the catalog.", Reloads = true)]
     [Setting("acl.tokens.agent_recovery", "Token for this agent's own endpoints, which works without servers.", Reloads = true)]
     [Setting("acl.tokens.default", "Token for requests that bring none.", Reloads = true)]

@@ -37,7 +37,7 @@ public static class CatalogEndpoints
         MapRead(routes, "/v1/catalog/service/", TryMakeService, s_quick, "catalog.service");
         // GET /v1/catalog/connect/: Lists the proxies and native instances that accept calls to a service in the mesh.
         MapRead(routes, "/v1/catalog/connect/", TryMakeConnect, s_quick, "catalog.connect");
-        // GET /v1/catalog/node/: Reads a node with its services by ID; the answer is null for an unknown node.
+        // GET /v1/catalog/node/: Reads a node by name or ID, with its services; the answer is null for an unknown node.
         MapRead(routes, "/v1/catalog/node/", TryMakeNode);
         // GET /v1/catalog/node-services/: Reads a node with its services as a list.
         MapRead(routes, "/v1/catalog/node-services/", TryMakeNodeServices);

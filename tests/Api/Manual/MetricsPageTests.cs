@@ -16,7 +16,8 @@ public partial class MetricsPageTests
 {
     private static readonly (string Kind, string Note)[] s_kinds =
     [
-        ("Gauge", "A gauge is a current value. Unless `telemetry.disable_hostname` is set, the host's name follows the prefix."),
+        ("Gauge", "A gauge is a current value. Unless `telemetry.disable_hostname` is set, the host's name follows the prefix: "
+            + "Prometheus gets `server.isLeader` as `consul_HOST_server_isLeader`."),
         ("Counter", "A counter adds up events. The built-in proxies add further ones under Envoy's names."),
         ("Timer", "A timer measures milliseconds. Prometheus gets a summary with the quantiles 0.5, 0.9 and 0.99."),
         ("Sample", "A sample is reported as a timer is, in another unit."),
@@ -64,6 +65,7 @@ public partial class MetricsPageTests
         page.Paragraph("""
             `GET /v1/agent/metrics` answers with these metrics, and the `telemetry` [settings](settings.md#telemetry) send them to statsd.
             Each name gets the prefix `consul.`. For Prometheus, dots and dashes become `_`: `raft.apply` is `consul_raft_apply`.
+            Prometheus gets an empty answer unless `telemetry.prometheus_retention_time` is set.
             Below, `{a,b}` stands for each of the choices, and `*` for any text.
             [Monitor a cluster](../Guides/monitoring.md) has alert rules and a dashboard.
             """);

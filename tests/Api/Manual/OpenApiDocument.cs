@@ -32,7 +32,7 @@ internal sealed class OpenApiDocument
         ["413"] = "The body is too large.",
         ["429"] = "There are too many requests. From a route that reports health, it also means a warning.",
         ["500"] = "The request has failed. As in Consul, many invalid requests get this status, too.",
-        ["503"] = "It is not available, or not healthy.",
+        ["503"] = "It is not available or not healthy, or the leader gets more writes than its limit allows.",
         ["default"] = "Any other status.",
     };
 
@@ -155,6 +155,7 @@ internal sealed class OpenApiDocument
     private JsonObject Responses(Operation operation)
     {
         bool Applies(string status) => operation.Clauses.Contains(status) || status is "200" or "400" or "403" or "429" or "500"
+            || (status == "503" && operation.Method != "GET")
             || (status == "413" && operation.Body is not null)
             || (status == "401" && operation.Path.Contains("/acl/", StringComparison.Ordinal));
 

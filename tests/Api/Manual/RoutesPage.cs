@@ -15,7 +15,7 @@ internal static class RoutesPage
         schemas of bodies and answers. An agent serves that document at `/v1/openapi.json`, without the routes that it has turned off.
 
         - Send a token in the header `X-Consul-Token`, or as `Authorization: Bearer`. Rights count only while ACLs are enabled.
-        - An error is plain text. Every route can answer 400, 403, 429 and 500.
+        - An error is plain text. Every route can answer 400, 403, 429 and 500, and a write also 503.
         - `pretty` indents any answer in JSON. The other parameters are explained [at the end](#parameters); bold ones are required.
         - A route that takes `index` is a blocking query: it waits until its answer has changed.
 

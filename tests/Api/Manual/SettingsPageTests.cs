@@ -27,10 +27,11 @@ public class SettingsPageTests
         var page = new Markdown();
         page.Block("# Settings");
         page.Paragraph("""
-            These are all keys of an agent's [configuration](../Guides/configuration.md). A dot stands for a block: `ports.http` is
+            These are the keys of an agent's [configuration](../Guides/configuration.md). A dot stands for a block: `ports.http` is
             `ports { http = 8500 }`. `{a,b}` stands for each of the choices. A duration is a text such as `"90s"` or `"1h30m"`, and a size
             is a number of bytes or a text such as `"64MB"`. Addresses may be [templates](../Reference/config.md#31-address-templates).
-            `praetor reload` applies the keys that say "yes"; the others need a restart.
+            `praetor reload` applies the keys that say "yes"; the others need a restart. The specification has the keys inside
+            [`snapshot_agent`](../Reference/config.md#514-backups-snapshot_agent-).
             """);
         DeclaredSetting[] all = [.. DeclaredSetting.All, .. StateLimit.All.Select(static limit => new DeclaredSetting(
             $"limits.state.{limit.Name}", "", $"`{limit.Default}`", $"Most {limit.Counted}; 0 means no limit."))];
