@@ -290,7 +290,8 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
     public Task Parameters_of_a_request_are_a_form() => WalkAsync("api", static async person =>
     {
         await person.FillAsync("Find an endpoint", "leader");
-        await person.SeeRowAsync("operator POST operator/raft/transfer-leader status GET status/leader");
+        await person.SeeRowAsync(
+            "operator POST operator/raft/transfer-leader Hands the leadership to another server. status GET status/leader");
         await person.FillAsync("Path", "kv/?raw");
         await person.FillAsync("Name in the path", "app/color");
         await person.FillAsync("dc", "dc1");
