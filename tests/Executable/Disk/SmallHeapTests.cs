@@ -27,13 +27,16 @@ public sealed class SmallHeapTests
         await UntilKeyAsync(others[0], follower, "filled");
         await AskDnsAsync(follower);
 
+        // The kill may still show as a failure. The next wait would then end at once, while the leader keeps its log for the follower.
+        await others[0].WaitAsync(async () => await ClusterOfProcesses.AliveAsync(others[0]) == cluster.Agents.Length, "all members alive");
         follower.Pause();
         await others[0].WaitAsync(async () => await ClusterOfProcesses.AliveAsync(others[0]) < cluster.Agents.Length, "a failed member");
         await WriteUntilSnapshotAsync(others);
         follower.Resume();
 
         await UntilKeyAsync(others[0], follower, "last");
-        Assert.Contains("the old state is released", follower.Output, StringComparison.Ordinal);
+        await follower.WaitAsync(
+            () => Task.FromResult(follower.Output.Contains("the old state is released", StringComparison.Ordinal)), "its release");
         Assert.DoesNotContain("still holds the old state", follower.Output, StringComparison.Ordinal);
     }
 
