@@ -159,10 +159,14 @@ public partial class PinnedMappingTests
         {
             return refusal.ClientText;
         }
-        catch (Exception failure) when (AgentFiles.IsMalformed(failure) || failure is InvalidDataException)
+        catch (Exception failure) when (failure is InvalidDataException or FormatException { Message: "a map is expected" })
+        {
+            return failure.Message;
+        }
+        catch (Exception failure) when (AgentFiles.IsMalformed(failure))
         {
             // The texts of .NET may change with its version.
-            return failure.Source == "Praetor.Core" ? failure.Message : "malformed";
+            return "malformed";
         }
     }
 
