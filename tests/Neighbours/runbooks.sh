@@ -156,7 +156,7 @@ has_left_root() {
 }
 
 rotate() {
-  local section begun
+  local section begun host
   start_load
   for section in Gossip Tokens CA; do
     begun=$SECONDS
@@ -169,6 +169,8 @@ rotate() {
   check "a restarted client joins with its new files" restart c2
   check "the root of the mesh is noted" note_root
   follow runbooks/rotate Mesh
+  for host in "${servers[@]}"; do check "$host restarts before all clients have renewed their certificates" restart "$host"; done
+  check "keys, tokens and DNS work at both clients" data_is_back
   check "calls pass with certificates that the old root has not signed" eventually has_left_root
   follow runbooks/rotate Check
 }

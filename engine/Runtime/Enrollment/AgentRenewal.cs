@@ -72,7 +72,10 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         }
     }
 
-    private bool IsRefused(Moment now) => Volatile.Read(ref _refusedSince) is { } since && now - since >= s_afterRefusal;
+    /// <summary>True if the cluster that has signed the certificate now signs with another key. It may have dropped the old root.</summary>
+    private bool HasNewSigner => _roots is not null && _roots.SigningKeyId != agent.Certificate.SigningKeyId;
+
+    private bool IsRefused(Moment now) => Volatile.Read(ref _refusedSince) is { } since && (HasNewSigner || now - since >= s_afterRefusal);
 
     private async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
     {
@@ -113,11 +116,13 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         int failures = 0;
         for (var now = Moment.Of(time); now.Wall < end && !IsRefused(now); now = Moment.Of(time))
         {
-            if (failures == 0 && _roots is not null && _roots.SigningKeyId != current.SigningKeyId)
+            if (failures == 0 && HasNewSigner)
                 due = now + Shorter(now.UntilEither(due), _times.AfterRootChange());
             TimeSpan left = now.UntilEither(due), wait = Shorter(end - now.Wall, s_period);
-            if (left > TimeSpan.Zero || _roots is null)
-                await FollowRootsAsync(answers, left > TimeSpan.Zero ? Shorter(left, wait) : wait, cancellation).ConfigureAwait(false);
+            // No timer waits for less than a millisecond.
+            bool isDue = left.TotalMilliseconds < 1;
+            if (!isDue || _roots is null)
+                await FollowRootsAsync(answers, isDue ? wait : Shorter(left, wait), cancellation).ConfigureAwait(false);
             else if (await TryRenewAsync(_roots.TrustDomain, cancellation).ConfigureAwait(false))
                 return true;
             else
@@ -148,7 +153,8 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         try
         {
             (string key, byte[] csr) = agent.Names.NewRequest(trustDomain);
-            DatacenterAnswer answer = await ask(new WantedCertificate(csr) { Token = agent.Token }, cancellation).ConfigureAwait(false);
+            var request = new WantedCertificate(csr) { Token = agent.Token };
+            DatacenterAnswer answer = await AskAsync(request, cancellation).ConfigureAwait(false);
             using JsonDocument json = answer.Status == 200 ? JsonDocument.Parse(answer.Body) : throw new IOException(answer.Text);
             agent.Use(new AgentCertificate(json.RootElement.GetProperty("CertPEM").GetString() ?? "", key));
             return true;

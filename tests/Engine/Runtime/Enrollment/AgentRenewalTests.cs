@@ -1,0 +1,72 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Core;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Enrollment;
+using Praetor.Runtime.Mesh.Local;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.Runtime.Enrollment;
+
+/// <summary>How a client agent keeps its certificate valid (datacenters 7).</summary>
+public sealed class AgentRenewalTests
+{
+    private readonly ManualTime _time = new();
+    private readonly TaskCompletionSource _refused = new();
+
+    [Fact]
+    public async Task An_agent_that_is_refused_after_a_new_root_enrolls_at_once()
+    {
+        var agent = new EnrolledAgent(_time.GetUtcNow());
+        using var stop = new CancellationTokenSource();
+        Task running = new AgentRenewal(agent, AskAsync, _time, 1, NullLogger.Instance).RunAsync(stop.Token);
+
+        // The clock stands still from the refusal on.
+        while (!_refused.Task.IsCompleted && !running.IsCompleted)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            await Task.Delay(5, TestContext.Current.CancellationToken);
+        }
+
+        await agent.Enrolled.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    private async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
+    {
+        if (request is WantedCertificate)
+        {
+            _refused.TrySetResult();
+            throw new IOException(CertificateFault.CallerRefused);
+        }
+
+        if (request.Wait > TimeSpan.Zero)
+            await Task.Delay(Timeout.Infinite, cancellation);
+        return new(200, 7, """{"TrustDomain":"a.consul","Roots":[{"Active":true,"SigningKeyID":"new"}]}"""u8.ToArray());
+    }
+
+    private sealed class EnrolledAgent(DateTimeOffset now) : IEnrolledAgent
+    {
+        public TaskCompletionSource Enrolled { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public AgentNames Names { get; } = new("dc1", "c", [], []);
+
+        public AgentCertificate Certificate { get; } = ValidForDays(now);
+
+        public string Token => "";
+
+        public void Use(AgentCertificate certificate) => Assert.Fail("Nothing was signed.");
+
+        public Task<bool> TryEnrollAsync(CancellationToken cancellation) => Task.FromResult(Enrolled.TrySetResult());
+
+        private static AgentCertificate ValidForDays(DateTimeOffset now)
+        {
+            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            var request = new CertificateRequest("CN=c", key, HashAlgorithmName.SHA256);
+            using X509Certificate2 made = request.CreateSelfSigned(now, now.AddDays(3));
+            return new(made.ExportCertificatePem(), key.ExportECPrivateKeyPem());
+        }
+    }
+}
