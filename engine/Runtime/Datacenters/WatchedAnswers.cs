@@ -66,10 +66,9 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     public async ValueTask<WatchedRead<T>> ReadAsync<T>(
         WatchedQuestion<T> question, string token, long index, TimeSpan wait, CancellationToken cancellation) where T : class
     {
-        WatchedQuery query = Begin((question.Target, token), question);
+        WatchedQuery query = Begin((question.Target, token), question, out bool isCached);
         try
         {
-            bool isCached = query.Answer is not null;
             DatacenterAnswer answer = await query.ReadAsync(index, wait, cancellation).ConfigureAwait(false);
             return new(answer.As(question.Read), isCached, query.Age);
         }
@@ -93,7 +92,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         await Task.WhenAll(running).ConfigureAwait(false);
     }
 
-    private WatchedQuery Begin((string Target, string Token) key, WatchedQuestion question)
+    private WatchedQuery Begin((string Target, string Token) key, WatchedQuestion question, out bool isCached)
     {
         lock (_gate)
         {
@@ -110,6 +109,8 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 }, time, log, null, query.Stopping.Token);
             }
 
+            // A new query cannot publish its answer while the lock is held.
+            isCached = query.Answer is not null;
             query.BeginRead();
             return query;
         }

@@ -106,8 +106,8 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     public async Task Tokens_do_not_share_answers()
     {
         await StoreAsync(7, "seven");
-        Task<WatchedRead<string>> other = ReadAsync(token: "other");
         await _datacenter.NextAsync();
+        Task<WatchedRead<string>> other = ReadAsync(token: "other");
         AskedRequest asked = await _datacenter.NextAsync();
         Assert.Equal(("/v1/x?a=b", "other"), (asked.Target, asked.Token));
         asked.Reply(403, 0, "Permission denied");
