@@ -31,7 +31,9 @@ internal static class ResourceChecks
                 agent.IsServer ? "Give the servers more memory, or delete data." : "Give the agent more memory, or lower views.max_bytes.");
         }
 
-        if (facts.ElectionTimeoutMs > 0 && facts.PauseMs >= facts.ElectionTimeoutMs * Thresholds.PauseWarningPercent / 100)
+        // No other server can replace a development server.
+        if (facts is { IsDev: false, ElectionTimeoutMs: > 0 }
+            && facts.PauseMs >= facts.ElectionTimeoutMs * Thresholds.PauseWarningPercent / 100)
         {
             found.Warn(Topics.Memory, [agent],
                 $"Within the last hour the garbage collector paused the server for {Words.Number(facts.PauseMs)} ms. "

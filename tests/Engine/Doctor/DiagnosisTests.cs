@@ -128,7 +128,7 @@ public sealed class DiagnosisTests
         ["development mode is one finding"] = (Only("s1", static agent => agent with
         {
             HasAcls = false,
-            Facts = new AgentFacts { Now = s_now, IsDev = true },
+            Facts = new AgentFacts { Now = s_now, IsDev = true, PauseMs = 300, ElectionTimeoutMs = 600 },
         }), "warning settings s1: Development mode"),
         ["the worst comes first"] = (Facts("s1", s_well with { SyncMs = 300, HeapBytes = 1000, IdleSettings = ["x has no effect"] }),
             "critical memory s1: in use|warning sync s1: 300 ms|warning settings s1: x has no effect."),
