@@ -57,7 +57,9 @@ public sealed class KubernetesTests : IAsyncDisposable
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
         HostedAgent leader = cluster.Agents[0];
-        await leader.SendAsync("PUT", "/v1/operator/autopilot/configuration", """{"LastContactThreshold": "1ns"}""");
+        // No contact is that recent, so no other server is ever healthy enough for a vote.
+        const string Rules = """{"LastContactThreshold": "-1s"}""";
+        Assert.Equal(200, (await leader.SendAsync("PUT", "/v1/operator/autopilot/configuration", Rules)).Status);
 
         HostedAgent added = await cluster.AddAsync(isServer: true);
         await added.UntilBodyAsync("/v1/status/leader", leader.Address);

@@ -142,6 +142,7 @@ public sealed class Http1Tests : ProxyTest
     public async Task The_proxy_asks_for_the_body_if_the_service_says_nothing()
     {
         await StartAsync("http");
+        await RouteAsync("'RequestTimeout':'1h'");
         Wire client = await ConnectAsync(Web.Db, Expecting);
         Wire served = await App.AcceptRequestAsync();
         Assert.Equal(Continue, await AsTimePassesAsync(client.ReadAsync()));

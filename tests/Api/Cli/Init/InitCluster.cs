@@ -99,7 +99,12 @@ internal sealed class InitCluster(string gossip) : IAsyncDisposable
         UntilAsync("/v1/operator/doctor", findings => findings.Contains(words, StringComparison.Ordinal));
 
     /// <summary>Puts a copy of its files back on a machine, as configuration management does.</summary>
-    public void PutBack(string copy, int number) => Copy(copy, Address(number), static text => text);
+    public void PutBack(string copy, int number)
+    {
+        Copy(copy, Address(number), static text => text);
+        // Agents do not watch the file of the CA, and may have reloaded before it arrived.
+        File.SetLastWriteTimeUtc(ClusterDirectory.FileIn(PathOf(Address(number))), DateTime.UtcNow);
+    }
 
     /// <summary>Runs a command with -out to its end, and distributes the files whenever it waits. Returns the rounds.</summary>
     public async Task<int> DistributeAsync(params string[] words)
