@@ -59,9 +59,9 @@ public sealed class ClientFlags
         }
 
         if (groups.HasFlag(ClientFlagGroups.Namespace))
-            _namespace = Text("namespace", "Namespace of the request. The CONSUL_NAMESPACE environment variable sets it too. The server accepts it in the Enterprise edition only.");
+            _namespace = Text("namespace", "For compatibility: Praetor has no namespaces. CONSUL_NAMESPACE sets it too.");
         if (groups.HasFlag(ClientFlagGroups.Namespace) || groups.HasFlag(ClientFlagGroups.Partition))
-            _partition = Text("partition", "Admin partition of the request. The CONSUL_PARTITION environment variable sets it too. The server accepts it in the Enterprise edition only.");
+            _partition = Text("partition", "For compatibility: Praetor has no admin partitions. CONSUL_PARTITION sets it too.");
     }
 
     /// <summary>All of them, to declare on the command.</summary>

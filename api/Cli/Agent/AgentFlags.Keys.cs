@@ -17,8 +17,8 @@ internal sealed partial class AgentFlags
 
     private void DeclareTexts()
     {
-        Text("advertise", "advertise_addr", "Address that other nodes are told to use.");
-        Text("advertise-wan", "advertise_addr_wan", "Address that servers of other datacenters are told to use.");
+        Text("advertise", "advertise_addr", "Address at which other members reach this node.");
+        Text("advertise-wan", "advertise_addr_wan", "Address at which other datacenters reach this node.");
         Text("alt-domain", "alt_domain", "Second domain that DNS answers for.");
         Text("bind", "bind_addr", "Address to bind for communication inside the cluster. The default is 0.0.0.0.");
         Text("client", "client_addr", "Addresses to bind for clients: DNS, HTTP and HTTPS. The default is 127.0.0.1.");

@@ -81,7 +81,9 @@ public class DispatchOutputTests
         Assert.Equal(1, await console.RunAsync("kv", "get", "-bogus", "a"));
         Assert.StartsWith("flag provided but not defined: -bogus\nUsage:\n  -base64\n    \tEncodes ", console.Error, StringComparison.Ordinal);
         Assert.Contains("  -ca-file value\n    \t", console.Error, StringComparison.Ordinal);
-        Assert.Contains("  -separator string\n    \tWhere -keys rolls keys up. (default \"/\")\n", console.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "  -separator string\n    \tWith -keys, cuts each key after the next separator. (default \"/\")\n",
+            console.Error, StringComparison.Ordinal);
     }
 
     [Fact]

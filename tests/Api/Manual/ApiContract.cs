@@ -21,24 +21,18 @@ internal static class ApiContract
         .SelectMany(static section => section.Value.EnumerateObject()
             .Select(each => KeyValuePair.Create($"#/components/{section.Name}/{each.Name}", each.Value))).ToDictionary();
 
-    private static readonly Lock s_gate = new();
-
     /// <summary>The paths of the document, the longest first, as the agent matches them.</summary>
     public static (string Name, JsonElement Methods)[] Paths { get; } = [.. s_document.GetProperty("paths").EnumerateObject()
         .Select(static path => (path.Name, path.Value)).OrderByDescending(static path => path.Name.Replace(Rest, "").Length)];
 
-    /// <summary>Fails for an answer that is not as described. If PRAETOR_OPENAPI_FINDINGS names a file, it adds a line there.</summary>
+    /// <summary>Fails for an answer that is not as described.</summary>
     public static Reply Check(HttpRequestMessage request, Reply reply)
     {
         // A stale document must not stop the run that renews it.
         bool isRenewing = Environment.GetEnvironmentVariable("PRAETOR_REWRITE_GOLDEN") == "1";
         if (isRenewing || Mismatch(request.Method.Method, request.RequestUri!.AbsolutePath, reply) is not { } mismatch)
             return reply;
-        if (Environment.GetEnvironmentVariable("PRAETOR_OPENAPI_FINDINGS") is not { Length: > 0 } findings)
-            throw new InvalidDataException($"{mismatch}. Mend the answer, or renew {OpenApiDocument.File} (api/Http/README.md).");
-        lock (s_gate)
-            File.AppendAllText(findings, $"{mismatch}\t{TestContext.Current.TestMethod?.MethodName}\n");
-        return reply;
+        throw new InvalidDataException($"{mismatch}. Mend the answer, or renew {OpenApiDocument.File} (api/Http/README.md).");
     }
 
     /// <summary>Returns the first difference between an answer and its description; null if there is none.</summary>

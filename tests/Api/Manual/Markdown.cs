@@ -30,7 +30,7 @@ internal sealed partial class Markdown
         ? choices.Split(',').SelectMany(choice => Expand(before + choice + after))
         : [name];
 
-    private static string Wrap(string words, string indent)
+    public static string Wrap(string words, string indent)
     {
         List<string> lines = [];
         foreach (string word in words.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries))

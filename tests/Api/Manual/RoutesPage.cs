@@ -5,8 +5,6 @@ namespace Praetor.Tests.Manual;
 /// <summary>Makes api/Manual/routes.md.</summary>
 internal static class RoutesPage
 {
-    private const int Columns = 140;
-
     private const string Introduction = $"""
         {GeneratedText.Notice}
         # HTTP routes
@@ -56,20 +54,5 @@ internal static class RoutesPage
     private static string Listed(string title, IEnumerable<string> items) =>
         string.Join(", ", items) is { Length: > 0 } list ? $" {title}: {list}." : "";
 
-    private static void Item(StringBuilder page, string text)
-    {
-        string line = "-";
-        foreach (string word in text.Split(' '))
-        {
-            if (line.Length + 1 + word.Length > Columns)
-            {
-                page.Append(line).Append('\n');
-                line = " ";
-            }
-
-            line += $" {word}";
-        }
-
-        page.Append(line).Append('\n');
-    }
+    private static void Item(StringBuilder page, string text) => page.Append(Markdown.Wrap($"- {text}", "  ")).Append('\n');
 }

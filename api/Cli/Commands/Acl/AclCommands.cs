@@ -38,7 +38,7 @@ internal static class AclCommands
         new($"acl {kind.Word} update", $"Update an {name}", update),
     ];
 
-    private static string Plural(string name) => name.EndsWith('y') ? $"{name[..^1]}ies" : $"{name}s";
+    internal static string Plural(string name) => name.EndsWith('y') ? $"{name[..^1]}ies" : $"{name}s";
 
     private static GroupCommand Group() => new("acl <subcommand> [options] [args]", """
         Says who may do what: tokens, the policies and roles that they are linked to, and logins.
@@ -56,7 +56,7 @@ internal static class AclCommands
         """);
 
     private static GroupCommand KindGroup(AclKind kind) => new($"acl {kind.Word} <subcommand> [options] [args]", $"""
-        Creates, reads, changes and deletes objects of this kind.
+        Creates, reads, changes and deletes {Plural(kind.Noun)}.
 
             $ consul acl {kind.Word} list
 

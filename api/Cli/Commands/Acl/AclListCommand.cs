@@ -23,7 +23,7 @@ internal sealed class AclListCommand : AclObjectCommand
 
     /// <inheritdoc/>
     public override string Description => $"""
-        Lists all objects of this kind.
+        Lists all {AclCommands.Plural(_kind.Noun)}.
 
             $ consul acl {_kind.Word} list
         """;

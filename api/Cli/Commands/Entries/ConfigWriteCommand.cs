@@ -29,7 +29,7 @@ internal sealed class ConfigWriteCommand : EntryCommand
             Name     = "web"
             Protocol = "http"
 
-        Write only if nobody has changed the entry since it was read:
+        Write the entry only if its ModifyIndex is still 27:
 
             $ consul config write -cas -modify-index=27 web.hcl
         """;

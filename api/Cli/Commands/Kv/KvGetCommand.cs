@@ -20,7 +20,7 @@ internal sealed class KvGetCommand : ClientCommand
         _detailed = Declare(new BoolFlag("detailed", "Prints indexes, flags and lock holder with the value. The default value is false."));
         _keys = Declare(new BoolFlag("keys", "Prints only the keys that start with the given prefix, rolled up at the separator. The default value is false."));
         _recurse = Declare(new BoolFlag("recurse", "Prints all entries whose key starts with the given prefix. The default value is false."));
-        _separator = Declare(new StringFlag("separator", "Where -keys rolls keys up.", unset: "/"));
+        _separator = Declare(new StringFlag("separator", "With -keys, cuts each key after the next separator.", unset: "/"));
     }
 
     /// <inheritdoc/>

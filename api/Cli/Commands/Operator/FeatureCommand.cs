@@ -46,7 +46,7 @@ internal sealed class FeatureCommand : RaftCommand
 
     public static FeatureCommand Get() => new("get", "Prints one feature gate.", "NAME");
 
-    public static FeatureCommand Set() => new("set", "Switches a feature gate on or off.", "NAME", "enabled|disabled");
+    public static FeatureCommand Set() => new("set", "Accepts disabled, and refuses enabled.", "NAME", "enabled|disabled");
 
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)

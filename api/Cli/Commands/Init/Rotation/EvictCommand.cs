@@ -14,8 +14,8 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
 
     public override string Description => """
         Shuts a stolen host out of a cluster. Block the host in your firewall first: a member receives each new gossip
-        key. The command removes the node, deletes its tokens, and replaces the secrets in its files. It ends with what
-        it cannot prevent. After an interruption, or exit code 3 with -out, run the same command again.
+        key. The command removes the node, deletes its tokens, and replaces the secrets in its files. Finally, it lists
+        the risks that remain. After an interruption, or exit code 3 with -out, run the same command again.
         """;
 
     public override Task<int> RunAsync(CliCall call, CancellationToken cancellation) => call.Arguments is [{ Length: > 0 } node]

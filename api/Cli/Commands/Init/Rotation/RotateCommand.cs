@@ -29,8 +29,8 @@ internal sealed class RotateCommand : ChangeCommand
     } + """
 
         It changes the cluster, the directory of init, and over ssh the files of each live member. With -out it needs
-        neither: it writes the files of each host, and exits with 3 until they are in use. The old secret stays valid
-        until all members use the new one. After an interruption, run the same command again.
+        neither that directory nor ssh: it writes the files of each host, and exits with 3 until they are in use. The old
+        secret stays valid until all members use the new one. After an interruption, run the same command again.
         """;
 
     public static CliCommand Group() => new GroupCommand("rotate <subcommand> [options]", "Replaces a secret, without a restart.");
