@@ -45,9 +45,13 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
     /// </summary>
     private static readonly TimeSpan s_afterRefusal = TimeSpan.FromMinutes(10);
 
+    /// <summary>Short at first: an agent that starts knows no server yet, and must not miss a change of the roots.</summary>
+    private static readonly Backoff s_withoutRoots = new(TimeSpan.FromMilliseconds(100), RenewalTimes.Window);
+
     private readonly RenewalTimes _times = new(new Random(seed));
     private TrustedRoots? _roots;
     private long _rootsIndex;
+    private int _rootsFailures;
 
     /// <summary>The first refusal since the last answer; null for none. The query in the background writes it.</summary>
     private Moment? _refusedSince;
@@ -143,9 +147,9 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         if (answer.Value is not null && answer.Index != _rootsIndex)
             Volatile.Write(ref _refusedSince, null);
         if (answer.Value is { } roots)
-            (_roots, _rootsIndex) = (roots, answer.Index);
+            (_roots, _rootsIndex, _rootsFailures) = (roots, answer.Index, 0);
         else
-            await Task.Delay(wait < RenewalTimes.Window ? wait : RenewalTimes.Window, time, cancellation).ConfigureAwait(false);
+            await Task.Delay(Shorter(wait, s_withoutRoots.After(++_rootsFailures)), time, cancellation).ConfigureAwait(false);
     }
 
     private async Task<bool> TryRenewAsync(string trustDomain, CancellationToken cancellation)

@@ -5,6 +5,7 @@ using Praetor.Core;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Mesh.Local;
+using Praetor.Tests.Runtime.Datacenters;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Runtime.Enrollment;
@@ -30,6 +31,24 @@ public sealed class AgentRenewalTests
         }
 
         await agent.Enrolled.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    [Fact]
+    public async Task An_agent_that_knows_no_server_yet_soon_asks_for_the_roots_again()
+    {
+        var datacenter = new AskedDatacenter();
+        using var stop = new CancellationTokenSource();
+        var renewal = new AgentRenewal(new EnrolledAgent(_time.GetUtcNow()), datacenter.AskAsync, _time, 1, NullLogger.Instance);
+        Task running = renewal.RunAsync(stop.Token);
+
+        (await datacenter.NextAsync()).Fail("No known Consul servers");
+        while (_time.ActiveTimers == 0)
+            await Task.Delay(5, TestContext.Current.CancellationToken);
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(TrustedRoots.Path, (await datacenter.NextAsync()).Target);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     }
