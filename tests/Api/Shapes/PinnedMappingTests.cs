@@ -159,7 +159,7 @@ public partial class PinnedMappingTests
         {
             return refusal.ClientText;
         }
-        catch (Exception failure) when (failure is InvalidDataException or FormatException { Message: "a map is expected" })
+        catch (InvalidDataException failure)
         {
             return failure.Message;
         }
@@ -186,10 +186,18 @@ public partial class PinnedMappingTests
 
     private static IEnumerable<string> Imported(Func<int, string> write, Func<PackMap, object> read) => Read(write, document =>
     {
-        var from = PackMap.Of(Document.ToPack(JsonElement.Parse(document)));
-        List<object> results = [read(from)];
-        PackMap.FindUnread(from, results.Add);
-        return results;
+        try
+        {
+            var from = PackMap.Of(Document.ToPack(JsonElement.Parse(document)));
+            List<object> results = [read(from)];
+            PackMap.FindUnread(from, results.Add);
+            return results;
+        }
+        catch (FormatException refusal)
+        {
+            // An import refuses in its own words.
+            throw new InvalidDataException(refusal.Message, refusal);
+        }
     });
 
     private static IEnumerable<string> Configured(Func<int, string> write, Func<ConfigValue, ConfigReader, object> read) => Read(
