@@ -76,10 +76,14 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         }
     }
 
-    /// <summary>True if the cluster that has signed the certificate now signs with another key. It may have dropped the old root.</summary>
+    /// <summary>True if the cluster that has signed the certificate now signs with another key.</summary>
     private bool HasNewSigner => _roots is not null && _roots.SigningKeyId != agent.Certificate.SigningKeyId;
 
-    private bool IsRefused(Moment now) => Volatile.Read(ref _refusedSince) is { } since && (HasNewSigner || now - since >= s_afterRefusal);
+    /// <summary>An ordinary rotation keeps the former root in the list.</summary>
+    private bool MayHaveLostRoot => HasNewSigner && _roots!.Pems.Count == 1;
+
+    private bool IsRefused(Moment now) =>
+        Volatile.Read(ref _refusedSince) is { } since && (MayHaveLostRoot || now - since >= s_afterRefusal);
 
     private async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
     {

@@ -46,7 +46,7 @@ internal sealed class FeatureCommand : RaftCommand
 
     public static FeatureCommand Get() => new("get", "Prints one feature gate.", "NAME");
 
-    public static FeatureCommand Set() => new("set", "Accepts disabled, and refuses enabled.", "NAME", "enabled|disabled");
+    public static FeatureCommand Set() => new("set", "Turns a feature gate off. None can be on.", "NAME", "enabled|disabled");
 
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
 using Praetor.Runtime.Datacenters;
@@ -14,10 +15,11 @@ namespace Praetor.Tests.Runtime.Enrollment;
 public sealed class AgentRenewalTests
 {
     private readonly ManualTime _time = new();
-    private readonly TaskCompletionSource _refused = new();
+    private readonly TaskCompletionSource<DateTimeOffset> _refused = new();
+    private string _formerRoot = "";
 
     [Fact]
-    public async Task An_agent_that_is_refused_after_a_new_root_enrolls_at_once()
+    public async Task An_agent_that_is_refused_after_its_root_was_dropped_enrolls_at_once()
     {
         var agent = new EnrolledAgent(_time.GetUtcNow());
         using var stop = new CancellationTokenSource();
@@ -31,6 +33,25 @@ public sealed class AgentRenewalTests
         }
 
         await agent.Enrolled.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    [Fact]
+    public async Task An_agent_that_is_refused_although_its_root_was_kept_waits_ten_minutes()
+    {
+        _formerRoot = """,{"Active":false}""";
+        var agent = new EnrolledAgent(_time.GetUtcNow());
+        using var stop = new CancellationTokenSource();
+        Task running = new AgentRenewal(agent, AskAsync, _time, 1, NullLogger.Instance).RunAsync(stop.Token);
+
+        while (!agent.Enrolled.Task.IsCompleted && !running.IsCompleted)
+        {
+            _time.Advance(TimeSpan.FromSeconds(10));
+            await Task.Delay(5, TestContext.Current.CancellationToken);
+        }
+
+        Assert.True(_time.GetUtcNow() - await _refused.Task >= TimeSpan.FromMinutes(10));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     }
@@ -57,13 +78,14 @@ public sealed class AgentRenewalTests
     {
         if (request is WantedCertificate)
         {
-            _refused.TrySetResult();
+            _refused.TrySetResult(_time.GetUtcNow());
             throw new IOException(CertificateFault.CallerRefused);
         }
 
         if (request.Wait > TimeSpan.Zero)
             await Task.Delay(Timeout.Infinite, cancellation);
-        return new(200, 7, """{"TrustDomain":"a.consul","Roots":[{"Active":true,"SigningKeyID":"new"}]}"""u8.ToArray());
+        string roots = $$"""{"TrustDomain":"a.consul","Roots":[{"Active":true,"SigningKeyID":"new"}{{_formerRoot}}]}""";
+        return new(200, 7, Encoding.UTF8.GetBytes(roots));
     }
 
     private sealed class EnrolledAgent(DateTimeOffset now) : IEnrolledAgent
