@@ -137,7 +137,7 @@ public sealed class TlsSocket(AcceptedSocket plain, SocketStream below, SslStrea
         try
         {
             if (mayNotify)
-                await secured.ShutdownAsync().ConfigureAwait(false);
+                await CloseNotify.SendAsync(secured).ConfigureAwait(false);
         }
         catch (Exception broken) when (IsOfConnection(broken) || broken is CryptographicException)
         {

@@ -112,11 +112,11 @@ internal sealed class Link(Socket socket, LoopStream? onLoop) : IDisposable
         try
         {
             if (_stream is SslStream secured)
-                await secured.ShutdownAsync().WaitAsync(cancellation).ConfigureAwait(false);
+                await CloseNotify.SendAsync(secured).WaitAsync(cancellation).ConfigureAwait(false);
         }
         catch (Exception error) when (error is not SystemException)
         {
-            // .NET throws an internal exception if the reader takes the peer's close_notify at this moment. The end of TCP replaces ours.
+            // .NET throws an internal exception if OpenSSL fails. The end of TCP then replaces the alert.
         }
 
         socket.Shutdown(SocketShutdown.Send);
