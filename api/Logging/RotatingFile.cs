@@ -1,5 +1,6 @@
 using System.Globalization;
 using Praetor.Api.Config;
+using Praetor.Core;
 
 namespace Praetor.Api.Logging;
 
@@ -7,7 +8,7 @@ namespace Praetor.Api.Logging;
 /// A log file: appended, and renamed when it is too old or too large (config 5.9). Used by the log's writer thread alone. A failure to write
 /// or rename is an <see cref="IOException"/>, which the writer survives.
 /// </summary>
-internal sealed class RotatingFile : Stream
+internal sealed class RotatingFile : SequentialStream
 {
     private const string DefaultName = "consul.log";
 
@@ -26,19 +27,7 @@ internal sealed class RotatingFile : Stream
     }
 
     /// <inheritdoc/>
-    public override bool CanRead => false;
-
-    /// <inheritdoc/>
-    public override bool CanSeek => false;
-
-    /// <inheritdoc/>
     public override bool CanWrite => true;
-
-    /// <inheritdoc/>
-    public override long Length => _file?.Length ?? 0;
-
-    /// <inheritdoc/>
-    public override long Position { get => Length; set => throw new NotSupportedException(); }
 
     /// <inheritdoc/>
     public override void Write(ReadOnlySpan<byte> buffer)
@@ -56,19 +45,7 @@ internal sealed class RotatingFile : Stream
     }
 
     /// <inheritdoc/>
-    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
-    /// <inheritdoc/>
     public override void Flush() => _file?.Flush();
-
-    /// <inheritdoc/>
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     /// <inheritdoc/>
     protected override void Dispose(bool disposing)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Praetor.Core;
 
 namespace Praetor.Runtime;
 
@@ -8,7 +9,7 @@ namespace Praetor.Runtime;
 /// </summary>
 /// <param name="inner">Receives the bytes; stays open.</param>
 /// <param name="cancellation">Ends writing with an <see cref="OperationCanceledException"/>.</param>
-internal sealed class ThrottledStream(Stream inner, CancellationToken cancellation) : Stream
+internal sealed class ThrottledStream(Stream inner, CancellationToken cancellation) : SequentialStream
 {
     /// <summary>Time to work before each pause.</summary>
     private static readonly TimeSpan s_stretch = TimeSpan.FromMilliseconds(3);
@@ -18,15 +19,7 @@ internal sealed class ThrottledStream(Stream inner, CancellationToken cancellati
 
     private long _begun = Stopwatch.GetTimestamp();
 
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
@@ -39,13 +32,5 @@ internal sealed class ThrottledStream(Stream inner, CancellationToken cancellati
         _begun = Stopwatch.GetTimestamp();
     }
 
-    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
     public override void Flush() => inner.Flush();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

@@ -6,7 +6,7 @@ using Praetor.Core.Codec;
 namespace Praetor.Core.Import;
 
 /// <summary>A snapshot whose keys are translated while it is read: the other tables first, then one key at a time, then the end marker.</summary>
-internal sealed class TranslatedState : Stream
+internal sealed class TranslatedState : SequentialStream
 {
     /// <summary>Length and tag of a snapshot's last record.</summary>
     private const int EndBytes = sizeof(int) + 1;
@@ -27,14 +27,6 @@ internal sealed class TranslatedState : Stream
 
     public override bool CanRead => true;
 
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
     public override int Read(Span<byte> buffer)
     {
         if (_ready.IsEmpty)
@@ -44,16 +36,6 @@ internal sealed class TranslatedState : Stream
         _ready = _ready[count..];
         return count;
     }
-
-    public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
-
-    public override void Flush() => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private ReadOnlyMemory<byte> Next()
     {

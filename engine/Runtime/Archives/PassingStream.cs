@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Praetor.Core;
 
 namespace Praetor.Runtime.Archives;
 
@@ -6,7 +7,8 @@ namespace Praetor.Runtime.Archives;
 /// <param name="inner">Where they go or come from; stays open.</param>
 /// <param name="hash">Gets them; null for no hash.</param>
 /// <param name="cancellation">Ends it with an <see cref="OperationCanceledException"/>.</param>
-internal sealed class PassingStream(Stream inner, IncrementalHash? hash, CancellationToken cancellation = default) : Stream
+internal sealed class PassingStream(Stream inner, IncrementalHash? hash, CancellationToken cancellation = default)
+    : SequentialStream
 {
     /// <summary>Bytes that have passed.</summary>
     public long Passed { get; private set; }
@@ -22,13 +24,7 @@ internal sealed class PassingStream(Stream inner, IncrementalHash? hash, Cancell
 
     public override bool CanRead => inner.CanRead;
 
-    public override bool CanSeek => false;
-
     public override bool CanWrite => inner.CanWrite;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     public override int Read(Span<byte> buffer)
     {
@@ -39,8 +35,6 @@ internal sealed class PassingStream(Stream inner, IncrementalHash? hash, Cancell
         return read;
     }
 
-    public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
-
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         cancellation.ThrowIfCancellationRequested();
@@ -48,13 +42,7 @@ internal sealed class PassingStream(Stream inner, IncrementalHash? hash, Cancell
         inner.Write(buffer);
     }
 
-    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
     public override void Flush() => inner.Flush();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private void Take(ReadOnlySpan<byte> bytes)
     {

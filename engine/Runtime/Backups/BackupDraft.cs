@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Praetor.Core;
 using Praetor.Runtime.Archives;
 using Praetor.Storage;
 
@@ -9,7 +10,7 @@ namespace Praetor.Runtime.Backups;
 /// An archive while it is written. It is synced in small parts, because the log's syncs would wait behind one large flush. The file is
 /// locked while it is open, and deleted at the end unless it was renamed.
 /// </summary>
-internal sealed partial class BackupDraft : Stream
+internal sealed partial class BackupDraft : SequentialStream
 {
     private const int SyncBytes = 512 * 1024;
 
@@ -35,15 +36,7 @@ internal sealed partial class BackupDraft : Stream
     /// <summary>The file, to be read after <see cref="Verify"/>.</summary>
     public Stream Content => _file;
 
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <summary>Syncs the rest, and checks what the disk returns as a restore would.</summary>
     /// <exception cref="ArchiveException">It could not be restored.</exception>
@@ -72,15 +65,7 @@ internal sealed partial class BackupDraft : Stream
         _checkRoom();
     }
 
-    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
     public override void Flush() => _file.Flush();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

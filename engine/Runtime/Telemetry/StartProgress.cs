@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 
 namespace Praetor.Runtime.Telemetry;
 
@@ -75,32 +76,18 @@ public sealed partial class StartProgress(TimeProvider time, ILogger log, Action
         advanced();
     }
 
-    private sealed class WatchedStream(Stream inner, Action<long> written) : Stream
+    private sealed class WatchedStream(Stream inner, Action<long> written) : SequentialStream
     {
         private long _bytes;
 
-        public override bool CanRead => false;
-
-        public override bool CanSeek => false;
-
         public override bool CanWrite => true;
 
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
-        public override void Write(byte[] buffer, int offset, int count)
+        public override void Write(ReadOnlySpan<byte> buffer)
         {
-            inner.Write(buffer, offset, count);
-            written(_bytes += count);
+            inner.Write(buffer);
+            written(_bytes += buffer.Length);
         }
 
         public override void Flush() => inner.Flush();
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Praetor.Core;
 
 namespace Praetor.Storage.Snapshots;
 
@@ -6,7 +7,7 @@ namespace Praetor.Storage.Snapshots;
 /// The body of a snapshot file, which a thread of its own reads, verifies and decompresses a megabyte ahead. A chunk is given out only
 /// when the next one has been read, so no reader gets the last byte of a damaged file. One reader, which may block.
 /// </summary>
-internal sealed class ReadAheadBody : Stream
+internal sealed class ReadAheadBody : SequentialStream
 {
     private const int ChunkBytes = 64 * 1024;
     private const int Chunks = 16;
@@ -35,12 +36,6 @@ internal sealed class ReadAheadBody : Stream
 
     public override bool CanRead => true;
 
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
     /// <summary>The bytes that have been read.</summary>
     public override long Position { get => (Math.Max(0, _taken - 1) * ChunkBytes) + _at; set => throw new NotSupportedException(); }
 
@@ -55,19 +50,6 @@ internal sealed class ReadAheadBody : Stream
         _current.Bytes.AsSpan(_at, count).CopyTo(buffer);
         _at += count;
         return count;
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
-        // Nothing is written to it.
     }
 
     protected override void Dispose(bool disposing)

@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core;
 
 namespace Praetor.Runtime.Agent.Checks.Probes;
 
@@ -6,7 +7,7 @@ namespace Praetor.Runtime.Agent.Checks.Probes;
 /// A connection whose HTTP/1 response head is rewritten, because .NET refuses heads that Go accepts. The status line gets its regular form,
 /// and headers that a check does not need are dropped unread. What Go refuses, too, is passed on unchanged.
 /// </summary>
-internal sealed class LenientHeadStream(Stream inner) : Stream
+internal sealed class LenientHeadStream(Stream inner) : SequentialStream
 {
     /// <summary>The limit of Go. Only one line is kept in memory.</summary>
     public const int MaxHeadBytes = 10 << 20;
@@ -37,13 +38,7 @@ internal sealed class LenientHeadStream(Stream inner) : Stream
 
     public override bool CanRead => true;
 
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -72,14 +67,6 @@ internal sealed class LenientHeadStream(Stream inner) : Stream
     public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
 
     public override void Flush() => inner.Flush();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {
