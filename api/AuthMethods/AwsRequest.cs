@@ -133,8 +133,7 @@ internal sealed partial class AwsRequest
     {
         try
         {
-            using var document = JsonDocument.Parse(text);
-            return document.RootElement.Clone();
+            return JsonElement.Parse(text);
         }
         catch (JsonException)
         {

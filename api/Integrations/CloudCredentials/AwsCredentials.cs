@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core;
 
 namespace Praetor.Api.Integrations.CloudCredentials;
 
@@ -26,6 +27,6 @@ internal sealed class AwsCredentials(string accessKeyId, string secretAccessKey,
     /// <summary>The key in the answer of a metadata service or a command, which <paramref name="source"/> names in errors.</summary>
     public static AwsCredentials FromJson(JsonElement json, string source) =>
         Of(json.Text(nameof(AccessKeyId)), json.Text(nameof(SecretAccessKey)),
-            CloudClient.First(json.Text("Token"), json.Text(nameof(SessionToken))))
+            Texts.FirstOf(json.Text("Token"), json.Text(nameof(SessionToken))))
         ?? throw new IOException($"{source} gave no access key");
 }

@@ -1,3 +1,6 @@
+using System.Text.Json;
+using Praetor.Core;
+
 namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>What an EC2 instance can ask about itself: version 2 of the instance metadata service, else version 1.</summary>
@@ -18,7 +21,7 @@ internal sealed class AwsMetadata(CloudClient client, string endpoint = "")
         if (IsSet("AWS_EC2_METADATA_DISABLED"))
             throw new IOException("the instance metadata is needed, but AWS_EC2_METADATA_DISABLED is set");
         var isV6 = client.Variable("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE").Equals("IPv6", StringComparison.OrdinalIgnoreCase);
-        var service = CloudClient.First(endpoint, client.Variable("AWS_EC2_METADATA_SERVICE_ENDPOINT"),
+        var service = Texts.FirstOf(endpoint, client.Variable("AWS_EC2_METADATA_SERVICE_ENDPOINT"),
             isV6 ? "http://[fd00:ec2::254]" : "http://169.254.169.254").TrimEnd('/');
         _token ??= await FindTokenAsync(service, cancellation).ConfigureAwait(false);
         try
@@ -43,7 +46,7 @@ internal sealed class AwsMetadata(CloudClient client, string endpoint = "")
         const string roles = "meta-data/iam/security-credentials/";
         var role = (await GetAsync(roles, cancellation).ConfigureAwait(false)).Split('\n')[0];
         var answer = await GetAsync(roles + role, cancellation).ConfigureAwait(false);
-        return AwsCredentials.FromJson(CloudClient.Json(answer), "the instance metadata");
+        return AwsCredentials.FromJson(JsonElement.Parse(answer), "the instance metadata");
     }
 
     /// <summary>By default the answer to this request travels one hop only, so it never reaches a container.</summary>

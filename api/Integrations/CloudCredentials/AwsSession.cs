@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Api.Integrations.CloudCredentials;
@@ -30,15 +32,15 @@ internal sealed class AwsSession(CloudClient client)
     /// <summary>The metadata service of this instance.</summary>
     public AwsMetadata Metadata { get; } = new(client);
 
-    private string NamedProfile => CloudClient.First(Profile, client.Variable("AWS_PROFILE"));
+    private string NamedProfile => Texts.FirstOf(Profile, client.Variable("AWS_PROFILE"));
 
     /// <summary>The region of the environment or the profile; else empty.</summary>
     public async Task<string> ConfiguredRegionAsync(CancellationToken cancellation)
     {
-        if (CloudClient.First(client.Variable("AWS_REGION"), client.Variable("AWS_DEFAULT_REGION")) is { Length: > 0 } region)
+        if (Texts.FirstOf(client.Variable("AWS_REGION"), client.Variable("AWS_DEFAULT_REGION")) is { Length: > 0 } region)
             return region;
         var profiles = await ProfilesAsync(cancellation).ConfigureAwait(false);
-        return profiles.Find(CloudClient.First(NamedProfile, "default"))?.GetValueOrDefault("region") ?? "";
+        return profiles.Find(Texts.FirstOf(NamedProfile, "default"))?.GetValueOrDefault("region") ?? "";
     }
 
     /// <summary>The region in which this ECS task or EC2 instance runs.</summary>
@@ -49,7 +51,7 @@ internal sealed class AwsSession(CloudClient client)
             if (client.Variable("ECS_CONTAINER_METADATA_URI_V4") is not { Length: > 0 } container)
                 return await Metadata.RegionAsync(cancellation).ConfigureAwait(false);
             var task = await client.AskLocallyAsync(HttpMethod.Get, $"{container}/task", "", "", cancellation).ConfigureAwait(false);
-            return CloudClient.Json(task).Text("TaskARN").Split(':') is ["arn", _, _, { Length: > 0 } region, ..]
+            return JsonElement.Parse(task).Text("TaskARN").Split(':') is ["arn", _, _, { Length: > 0 } region, ..]
                 ? region
                 : throw new IOException("the task metadata names none");
         }
@@ -63,7 +65,7 @@ internal sealed class AwsSession(CloudClient client)
     public Uri EndpointOf(string service, string region, string given = "")
     {
         bool isDualStack = client.Variable("AWS_USE_DUALSTACK_ENDPOINT").Equals("true", StringComparison.OrdinalIgnoreCase);
-        var url = CloudClient.First(given, client.Variable($"AWS_ENDPOINT_URL_{service.ToUpperInvariant()}"),
+        var url = Texts.FirstOf(given, client.Variable($"AWS_ENDPOINT_URL_{service.ToUpperInvariant()}"),
             client.Variable("AWS_ENDPOINT_URL"), AwsPartition.UrlOf(service, region, isDualStack));
         return Uri.TryCreate(url.Contains("://", StringComparison.Ordinal) ? url : $"https://{url}", UriKind.Absolute, out var uri)
             && uri.Scheme is "http" or "https"
@@ -88,7 +90,7 @@ internal sealed class AwsSession(CloudClient client)
         }
 
         var profiles = await ProfilesAsync(cancellation).ConfigureAwait(false);
-        var name = CloudClient.First(NamedProfile, "default");
+        var name = Texts.FirstOf(NamedProfile, "default");
         if (name != "default" && profiles.Find(name) is null)
             throw new IOException("the profile that AWS_PROFILE or a setting names is in neither of the shared files of AWS");
         return await FromProfileAsync(name, region, depth: 0, cancellation).ConfigureAwait(false);
@@ -120,12 +122,12 @@ internal sealed class AwsSession(CloudClient client)
     {
         return _profiles ??= new AwsProfiles(
             await ReadAsync("config", client.Variable("AWS_CONFIG_FILE")).ConfigureAwait(false),
-            await ReadAsync("credentials", CloudClient.First(CredentialsFile, client.Variable("AWS_SHARED_CREDENTIALS_FILE")))
+            await ReadAsync("credentials", Texts.FirstOf(CredentialsFile, client.Variable("AWS_SHARED_CREDENTIALS_FILE")))
                 .ConfigureAwait(false));
 
         async Task<string> ReadAsync(string name, string path)
         {
-            path = CloudClient.First(path, $"~/.aws/{name}");
+            path = Texts.FirstOf(path, $"~/.aws/{name}");
             path = path.StartsWith("~/", StringComparison.Ordinal) ? client.Variable("HOME") + path[1..] : path;
             return await client.ReadFileAsync(path, $"the shared {name} file", cancellation).ConfigureAwait(false) ?? "";
         }
@@ -207,7 +209,7 @@ internal sealed class AwsSession(CloudClient client)
             token = await client.NeedFileAsync(file, "the container's authorization token", cancellation).ConfigureAwait(false);
         var header = token.Length > 0 ? "Authorization" : "";
         var answer = await client.AskLocallyAsync(HttpMethod.Get, url, header, token, cancellation).ConfigureAwait(false);
-        return AwsCredentials.FromJson(CloudClient.Json(answer), "the container's credentials service");
+        return AwsCredentials.FromJson(JsonElement.Parse(answer), "the container's credentials service");
     }
 
     private async Task<AwsCredentials> AskForRoleAsync(string action, HttpRequestMessage request, CancellationToken cancellation)
@@ -229,7 +231,7 @@ internal sealed class AwsSession(CloudClient client)
     {
         var session = string.Create(CultureInfo.InvariantCulture, $"praetor-{client.Time.GetUtcNow().ToUnixTimeMilliseconds()}");
         return $"Action={action}&Version=2011-06-15{Field("RoleArn", role.Arn)}"
-            + Field("RoleSessionName", CloudClient.First(role.SessionName, session)) + Field("ExternalId", role.ExternalId);
+            + Field("RoleSessionName", Texts.FirstOf(role.SessionName, session)) + Field("ExternalId", role.ExternalId);
     }
 
     private static string Field(string name, string value) => value.Length > 0 ? $"&{name}={Uri.EscapeDataString(value)}" : "";

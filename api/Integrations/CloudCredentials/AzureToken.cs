@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core;
 
 namespace Praetor.Api.Integrations.CloudCredentials;
 
@@ -21,7 +22,7 @@ internal sealed class AzureToken(CloudClient client)
     /// <summary>Selects a managed identity by its object id. Optional.</summary>
     public string ObjectId { get; init; } = "";
 
-    private string AnyClientId => CloudClient.First(ClientId, client.Variable("AZURE_CLIENT_ID"));
+    private string AnyClientId => Texts.FirstOf(ClientId, client.Variable("AZURE_CLIENT_ID"));
 
     /// <summary>
     /// A token for a resource such as <c>https://management.azure.com/</c>. It uses the first of: <see cref="Secret"/>, the
@@ -33,7 +34,7 @@ internal sealed class AzureToken(CloudClient client)
         var isOther = ObjectId.Length > 0 || (client.Variable("AZURE_CLIENT_ID") is { Length: > 0 } own && own != AnyClientId);
         string Variable(string name) => isOther ? "" : client.Variable(name);
         JsonElement answer;
-        if (CloudClient.First(Secret, Variable("AZURE_CLIENT_SECRET")) is { Length: > 0 } secret)
+        if (Texts.FirstOf(Secret, Variable("AZURE_CLIENT_SECRET")) is { Length: > 0 } secret)
         {
             answer = await AskEntraAsync(resource, "client_secret", secret, cancellation).ConfigureAwait(false);
         }
@@ -58,9 +59,9 @@ internal sealed class AzureToken(CloudClient client)
     /// <summary>What a virtual machine can ask about itself, such as <c>instance?api-version=2021-05-01</c>.</summary>
     public Task<JsonElement> AskMetadataAsync(string path, CancellationToken cancellation) => CloudClient.GuardAsync(async () =>
     {
-        var service = CloudClient.First(client.Variable("AZURE_POD_IDENTITY_AUTHORITY_HOST"), "http://169.254.169.254").TrimEnd('/');
+        var service = Texts.FirstOf(client.Variable("AZURE_POD_IDENTITY_AUTHORITY_HOST"), "http://169.254.169.254").TrimEnd('/');
         var url = $"{service}/metadata/{path}";
-        return CloudClient.Json(await client.AskLocallyAsync(HttpMethod.Get, url, "Metadata", "true", cancellation).ConfigureAwait(false));
+        return JsonElement.Parse(await client.AskLocallyAsync(HttpMethod.Get, url, "Metadata", "true", cancellation).ConfigureAwait(false));
     });
 
     private async Task<JsonElement> AskManagedIdentityAsync(string resource, CancellationToken cancellation)
@@ -78,7 +79,7 @@ internal sealed class AzureToken(CloudClient client)
         // App Service and Container Apps.
         using var request = new HttpRequestMessage(HttpMethod.Get, $"{endpoint}?api-version=2019-08-01&{query}");
         request.Headers.TryAddWithoutValidation("X-IDENTITY-HEADER", header);
-        return CloudClient.Json(await client.SendDirectlyAsync(request, cancellation).ConfigureAwait(false));
+        return JsonElement.Parse(await client.SendDirectlyAsync(request, cancellation).ConfigureAwait(false));
     }
 
     private Task<JsonElement> AskEntraAsync(string resource, string proofName, string proof, CancellationToken cancellation)
@@ -97,8 +98,8 @@ internal sealed class AzureToken(CloudClient client)
 
     private string TokenUrl()
     {
-        var authority = CloudClient.First(client.Variable("AZURE_AUTHORITY_HOST"), "https://login.microsoftonline.com").TrimEnd('/');
-        return CloudClient.First(TenantId, client.Variable("AZURE_TENANT_ID")) is { Length: > 0 } tenant
+        var authority = Texts.FirstOf(client.Variable("AZURE_AUTHORITY_HOST"), "https://login.microsoftonline.com").TrimEnd('/');
+        return Texts.FirstOf(TenantId, client.Variable("AZURE_TENANT_ID")) is { Length: > 0 } tenant
             ? $"{authority}/{Uri.EscapeDataString(tenant)}/oauth2/v2.0/token"
             : throw new IOException("tenant_id is missing");
     }

@@ -115,7 +115,7 @@ internal sealed partial class CloudClient(
             var printed = await ReadAsync(child.Output, MaxPrintedBytes, either.Token).ConfigureAwait(false)
                 ?? throw new IOException($"{what} prints too much");
             var code = await child.WaitForExitAsync(either.Token).ConfigureAwait(false);
-            return code == 0 ? Json(printed) : throw new IOException($"{what} failed with exit code {code}");
+            return code == 0 ? JsonElement.Parse(printed) : throw new IOException($"{what} failed with exit code {code}");
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -137,14 +137,14 @@ internal sealed partial class CloudClient(
         using var request = new HttpRequestMessage(HttpMethod.Get, uri);
         if (token is not null)
             request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {token}");
-        return Json(await SendAsync(request, tls, cancellation).ConfigureAwait(false));
+        return JsonElement.Parse(await SendAsync(request, tls, cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Posts a form and reads the answer as JSON.</summary>
     public async Task<JsonElement> PostFormAsync(Uri uri, IReadOnlyDictionary<string, string> form, CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, uri) { Content = new FormUrlEncodedContent(form) };
-        return Json(await SendAsync(request, tls: null, cancellation).ConfigureAwait(false));
+        return JsonElement.Parse(await SendAsync(request, tls: null, cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Posts JSON with a bearer token and reads the answer as JSON.</summary>
@@ -153,19 +153,12 @@ internal sealed partial class CloudClient(
         using var request = new HttpRequestMessage(HttpMethod.Post, uri);
         request.Content = new StringContent(json, Encoding.UTF8, "application/json");
         request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {token}");
-        return Json(await SendAsync(request, tls: null, cancellation).ConfigureAwait(false));
+        return JsonElement.Parse(await SendAsync(request, tls: null, cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Asks a service that only this machine can reach, such as the cloud's metadata; it answers at once or not at all.</summary>
     public Task<string> AskLocallyAsync(HttpMethod method, string url, string header, string value, CancellationToken cancellation) =>
         AskLocallyAsync(method, new Uri(url), header, value, cancellation);
-
-    /// <summary>An answer as JSON.</summary>
-    public static JsonElement Json(string text)
-    {
-        using var document = JsonDocument.Parse(text);
-        return document.RootElement.Clone();
-    }
 
     /// <summary>Sends a request; the body of a good answer.</summary>
     /// <exception cref="IOException">There is none. The message names the host and the error's code, nothing else of request and answer.</exception>

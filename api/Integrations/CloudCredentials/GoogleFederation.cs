@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Runtime.Processes;
 
@@ -26,7 +27,7 @@ internal sealed class GoogleFederation(JsonElement file, CloudClient client)
             ["subject_token_type"] = file.Text("subject_token_type"),
             ["subject_token"] = subject.Length > 0 ? subject : throw new IOException("credential_source gave no token"),
         };
-        var server = CloudClient.First(file.Text("token_url"), "https://sts.googleapis.com/v1/token");
+        var server = Texts.FirstOf(file.Text("token_url"), "https://sts.googleapis.com/v1/token");
         using var request = new HttpRequestMessage(HttpMethod.Post, server);
         if (file.Text("client_id") is { Length: > 0 } id)
         {
@@ -39,7 +40,7 @@ internal sealed class GoogleFederation(JsonElement file, CloudClient client)
         }
 
         request.Content = new FormUrlEncodedContent(form);
-        return CloudClient.Json(await client.SendAsync(request, tls: null, cancellation).ConfigureAwait(false));
+        return JsonElement.Parse(await client.SendAsync(request, tls: null, cancellation).ConfigureAwait(false));
     }
 
     private async Task<string> SubjectTokenAsync(CancellationToken cancellation)
@@ -70,7 +71,7 @@ internal sealed class GoogleFederation(JsonElement file, CloudClient client)
         }
 
         var format = Source.Field("format");
-        return format.Text("type") == "json" ? CloudClient.Json(text).Text(format.Text("subject_token_field_name")) : text.Trim();
+        return format.Text("type") == "json" ? JsonElement.Parse(text).Text(format.Text("subject_token_field_name")) : text.Trim();
     }
 
     private async Task<string> FromCommandAsync(string command, CancellationToken cancellation)
@@ -91,7 +92,7 @@ internal sealed class GoogleFederation(JsonElement file, CloudClient client)
         var child = new ChildCommand(command.Split(' ', StringSplitOptions.RemoveEmptyEntries)) { Environment = variables };
         var printed = await client.RunAsync(child, what, cancellation).ConfigureAwait(false);
         return printed.Text("success") == "true"
-            ? CloudClient.First(printed.Text("id_token"), printed.Text("saml_response"))
+            ? Texts.FirstOf(printed.Text("id_token"), printed.Text("saml_response"))
             : throw new IOException($"{what} reports a failure");
     }
 
@@ -100,12 +101,12 @@ internal sealed class GoogleFederation(JsonElement file, CloudClient client)
     {
         var service = Source.Text("url") is { Length: > 0 } roles ? new Uri(roles).GetLeftPart(UriPartial.Authority) : "";
         var metadata = new AwsMetadata(client, service);
-        var region = CloudClient.First(client.Variable("AWS_REGION"), client.Variable("AWS_DEFAULT_REGION"));
+        var region = Texts.FirstOf(client.Variable("AWS_REGION"), client.Variable("AWS_DEFAULT_REGION"));
         if (region.Length == 0)
             region = await metadata.RegionAsync(cancellation).ConfigureAwait(false);
         var key = AwsCredentials.FromEnvironment(client) ?? await metadata.CredentialsAsync(cancellation).ConfigureAwait(false);
         var address = Source.Text("regional_cred_verification_url").Replace("{region}", region, StringComparison.Ordinal);
-        var url = new Uri(CloudClient.First(address, $"{AwsPartition.UrlOf("sts", region)}?{AwsSignature.GetCallerIdentity}"));
+        var url = new Uri(Texts.FirstOf(address, $"{AwsPartition.UrlOf("sts", region)}?{AwsSignature.GetCallerIdentity}"));
         var target = ("x-goog-cloud-target-resource", file.Text("audience"));
         var signed = AwsSignature.Sign(url, "", key, region, "sts", client.Time.GetUtcNow(), target);
         return Uri.EscapeDataString(CompactJson.Of(json =>

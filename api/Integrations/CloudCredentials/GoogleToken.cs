@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Integrations.CloudCredentials;
@@ -15,24 +16,24 @@ internal static class GoogleToken
     public static Task<string> FindAsync(string file, string scope, CloudClient client, CancellationToken cancellation) =>
         CloudClient.GuardAsync(async () =>
         {
-            var named = CloudClient.First(file, client.Variable("GOOGLE_APPLICATION_CREDENTIALS"));
-            var path = CloudClient.First(named, $"{client.Variable("HOME")}/.config/gcloud/application_default_credentials.json");
+            var named = Texts.FirstOf(file, client.Variable("GOOGLE_APPLICATION_CREDENTIALS"));
+            var path = Texts.FirstOf(named, $"{client.Variable("HOME")}/.config/gcloud/application_default_credentials.json");
             if (await client.ReadFileAsync(path, "credentials_file", cancellation).ConfigureAwait(false) is { } text)
                 return await FromCredentialsAsync(text, scope, client, cancellation).ConfigureAwait(false);
             if (named.Length > 0)
                 throw new IOException("credentials_file does not exist");
             var answer = await AskMetadataAsync(client, "instance/service-accounts/default/token", cancellation).ConfigureAwait(false);
-            return TokenOf(CloudClient.Json(answer));
+            return TokenOf(JsonElement.Parse(answer));
         });
 
     /// <summary>A token for the JSON of a credentials file.</summary>
     public static Task<string> FromCredentialsAsync(string json, string scope, CloudClient client, CancellationToken cancellation) =>
-        CloudClient.GuardAsync(() => FromFileAsync(CloudClient.Json(json), scope, client, cancellation));
+        CloudClient.GuardAsync(() => FromFileAsync(JsonElement.Parse(json), scope, client, cancellation));
 
     /// <summary>What an instance can ask about itself.</summary>
     public static async Task<string> AskMetadataAsync(CloudClient client, string path, CancellationToken cancellation)
     {
-        var host = CloudClient.First(client.Variable("GCE_METADATA_HOST"), "metadata.google.internal");
+        var host = Texts.FirstOf(client.Variable("GCE_METADATA_HOST"), "metadata.google.internal");
         return (await client.AskLocallyAsync(HttpMethod.Get, $"http://{host}/computeMetadata/v1/{path}", "Metadata-Flavor", "Google", cancellation).ConfigureAwait(false)).Trim();
     }
 
@@ -61,7 +62,7 @@ internal static class GoogleToken
     {
         if (file.Text("type") == "external_account")
             return TokenOf(await new GoogleFederation(file, client).ExchangeAsync(scope, cancellation).ConfigureAwait(false));
-        var server = CloudClient.First(file.Text("token_uri"), "https://oauth2.googleapis.com/token");
+        var server = Texts.FirstOf(file.Text("token_uri"), "https://oauth2.googleapis.com/token");
         var form = file.Text("type") switch
         {
             "service_account" => new Dictionary<string, string>

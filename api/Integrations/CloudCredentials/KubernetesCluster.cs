@@ -42,7 +42,7 @@ internal sealed class KubernetesCluster
         }
 
         // KUBECONFIG may list several files, of which some do not exist.
-        var listed = CloudClient.First(client.Variable("KUBECONFIG"), $"{client.Variable("HOME")}/.kube/config");
+        var listed = Texts.FirstOf(client.Variable("KUBECONFIG"), $"{client.Variable("HOME")}/.kube/config");
         var files = new List<Entry>();
         foreach (var path in kubeconfig.Length > 0 ? [kubeconfig] : listed.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries))
         {

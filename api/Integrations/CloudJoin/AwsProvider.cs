@@ -1,4 +1,5 @@
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core;
 
 namespace Praetor.Api.Integrations.CloudJoin;
 
@@ -21,7 +22,7 @@ internal sealed class AwsProvider : ICloudProvider
     public async Task<IReadOnlyList<string>> FindAsync(CloudJoinLine line, CloudClient client, CancellationToken cancellation)
     {
         var (tagKey, tagValue) = (line.Need("tag_key"), line.Need("tag_value"));
-        var service = CloudClient.First(line.Get("service"), "ec2");
+        var service = Texts.FirstOf(line.Get("service"), "ec2");
         if (service is not ("ec2" or "ecs"))
             throw new IOException("service must be ec2 or ecs");
         if (service == "ecs" && line.Get("addr_type") is not ("" or "private_v4"))
@@ -37,7 +38,7 @@ internal sealed class AwsProvider : ICloudProvider
         {
             Key = AwsCredentials.Of(line.Get("access_key_id"), line.Get("secret_access_key"), line.Get("session_token")),
         };
-        var region = CloudClient.First(line.Get("region"), client.Variable("AWS_REGION"));
+        var region = Texts.FirstOf(line.Get("region"), client.Variable("AWS_REGION"));
         if (region.Length == 0)
             region = await FindRegionAsync(aws, cancellation).ConfigureAwait(false);
         var credentials = await aws.CredentialsAsync(region, cancellation).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core;
 
 namespace Praetor.Api.Integrations.CloudJoin;
 
@@ -16,9 +17,9 @@ internal sealed class AzureProvider : ICloudProvider
     /// <inheritdoc/>
     public async Task<IReadOnlyList<string>> FindAsync(CloudJoinLine line, CloudClient client, CancellationToken cancellation)
     {
-        var manager = CloudClient.First(client.Variable("ARM_ENDPOINT"), "https://management.azure.com").TrimEnd('/');
-        string Setting(string key, string variable) => CloudClient.First(line.Get(key), client.Variable(variable));
-        var subscription = CloudClient.First(Setting("subscription_id", "ARM_SUBSCRIPTION_ID"), client.Variable("AZURE_SUBSCRIPTION_ID"));
+        var manager = Texts.FirstOf(client.Variable("ARM_ENDPOINT"), "https://management.azure.com").TrimEnd('/');
+        string Setting(string key, string variable) => Texts.FirstOf(line.Get(key), client.Variable(variable));
+        var subscription = Texts.FirstOf(Setting("subscription_id", "ARM_SUBSCRIPTION_ID"), client.Variable("AZURE_SUBSCRIPTION_ID"));
         if (subscription.Length == 0)
             throw new IOException("subscription_id is missing");
         var (tagName, tagValue) = (line.Get("tag_name"), line.Get("tag_value"));

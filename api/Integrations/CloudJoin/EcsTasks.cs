@@ -98,6 +98,6 @@ internal sealed class EcsTasks(Func<string, (string, string)[], Task<string>> se
         });
         (string, string)[] headers =
             [("content-type", "application/x-amz-json-1.1"), ("x-amz-target", $"AmazonEC2ContainerServiceV20141113.{action}")];
-        return CloudClient.Json(await send(body, headers).ConfigureAwait(false));
+        return JsonElement.Parse(await send(body, headers).ConfigureAwait(false));
     }
 }

@@ -6,6 +6,7 @@ using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Recursion;
 using Praetor.Api.Dns.Wire;
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core;
 
 namespace Praetor.Api.Integrations.CloudJoin;
 
@@ -28,7 +29,7 @@ internal sealed class SrvProvider : ICloudProvider
     /// <inheritdoc/>
     public async Task<IReadOnlyList<string>> FindAsync(CloudJoinLine line, CloudClient client, CancellationToken cancellation)
     {
-        string name = $"_{line.Need("service")}._{CloudClient.First(line.Get("proto"), "tcp")}.{line.Need("domain")}";
+        string name = $"_{line.Need("service")}._{Texts.FirstOf(line.Get("proto"), "tcp")}.{line.Need("domain")}";
         if (WireName.TryCreate(name, null) is not { } whole)
             throw new IOException("service, proto and domain make no DNS name");
         List<string> servers = [];

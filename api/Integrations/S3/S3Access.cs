@@ -1,4 +1,5 @@
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core;
 
 namespace Praetor.Api.Integrations.S3;
 
@@ -18,7 +19,7 @@ internal sealed record S3Access(string Url, string Region, AwsCredentials Key)
             Key = AwsCredentials.Of(settings["access_key_id"], settings["secret_access_key"], settings["session_token"]),
             StsEndpoint = settings["sts_endpoint"],
         };
-        string given = CloudClient.First(Either("s3_endpoint"), client.Variable("AWS_ENDPOINT_URL_S3"), Either("endpoint_url"));
+        string given = Texts.FirstOf(Either("s3_endpoint"), client.Variable("AWS_ENDPOINT_URL_S3"), Either("endpoint_url"));
         string region = settings["s3_region"];
         if (region.Length == 0)
             region = await session.ConfiguredRegionAsync(cancellation).ConfigureAwait(false);
@@ -30,7 +31,7 @@ internal sealed record S3Access(string Url, string Region, AwsCredentials Key)
         // S3 names its hosts with IPv6 unlike the other services.
         bool isDualStack = Either("use_dualstack_endpoint").Equals("true", StringComparison.OrdinalIgnoreCase);
         string regional = AwsPartition.UrlOf(isDualStack ? "s3.dualstack" : "s3", region);
-        Uri at = session.EndpointOf("s3", region, CloudClient.First(given, regional));
+        Uri at = session.EndpointOf("s3", region, Texts.FirstOf(given, regional));
         // No wildcard certificate covers a bucket with a dot in its name.
         bool isInPath = settings.Has("s3_force_path_style") || (given.Length > 0 && settings["s3_force_path_style"].Length == 0)
             || at.HostNameType != UriHostNameType.Dns || settings.Bucket.AsSpan().ContainsAny('.', '_');
@@ -54,6 +55,6 @@ internal sealed record S3Access(string Url, string Region, AwsCredentials Key)
             throw new IOException($"no credentials: {failed.Message}. Give an access key, a profile or a role");
         }
 
-        string Either(string name) => CloudClient.First(settings[name], client.Variable($"AWS_{name.ToUpperInvariant()}"));
+        string Either(string name) => Texts.FirstOf(settings[name], client.Variable($"AWS_{name.ToUpperInvariant()}"));
     }
 }

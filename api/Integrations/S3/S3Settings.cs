@@ -1,4 +1,5 @@
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core;
 
 namespace Praetor.Api.Integrations.S3;
 
@@ -38,9 +39,9 @@ internal sealed class S3Settings(Dictionary<string, string> values)
     public string Bucket => this["s3_bucket"];
 
     /// <summary>The static name, or else the prefix with a slash at its end.</summary>
-    public string Key => CloudClient.First(
+    public string Key => Texts.FirstOf(
         this["s3_static_snapshot_name"].Trim('/'),
-        (CloudClient.First(this["s3_key_prefix"], DefaultPrefix).Trim('/') + "/").TrimStart('/'));
+        (Texts.FirstOf(this["s3_key_prefix"], DefaultPrefix).Trim('/') + "/").TrimStart('/'));
 
     /// <summary>The keys that differ from their defaults.</summary>
     public List<string> Changed => [.. values.Keys.Where(key => Has(key) && (key != "s3_key_prefix" || this[key] != DefaultPrefix))];

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Runtime.Mesh;
 
@@ -48,7 +49,7 @@ internal sealed class CloudLogins(VaultAccess access, CloudClient cloud)
 
     /// <summary>True if the parameters are already those of Vault's login.</summary>
     private static bool HasProof(LoginParameters given) =>
-        CloudClient.First(given["jwt"], given["identity"], given["pkcs7"], given["iam_http_request_method"]).Length > 0;
+        Texts.FirstOf(given["jwt"], given["identity"], given["pkcs7"], given["iam_http_request_method"]).Length > 0;
 
     /// <summary>A signed GetCallerIdentity, which Vault sends to AWS.</summary>
     private async Task<SortedList<string, object?>> AwsAsync(CancellationToken cancellation)
@@ -64,7 +65,7 @@ internal sealed class CloudLogins(VaultAccess access, CloudClient cloud)
             CredentialsFile = _given["filename"],
             StsEndpoint = _given["sts_endpoint"],
         };
-        string region = CloudClient.First(
+        string region = Texts.FirstOf(
             _given["region"], cloud.Variable("AWS_REGION"), cloud.Variable("AWS_DEFAULT_REGION"), "us-east-1");
         AwsCredentials key;
         if (_given["web_identity_token_file"] is { Length: > 0 } file)
@@ -98,7 +99,7 @@ internal sealed class CloudLogins(VaultAccess access, CloudClient cloud)
         var azure = new AzureToken(cloud) { ClientId = _given["client_id"], ObjectId = _given["object_id"] };
         JsonElement instance = await azure.AskMetadataAsync("instance?api-version=2018-02-01", cancellation).ConfigureAwait(false);
         string token = await azure.FindAsync(resource, cancellation).ConfigureAwait(false);
-        string Of(string member, string name) => CloudClient.First(_given[member], instance.Field("compute").Text(name));
+        string Of(string member, string name) => Texts.FirstOf(_given[member], instance.Field("compute").Text(name));
         return LoginParameters.Members(
             ("role", role), ("jwt", token), ("vm_name", Of("vm_name", "name")), ("vmss_name", Of("vmss_name", "vmScaleSetName")),
             ("resource_group_name", Of("resource_group_name", "resourceGroupName")),
@@ -133,7 +134,7 @@ internal sealed class CloudLogins(VaultAccess access, CloudClient cloud)
         string body = CompactJson.Of(json => json.Any(LoginParameters.Members(("payload", claims))));
         string token = await GoogleToken.FindAsync("", GoogleToken.CloudPlatform, cloud, cancellation).ConfigureAwait(false);
         string other = cloud.Variable("CLOUDSDK_API_ENDPOINT_OVERRIDES_IAMCREDENTIALS");
-        string api = CloudClient.First(other, "https://iamcredentials.googleapis.com");
+        string api = Texts.FirstOf(other, "https://iamcredentials.googleapis.com");
         var url = new Uri($"{api.TrimEnd('/')}/v1/projects/-/serviceAccounts/{Escaped(account)}:signJwt");
         return (await cloud.PostJsonAsync(url, token, body, cancellation).ConfigureAwait(false)).Text("signedJwt");
     }

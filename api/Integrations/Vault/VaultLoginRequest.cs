@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Runtime.Mesh;
@@ -47,7 +48,7 @@ internal sealed class VaultLoginRequest(string path, SortedList<string, object?>
                 Add("secret_id", given["secret_id_file_path"]);
                 break;
             case "kubernetes":
-                Add("jwt", CloudClient.First(given["token_path"], ServiceAccountToken));
+                Add("jwt", Texts.FirstOf(given["token_path"], ServiceAccountToken));
                 break;
             case "jwt":
                 Add("jwt", given["path"]);
@@ -85,7 +86,7 @@ internal sealed class VaultLoginRequest(string path, SortedList<string, object?>
             "oci" => $"/{Uri.EscapeDataString(given.Need("role"))}",
             _ => "",
         };
-        string mount = CloudClient.First(access.LoginMount.Trim('/'), access.LoginType);
+        string mount = Texts.FirstOf(access.LoginMount.Trim('/'), access.LoginType);
         return new VaultLoginRequest($"auth/{mount}/login{suffix}", members);
     }
 }
@@ -120,7 +121,7 @@ internal sealed class LoginParameters(VaultAccess access)
     /// <summary>The members of an object in JSON; none for an empty text.</summary>
     public static SortedList<string, object?> Read(string json)
     {
-        var reader = new GoJsonReader(Encoding.UTF8.GetBytes(CloudClient.First(json, "{}")));
+        var reader = new GoJsonReader(Encoding.UTF8.GetBytes(Texts.FirstOf(json, "{}")));
         return reader.ReadAny() as SortedList<string, object?> ?? [];
     }
 }
