@@ -5,6 +5,7 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Jwt;
+using Praetor.Runtime;
 using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.AuthMethods;
@@ -49,7 +50,7 @@ internal sealed class KubernetesApi
         if (body is not null)
             request.Content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
         HttpAnswer answer = await http.SendAsync(request).ConfigureAwait(false);
-        JsonElement? json = BoundedHttp.ParseObject(answer.Body);
+        JsonElement? json = JsonObjects.Parse(answer.Body);
         if (answer.Status is 200 or 201 && json is not null)
             return json;
         string message = json.Member("kind").Text() == "Status" ? json.Member("message").Text() : "";

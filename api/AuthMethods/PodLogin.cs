@@ -3,7 +3,7 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Jwt;
 using Praetor.Core.State.Acl;
-using Praetor.Runtime.Outbound;
+using Praetor.Runtime;
 
 namespace Praetor.Api.AuthMethods;
 
@@ -29,7 +29,7 @@ internal sealed record PodLogin(string Accessor, string Namespace, string Uid)
     public static PodLogin? Of(AclToken token)
     {
         int start = token.Description.IndexOf('{', StringComparison.Ordinal);
-        JsonElement? meta = start < 0 ? null : BoundedHttp.ParseObject(Encoding.UTF8.GetBytes(token.Description[start..]));
+        JsonElement? meta = start < 0 ? null : JsonObjects.Parse(Encoding.UTF8.GetBytes(token.Description[start..]));
         return meta.Member(PodKey).Text().Split('/') is [var @namespace, _] && KubernetesMethod.IsObjectName(@namespace)
             && meta.Member(UidKey).Text() is [_, ..] uid
             ? new(token.AccessorId, @namespace, uid)

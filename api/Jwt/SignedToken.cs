@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
+using Praetor.Runtime;
 
 namespace Praetor.Api.Jwt;
 
@@ -43,16 +44,6 @@ internal static class SignedToken
     {
         if (json.Length > MaxChars)
             throw new AuthRefusedException("error parsing token: the claims are too long");
-        try
-        {
-            using var document = JsonDocument.Parse(json);
-            return document.RootElement.ValueKind == JsonValueKind.Object
-                ? document.RootElement.Clone()
-                : throw new AuthRefusedException("error parsing token: the claims are not a JSON object");
-        }
-        catch (JsonException)
-        {
-            throw new AuthRefusedException("error parsing token: the claims are not a JSON object");
-        }
+        return JsonObjects.Parse(json) ?? throw new AuthRefusedException("error parsing token: the claims are not a JSON object");
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Runtime;
 using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Integrations.Kubernetes;
@@ -133,7 +134,7 @@ internal sealed class KubernetesClient(Func<CancellationToken, Task<KubernetesCl
                 if (response.StatusCode != HttpStatusCode.TooManyRequests || throttles == MaxThrottles)
                 {
                     byte[]? error = await BoundedHttp.ReadAsync(body, MaxErrorBytes, either.Token);
-                    throw Refusal(response.StatusCode, BoundedHttp.ParseObject(error ?? []) ?? default);
+                    throw Refusal(response.StatusCode, JsonObjects.Parse(error ?? []) ?? default);
                 }
 
                 await Task.Delay(response.Headers.RetryAfter?.Delta ?? s_pause, time, either.Token);

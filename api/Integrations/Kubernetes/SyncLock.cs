@@ -2,8 +2,8 @@ using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Core.Json;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
-using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Integrations.Kubernetes;
 
@@ -113,7 +113,7 @@ internal sealed class SyncLock(DatacenterCall ask, string node, string agent, Ti
 
     private static string ErrorOf(DatacenterAnswer answer)
     {
-        string text = BoundedHttp.ParseObject(answer.Body.ToArray()) is { } outcome
+        string text = JsonObjects.Parse(answer.Body.Span) is { } outcome
             ? outcome.Field("Errors").Elements().FirstOrDefault().Text("What")
             : answer.Text;
         return text[..Math.Min(text.Length, MaxErrorChars)];

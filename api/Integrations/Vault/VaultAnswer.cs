@@ -3,8 +3,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Praetor.Api.Client;
+using Praetor.Runtime;
 using Praetor.Runtime.Mesh;
-using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Integrations.Vault;
 
@@ -13,7 +13,7 @@ internal sealed partial class VaultAnswer(int status, byte[] body)
 {
     private const int MaxErrorChars = 300;
 
-    private readonly JsonElement? _json = BoundedHttp.ParseObject(body);
+    private readonly JsonElement? _json = JsonObjects.Parse(body);
 
     /// <summary>The HTTP status.</summary>
     public int Status => status;

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Immutable;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
@@ -164,17 +163,9 @@ public sealed class AgentTokens
         return tokens.ToImmutable();
     }
 
-    private static ReadOnlySpan<byte> Encode(ImmutableDictionary<string, string> tokens)
+    private static byte[] Encode(ImmutableDictionary<string, string> tokens) => JsonObjects.Write(json =>
     {
-        var output = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(output))
-        {
-            json.WriteStartObject();
-            foreach (string name in Names.Where(tokens.ContainsKey))
-                json.WriteString(name, tokens[name]);
-            json.WriteEndObject();
-        }
-
-        return output.WrittenSpan;
-    }
+        foreach (string name in Names.Where(tokens.ContainsKey))
+            json.WriteString(name, tokens[name]);
+    });
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using Praetor.Core.Consensus;
@@ -32,45 +31,37 @@ public sealed record ArchiveMeta(long Index, long Term, long CreatedMs, ClusterC
     public string Id => string.Create(CultureInfo.InvariantCulture, $"{Term}-{Index}-{CreatedMs}");
 
     /// <summary>meta.json.</summary>
-    public byte[] Encode()
+    public byte[] Encode() => JsonObjects.Write(json =>
     {
-        var bytes = new ArrayBufferWriter<byte>(512);
-        using (var json = new Utf8JsonWriter(bytes))
+        json.WriteNumber("Version"u8, Version);
+        json.WriteString("ID"u8, Id);
+        json.WriteNumber("Index"u8, Index);
+        json.WriteNumber("Term"u8, Term);
+        json.WriteBase64String("Peers"u8, Servers.Encode());
+        json.WriteStartObject("Configuration"u8);
+        json.WriteStartArray("Servers"u8);
+        foreach (ServerMember server in Servers.Servers)
         {
             json.WriteStartObject();
-            json.WriteNumber("Version"u8, Version);
-            json.WriteString("ID"u8, Id);
-            json.WriteNumber("Index"u8, Index);
-            json.WriteNumber("Term"u8, Term);
-            json.WriteBase64String("Peers"u8, Servers.Encode());
-            json.WriteStartObject("Configuration"u8);
-            json.WriteStartArray("Servers"u8);
-            foreach (ServerMember server in Servers.Servers)
-            {
-                json.WriteStartObject();
-                json.WriteNumber("Suffrage"u8, server.IsVoter ? 0 : 1);
-                json.WriteString("ID"u8, server.Id);
-                json.WriteString("Address"u8, server.Address);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
-            json.WriteEndObject();
-            json.WriteNumber("ConfigurationIndex"u8, 1);
-            json.WriteNumber("Size"u8, Size);
-            if (ClusterId.Length > 0)
-                json.WriteString("ClusterID"u8, ClusterId);
-            if (WasRestored)
-                json.WriteBoolean("Restored"u8, true);
-            if (IsUnused)
-                json.WriteBoolean("Unused"u8, true);
-            if (IsReplacement)
-                json.WriteBoolean("Replacement"u8, true);
+            json.WriteNumber("Suffrage"u8, server.IsVoter ? 0 : 1);
+            json.WriteString("ID"u8, server.Id);
+            json.WriteString("Address"u8, server.Address);
             json.WriteEndObject();
         }
 
-        return bytes.WrittenSpan.ToArray();
-    }
+        json.WriteEndArray();
+        json.WriteEndObject();
+        json.WriteNumber("ConfigurationIndex"u8, 1);
+        json.WriteNumber("Size"u8, Size);
+        if (ClusterId.Length > 0)
+            json.WriteString("ClusterID"u8, ClusterId);
+        if (WasRestored)
+            json.WriteBoolean("Restored"u8, true);
+        if (IsUnused)
+            json.WriteBoolean("Unused"u8, true);
+        if (IsReplacement)
+            json.WriteBoolean("Replacement"u8, true);
+    });
 
     /// <summary>Version, id, index, term and size of a meta.json, ours or another's.</summary>
     /// <exception cref="ArchiveException">Not one.</exception>

@@ -105,27 +105,13 @@ public sealed class BoundedHttp : IDisposable
         }
     }
 
-    /// <summary>Parses an answer; null if it is not a JSON object.</summary>
-    public static JsonElement? ParseObject(byte[] body)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(body);
-            return document.RootElement.ValueKind == JsonValueKind.Object ? document.RootElement.Clone() : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
-
     /// <summary>Fetches a JSON object.</summary>
     public async Task<JsonElement> GetJsonAsync(Uri url)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, url);
         HttpAnswer answer = await SendAsync(request).ConfigureAwait(false);
         return answer.Status == 200
-            ? ParseObject(answer.Body) ?? throw _failure($"{url.Authority}: the answer is not a JSON object")
+            ? JsonObjects.Parse(answer.Body) ?? throw _failure($"{url.Authority}: the answer is not a JSON object")
             : throw _failure(string.Create(CultureInfo.InvariantCulture, $"{url.Authority} answered {answer.Status}"));
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks;
@@ -49,7 +48,7 @@ internal static class AgentFiles
             is not null;
     }
 
-    public static byte[] Encode(StoredService stored) => Write(json =>
+    public static byte[] Encode(StoredService stored) => JsonObjects.Write(json =>
     {
         json.WriteString("Token", stored.Token);
         json.WriteBoolean("LocallyRegisteredAsSidecar", stored.IsSidecar);
@@ -73,7 +72,7 @@ internal static class AgentFiles
             };
     }
 
-    public static byte[] Encode(StoredCheck stored) => Write(json =>
+    public static byte[] Encode(StoredCheck stored) => JsonObjects.Write(json =>
     {
         json.WriteString("Token", stored.Token);
         json.WriteStartObject("Check");
@@ -114,7 +113,7 @@ internal static class AgentFiles
         return new StoredCheck(record, spec, root.Text("Token"));
     }
 
-    public static byte[] Encode(StoredCheckState stored) => Write(json =>
+    public static byte[] Encode(StoredCheckState stored) => JsonObjects.Write(json =>
     {
         json.WriteString("CheckID", stored.CheckId);
         json.WriteString("Status", stored.Status);
@@ -134,18 +133,5 @@ internal static class AgentFiles
     }
 
     /// <summary>Equal specs give equal bytes.</summary>
-    public static byte[] EncodeSpec(CheckSpec spec) => Write(json => RecordFiles.WriteSpec(json, spec));
-
-    private static byte[] Write(Action<Utf8JsonWriter> members)
-    {
-        var output = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(output))
-        {
-            json.WriteStartObject();
-            members(json);
-            json.WriteEndObject();
-        }
-
-        return output.WrittenSpan.ToArray();
-    }
+    public static byte[] EncodeSpec(CheckSpec spec) => JsonObjects.Write(json => RecordFiles.WriteSpec(json, spec));
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
@@ -161,10 +160,7 @@ internal sealed class DockerProbe : ICheckProbe
         using var request = new HttpRequestMessage(method, new Uri(_engine, path));
         if (write is not null)
         {
-            var body = new ArrayBufferWriter<byte>();
-            using (var json = new Utf8JsonWriter(body))
-                write(json);
-            request.Content = new ReadOnlyMemoryContent(body.WrittenMemory);
+            request.Content = new ByteArrayContent(JsonObjects.Write(write));
             request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         }
 
@@ -173,7 +169,6 @@ internal sealed class DockerProbe : ICheckProbe
 
     private void WriteCreate(Utf8JsonWriter json)
     {
-        json.WriteStartObject();
         json.WriteBoolean("AttachStdin", false);
         json.WriteBoolean("AttachStdout", true);
         json.WriteBoolean("AttachStderr", true);
@@ -182,15 +177,12 @@ internal sealed class DockerProbe : ICheckProbe
         foreach (var arg in _spec.Args)
             json.WriteStringValue(arg);
         json.WriteEndArray();
-        json.WriteEndObject();
     }
 
     private static void WriteStart(Utf8JsonWriter json)
     {
-        json.WriteStartObject();
         json.WriteBoolean("Detach", false);
         json.WriteBoolean("Tty", false);
-        json.WriteEndObject();
     }
 
     /// <summary>Output without a terminal comes in pieces of stdout and stderr: stream (1), zeros (3), length (4, big-endian), bytes.</summary>
