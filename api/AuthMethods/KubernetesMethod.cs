@@ -137,9 +137,8 @@ internal sealed partial class KubernetesMethod : ILoginMethod
 
     private Task<JsonElement?> ReviewAsync(KubernetesApi api, BoundedHttp http, string token)
     {
-        byte[] review = CompactJson.BytesOf(json =>
+        byte[] review = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.Member("kind"u8, "TokenReview");
             json.Member("apiVersion"u8, "authentication.k8s.io/v1");
             json.Name("spec"u8);
@@ -151,7 +150,6 @@ internal sealed partial class KubernetesMethod : ILoginMethod
                 json.StringList(_audiences);
             }
 
-            json.EndObject();
             json.EndObject();
         });
         return api.AskAsync(http, HttpMethod.Post, "/apis/authentication.k8s.io/v1/tokenreviews", review, token);

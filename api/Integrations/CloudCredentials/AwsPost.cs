@@ -24,16 +24,13 @@ internal sealed class AwsPost(Uri url, string body, List<(string Name, string Va
     }
 
     /// <summary>The headers as JSON. Names are spelled as in Go, for servers look them up so; each has a list of values.</summary>
-    public string HeadersJson() => CompactJson.Of(json =>
+    public string HeadersJson() => CompactJson.ObjectOf(json =>
     {
-        json.BeginObject();
         foreach (var (name, value) in headers)
         {
             json.Name(string.Join('-', name.Split('-').Select(static word => char.ToUpperInvariant(word[0]) + word[1..])));
             json.StringList([value]);
         }
-
-        json.EndObject();
     });
 
     /// <summary>Writes the four members in which logins at Consul and Vault carry a request.</summary>

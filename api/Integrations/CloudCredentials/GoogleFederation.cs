@@ -109,9 +109,8 @@ internal sealed class GoogleFederation(JsonElement file, CloudClient client)
         var url = new Uri(Texts.FirstOf(address, $"{AwsPartition.UrlOf("sts", region)}?{AwsSignature.GetCallerIdentity}"));
         var target = ("x-goog-cloud-target-resource", file.Text("audience"));
         var signed = AwsSignature.Sign(url, "", key, region, "sts", client.Time.GetUtcNow(), target);
-        return Uri.EscapeDataString(CompactJson.Of(json =>
+        return Uri.EscapeDataString(CompactJson.ObjectOf(json =>
         {
-            json.BeginObject();
             json.Member("url"u8, url.OriginalString);
             json.Member("method"u8, "POST");
             json.Name("headers"u8);
@@ -120,7 +119,6 @@ internal sealed class GoogleFederation(JsonElement file, CloudClient client)
             foreach (var (name, value) in signed.Headers)
                 WriteHeader(json, name == "authorization" ? "Authorization" : name, value);
             json.EndArray();
-            json.EndObject();
         }));
     }
 

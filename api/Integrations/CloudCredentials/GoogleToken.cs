@@ -46,14 +46,12 @@ internal static class GoogleToken
             ? FromFileAsync(file.Field("source_credentials"), CloudPlatform, client, cancellation)
             : OwnTokenAsync(file, CloudPlatform, client, cancellation);
         var token = await source.ConfigureAwait(false);
-        var body = CompactJson.Of(json =>
+        var body = CompactJson.ObjectOf(json =>
         {
-            json.BeginObject();
             json.Name("scope"u8);
             json.StringList([scope]);
             json.Name("delegates"u8);
             json.StringList([.. file.Field("delegates").Elements().Select(static each => each.AsText())]);
-            json.EndObject();
         });
         return TokenOf(await client.PostJsonAsync(new Uri(url), token, body, cancellation).ConfigureAwait(false), "accessToken");
     }

@@ -16,21 +16,17 @@ internal static class JwtAssertion
     /// <param name="writeClaims">Writes the other claims.</param>
     public static string Sign(RSA key, string thumbprint, DateTimeOffset now, TimeSpan lifetime, Action<GoJsonWriter> writeClaims)
     {
-        var header = CompactJson.BytesOf(json =>
+        var header = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.Member("alg"u8, "RS256");
             json.Member("typ"u8, "JWT");
             json.MemberIfNotEmpty("x5t"u8, thumbprint);
-            json.EndObject();
         });
-        var claims = CompactJson.BytesOf(json =>
+        var claims = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             writeClaims(json);
             json.Member("iat"u8, now.ToUnixTimeSeconds());
             json.Member("exp"u8, (now + lifetime).ToUnixTimeSeconds());
-            json.EndObject();
         });
         var content = $"{Base64Url.EncodeToString(header)}.{Base64Url.EncodeToString(claims)}";
         var signature = key.SignData(Encoding.ASCII.GetBytes(content), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);

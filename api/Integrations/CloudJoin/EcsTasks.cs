@@ -90,12 +90,7 @@ internal sealed class EcsTasks(Func<string, (string, string)[], Task<string>> se
 
     private async Task<JsonElement> CallAsync(string action, Action<GoJsonWriter> writeMembers)
     {
-        var body = CompactJson.Of(json =>
-        {
-            json.BeginObject();
-            writeMembers(json);
-            json.EndObject();
-        });
+        var body = CompactJson.ObjectOf(writeMembers);
         (string, string)[] headers =
             [("content-type", "application/x-amz-json-1.1"), ("x-amz-target", $"AmazonEC2ContainerServiceV20141113.{action}")];
         return JsonElement.Parse(await send(body, headers).ConfigureAwait(false));

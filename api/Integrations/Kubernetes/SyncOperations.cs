@@ -33,16 +33,14 @@ internal static class SyncOperations
         }));
     }
 
-    private static byte[] Operation(string kind, string verb, Action<GoJsonWriter> write, string node = "") => CompactJson.BytesOf(json =>
+    private static byte[] Operation(string kind, string verb, Action<GoJsonWriter> write, string node = "") => CompactJson.ObjectBytesOf(json =>
     {
-        json.BeginObject();
         json.Name(kind);
         json.BeginObject();
         json.Member("Verb"u8, verb);
         json.MemberIfNotEmpty("Node"u8, node);
         json.Name(kind);
         write(json);
-        json.EndObject();
         json.EndObject();
     });
 }

@@ -10,9 +10,8 @@ internal static class OtlpJson
     private const long StatusError = 2;
 
     /// <summary>Encodes spans of the agent that <paramref name="resource"/> describes.</summary>
-    public static byte[] Encode(IReadOnlyList<SpanTag> resource, IReadOnlyList<TraceSpan> spans) => CompactJson.BytesOf(json =>
+    public static byte[] Encode(IReadOnlyList<SpanTag> resource, IReadOnlyList<TraceSpan> spans) => CompactJson.ObjectBytesOf(json =>
     {
-        json.BeginObject();
         WriteObjects(json, "resourceSpans"u8, [resource], tags =>
         {
             WriteObject(json, "resource"u8, () => WriteTags(json, tags));
@@ -22,7 +21,6 @@ internal static class OtlpJson
                 WriteObjects(json, "spans"u8, spans, span => WriteSpan(json, span));
             });
         });
-        json.EndObject();
     });
 
     private static void WriteSpan(GoJsonWriter json, TraceSpan span)

@@ -81,12 +81,10 @@ internal sealed class CloudLogins(VaultAccess access, CloudClient cloud)
         Uri sts = aws.EndpointOf("sts", region, region == "us-east-1" ? "sts.amazonaws.com" : AwsPartition.UrlOf("sts", region));
         (string, string)[] server = _given["header_value"] is { Length: > 0 } id ? [("x-vault-aws-iam-server-id", id)] : [];
         AwsPost request = AwsSignature.Sign(sts, AwsSignature.GetCallerIdentity, key, region, "sts", cloud.Time.GetUtcNow(), server);
-        return LoginParameters.Read(CompactJson.Of(json =>
+        return LoginParameters.Read(CompactJson.ObjectOf(json =>
         {
-            json.BeginObject();
             request.WriteLoginMembers(json);
             json.MemberIfNotEmpty("role"u8, _given["role"]);
-            json.EndObject();
         }));
     }
 
@@ -122,14 +120,12 @@ internal sealed class CloudLogins(VaultAccess access, CloudClient cloud)
 
     private async Task<string> SignAtGoogleAsync(string account, string role, CancellationToken cancellation)
     {
-        string claims = CompactJson.Of(json =>
+        string claims = CompactJson.ObjectOf(json =>
         {
-            json.BeginObject();
             json.Member("aud"u8, $"vault/{role}");
             json.Member("sub"u8, account);
             // Vault refuses a JWT that lives longer than 15 minutes.
             json.Member("exp"u8, cloud.Time.GetUtcNow().AddMinutes(10).ToUnixTimeSeconds());
-            json.EndObject();
         });
         string body = CompactJson.Of(json => json.Any(LoginParameters.Members(("payload", claims))));
         string token = await GoogleToken.FindAsync("", GoogleToken.CloudPlatform, cloud, cancellation).ConfigureAwait(false);

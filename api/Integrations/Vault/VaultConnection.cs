@@ -114,12 +114,7 @@ internal sealed class VaultConnection : IDisposable
     {
         if (request.Write is not { } write)
             return null;
-        byte[] body = CompactJson.BytesOf(json =>
-        {
-            json.BeginObject();
-            write(json);
-            json.EndObject();
-        });
+        byte[] body = CompactJson.ObjectBytesOf(write);
         return new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
     }
 

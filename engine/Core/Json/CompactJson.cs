@@ -19,4 +19,15 @@ public static class CompactJson
         json.Flush();
         return output.WrittenSpan.ToArray();
     }
+
+    /// <summary>An object with the members that a writer writes, as text.</summary>
+    public static string ObjectOf(Action<GoJsonWriter> members) => Encoding.UTF8.GetString(ObjectBytesOf(members));
+
+    /// <summary>The same as bytes.</summary>
+    public static byte[] ObjectBytesOf(Action<GoJsonWriter> members) => BytesOf(json =>
+    {
+        json.BeginObject();
+        members(json);
+        json.EndObject();
+    });
 }
