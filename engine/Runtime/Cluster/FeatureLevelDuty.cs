@@ -36,16 +36,10 @@ public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory direc
         int level = server.Status.Servers.Min(LevelOf);
         if (level <= server.Root.FeatureLevel)
             return true;
-        try
-        {
-            await server.Writes.ProposeAsLeaderAsync(new SetFeatureLevel(level).Encode()).ConfigureAwait(false);
-            FeatureLevelLog.Raised(log, level);
-            return true;
-        }
-        catch (Exception lost) when (FailedWrite.CanRetry(lost))
-        {
+        if (await server.Writes.TryProposeAsLeaderAsync(new SetFeatureLevel(level).Encode()).ConfigureAwait(false) is null)
             return false;
-        }
+        FeatureLevelLog.Raised(log, level);
+        return true;
     }
 
     private int LevelOf(ServerMember member) =>

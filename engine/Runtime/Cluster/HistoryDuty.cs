@@ -62,17 +62,11 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
             return true;
         if (server.Root.FeatureLevel < FeatureLevel.History)
             return true;
-        try
-        {
-            await server.Writes.ProposeAsLeaderAsync(new LimitHistory(maxBytes).Encode()).ConfigureAwait(false);
-            if (maxBytes < before)
-                HistoryLog.Reduced(log, before, maxBytes);
-            return true;
-        }
-        catch (Exception lost) when (FailedWrite.CanRetry(lost))
-        {
+        if (await server.Writes.TryProposeAsLeaderAsync(new LimitHistory(maxBytes).Encode()).ConfigureAwait(false) is null)
             return false;
-        }
+        if (maxBytes < before)
+            HistoryLog.Reduced(log, before, maxBytes);
+        return true;
     }
 }
 

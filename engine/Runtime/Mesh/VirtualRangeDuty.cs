@@ -44,17 +44,11 @@ public sealed class VirtualRangeDuty(ServerRuntime server, VirtualRange? ipv4, V
             return _roundsWithoutLevel >= QuietRounds;
         }
 
-        try
-        {
-            await server.Writes.ProposeAsLeaderAsync(new SetVirtualRanges(wanted).Encode()).ConfigureAwait(false);
-            VirtualRangeLog.Moved(log, wanted.IPv4.Text, wanted.IPv6.Text);
-            Finished?.Invoke();
-            return true;
-        }
-        catch (Exception lost) when (FailedWrite.CanRetry(lost))
-        {
+        if (await server.Writes.TryProposeAsLeaderAsync(new SetVirtualRanges(wanted).Encode()).ConfigureAwait(false) is null)
             return false;
-        }
+        VirtualRangeLog.Moved(log, wanted.IPv4.Text, wanted.IPv6.Text);
+        Finished?.Invoke();
+        return true;
     }
 }
 

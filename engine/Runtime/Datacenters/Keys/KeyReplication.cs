@@ -65,21 +65,15 @@ public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRun
 
     private async Task<bool> SetAsync(IReadOnlyList<KeyRule> wanted)
     {
-        try
+        int before = server.Root.KeyReplicas.Length;
+        if (!AreInForce(wanted) && server.Root.FeatureLevel >= FeatureLevel.Federation)
         {
-            int before = server.Root.KeyReplicas.Length;
-            if (!AreInForce(wanted) && server.Root.FeatureLevel >= FeatureLevel.Federation)
-            {
-                await server.Writes.ProposeAsLeaderAsync(new SetKeyRules(wanted).Encode()).ConfigureAwait(false);
-                DatacenterLog.KeyRules(log, wanted.Count, before);
-            }
+            if (await server.Writes.TryProposeAsLeaderAsync(new SetKeyRules(wanted).Encode()).ConfigureAwait(false) is null)
+                return false;
+            DatacenterLog.KeyRules(log, wanted.Count, before);
+        }
 
-            return AreInForce(wanted);
-        }
-        catch (Exception lost) when (FailedWrite.CanRetry(lost))
-        {
-            return false;
-        }
+        return AreInForce(wanted);
     }
 
     /// <summary>Copies until the leader or the rules change, or the state is replaced. The fault of a copy ends the duty.</summary>
