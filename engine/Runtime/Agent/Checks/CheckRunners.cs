@@ -14,12 +14,6 @@ public static class CheckRunners
     /// </summary>
     public static ICheckRunner? Create(CheckSpec spec, CheckRunnerOptions options, ICheckReport report, TimeProvider time, Random random, ILogger logger)
     {
-        ArgumentNullException.ThrowIfNull(spec);
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(report);
-        ArgumentNullException.ThrowIfNull(time);
-        ArgumentNullException.ThrowIfNull(random);
-        ArgumentNullException.ThrowIfNull(logger);
         ICheckProbe? probe = options.Probes is { } simulated ? simulated(spec) : CreateProbe(spec, options, time);
         return probe is null ? null : new IntervalRunner(spec, probe, options, report, time, random, logger);
     }

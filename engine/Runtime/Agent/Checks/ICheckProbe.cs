@@ -13,6 +13,9 @@ internal interface ICheckProbe : IDisposable
     /// Failures of what is looked at are results; an exception is a fault of ours.
     /// </summary>
     ValueTask<CheckResult> RunAsync(CancellationToken deadline);
+
+    /// <summary>Most probes keep nothing between runs.</summary>
+    void IDisposable.Dispose() => GC.SuppressFinalize(this);
 }
 
 /// <summary>What one run found.</summary>

@@ -4,7 +4,6 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Text;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Import;
@@ -72,10 +71,6 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
         }
     }
 
-    public void Dispose()
-    {
-    }
-
     private async ValueTask<Stream> ConnectAsync(HostPort target, CancellationToken cancellation)
     {
         return spec.GrpcUseTls
@@ -102,23 +97,10 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
     /// <summary>A frame (flag, length) with HealthCheckRequest { string service = 1; }.</summary>
     private static byte[] EncodeRequest(string service)
     {
-        var name = Encoding.UTF8.GetBytes(service);
-        var message = new List<byte>(name.Length + 6);
-        if (name.Length > 0)
-        {
-            message.Add(0x0a);
-            for (var rest = (uint)name.Length; ; rest >>= 7)
-            {
-                message.Add((byte)(rest < 0x80 ? rest : rest | 0x80));
-                if (rest < 0x80)
-                    break;
-            }
-
-            message.AddRange(name);
-        }
-
-        var frame = new byte[FrameHeaderBytes + message.Count];
-        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), message.Count);
+        // Field 1, whose length protobuf writes as FieldWriter does.
+        byte[] message = service.Length == 0 ? [] : [0x0a, .. FieldWriter.ToBytes(to => to.Text(service))];
+        var frame = new byte[FrameHeaderBytes + message.Length];
+        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), message.Length);
         message.CopyTo(frame, FrameHeaderBytes);
         return frame;
     }
@@ -132,10 +114,8 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
         }
 
         var answer = new byte[MaxAnswerBytes];
-        var length = 0;
         var stream = await response.Content.ReadAsStreamAsync(deadline).ConfigureAwait(false);
-        for (int count; length < answer.Length && (count = await stream.ReadAsync(answer.AsMemory(length), deadline).ConfigureAwait(false)) > 0;)
-            length += count;
+        var length = await stream.ReadAtLeastAsync(answer, answer.Length, throwOnEndOfStream: false, deadline).ConfigureAwait(false);
         if (length == answer.Length)
             return Failed("ResourceExhausted", "health answer too large");
 

@@ -70,10 +70,6 @@ internal sealed class H2PingProbe(CheckSpec spec, Dialer dialer, TlsDialer tls) 
         }
     }
 
-    public void Dispose()
-    {
-    }
-
     private async Task<Stream> ConnectAsync(CancellationToken deadline)
     {
         var target = HostPort.Parse("tcp", spec.H2Ping);

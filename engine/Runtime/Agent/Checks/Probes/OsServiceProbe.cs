@@ -38,10 +38,6 @@ internal sealed partial class OsServiceProbe(CheckSpec spec) : ICheckProbe
         }
     }
 
-    public void Dispose()
-    {
-    }
-
     /// <summary>What a state means, by its number in Windows.</summary>
     internal static CheckResult ResultOf(string service, int state) => state switch
     {

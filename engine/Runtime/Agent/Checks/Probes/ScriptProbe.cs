@@ -46,10 +46,6 @@ internal sealed class ScriptProbe(CheckSpec spec, int outputMaxSizeBytes) : IChe
         }
     }
 
-    public void Dispose()
-    {
-    }
-
     /// <summary>passing, warning or critical for an exit code; also what a container's command means.</summary>
     public static string StatusOf(int exitCode) => exitCode switch
     {

@@ -34,8 +34,4 @@ internal sealed class TcpProbe(CheckSpec spec, Dialer dialer, TlsDialer tls) : I
             return CheckResult.Critical(hasNoProxy ? error.Message + NoProxy : tls.Explain(error.Message));
         }
     }
-
-    public void Dispose()
-    {
-    }
 }

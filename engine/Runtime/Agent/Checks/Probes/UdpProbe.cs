@@ -39,10 +39,6 @@ internal sealed class UdpProbe(CheckSpec spec) : ICheckProbe
         }
     }
 
-    public void Dispose()
-    {
-    }
-
     private static bool IsThisMachine(IPAddress address) =>
         IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
