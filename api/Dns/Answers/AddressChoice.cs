@@ -52,12 +52,12 @@ public sealed class AddressChoice
 
     /// <summary>Creates an address with the node's name.</summary>
     public static AddressChoice OfNode(IPAddress address, WireName? nodeName) =>
-        nodeName is null ? OfIp(address, null) : new() { Form = AddressForm.Node, Type = TypeOf(address), Data = BytesOf(address), Target = nodeName };
+        nodeName is null ? OfIp(address, null) : new() { Form = AddressForm.Node, Type = TypeOf(address), Data = address.GetAddressBytes(), Target = nodeName };
 
     /// <summary>Creates an address with its <c>.addr</c> name. Without <paramref name="zone"/>, it can never be a target.</summary>
     public static AddressChoice OfIp(IPAddress address, DnsZone? zone)
     {
-        byte[] data = BytesOf(address);
+        byte[] data = address.GetAddressBytes();
         return new()
         {
             Form = AddressForm.Ip,
@@ -72,8 +72,6 @@ public sealed class AddressChoice
         WireName.TryCreate(host, null) is { } name
             ? new() { Form = AddressForm.Host, Target = name, HostName = name.ToWire(), NodeFallback = nodeFallback }
             : None;
-
-    private static byte[] BytesOf(IPAddress address) => address.GetAddressBytes();
 
     private static RecordType TypeOf(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetwork ? RecordType.A : RecordType.Aaaa;

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
@@ -21,7 +22,7 @@ public sealed class AddressLookup
             return LookupOutcome.Invalid;
         if (depth > 0)
             data = new byte[data.Length];
-        if (!TryParseHex(hex, data))
+        if (Convert.FromHexString(hex, data, out _, out _) != OperationStatus.Done)
             return LookupOutcome.Invalid;
 
         RecordType type = data.Length == 4 ? RecordType.A : RecordType.Aaaa;
@@ -29,23 +30,4 @@ public sealed class AddressLookup
         section.Add(new AnswerRecord { Type = type, Owner = question.LowerOwner, Data = data, TtlS = scope.Settings.NodeTtlS });
         return LookupOutcome.Answered;
     }
-
-    private static bool TryParseHex(ReadOnlySpan<byte> hex, Span<byte> destination)
-    {
-        for (int i = 0; i < destination.Length; i++)
-        {
-            int high = HexDigit(hex[2 * i]), low = HexDigit(hex[2 * i + 1]);
-            if ((high | low) < 0)
-                return false;
-            destination[i] = (byte)(high << 4 | low);
-        }
-        return true;
-    }
-
-    private static int HexDigit(byte digit) => digit switch
-    {
-        >= (byte)'0' and <= (byte)'9' => digit - '0',
-        >= (byte)'a' and <= (byte)'f' => digit - 'a' + 10,
-        _ => -1,
-    };
 }
