@@ -43,7 +43,7 @@ public class AccessBench
         var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore());
         var options = new ServerOptions { ServerId = "bench", RpcAddress = "127.0.0.1:8300", Bootstrap = true };
         _runtime = ServerRuntime.Start(options, stores, TimeProvider.System, NullLogger.Instance);
-        await _runtime.WaitForLeaderAsync(TimeSpan.FromSeconds(10), CancellationToken.None);
+        await _runtime.ReadAsync(ReadConsistency.Default, CancellationToken.None);
         await ApplyAsync(new SetFeatureLevel(FeatureLevel.AccessControl).Encode());
         string[] policies = [.. Enumerable.Range(0, 20).Select(static i => i.ToString(CultureInfo.InvariantCulture))];
         foreach (string id in policies)

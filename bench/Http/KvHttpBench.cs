@@ -39,7 +39,7 @@ public class KvHttpBench
         var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore());
         var options = new ServerOptions { ServerId = "bench", RpcAddress = "127.0.0.1:8300", Bootstrap = true };
         _runtime = ServerRuntime.Start(options, stores, TimeProvider.System, NullLogger.Instance);
-        await _runtime.WaitForLeaderAsync(TimeSpan.FromSeconds(10), CancellationToken.None);
+        await _runtime.ReadAsync(ReadConsistency.Default, CancellationToken.None);
         var routes = new RouteTable();
         KvEndpoints.Map(routes);
         var services = new ApiServices(_runtime, new HttpOptions(), TimeProvider.System, NullLoggerFactory.Instance);

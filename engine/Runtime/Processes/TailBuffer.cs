@@ -13,9 +13,6 @@ public sealed class TailBuffer(int capacityBytes)
     /// <summary>Bytes written so far, kept or not.</summary>
     public long TotalBytes { get; private set; }
 
-    /// <summary>Bytes that fit.</summary>
-    public int CapacityBytes => capacityBytes;
-
     /// <summary>Appends, dropping the oldest bytes when full.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
     {

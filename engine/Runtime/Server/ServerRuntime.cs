@@ -23,7 +23,6 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     private const long DroppedMessageLogPeriodMs = 10_000;
 
     private readonly ServerOptions _options;
-    private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly SnapshotTaker _snapshots;
     private readonly TombstoneReaper _reaper;
@@ -58,7 +57,6 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     {
         _damage = damage;
         _options = options;
-        _time = time;
         _logger = logger;
         _stores = stores;
         _meter = meter;
@@ -221,31 +219,6 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         server._logWriter.Start();
         server._raftLoop.Start();
         return server;
-    }
-
-    /// <summary>Waits until this server is a ready leader; false after the timeout.</summary>
-    public async Task<bool> WaitForLeaderAsync(TimeSpan timeout, CancellationToken cancellation)
-    {
-        using var timer = new CancellationTokenSource(timeout, _time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _stopping.Token, timer.Token);
-        while (!IsReadyLeader)
-        {
-            Task changed = _consensus.LeadershipChanged.Next;
-            if (IsReadyLeader)
-                break;
-            try
-            {
-                await changed.WaitAsync(limit.Token).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                cancellation.ThrowIfCancellationRequested();
-                _consensus.ThrowIfStopped();
-                return IsReadyLeader;
-            }
-        }
-
-        return true;
     }
 
     /// <summary>

@@ -13,6 +13,7 @@ using Praetor.Runtime.Watches;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;
 using Praetor.Storage.Snapshots;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Runtime;
 

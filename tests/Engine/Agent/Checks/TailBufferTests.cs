@@ -25,7 +25,8 @@ public class TailBufferTests
         var random = new Random(5);
         for (var round = 0; round < 500; round++)
         {
-            var buffer = new TailBuffer(random.Next(1, 2000));
+            var capacityBytes = random.Next(1, 2000);
+            var buffer = new TailBuffer(capacityBytes);
             var all = new StringBuilder();
             for (var i = random.Next(12); i > 0; i--)
             {
@@ -35,7 +36,7 @@ public class TailBufferTests
             }
 
             var text = all.ToString();
-            Assert.Equal(text[Math.Max(0, text.Length - buffer.CapacityBytes)..], buffer.ToString());
+            Assert.Equal(text[Math.Max(0, text.Length - capacityBytes)..], buffer.ToString());
             Assert.Equal(text.Length, buffer.TotalBytes);
         }
     }
