@@ -157,12 +157,7 @@ public static class MemberReconciliation
         return new ServiceRecord { Node = member.Name, Id = ServiceRecord.OfServers, Name = ServiceRecord.OfServers, Port = port, Tags = [], Meta = meta };
     }
 
-    private static string Version(Member member)
-    {
-        string build = member.Tags.GetValueOrDefault("build", ProductVersion.ConsulLevel);
-        int colon = build.IndexOf(':', StringComparison.Ordinal);
-        return colon < 0 ? build : build[..colon];
-    }
+    private static string Version(Member member) => member.Tags.GetValueOrDefault("build", ProductVersion.ConsulLevel).Split(':')[0];
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -104,10 +104,5 @@ internal static class ServerHealthEvaluator
     private static bool IsDeadInGossip(JudgedServer server) =>
         !server.IsLeader && server.Status is MemberStatus.None or MemberStatus.Failed or MemberStatus.Left;
 
-    private static string VersionOf(Member? member)
-    {
-        string build = member?.Tags.GetValueOrDefault("build") ?? "";
-        int colon = build.IndexOf(':', StringComparison.Ordinal);
-        return colon < 0 ? build : build[..colon];
-    }
+    private static string VersionOf(Member? member) => (member?.Tags.GetValueOrDefault("build") ?? "").Split(':')[0];
 }

@@ -44,12 +44,8 @@ internal static class NodeReadingCodec
         if (reading.View is not { } view)
             return bytes.WrittenSpan.ToArray();
         CatalogCodec.Write(writer, view.Node, withIndexes: true);
-        writer.UInt((ulong)view.Services.Count + 1);
-        foreach (ServiceRecord service in view.Services)
-            CatalogCodec.Write(writer, service, withIndexes: true);
-        writer.UInt((ulong)view.Checks.Count + 1);
-        foreach (CheckRecord check in view.Checks)
-            CatalogCodec.Write(writer, check, withIndexes: true);
+        writer.List(view.Services, static (to, service) => CatalogCodec.Write(to, service, withIndexes: true));
+        writer.List(view.Checks, static (to, check) => CatalogCodec.Write(to, check, withIndexes: true));
         return bytes.WrittenSpan.ToArray();
     }
 
@@ -61,12 +57,8 @@ internal static class NodeReadingCodec
         if (!reader.Bool())
             return new NodeReading(index, null);
         NodeRecord node = CatalogCodec.ReadNode(ref reader, withIndexes: true);
-        var services = new ServiceRecord[Math.Max(0, reader.OptionalCount(MinimumRecordBytes))];
-        for (int i = 0; i < services.Length; i++)
-            services[i] = CatalogCodec.ReadService(ref reader, withIndexes: true);
-        var checks = new CheckRecord[Math.Max(0, reader.OptionalCount(MinimumRecordBytes))];
-        for (int i = 0; i < checks.Length; i++)
-            checks[i] = CatalogCodec.ReadCheck(ref reader, withIndexes: true);
+        var services = reader.List(MinimumRecordBytes, static (ref from) => CatalogCodec.ReadService(ref from, withIndexes: true)) ?? [];
+        var checks = reader.List(MinimumRecordBytes, static (ref from) => CatalogCodec.ReadCheck(ref from, withIndexes: true)) ?? [];
         return new NodeReading(index, new NodeView(node, services, checks));
     }
 }

@@ -21,7 +21,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     public async ValueTask<NodeReading> ReadNodeAsync(string node, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation)
     {
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
-        Authorizer rights = (await CallerAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
+        Authorizer rights = (await callers.CallerAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
         if (afterIndex <= 0)
             return Reading(root, rights, node);
         using WatchTicket ticket = server.Watches.Register(WatchTopic.Node(node));
@@ -37,7 +37,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         string node, string serviceId, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation)
     {
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
-        Authorizer rights = (await CallerAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
+        Authorizer rights = (await callers.CallerAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
         NodeReading first = Reading(root, rights, node, serviceId);
         if (first.Index > afterIndex)
             return first;
@@ -111,7 +111,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
         try
         {
-            Caller caller = await CallerAsync(token, cancellation).ConfigureAwait(false);
+            Caller caller = await callers.CallerAsync(token, cancellation).ConfigureAwait(false);
             return FailureOf(await WriteAsync(server, root, caller, command, isUnchanged, cancellation).ConfigureAwait(false));
         }
         catch (PermissionDeniedException denied)
@@ -139,16 +139,13 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     /// <summary>True if the catalog has the status of the request afterwards.</summary>
     private async ValueTask<bool> TryDemoteAsync(RegisterRequest request, string token, CancellationToken cancellation)
     {
-        Caller caller = await CallerAsync(token, cancellation).ConfigureAwait(false);
+        Caller caller = await callers.CallerAsync(token, cancellation).ConfigureAwait(false);
         StateRoot root = server.Root;
         return Demoted(root.Catalog, caller.Authorizer, request) is { } demoted && (root.Catalog.IsUnchangedBy(demoted)
             || (await server.ProposeAsync(root.Encode(demoted, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal is null);
     }
 
     private static RequestFailure? FailureOf(string? refusal) => refusal is null ? null : new(refusal);
-
-    private ValueTask<Caller> CallerAsync(string token, CancellationToken cancellation) =>
-        callers is null ? new ValueTask<Caller>(Caller.Unrestricted) : callers.ResolveAsync(token, cancellation);
 
     private static bool IsSame(NodeView? one, NodeView? other) => one is null || other is null
         ? one == other
