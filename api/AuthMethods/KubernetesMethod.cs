@@ -101,18 +101,8 @@ internal sealed partial class KubernetesMethod : ILoginMethod
     private static LoginFields Fields(string @namespace, string name, string uid) =>
         new("kubernetes") { Values = new Dictionary<string, string> { ["namespace"] = @namespace, ["name"] = name, ["uid"] = uid } };
 
-    private bool HasAudience(JsonElement? confirmed)
-    {
-        if (confirmed is not { ValueKind: JsonValueKind.Array } all)
-            return false;
-        foreach (JsonElement? each in all.EnumerateArray())
-        {
-            if (each.Text() is { Length: > 0 } audience && _audiences.Contains(audience))
-                return true;
-        }
-
-        return false;
-    }
+    private bool HasAudience(JsonElement? confirmed) =>
+        (confirmed?.Elements() ?? []).Any(each => JsonFields.Text(each) is { Length: > 0 } audience && _audiences.Contains(audience));
 
     /// <summary>The pod's files are read for each login, because the kubelet replaces the token.</summary>
     private async Task<KubernetesApi> ApiAsync(CancellationToken cancellation)

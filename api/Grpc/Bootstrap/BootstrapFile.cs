@@ -114,16 +114,8 @@ internal sealed class BootstrapFile
         GoAddress.TryParse(address.At("socket_address", "address").AsText(), out IPAddress? ip)
         && ushort.TryParse(address.At("socket_address", "port_value").AsText(), null, out ushort port) ? new IPEndPoint(ip, port) : null;
 
-    private static JsonElement Named(JsonElement list, string name, string key = "name")
-    {
-        foreach (JsonElement item in list.Elements())
-        {
-            if (item.Text(key) == name)
-                return item;
-        }
-
-        return default;
-    }
+    private static JsonElement Named(JsonElement list, string name, string key = "name") =>
+        list.Elements().FirstOrDefault(item => item.Text(key) == name);
 
     /// <summary>Consul writes a list of one without its brackets.</summary>
     private static JsonElement First(JsonElement list) =>

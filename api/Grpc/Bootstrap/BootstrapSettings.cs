@@ -19,10 +19,7 @@ internal sealed class BootstrapSettings(JsonElement config)
         JsonElement value = Find(key);
         if (value.ValueKind != JsonValueKind.Array)
             return TextOf(key, value) is { Length: > 0 } only ? [only] : [];
-        List<string> texts = [];
-        foreach (JsonElement item in value.EnumerateArray())
-            texts.Add(TextOf(key, item));
-        return texts;
+        return [.. value.Elements().Select(item => TextOf(key, item))];
     }
 
     /// <summary>Null if the key is not set. The object is not checked, since Envoy's schema may be newer than ours.</summary>

@@ -32,19 +32,9 @@ internal sealed partial class VaultAnswer(int status, byte[] body)
     public bool Flag(string part, string name) => _json.Member(part).Member(name) is { ValueKind: JsonValueKind.True };
 
     /// <summary>The names of the members of an object that have a text, such as issuers with a key.</summary>
-    public List<string> NamesWithText(string part, string name)
-    {
-        var names = new List<string>();
-        if (_json.Member(part).Member(name) is not { ValueKind: JsonValueKind.Object } map)
-            return names;
-        foreach (JsonProperty member in map.EnumerateObject())
-        {
-            if (member.Value.ValueKind == JsonValueKind.String && member.Value.GetString()!.Length > 0)
-                names.Add(member.Name);
-        }
-
-        return names;
-    }
+    public List<string> NamesWithText(string part, string name) =>
+        [.. (_json.Member(part).Member(name)?.Members() ?? [])
+            .Where(static each => TextOf(each.Value) != "").Select(static each => each.Name)];
 
     /// <summary>Returns a successful answer itself, and null if the path does not exist.</summary>
     /// <param name="path">Path of the request.</param>
@@ -64,17 +54,9 @@ internal sealed partial class VaultAnswer(int status, byte[] body)
         throw new AuthorityRefusedException($"Vault refuses {path}: {text[..Math.Min(text.Length, MaxErrorChars)]}");
     }
 
-    private string Errors()
-    {
-        var reasons = new List<string>();
-        if (_json.Member("errors") is { ValueKind: JsonValueKind.Array } errors)
-        {
-            foreach (JsonElement error in errors.EnumerateArray())
-                reasons.Add(error.ValueKind == JsonValueKind.String ? error.GetString()!.Trim() : "");
-        }
+    private static string TextOf(JsonElement value) => value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
 
-        return string.Join("; ", reasons);
-    }
+    private string Errors() => string.Join("; ", (_json.Member("errors")?.Elements() ?? []).Select(static each => TextOf(each).Trim()));
 
     /// <summary>Vault lists several reasons on lines of their own, below this head.</summary>
     [GeneratedRegex(@"[0-9]+ errors? occurred:\n\t\* ")]
