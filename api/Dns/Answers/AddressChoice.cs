@@ -52,7 +52,8 @@ public sealed class AddressChoice
 
     /// <summary>Creates an address with the node's name.</summary>
     public static AddressChoice OfNode(IPAddress address, WireName? nodeName) =>
-        nodeName is null ? OfIp(address, null) : new() { Form = AddressForm.Node, Type = TypeOf(address), Data = address.GetAddressBytes(), Target = nodeName };
+        nodeName is null ? OfIp(address, null)
+        : new() { Form = AddressForm.Node, Type = TypeOf(address), Data = address.GetAddressBytes(), Target = nodeName };
 
     /// <summary>Creates an address with its <c>.addr</c> name. Without <paramref name="zone"/>, it can never be a target.</summary>
     public static AddressChoice OfIp(IPAddress address, DnsZone? zone)

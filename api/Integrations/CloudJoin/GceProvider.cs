@@ -34,7 +34,8 @@ internal sealed class GceProvider : ICloudProvider
             project = await GoogleToken.AskMetadataAsync(client, "project/project-id", cancellation).ConfigureAwait(false);
         var token = await GoogleToken.FindAsync(line.Get("credentials_file"), Scope, client, cancellation).ConfigureAwait(false);
         // The setting of Google's own command line for another address of this API.
-        var api = Texts.FirstOf(client.Variable("CLOUDSDK_API_ENDPOINT_OVERRIDES_COMPUTE"), "https://compute.googleapis.com/compute/v1/").TrimEnd('/');
+        var api = Texts.FirstOf(client.Variable("CLOUDSDK_API_ENDPOINT_OVERRIDES_COMPUTE"), "https://compute.googleapis.com/compute/v1/")
+            .TrimEnd('/');
 
         var filter = "(status = RUNNING)" + (label.Length > 0 ? $" AND (labels.{label} = {GoQuote.Quote(labelValue)})" : "");
         try

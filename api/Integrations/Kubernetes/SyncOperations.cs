@@ -33,7 +33,8 @@ internal static class SyncOperations
         }));
     }
 
-    private static byte[] Operation(string kind, string verb, Action<GoJsonWriter> write, string node = "") => CompactJson.ObjectBytesOf(json =>
+    private static byte[] Operation(
+        string kind, string verb, Action<GoJsonWriter> write, string node = "") => CompactJson.ObjectBytesOf(json =>
     {
         json.Name(kind);
         json.BeginObject();

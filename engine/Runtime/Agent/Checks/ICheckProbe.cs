@@ -15,7 +15,9 @@ internal interface ICheckProbe : IDisposable
     ValueTask<CheckResult> RunAsync(CancellationToken deadline);
 
     /// <summary>Most probes keep nothing between runs.</summary>
-    void IDisposable.Dispose() => GC.SuppressFinalize(this);
+    void IDisposable.Dispose()
+    {
+    }
 }
 
 /// <summary>What one run found.</summary>
