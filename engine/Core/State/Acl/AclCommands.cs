@@ -5,41 +5,35 @@ namespace Praetor.Core.State.Acl;
 /// <summary>Creates the first management token.</summary>
 /// <param name="Token">The token.</param>
 /// <param name="ResetIndex">Index of the last bootstrap, which permits another one; otherwise 0.</param>
-public sealed record BootstrapAcl(AclToken Token, long ResetIndex) : ICommand<BootstrapAcl>
+public sealed partial record BootstrapAcl([Field(1)] AclToken Token, [Field(2)] long ResetIndex) : ICommand<BootstrapAcl>
 {
     public static CommandKind Kind => CommandKind.AclBootstrap;
 
     public static int Level => FeatureLevel.AccessControl;
 
-    public void Write(FieldWriter to)
-    {
-        Token.Write(to);
-        to.Int(ResetIndex);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static BootstrapAcl Read(ref FieldReader from) => new(AclToken.Read(ref from), from.Int());
+    [Mapping]
+    public static partial BootstrapAcl Read(ref FieldReader from);
 
     public CommandResult Apply(long index, StateBatch state) => state.Acl.Bootstrap(index, Token, ResetIndex);
 }
 
 /// <summary>Creates or updates a token. In an update, CreateTime is the time of the request: a token that had expired by then is not found.</summary>
-public sealed record SetToken(AclToken Token, AclWrite Expected) : IAclCommand<SetToken>
+public sealed partial record SetToken([Field(2)] AclToken Token, [Field(1)] AclWrite Expected) : IAclCommand<SetToken>
 {
     public static CommandKind Kind => CommandKind.AclTokenSet;
 
     public static CommandTimers Timers => new("acl.token.upsert", "fsm.acl.token", "upsert");
 
-    public void Write(FieldWriter to)
-    {
-        to.Byte((byte)Expected);
-        Token.Write(to);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static SetToken Read(ref FieldReader from)
-    {
-        AclWrite expected = AclWrites.Read(ref from);
-        return new SetToken(AclToken.Read(ref from), expected);
-    }
+    [Mapping]
+    public static partial SetToken Read(ref FieldReader from);
+
+    private static AclWrite ExpectedOfRead(ref FieldReader from) => AclWrites.Read(ref from);
 
     public CommandResult Apply(long index, StateBatch state) => state.Acl.Set(index, Token, Expected);
 }
@@ -59,23 +53,19 @@ public sealed record DeleteTokens(IReadOnlyList<string> AccessorIds) : IAclComma
 }
 
 /// <summary>Creates or updates a policy.</summary>
-public sealed record SetPolicy(AclPolicyRecord Policy, AclWrite Expected) : IAclCommand<SetPolicy>
+public sealed partial record SetPolicy([Field(2)] AclPolicyRecord Policy, [Field(1)] AclWrite Expected) : IAclCommand<SetPolicy>
 {
     public static CommandKind Kind => CommandKind.AclPolicySet;
 
     public static CommandTimers Timers => new("acl.policy.upsert", "fsm.acl.policy", "upsert");
 
-    public void Write(FieldWriter to)
-    {
-        to.Byte((byte)Expected);
-        Policy.Write(to);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static SetPolicy Read(ref FieldReader from)
-    {
-        AclWrite expected = AclWrites.Read(ref from);
-        return new SetPolicy(AclPolicyRecord.Read(ref from), expected);
-    }
+    [Mapping]
+    public static partial SetPolicy Read(ref FieldReader from);
+
+    private static AclWrite ExpectedOfRead(ref FieldReader from) => AclWrites.Read(ref from);
 
     public CommandResult Apply(long index, StateBatch state) => state.Acl.Set(index, Policy, Expected);
 }
@@ -95,23 +85,19 @@ public sealed record DeletePolicy(string Id) : IAclCommand<DeletePolicy>
 }
 
 /// <summary>Creates or updates a role.</summary>
-public sealed record SetRole(AclRole Role, AclWrite Expected) : IAclCommand<SetRole>
+public sealed partial record SetRole([Field(2)] AclRole Role, [Field(1)] AclWrite Expected) : IAclCommand<SetRole>
 {
     public static CommandKind Kind => CommandKind.AclRoleSet;
 
     public static CommandTimers Timers => new("acl.role.upsert", "fsm.acl.role", "upsert");
 
-    public void Write(FieldWriter to)
-    {
-        to.Byte((byte)Expected);
-        Role.Write(to);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static SetRole Read(ref FieldReader from)
-    {
-        AclWrite expected = AclWrites.Read(ref from);
-        return new SetRole(AclRole.Read(ref from), expected);
-    }
+    [Mapping]
+    public static partial SetRole Read(ref FieldReader from);
+
+    private static AclWrite ExpectedOfRead(ref FieldReader from) => AclWrites.Read(ref from);
 
     public CommandResult Apply(long index, StateBatch state) => state.Acl.Set(index, Role, Expected);
 }

@@ -31,23 +31,19 @@ public sealed record DeleteAuthMethod(string Name) : IAclCommand<DeleteAuthMetho
 }
 
 /// <summary>Creates or updates a binding rule.</summary>
-public sealed record SetBindingRule(BindingRule Rule, AclWrite Expected) : IAclCommand<SetBindingRule>
+public sealed partial record SetBindingRule([Field(2)] BindingRule Rule, [Field(1)] AclWrite Expected) : IAclCommand<SetBindingRule>
 {
     public static CommandKind Kind => CommandKind.BindingRuleSet;
 
     public static CommandTimers Timers => new(Applied: "fsm.acl.bindingrule", Operation: "upsert");
 
-    public void Write(FieldWriter to)
-    {
-        to.Byte((byte)Expected);
-        Rule.Write(to);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static SetBindingRule Read(ref FieldReader from)
-    {
-        AclWrite expected = AclWrites.Read(ref from);
-        return new SetBindingRule(BindingRule.Read(ref from), expected);
-    }
+    [Mapping]
+    public static partial SetBindingRule Read(ref FieldReader from);
+
+    private static AclWrite ExpectedOfRead(ref FieldReader from) => AclWrites.Read(ref from);
 
     public CommandResult Apply(long index, StateBatch state) => state.Acl.Set(index, Rule, Expected);
 }

@@ -6,23 +6,17 @@ namespace Praetor.Core.State.Autopilot;
 /// <summary>
 /// Replaces the autopilot settings. With <paramref name="CasIndex"/>, only if it equals their ModifyIndex (0: not set yet).
 /// </summary>
-public sealed record SetAutopilot(AutopilotConfig Wanted, long? CasIndex) : IClientCommand<SetAutopilot>
+public sealed partial record SetAutopilot([Field(2)] AutopilotConfig Wanted, [Field(1)] long? CasIndex) : IClientCommand<SetAutopilot>
 {
     public static CommandKind Kind => CommandKind.AutopilotSet;
 
     public static CommandTimers Timers => new(Applied: "fsm.autopilot");
 
-    public void Write(FieldWriter to)
-    {
-        to.OptionalInt(CasIndex);
-        Wanted.Write(to);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static SetAutopilot Read(ref FieldReader from)
-    {
-        long? casIndex = from.OptionalInt();
-        return new SetAutopilot(AutopilotConfig.Read(ref from), casIndex);
-    }
+    [Mapping]
+    public static partial SetAutopilot Read(ref FieldReader from);
 
     public AclRight? MissingRight(Authorizer rights, StateRoot root) => rights.Missing(new AclRight(AclResource.Operator, AclLevel.Write));
 

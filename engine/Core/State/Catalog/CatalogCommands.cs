@@ -68,20 +68,18 @@ public sealed record RegisterRequest : IClientCommand<RegisterRequest>
 /// A decoded catalog/deregister request. Removes the service if ServiceId is set, otherwise the check if CheckId is set, otherwise the
 /// node.
 /// </summary>
-public sealed record DeregisterRequest(string Node, string ServiceId, string CheckId) : IClientCommand<DeregisterRequest>
+public sealed partial record DeregisterRequest([Field(1)] string Node, [Field(2)] string ServiceId, [Field(3)] string CheckId)
+    : IClientCommand<DeregisterRequest>
 {
     public static CommandKind Kind => CommandKind.CatalogDeregister;
 
     public static CommandTimers Timers => new("catalog.deregister", "fsm.deregister");
 
-    public void Write(FieldWriter to)
-    {
-        to.Text(Node);
-        to.Text(ServiceId);
-        to.Text(CheckId);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static DeregisterRequest Read(ref FieldReader from) => new(from.Text(), from.Text(), from.Text());
+    [Mapping]
+    public static partial DeregisterRequest Read(ref FieldReader from);
 
     public AclRight? MissingRight(Authorizer rights, StateRoot root) => CatalogRights.Missing(rights, root.Catalog, this);
 
@@ -96,17 +94,16 @@ public sealed record DeregisterRequest(string Node, string ServiceId, string Che
 /// <summary>
 /// Replaces the virtual addresses that an operator gave to a service. The payload of the result lists the services that lost an address.
 /// </summary>
-public sealed record SetVirtualIps(string Service, IReadOnlyList<string> Addresses) : IClientCommand<SetVirtualIps>
+public sealed partial record SetVirtualIps([Field(1)] string Service, [Field(2)] IReadOnlyList<string> Addresses)
+    : IClientCommand<SetVirtualIps>
 {
     public static CommandKind Kind => CommandKind.VirtualIpsSet;
 
-    public void Write(FieldWriter to)
-    {
-        to.Text(Service);
-        to.TextList(Addresses);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static SetVirtualIps Read(ref FieldReader from) => new(from.Text(), from.TextList() ?? []);
+    [Mapping]
+    public static partial SetVirtualIps Read(ref FieldReader from);
 
     public AclRight? MissingRight(Authorizer rights, StateRoot root) => rights.Missing(new AclRight(AclResource.Mesh, AclLevel.Write));
 

@@ -46,7 +46,8 @@ public sealed record SetEntry(EntryRecord Record, long CheckedAt) : IClientComma
 }
 
 /// <summary>Deletes a config entry, under the same condition as <see cref="SetEntry"/>. Deleting a missing one succeeds.</summary>
-public sealed record DeleteEntry(string EntryKind, string Name, long CheckedAt) : IClientCommand<DeleteEntry>
+public sealed partial record DeleteEntry([Field(2)] string EntryKind, [Field(3)] string Name, [Field(1)] long CheckedAt)
+    : IClientCommand<DeleteEntry>
 {
     public static CommandKind Kind => CommandKind.ConfigEntryDelete;
 
@@ -54,18 +55,11 @@ public sealed record DeleteEntry(string EntryKind, string Name, long CheckedAt) 
 
     public static CommandTimers Timers => new("config_entry.apply", "fsm.config_entry", "delete");
 
-    public void Write(FieldWriter to)
-    {
-        to.Int(CheckedAt);
-        to.Text(EntryKind);
-        to.Text(Name);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static DeleteEntry Read(ref FieldReader from)
-    {
-        long checkedAt = from.Int();
-        return new DeleteEntry(from.Text(), from.Text(), checkedAt);
-    }
+    [Mapping]
+    public static partial DeleteEntry Read(ref FieldReader from);
 
     public AclRight? MissingRight(Authorizer rights, StateRoot root) => EntryAccess.MissingWrite(rights, EntryKind, Name, null);
 
@@ -88,7 +82,8 @@ public sealed record DeleteEntry(string EntryKind, string Name, long CheckedAt) 
 /// <param name="Source">Name of the source.</param>
 /// <param name="Text">The source as its entry stores it; empty to remove it.</param>
 /// <param name="CheckedAt"><see cref="EntryTable.Index"/> of the entries that it was validated with.</param>
-public sealed record SetIntention(string Destination, string Source, ReadOnlyMemory<byte> Text, long CheckedAt)
+public sealed partial record SetIntention(
+    [Field(2)] string Destination, [Field(3)] string Source, [Field(4)] ReadOnlyMemory<byte> Text, [Field(1)] long CheckedAt)
     : IClientCommand<SetIntention>
 {
     public static CommandKind Kind => CommandKind.IntentionSet;
@@ -97,19 +92,11 @@ public sealed record SetIntention(string Destination, string Source, ReadOnlyMem
 
     public static CommandTimers Timers => SetEntry.Timers;
 
-    public void Write(FieldWriter to)
-    {
-        to.Int(CheckedAt);
-        to.Text(Destination);
-        to.Text(Source);
-        to.Bytes(Text.Span);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static SetIntention Read(ref FieldReader from)
-    {
-        long checkedAt = from.Int();
-        return new SetIntention(from.Text(), from.Text(), from.Bytes().ToArray(), checkedAt);
-    }
+    [Mapping]
+    public static partial SetIntention Read(ref FieldReader from);
 
     public AclRight? MissingRight(Authorizer rights, StateRoot root) =>
         EntryAccess.MissingWrite(rights, ServiceIntentions.Description.Name, Destination, null);

@@ -9,7 +9,8 @@ namespace Praetor.Core.State.Mesh;
 /// </summary>
 /// <param name="Wanted">The new content. Its serial numbers and indexes are ignored.</param>
 /// <param name="CheckedAt"><see cref="CertificateAuthority.Index"/> of the state that the new content was made from.</param>
-public sealed record SetCertificateAuthority(CertificateAuthority Wanted, long CheckedAt) : IClientCommand<SetCertificateAuthority>
+public sealed partial record SetCertificateAuthority([Field(2)] CertificateAuthority Wanted, [Field(1)] long CheckedAt)
+    : IClientCommand<SetCertificateAuthority>
 {
     public static CommandKind Kind => CommandKind.CertificateAuthoritySet;
 
@@ -17,17 +18,11 @@ public sealed record SetCertificateAuthority(CertificateAuthority Wanted, long C
 
     public static CommandTimers Timers => new(Applied: "fsm.ca");
 
-    public void Write(FieldWriter to)
-    {
-        to.Int(CheckedAt);
-        Wanted.WriteContent(to);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static SetCertificateAuthority Read(ref FieldReader from)
-    {
-        long checkedAt = from.Int();
-        return new SetCertificateAuthority(CertificateAuthority.ReadContent(ref from), checkedAt);
-    }
+    [Mapping]
+    public static partial SetCertificateAuthority Read(ref FieldReader from);
 
     public AclRight? MissingRight(Authorizer rights, StateRoot root) => rights.Missing(new AclRight(AclResource.Operator, AclLevel.Write));
 

@@ -6,10 +6,9 @@ namespace Praetor.Core.State.Mesh;
 /// <summary>
 /// The certificate authority of the mesh: its settings, its roots, and the key that signs (mesh 1). Every server has the key, so every server can sign. Immutable.
 /// </summary>
-public sealed record CertificateAuthority
+[Record(Version = 1)]
+public sealed partial record CertificateAuthority
 {
-    private const byte Format = 1;
-
     /// <summary>More than a cluster uses in a year.</summary>
     private const long SerialNumbersAfterArchive = 1L << 32;
 
@@ -17,16 +16,16 @@ public sealed record CertificateAuthority
     public static readonly CertificateAuthority Empty = new();
 
     /// <summary>Id of the mesh, in lower case. It never changes. Empty until the authority is set up.</summary>
-    public string ClusterId { get; init; } = "";
+    [Field(1)] public string ClusterId { get; init; } = "";
 
     /// <summary>Trust domain of all identities; empty until the authority is set up.</summary>
     public string TrustDomain => ClusterId.Length == 0 ? "" : $"{ClusterId}.consul";
 
     /// <summary>The settings in force; null until the authority is set up.</summary>
-    public AuthorityConfiguration? Configuration { get; init; }
+    [Field(2)] public AuthorityConfiguration? Configuration { get; init; }
 
     /// <summary>All roots that clients must trust. At most one is active.</summary>
-    public IReadOnlyList<AuthorityRoot> Roots { get; init; } = [];
+    [Field(3)] public IReadOnlyList<AuthorityRoot> Roots { get; init; } = [];
 
     /// <summary>The root in use; null until the authority is set up.</summary>
     public AuthorityRoot? ActiveRoot => Roots.FirstOrDefault(static root => root.IsActive);
@@ -34,41 +33,27 @@ public sealed record CertificateAuthority
     /// <summary>
     /// The private key that signs leaf certificates, as PKCS #8; empty if the provider keeps it elsewhere. Secret: it never leaves the servers, except in archives.
     /// </summary>
-    public ReadOnlyMemory<byte> SigningKey { get; init; }
+    [Field(4)] public ReadOnlyMemory<byte> SigningKey { get; init; }
 
     /// <summary>The first serial number that no server has taken.</summary>
-    public long NextSerialNumber { get; init; } = 1;
+    [Field(FieldStyle.Unstored)] public long NextSerialNumber { get; init; } = 1;
 
     /// <summary>Index of the last change, except of serial numbers; 0 if there was none.</summary>
-    public long Index { get; init; }
+    [Field(FieldStyle.Unstored)] public long Index { get; init; }
 
     /// <summary>Index of the last change of the roots.</summary>
-    public long RootsIndex { get; init; }
+    [Field(FieldStyle.Unstored)] public long RootsIndex { get; init; }
 
     /// <summary>Encodes everything except the serial numbers and indexes of the authority, which a command does not set.</summary>
-    internal void WriteContent(FieldWriter writer)
-    {
-        writer.Byte(Format);
-        writer.Text(ClusterId);
-        writer.Bool(Configuration is not null);
-        Configuration?.Write(writer);
-        writer.List(Roots, static (to, root) => root.Write(to));
-        writer.Bytes(SigningKey.Span);
-    }
+    [Mapping]
+    internal partial void WriteContent(FieldWriter to);
 
     /// <summary>Reads what <see cref="WriteContent"/> wrote.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
-    internal static CertificateAuthority ReadContent(ref FieldReader reader)
-    {
-        reader.Version(Format);
-        return new CertificateAuthority
-        {
-            ClusterId = reader.Text(),
-            Configuration = reader.Bool() ? AuthorityConfiguration.Read(ref reader) : null,
-            Roots = reader.List(AuthorityRoot.MinBytes, AuthorityRoot.Read) ?? [],
-            SigningKey = reader.Bytes().ToArray(),
-        };
-    }
+    [Mapping]
+    internal static partial CertificateAuthority ReadContent(ref FieldReader from);
+
+    private static AuthorityRoot[] RootsOfContent(ref FieldReader from) => from.List(AuthorityRoot.MinBytes, AuthorityRoot.Read) ?? [];
 
     /// <summary>The next state, with the indexes of this change. Serial numbers stay.</summary>
     /// <param name="wanted">The new content.</param>
@@ -113,21 +98,18 @@ public sealed record CertificateAuthority
 /// <param name="ForceWithoutCrossSigning">True if a new root may replace one whose provider cannot cross-sign.</param>
 /// <param name="CreateIndex">Index of the first write.</param>
 /// <param name="ModifyIndex">Index of the last change.</param>
-public sealed record AuthorityConfiguration(string Provider, ReadOnlyMemory<byte> Settings, bool ForceWithoutCrossSigning = false, long CreateIndex = 0, long ModifyIndex = 0)
+public sealed partial record AuthorityConfiguration(
+    [Field(1)] string Provider, [Field(2)] ReadOnlyMemory<byte> Settings, [Field(3)] bool ForceWithoutCrossSigning = false,
+    [Field(4, FieldStyle.Index)] long CreateIndex = 0, [Field(5, FieldStyle.Index)] long ModifyIndex = 0)
 {
     private AuthoritySettings? _values;
 
     /// <summary>The meaning of the settings. They are read on first use.</summary>
     public AuthoritySettings Values => _values ??= AuthoritySettings.Read(Settings.Span, out _);
 
-    internal void Write(FieldWriter writer)
-    {
-        writer.Text(Provider);
-        writer.Bytes(Settings.Span);
-        writer.Bool(ForceWithoutCrossSigning);
-        writer.Int(CreateIndex);
-        writer.Int(ModifyIndex);
-    }
+    [Mapping]
+    internal partial void Write(FieldWriter to);
 
-    internal static AuthorityConfiguration Read(ref FieldReader reader) => new(reader.Text(), reader.Bytes().ToArray(), reader.Bool(), reader.Index(), reader.Index());
+    [Mapping]
+    internal static partial AuthorityConfiguration Read(ref FieldReader from);
 }

@@ -4,23 +4,17 @@ using Praetor.Core.Codec;
 namespace Praetor.Core.State.PreparedQueries;
 
 /// <summary>Creates a prepared query, or updates an existing one. The indexes of the record are set when it is applied.</summary>
-public sealed record SetQuery(PreparedQuery Query, bool MustExist) : IClientCommand<SetQuery>
+public sealed partial record SetQuery([Field(2)] PreparedQuery Query, [Field(1)] bool MustExist) : IClientCommand<SetQuery>
 {
     public static CommandKind Kind => CommandKind.QuerySet;
 
     public static CommandTimers Timers => new("prepared-query.apply", "fsm.prepared-query", "create");
 
-    public void Write(FieldWriter to)
-    {
-        to.Bool(MustExist);
-        Query.Write(to);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static SetQuery Read(ref FieldReader from)
-    {
-        bool mustExist = from.Bool();
-        return new SetQuery(PreparedQuery.Read(ref from), mustExist);
-    }
+    [Mapping]
+    public static partial SetQuery Read(ref FieldReader from);
 
     /// <summary>Both the new and the old name count. A query without a name needs no right.</summary>
     public AclRight? MissingRight(Authorizer rights, StateRoot root) =>

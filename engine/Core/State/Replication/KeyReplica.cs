@@ -7,16 +7,13 @@ namespace Praetor.Core.State.Replication;
 /// <param name="Source">The datacenter that owns the keys.</param>
 /// <param name="Prefix">Their prefix there.</param>
 /// <param name="Destination">Their prefix here.</param>
-public sealed record KeyRule(string Source, string Prefix, string Destination)
+public sealed partial record KeyRule([Field(1)] string Source, [Field(2)] string Prefix, [Field(3)] string Destination)
 {
-    internal void Write(FieldWriter to)
-    {
-        to.Text(Source);
-        to.Text(Prefix);
-        to.Text(Destination);
-    }
+    [Mapping]
+    internal partial void Write(FieldWriter to);
 
-    internal static KeyRule Read(ref FieldReader from) => new(from.Text(), from.Text(), from.Text());
+    [Mapping]
+    internal static partial KeyRule Read(ref FieldReader from);
 }
 
 /// <summary>How far a prefix has been copied. A pass goes over the keys in their order, in one or more pieces.</summary>
@@ -25,7 +22,8 @@ public sealed record KeyRule(string Source, string Prefix, string Destination)
 /// <param name="Index">All changes of the source up to this index are here; null until the first pass has ended.</param>
 /// <param name="PassIndex">Index of the source when the last pass began.</param>
 /// <param name="Next">The key, without the prefix, at which the pass continues; empty between passes.</param>
-public sealed record KeyPosition(string ClusterId, string Restore, long? Index, long PassIndex, byte[] Next)
+public sealed partial record KeyPosition(
+    [Field(1)] string ClusterId, [Field(2)] string Restore, [Field(3)] long? Index, [Field(4)] long PassIndex, [Field(5)] byte[] Next)
 {
     /// <summary>Nothing has been copied.</summary>
     public static KeyPosition Start { get; } = new("", "", null, 0, []);
@@ -37,17 +35,12 @@ public sealed record KeyPosition(string ClusterId, string Restore, long? Index, 
     public bool IsSame(KeyPosition other) => this with { Next = other.Next } == other && Next.AsSpan().SequenceEqual(other.Next);
 
     /// <summary>Writes the fields.</summary>
-    public void Write(FieldWriter to)
-    {
-        to.Text(ClusterId);
-        to.Text(Restore);
-        to.OptionalInt(Index);
-        to.Int(PassIndex);
-        to.Bytes(Next);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
-    public static KeyPosition Read(ref FieldReader from) => new(from.Text(), from.Text(), from.OptionalInt(), from.Int(), from.Bytes().ToArray());
+    [Mapping]
+    public static partial KeyPosition Read(ref FieldReader from);
 }
 
 /// <summary>A prefix that is copied from another datacenter. Clients cannot write its keys here. Immutable.</summary>

@@ -9,7 +9,7 @@ namespace Praetor.Core.State.Replication;
 /// </summary>
 /// <param name="Table">Name of the table.</param>
 /// <param name="ClusterId">Id of the primary's cluster.</param>
-public sealed record SetReplicaSource(string Table, string ClusterId) : ICommand<SetReplicaSource>
+public sealed partial record SetReplicaSource([Field(1)] string Table, [Field(2)] string ClusterId) : ICommand<SetReplicaSource>
 {
     /// <summary>Name of the table of policies.</summary>
     public const string Policies = "policies";
@@ -18,13 +18,11 @@ public sealed record SetReplicaSource(string Table, string ClusterId) : ICommand
 
     public static int Level => FeatureLevel.Federation;
 
-    public void Write(FieldWriter to)
-    {
-        to.Text(Table);
-        to.Text(ClusterId);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static SetReplicaSource Read(ref FieldReader from) => new(from.Text(), from.Text());
+    [Mapping]
+    public static partial SetReplicaSource Read(ref FieldReader from);
 
     public CommandResult Apply(long index, StateBatch state)
     {

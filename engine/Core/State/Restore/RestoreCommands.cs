@@ -8,17 +8,15 @@ namespace Praetor.Core.State.Restore;
 /// <summary>Begins a restore and aborts a previous one.</summary>
 /// <param name="Id">Identifies the restore in the following commands.</param>
 /// <param name="HighestIndex">Upper limit of all indexes in the restored state.</param>
-public sealed record BeginRestore(string Id, long HighestIndex) : ICommand<BeginRestore>
+public sealed partial record BeginRestore([Field(1)] string Id, [Field(2)] long HighestIndex) : ICommand<BeginRestore>
 {
     public static CommandKind Kind => CommandKind.RestoreBegin;
 
-    public void Write(FieldWriter to)
-    {
-        to.Text(Id);
-        to.Int(HighestIndex);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static BeginRestore Read(ref FieldReader from) => new(from.Text(), from.Int());
+    [Mapping]
+    public static partial BeginRestore Read(ref FieldReader from);
 
     public CommandResult Apply(long index, StateBatch state)
     {
@@ -76,17 +74,15 @@ public readonly ref struct RestorePiece(string id, long number, ReadOnlySpan<byt
 /// <summary>Replaces the current state with the restored one.</summary>
 /// <param name="Id">Identifies the restore.</param>
 /// <param name="Pieces">Number of parts.</param>
-public sealed record CommitRestore(string Id, long Pieces) : ICommand<CommitRestore>
+public sealed partial record CommitRestore([Field(1)] string Id, [Field(2)] long Pieces) : ICommand<CommitRestore>
 {
     public static CommandKind Kind => CommandKind.RestoreCommit;
 
-    public void Write(FieldWriter to)
-    {
-        to.Text(Id);
-        to.Int(Pieces);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static CommitRestore Read(ref FieldReader from) => new(from.Text(), from.Int());
+    [Mapping]
+    public static partial CommitRestore Read(ref FieldReader from);
 
     public CommandResult Apply(long index, StateBatch state)
     {

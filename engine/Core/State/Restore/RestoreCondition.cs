@@ -8,7 +8,7 @@ namespace Praetor.Core.State.Restore;
 /// <summary>Makes a restore a check-and-set of the whole state (http-core 8.4).</summary>
 /// <param name="Stamp">The state that the caller has read.</param>
 /// <param name="KeepsKeys">True if the archive has only the keys that differ from that state (<see cref="PartialKeys"/>).</param>
-public sealed record RestoreCondition(string Stamp, bool KeepsKeys)
+public sealed record RestoreCondition([Field(1)] string Stamp, [Field(2)] bool KeepsKeys)
 {
     /// <summary>
     /// Changes with every restore and with every change of an object that clients write, but not with coordinates, <see cref="RunningAgents"/> or a new leader.
@@ -34,20 +34,18 @@ public sealed record RestoreCondition(string Stamp, bool KeepsKeys)
 }
 
 /// <summary>Commits a restore if the state still has a stamp, and aborts it otherwise.</summary>
-public sealed record CommitRestoreIf(CommitRestore Commit, RestoreCondition Condition) : ICommand<CommitRestoreIf>
+public sealed partial record CommitRestoreIf([Field(1)] CommitRestore Commit, [Field(2)] RestoreCondition Condition)
+    : ICommand<CommitRestoreIf>
 {
     public static CommandKind Kind => CommandKind.RestoreCommitIf;
 
     public static int Level => FeatureLevel.Leases;
 
-    public void Write(FieldWriter to)
-    {
-        Commit.Write(to);
-        to.Text(Condition.Stamp);
-        to.Bool(Condition.KeepsKeys);
-    }
+    [Mapping]
+    public partial void Write(FieldWriter to);
 
-    public static CommitRestoreIf Read(ref FieldReader from) => new(CommitRestore.Read(ref from), new RestoreCondition(from.Text(), from.Bool()));
+    [Mapping]
+    public static partial CommitRestoreIf Read(ref FieldReader from);
 
     public CommandResult Apply(long index, StateBatch state)
     {
