@@ -28,28 +28,30 @@ public sealed class SelectorSchema<T> : ISelectable<T>
     public SelectorSchema<T> Bool(string name, Func<T, bool> get) => Add(name, get, ScalarKinds.Bool);
 
     /// <summary>A list of strings; null counts as empty.</summary>
-    public SelectorSchema<T> StringList(string name, Func<T, IReadOnlyList<string>?> get) => AddList(name, get, ScalarKinds.String, StringItems.TryBind);
+    public SelectorSchema<T> StringList(string name, Func<T, IReadOnlyList<string>?> get) =>
+        Add(name, get, new ListKind<string>(ScalarKinds.String, StringItems.TryBind));
 
     /// <summary>A map of strings; null counts as empty.</summary>
     /// <param name="name">Name of the field.</param>
     /// <param name="get">Reads the field.</param>
     /// <param name="missing">The text that is compared in place of the value of a missing key. Optional.</param>
     public SelectorSchema<T> StringMap(string name, Func<T, IReadOnlyDictionary<string, string>?> get, string? missing = null) =>
-        AddMap(name, get, ScalarKinds.String, missing);
+        Add(name, get, new MapKind<string>(ScalarKinds.String, missing));
 
     /// <summary>A map of lists of strings; null counts as empty.</summary>
-    public SelectorSchema<T> StringListMap(string name, Func<T, IReadOnlyDictionary<string, IReadOnlyList<string>>?> get) => AddMap(name, get, new StringListKind());
+    public SelectorSchema<T> StringListMap(string name, Func<T, IReadOnlyDictionary<string, IReadOnlyList<string>>?> get) =>
+        Add(name, get, new MapKind<IReadOnlyList<string>>(new ListKind<string>(ScalarKinds.String, StringItems.TryBind)!));
 
     /// <summary>An object with its own fields.</summary>
     public SelectorSchema<T> Object<TPart>(string name, Func<T, TPart> get, SelectorSchema<TPart> schema) => Add(name, get, schema);
 
     /// <summary>A list of objects; null counts as empty. A match is true if any element matches.</summary>
     public SelectorSchema<T> ObjectList<TItem>(string name, Func<T, IReadOnlyList<TItem>?> get, SelectorSchema<TItem> schema) =>
-        AddList(name, get, schema, items: null);
+        Add(name, get, new ListKind<TItem>(schema));
 
     /// <summary>A map of objects; null counts as empty.</summary>
     public SelectorSchema<T> ObjectMap<TItem>(string name, Func<T, IReadOnlyDictionary<string, TItem>?> get, SelectorSchema<TItem> schema) =>
-        AddMap(name, get, schema);
+        Add(name, get, new MapKind<TItem>(schema));
 
     bool ISelectable<T>.TryBind(FilterNode.Match match, int depth, out Predicate<T>? test, out string? error) =>
         TryBind(match, depth, out test, out error);
@@ -76,41 +78,13 @@ public sealed class SelectorSchema<T> : ISelectable<T>
         return this;
     }
 
-    private SelectorSchema<T> Add<TValue>(string name, Func<T, TValue> get, ISelectable<TValue> kind)
+    /// <summary>A field of any kind.</summary>
+    internal SelectorSchema<T> Add<TValue>(string name, Func<T, TValue> get, ISelectable<TValue> kind)
     {
         _fields.Add(name, (match, depth, out test, out error) =>
         {
             test = null;
             if (!kind.TryBind(match, depth, out var inner, out error))
-                return false;
-            test = item => inner!(get(item));
-            return true;
-        });
-        return this;
-    }
-
-    private SelectorSchema<T> AddList<TItem>(
-        string name, Func<T, IReadOnlyList<TItem>?> get, ISelectable<TItem> kind, ListTests<TItem>.Binder? items)
-    {
-        _fields.Add(name, (match, depth, out test, out error) =>
-        {
-            test = null;
-            if (!ListTests<TItem>.TryBind(match, depth, kind, items, out var inner, out error))
-                return false;
-            test = item => inner!(get(item));
-            return true;
-        });
-        return this;
-    }
-
-    /// <summary>A map whose values are of any kind.</summary>
-    internal SelectorSchema<T> AddMap<TItem>(
-        string name, Func<T, IReadOnlyDictionary<string, TItem>?> get, ISelectable<TItem> kind, string? missing = null)
-    {
-        _fields.Add(name, (match, depth, out test, out error) =>
-        {
-            test = null;
-            if (!MapTests<TItem>.TryBind(match, depth, kind, missing, out var inner, out error))
                 return false;
             test = item => inner!(get(item));
             return true;

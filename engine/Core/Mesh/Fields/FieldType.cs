@@ -229,7 +229,7 @@ internal sealed class MapType<T>(FieldType<T> item) : FieldType<IReadOnlyDiction
         if (get is Func<object, IReadOnlyDictionary<string, string>?> texts)
             to.StringMap(name, texts);
         else if (item is ISelectableObject fields)
-            to.AddMap(name, get, new ObjectKind<T>(fields.Selectors));
+            to.Add(name, get, new MapKind<T>(new ObjectKind<T>(fields.Selectors)));
     }
 }
 

@@ -1,18 +1,12 @@
 namespace Praetor.Core.Filtering;
 
 /// <summary>Matches on lists: first emptiness and membership of the list itself, otherwise any element (http-core 4.2).</summary>
-internal static class ListTests<TItem>
+internal sealed class ListKind<TItem>(ISelectable<TItem> kind, ListKind<TItem>.Binder? items = null) : ISelectable<IReadOnlyList<TItem>?>
 {
     /// <summary>Creates a membership test, for lists that support it.</summary>
     internal delegate bool Binder(FilterNode.Match match, out Predicate<IReadOnlyList<TItem>?>? test);
 
-    internal static bool TryBind(
-        FilterNode.Match match,
-        int depth,
-        ISelectable<TItem> kind,
-        Binder? items,
-        out Predicate<IReadOnlyList<TItem>?>? test,
-        out string? error)
+    public bool TryBind(FilterNode.Match match, int depth, out Predicate<IReadOnlyList<TItem>?>? test, out string? error)
     {
         error = null;
         if (depth == match.Selector.Length)
@@ -82,27 +76,10 @@ internal static class StringItems
     }
 }
 
-/// <summary>A list of strings that is itself the value of something.</summary>
-internal sealed class StringListKind : ISelectable<IReadOnlyList<string>>
-{
-    public bool TryBind(FilterNode.Match match, int depth, out Predicate<IReadOnlyList<string>>? test, out string? error)
-    {
-        bool isBound = ListTests<string>.TryBind(match, depth, ScalarKinds.String, StringItems.TryBind, out Predicate<IReadOnlyList<string>?>? inner, out error);
-        test = inner;
-        return isBound;
-    }
-}
-
 /// <summary>Matches on maps: first emptiness and keys of the map itself, otherwise the value of a key (http-core 4.2).</summary>
-internal static class MapTests<TItem>
+internal sealed class MapKind<TItem>(ISelectable<TItem> kind, string? missing = null) : ISelectable<IReadOnlyDictionary<string, TItem>?>
 {
-    internal static bool TryBind(
-        FilterNode.Match match,
-        int depth,
-        ISelectable<TItem> kind,
-        string? missing,
-        out Predicate<IReadOnlyDictionary<string, TItem>?>? test,
-        out string? error)
+    public bool TryBind(FilterNode.Match match, int depth, out Predicate<IReadOnlyDictionary<string, TItem>?>? test, out string? error)
     {
         error = null;
         if (depth == match.Selector.Length)
