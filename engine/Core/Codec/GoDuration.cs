@@ -89,7 +89,8 @@ public static class GoDuration
     {
         term = 0;
         var digits = CountDigits(rest);
-        if (!TryParseWhole(rest[..digits], out var whole))
+        ulong whole = 0;
+        if (digits > 0 && (!ulong.TryParse(rest[..digits], CultureInfo.InvariantCulture, out whole) || whole > MagnitudeLimit))
             return Refuse($"time: invalid duration {Quote(text)}", out error);
         rest = rest[digits..];
         ulong fraction = 0;
@@ -124,20 +125,6 @@ public static class GoDuration
     {
         var end = text.IndexOfAnyExceptInRange('0', '9');
         return end < 0 ? text.Length : end;
-    }
-
-    private static bool TryParseWhole(ReadOnlySpan<char> digits, out ulong value)
-    {
-        value = 0;
-        foreach (var digit in digits)
-        {
-            if (value > MagnitudeLimit / 10)
-                return false;
-            value = value * 10 + (ulong)(digit - '0');
-            if (value > MagnitudeLimit)
-                return false;
-        }
-        return true;
     }
 
     /// <summary>Parses the digits after the point. Digits beyond the precision are ignored, not refused.</summary>

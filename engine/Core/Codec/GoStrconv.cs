@@ -197,19 +197,8 @@ public static class GoStrconv
     };
 
     /// <summary>True if each underscore is between two digits; a radix prefix counts as one.</summary>
-    private static bool UnderscoresSeparateDigits(ReadOnlySpan<char> text)
-    {
-        var afterDigit = false;
-        var afterUnderscore = false;
-        foreach (var c in text)
-        {
-            if (c == '_' && !afterDigit)
-                return false;
-            afterUnderscore = c == '_';
-            afterDigit = c != '_';
-        }
-        return !afterUnderscore;
-    }
+    private static bool UnderscoresSeparateDigits(ReadOnlySpan<char> text) =>
+        text is not (['_', ..] or [.., '_']) && text.IndexOf("__") < 0;
 
     private static bool TryUnescape(ref ReadOnlySpan<char> body, ArrayBufferWriter<byte> utf8)
     {

@@ -122,7 +122,7 @@ public sealed partial record GoUrl
     private static bool IsPort(ReadOnlySpan<char> text) => text.IsEmpty || (text[0] == ':' && !text[1..].ContainsAnyExceptInRange('0', '9'));
 
     /// <summary>Escapes all bytes that are not plain as %XX.</summary>
-    private static string Encode(ReadOnlySpan<byte> bytes, Func<char, bool> isPlain)
+    internal static string Encode(ReadOnlySpan<byte> bytes, Func<char, bool> isPlain)
     {
         var encoded = new StringBuilder(bytes.Length + 16);
         foreach (var each in bytes)

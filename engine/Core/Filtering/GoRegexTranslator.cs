@@ -98,13 +98,8 @@ internal sealed partial class GoRegexTranslator
             var end = rest.IndexOf('>');
             if (end < 0)
                 return Refuse("invalid named capture", rest.ToString());
-            var name = rest[nameStart..end];
-            foreach (var c in name)
-            {
-                if (!char.IsAsciiLetterOrDigit(c) && c != '_')
-                    return Refuse("invalid named capture", rest[..(end + 1)].ToString());
-            }
-            if (name.IsEmpty)
+            var name = rest[nameStart..end].ToString();
+            if (name.Length == 0 || !name.All(static c => char.IsAsciiLetterOrDigit(c) || c == '_'))
                 return Refuse("invalid named capture", rest[..(end + 1)].ToString());
             _position += end + 1;
             Respell(_position - end - 1, "(");

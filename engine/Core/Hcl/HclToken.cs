@@ -29,24 +29,12 @@ internal readonly record struct HclToken(HclTokenKind Kind, HclPosition Position
     /// <summary>The kind as errors name it.</summary>
     public string KindName => Kind switch
     {
-        HclTokenKind.Illegal => "ILLEGAL",
-        HclTokenKind.Eof => "EOF",
-        HclTokenKind.Comment => "COMMENT",
-        HclTokenKind.Ident => "IDENT",
-        HclTokenKind.Number => "NUMBER",
-        HclTokenKind.Float => "FLOAT",
-        HclTokenKind.Bool => "BOOL",
-        HclTokenKind.String => "STRING",
-        HclTokenKind.Heredoc => "HEREDOC",
         HclTokenKind.LeftBracket => "LBRACK",
         HclTokenKind.LeftBrace => "LBRACE",
-        HclTokenKind.Comma => "COMMA",
-        HclTokenKind.Period => "PERIOD",
         HclTokenKind.RightBracket => "RBRACK",
         HclTokenKind.RightBrace => "RBRACE",
-        HclTokenKind.Assign => "ASSIGN",
-        HclTokenKind.Add => "ADD",
-        _ => "SUB",
+        HclTokenKind.Subtract => "SUB",
+        _ => Kind.ToString().ToUpperInvariant(),
     };
 
     public override string ToString() => $"{Position} {KindName} {Text}";

@@ -1,6 +1,3 @@
-using System.Buffers;
-using System.Text;
-
 namespace Praetor.Core.Json;
 
 public ref partial struct GoJsonReader
@@ -77,12 +74,7 @@ public ref partial struct GoJsonReader
     public string ReadRawCompact()
     {
         var value = ReadAny();
-        var buffer = new ArrayBufferWriter<byte>(256);
-        var writer = new GoJsonWriter();
-        writer.Reset(buffer, pretty: false);
-        writer.Any(value);
-        writer.Flush();
-        return Encoding.UTF8.GetString(buffer.WrittenSpan);
+        return CompactJson.Of(json => json.Any(value));
     }
 
     /// <summary>The same for an object of any content; null if the value is null. Other types are refused.</summary>

@@ -172,31 +172,22 @@ public static class GoJsonScanner
     {
         if (json[position] == '-')
             position++;
-        var lead = At(json, position);
-        if (!IsDigit(lead))
-            throw Invalid(json, position, "in numeric literal", "a digit");
-        position = lead == '0' ? position + 1 : SkipDigits(json, position);
+        position = At(json, position) == '0' ? position + 1 : SkipDigits(json, position, "in numeric literal");
         if (position < json.Length && json[position] == '.')
-        {
-            var digit = At(json, ++position);
-            if (!IsDigit(digit))
-                throw Invalid(json, position, "after decimal point in numeric literal", "a digit");
-            position = SkipDigits(json, position);
-        }
+            position = SkipDigits(json, position + 1, "after decimal point in numeric literal");
         if (position < json.Length && json[position] is (byte)'e' or (byte)'E')
         {
             if (At(json, ++position) is (byte)'+' or (byte)'-')
                 position++;
-            var digit = At(json, position);
-            if (!IsDigit(digit))
-                throw Invalid(json, position, "in exponent of numeric literal", "a digit");
-            position = SkipDigits(json, position);
+            position = SkipDigits(json, position, "in exponent of numeric literal");
         }
         return position;
     }
 
-    private static int SkipDigits(ReadOnlySpan<byte> json, int position)
+    private static int SkipDigits(ReadOnlySpan<byte> json, int position, string context)
     {
+        if (!IsDigit(At(json, position)))
+            throw Invalid(json, position, context, "a digit");
         while (position < json.Length && IsDigit(json[position]))
             position++;
         return position;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Text;
 using Praetor.Core.Codec;
 
@@ -126,19 +125,6 @@ public sealed record SpiffeId
         };
     }
 
-    private static string Escape(string segment)
-    {
-        if (!segment.AsSpan().ContainsAnyExcept(s_plain))
-            return segment;
-        var escaped = new StringBuilder(segment.Length + 16);
-        foreach (byte each in Encoding.UTF8.GetBytes(segment))
-        {
-            if (s_plain.Contains((char)each))
-                escaped.Append((char)each);
-            else
-                escaped.Append(CultureInfo.InvariantCulture, $"%{each:X2}");
-        }
-
-        return escaped.ToString();
-    }
+    private static string Escape(string segment) =>
+        segment.AsSpan().ContainsAnyExcept(s_plain) ? GoUrl.Encode(Encoding.UTF8.GetBytes(segment), s_plain.Contains) : segment;
 }
