@@ -17,6 +17,25 @@ public readonly struct OrderedIndexScan<T> : IEnumerable<KeyValuePair<ReadOnlyMe
         _from = from;
     }
 
+    /// <summary>True if there is an entry.</summary>
+    public bool Any() => GetEnumerator().MoveNext();
+
+    /// <summary>The values without their keys.</summary>
+    public IEnumerable<T> Values()
+    {
+        foreach ((_, T value) in this)
+            yield return value;
+    }
+
+    /// <summary>Copies the values, so that the caller can change the index while it goes through them.</summary>
+    public List<T> CopyValues()
+    {
+        List<T> values = [];
+        foreach ((_, T value) in this)
+            values.Add(value);
+        return values;
+    }
+
     /// <summary>Starts the enumeration.</summary>
     public Enumerator GetEnumerator() => new(_root, _prefix, _from);
 

@@ -34,11 +34,7 @@ public sealed class ServiceLinks
     }
 
     /// <summary>Returns the services whose entries name this one.</summary>
-    internal IEnumerable<string> To(string service)
-    {
-        foreach ((_, string name) in ByTarget.Scan(CatalogKey.Below(service)))
-            yield return name;
-    }
+    internal IEnumerable<string> To(string service) => ByTarget.Scan(CatalogKey.Below(service)).Values();
 
     /// <summary>Returns a service and all that its calls can reach, sorted by name.</summary>
     internal static SortedSet<string> ReachedFrom(IConfigEntries entries, string service) =>

@@ -76,7 +76,7 @@ internal sealed class SourceList : IReadOnlyList<IntentionSource>
     public IntentionSource? Find(string name, string peer) => _byName.TryGet(KeyOf(name, peer), out Stored? item) ? item.Source : null;
 
     /// <summary>True if this cluster or any peer has a source with this name.</summary>
-    public bool HasName(string name) => _byName.Scan(KeyOf(name, "")).GetEnumerator().MoveNext();
+    public bool HasName(string name) => _byName.Scan(KeyOf(name, "")).Any();
 
     /// <summary>Sets or removes a source of this cluster. Null if the text is not that source, or if none would be left.</summary>
     /// <param name="destination">Name of the entry.</param>

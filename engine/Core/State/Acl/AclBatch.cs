@@ -146,8 +146,7 @@ internal sealed class AclBatch(AclTables tables, ChangeSet changes)
         BindingRule[] rules = [.. _rules.All().Where(rule => CatalogKey.Lower(rule.AuthMethod) == lower)];
         foreach (BindingRule rule in rules)
             _rules.Remove(index, rule);
-        AclToken[] created = [.. _byMethod.Scan(CatalogKey.Below(name)).Select(static pair => pair.Value)];
-        foreach (AclToken token in created)
+        foreach (AclToken token in _byMethod.Scan(CatalogKey.Below(name)).CopyValues())
             Remove(index, token);
         return result;
     }

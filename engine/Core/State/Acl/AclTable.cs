@@ -50,7 +50,7 @@ public sealed class AclTable<T> where T : class, IAclRecord<T>
     public int Count => ById.Count;
 
     /// <summary>Returns all records in the order of lists (acl 5): tokens by secret, binding rules by id, all others by name.</summary>
-    public IEnumerable<T> All() => ByName.Scan([]).Select(static pair => pair.Value);
+    public IEnumerable<T> All() => ByName.Scan([]).Values();
 
     /// <summary>Returns the records by id, beginning behind an id that may no longer exist. An empty one returns all.</summary>
     public IEnumerable<T> Behind(string id)
@@ -73,7 +73,7 @@ internal sealed class AclTableBatch<T>(AclTable<T> table, ChangeSet changes) whe
 
     public T? FindByName(byte[] nameKey) => _byName.TryGet(nameKey, out T? found) ? found : null;
 
-    public IEnumerable<T> All() => _byId.Scan([]).Select(static pair => pair.Value);
+    public IEnumerable<T> All() => _byId.Scan([]).Values();
 
     /// <summary>Creates or replaces a record. Returns the stored form.</summary>
     public T Set(long index, T record)

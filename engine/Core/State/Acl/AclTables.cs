@@ -68,7 +68,7 @@ public sealed class AclTables
     public BindingRule? FindBindingRule(string id) => BindingRules.ById.TryGet(CatalogKey.Of(id), out BindingRule? found) ? found : null;
 
     /// <summary>Returns all tokens with an expiration time, earliest first.</summary>
-    public IEnumerable<AclToken> Expiring() => ByExpiry.Scan([]).Select(static pair => pair.Value);
+    public IEnumerable<AclToken> Expiring() => ByExpiry.Scan([]).Values();
 
     /// <summary>Returns the existing roles of a token.</summary>
     public IEnumerable<AclRole> RolesOf(AclToken token) => token.RoleIds.Select(FindRole).OfType<AclRole>();

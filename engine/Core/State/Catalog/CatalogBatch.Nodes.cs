@@ -26,11 +26,7 @@ internal sealed partial class CatalogBatch
     public bool HasServices => _services.ByNode.Count > 0;
 
     /// <summary>True if a node has any service instance.</summary>
-    public bool HasServicesOn(string node)
-    {
-        using OrderedIndexScan<long>.Enumerator services = _services.ByNode.Scan(CatalogKey.Below(node)).GetEnumerator();
-        return services.MoveNext();
-    }
+    public bool HasServicesOn(string node) => _services.ByNode.Scan(CatalogKey.Below(node)).Any();
 
     /// <summary>Returns the number of service instances on a node.</summary>
     public int CountServicesOn(string node) => _services.ByNode.Scan(CatalogKey.Below(node)).Count();

@@ -60,8 +60,7 @@ internal sealed class InstanceGroupsBatch(
     public bool Remove(long index, string name, ServiceRecord member)
     {
         ForgetMember(name, member);
-        using OrderedIndexScan<long>.Enumerator rest = _members.Scan(CatalogKey.Below(name)).GetEnumerator();
-        if (rest.MoveNext())
+        if (_members.Scan(CatalogKey.Below(name)).Any())
         {
             Touch(index, name);
             return true;

@@ -91,11 +91,7 @@ public sealed class VirtualIps
     }
 
     /// <summary>Returns the addresses of all imported services, which have qualified names.</summary>
-    internal IEnumerable<VirtualIp> Imported()
-    {
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, VirtualIp> pair in ByService.Scan([0]))
-            yield return pair.Value;
-    }
+    internal IEnumerable<VirtualIp> Imported() => ByService.Scan([0]).Values();
 
     /// <summary>Checksum of the manual addresses. Unlike <see cref="Index"/>, it is equal on all servers.</summary>
     public uint ManualSum()
@@ -246,10 +242,7 @@ internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
     public void Move(long index, VirtualRanges ranges)
     {
         (_ranges, HasChanged) = (ranges, true);
-        var all = new List<VirtualIp>();
-        foreach ((_, VirtualIp ip) in _byService.Scan([]))
-            all.Add(ip);
-        foreach (VirtualIp ip in all)
+        foreach (VirtualIp ip in _byService.Scan([]).CopyValues())
             Changed(index, Put(ip).Service);
     }
 

@@ -49,10 +49,10 @@ public sealed class EntryTable : IConfigEntries
     public EntryRecord? Find(string kind, string name) => ByKey.TryGet(CatalogKey.Of(kind, name), out EntryRecord? found) ? found : null;
 
     /// <summary>Returns the stored entries of a kind, sorted by name.</summary>
-    public IEnumerable<EntryRecord> All(string kind) => ByKey.Scan(CatalogKey.Below(kind)).Select(static pair => pair.Value);
+    public IEnumerable<EntryRecord> All(string kind) => ByKey.Scan(CatalogKey.Below(kind)).Values();
 
     /// <summary>Returns all stored entries, sorted by kind and name.</summary>
-    public IEnumerable<EntryRecord> All() => ByKey.Scan([]).Select(static pair => pair.Value);
+    public IEnumerable<EntryRecord> All() => ByKey.Scan([]).Values();
 
     /// <summary>Compiles the discovery chain of a service. Results are kept.</summary>
     public CompiledChain Compile(ChainRequest request) => Chains.Get(this, Version, request);

@@ -22,11 +22,7 @@ internal sealed record IntentionSources(OrderedIndex<string> Destinations, Order
     }
 
     /// <summary>Returns the destinations that a source may call, or may not. Rules for single requests let calls pass.</summary>
-    public IEnumerable<string> Of(string source, bool passes)
-    {
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, string> pair in Destinations.Scan(KeyOf(source, passes, "")))
-            yield return pair.Value;
-    }
+    public IEnumerable<string> Of(string source, bool passes) => Destinations.Scan(KeyOf(source, passes, "")).Values();
 
     /// <summary>Whether the intention with exactly these ends lets calls pass; null if there is none.</summary>
     public bool? Passes(string source, string destination) => Destinations.TryGet(KeyOf(source, passes: true, destination), out _) ? true

@@ -9,7 +9,7 @@ public static class KvNeighbours
     /// <summary>True if a prefix has neither keys nor deletions of its own. Its index is then that of the whole table.</summary>
     public static bool IsUnused(KvTable table, byte[] prefix)
     {
-        if (prefix.Length == 0 || HasKeys(table, prefix))
+        if (prefix.Length == 0 || table.Scan(prefix).Any())
             return false;
         table.LastChangeBelow(prefix, out bool isUnused);
         return isUnused;
@@ -22,7 +22,7 @@ public static class KvNeighbours
         while (shared < most)
         {
             int middle = (shared + most + 1) / 2;
-            (shared, most) = HasKeys(table, prefix[..middle]) ? (middle, most) : (shared, middle - 1);
+            (shared, most) = table.Scan(prefix[..middle]).Any() ? (middle, most) : (shared, middle - 1);
         }
 
         return prefix[..shared];
@@ -43,6 +43,4 @@ public static class KvNeighbours
 
         return table.PrefixIndex(shared) > index;
     }
-
-    private static bool HasKeys(KvTable table, byte[] prefix) => table.Entries.Scan(prefix).GetEnumerator().MoveNext();
 }

@@ -43,12 +43,9 @@ internal sealed class QueryBatch(QueryTable table, ChangeSet changes)
     /// <summary>Deletes the queries bound to an ended session (http-core 7.3).</summary>
     public void EndWith(long index, string session)
     {
-        var bound = new List<PreparedQuery>();
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, StoredQuery> pair in _bySession.Scan(CatalogKey.Below(session)))
-            bound.Add(pair.Value.Query);
-        foreach (PreparedQuery query in bound)
+        foreach (StoredQuery bound in _bySession.Scan(CatalogKey.Below(session)).CopyValues())
         {
-            Take(query);
+            Take(bound.Query);
             Changed(index);
         }
     }

@@ -55,7 +55,7 @@ internal sealed class SessionBatch(SessionTable table, ChangeSet changes)
         {
             // A removed node takes its checks along. A session without checks depends on its node only.
             byte[] below = loss.CheckId is null ? CatalogKey.Below(loss.Node) : CatalogKey.Below(loss.Node, loss.CheckId);
-            foreach (SessionRecord session in Collect((loss.CheckId is null ? _byNode : _byCheck).Scan(below)))
+            foreach (SessionRecord session in (loss.CheckId is null ? _byNode : _byCheck).Scan(below).CopyValues())
                 End(index, session, batch);
         }
     }
@@ -123,13 +123,5 @@ internal sealed class SessionBatch(SessionTable table, ChangeSet changes)
 
         batch.EndQueries(index, session.Id);
         batch.Catalog.TellSessionChecks(index, session.Node, session.Name, CheckStatus.Critical, $"Session '{session.Id}' is invalid");
-    }
-
-    private static List<SessionRecord> Collect(OrderedIndexScan<SessionRecord> scan)
-    {
-        var found = new List<SessionRecord>();
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, SessionRecord> pair in scan)
-            found.Add(pair.Value);
-        return found;
     }
 }
