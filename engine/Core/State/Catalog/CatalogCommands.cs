@@ -1,4 +1,3 @@
-using System.Buffers;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Identities;
@@ -113,9 +112,7 @@ public sealed partial record SetVirtualIps([Field(1)] string Service, [Field(2)]
             return new CommandResult(index, CommandOutcome.Refused, refusal);
         if (!state.Catalog.VirtualIps.SetManual(index, Service, Addresses, out IReadOnlyList<string> unassignedFrom))
             return new CommandResult(index, CommandOutcome.NotApplied);
-        var encoded = new ArrayBufferWriter<byte>(64);
-        new FieldWriter(encoded).TextList(unassignedFrom);
-        return new CommandResult(index, CommandOutcome.Applied, Payload: encoded.WrittenSpan.ToArray());
+        return new CommandResult(index, CommandOutcome.Applied, Payload: FieldWriter.ToBytes(to => to.TextList(unassignedFrom)));
     }
 }
 

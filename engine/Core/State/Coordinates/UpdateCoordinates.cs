@@ -10,20 +10,9 @@ public sealed record UpdateCoordinates(IReadOnlyList<NodeCoordinate> Updates) : 
 
     public static CommandTimers Timers => new(Applied: "fsm.coordinate.batch-update");
 
-    public void Write(FieldWriter to)
-    {
-        to.UInt((ulong)Updates.Count + 1);
-        foreach (NodeCoordinate update in Updates)
-            update.Write(to);
-    }
+    public void Write(FieldWriter to) => to.List(Updates, static (to, update) => update.Write(to));
 
-    public static UpdateCoordinates Read(ref FieldReader from)
-    {
-        var updates = new NodeCoordinate[Math.Max(0, from.OptionalCount(Coordinate.EncodedBytes))];
-        for (int i = 0; i < updates.Length; i++)
-            updates[i] = NodeCoordinate.Read(ref from);
-        return new UpdateCoordinates(updates);
-    }
+    public static UpdateCoordinates Read(ref FieldReader from) => new(from.List(Coordinate.EncodedBytes, NodeCoordinate.Read) ?? []);
 
     public CommandResult Apply(long index, StateBatch state)
     {

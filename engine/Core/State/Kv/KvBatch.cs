@@ -81,18 +81,7 @@ internal sealed class KvBatch(StateBatch state)
             return new CommandResult(index, CommandOutcome.Applied);
         }
 
-        Put(key, new KvEntry
-        {
-            Version = Keep(value),
-            CreateIndex = old?.CreateIndex ?? index,
-            ModifyIndex = index,
-            LockIndex = lockIndex,
-            Flags = flags,
-            Session = old?.Session,
-            ValueLength = value.Length,
-            ValueSum = SumOf(value),
-            Writer = Writer,
-        }, old, isSame, lease);
+        Put(key, NewEntry(index, old, value, flags, lockIndex, old?.Session), old, isSame, lease);
         return new CommandResult(index, CommandOutcome.Applied);
     }
 
@@ -189,18 +178,7 @@ internal sealed class KvBatch(StateBatch state)
         bool isSame = IsSame(old, value, flags);
         if (isSame && isHolder && old!.Lease.TtlMs == 0)
             return new CommandResult(index, CommandOutcome.Applied);
-        Put(key, new KvEntry
-        {
-            Version = Keep(value),
-            CreateIndex = old?.CreateIndex ?? index,
-            ModifyIndex = index,
-            LockIndex = (old?.LockIndex ?? 0) + (isHolder ? 0 : 1),
-            Flags = flags,
-            Session = session,
-            ValueLength = value.Length,
-            ValueSum = SumOf(value),
-            Writer = Writer,
-        }, old, isSame);
+        Put(key, NewEntry(index, old, value, flags, (old?.LockIndex ?? 0) + (isHolder ? 0 : 1), session), old, isSame);
         if (!isHolder)
             Held.Set(HeldKeys.Of(session, key), 0);
         return new CommandResult(index, CommandOutcome.Applied);
@@ -293,6 +271,19 @@ internal sealed class KvBatch(StateBatch state)
         state.Heap.Put(version, value);
         return version;
     }
+
+    private KvEntry NewEntry(long index, KvEntry? old, ReadOnlySpan<byte> value, ulong flags, long lockIndex, string? session) => new()
+    {
+        Version = Keep(value),
+        CreateIndex = old?.CreateIndex ?? index,
+        ModifyIndex = index,
+        LockIndex = lockIndex,
+        Flags = flags,
+        Session = session,
+        ValueLength = value.Length,
+        ValueSum = SumOf(value),
+        Writer = Writer,
+    };
 
     private void ReplaceLease(ReadOnlySpan<byte> key, KvEntry? replaced, Lease lease)
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Praetor.Core.Codec;
 
 namespace Praetor.Core.State.Kv;
 
@@ -82,10 +83,10 @@ public sealed class KvHistory
     private IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, KvEntry>> ScanAll(byte[] prefix, byte[] from, long index)
     {
         (KvTable keys, IReadOnlyList<KvChange> after) = At(index);
-        var changed = new SortedDictionary<byte[], KvEntry?>(ByteOrder.Instance);
+        var changed = new SortedDictionary<byte[], KvEntry?>(BytesComparer.Instance);
         foreach (KvChange change in after)
         {
-            if (change.Key.AsSpan().StartsWith(prefix) && ByteOrder.Instance.Compare(change.Key, from) >= 0)
+            if (change.Key.AsSpan().StartsWith(prefix) && BytesComparer.Instance.Compare(change.Key, from) >= 0)
                 changed[change.Key] = change.Entry;
         }
 
@@ -156,12 +157,5 @@ public sealed class KvHistory
         for (int i = 0; low + 1 < _epochs.Count && i < _epochs[low + 1].Changes!.Count && _epochs[low + 1].Changes![i].Index <= index; i++)
             after.Add(_epochs[low + 1].Changes![i]);
         return (_epochs[low].Kv, after);
-    }
-
-    private sealed class ByteOrder : IComparer<byte[]>
-    {
-        public static readonly ByteOrder Instance = new();
-
-        public int Compare(byte[]? x, byte[]? y) => x.AsSpan().SequenceCompareTo(y);
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.Kv;
 
 namespace Praetor.Core.State.Txn;
@@ -75,17 +76,9 @@ public sealed record TxnOutcome(IReadOnlyList<TxnResult> Results, IReadOnlyList<
             if (result.Value is { } value)
                 writer.Bytes(value);
         }
-        else if (result.Node is { } node)
-        {
-            CatalogCodec.Write(writer, node, withIndexes: true);
-        }
-        else if (result.Service is { } service)
-        {
-            CatalogCodec.Write(writer, service, withIndexes: true);
-        }
         else
         {
-            CatalogCodec.Write(writer, result.Check!, withIndexes: true);
+            RowCodec.WriteRecord(writer, result.Node ?? result.Service ?? (object)result.Check!);
         }
     }
 
