@@ -18,12 +18,6 @@ public class PermissionDeniedException : Exception
     {
     }
 
-    /// <summary>A refusal that has a cause.</summary>
-    public PermissionDeniedException(string message, Exception innerException)
-        : base(message, innerException)
-    {
-    }
-
     /// <summary>A refusal that names the right.</summary>
     public PermissionDeniedException(Caller caller, AclRight right)
         : this(right.Denial(caller.AccessorId)) => Right = right;

@@ -84,18 +84,13 @@ public sealed class ImportNotes
     internal void Write(GoJsonWriter json, string name)
     {
         json.Name(name);
-        json.BeginArray();
-        foreach (ImportNote note in _notes)
+        json.ObjectList(_notes, note =>
         {
-            json.BeginObject();
             json.Member("What"u8, note.What);
             json.Member("Count"u8, note.Count);
             json.Name("Names"u8);
             json.StringList(note.Names);
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
     }
 }
 
