@@ -27,8 +27,7 @@ internal static class HeapValue
         {
             // FASTER takes the record's size from this. The bytes before the content are never read.
             SpanByte sized = SpanByte.FromPointer(pinned - HeaderBytes, HeaderBytes + content.Length);
-            if (session.Upsert(ref key, ref input, ref sized, ref unused).IsPending)
-                session.CompletePending(wait: true);
+            session.Upsert(ref key, ref input, ref sized, ref unused);
         }
     }
 
