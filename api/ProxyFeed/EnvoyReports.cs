@@ -110,10 +110,11 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
         Task<DatacenterAnswer> sent = _calls.AskAsync(request, stopping).AsTask();
         await ((Task)sent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stopping.ThrowIfCancellationRequested();
-        int answer = sent.IsCompletedSuccessfully ? (await sent.ConfigureAwait(false)).Status : 0;
-        bool isKept = answer == 200;
+        DatacenterAnswer? answer = sent.IsCompletedSuccessfully ? await sent.ConfigureAwait(false) : null;
+        bool isKept = answer is { Failure: null };
         // The token or the proxy is gone, or another stream or proxy has taken over.
-        (entry.Hash, entry.Failures, entry.IsRefused) = (hash, isKept ? 0 : entry.Failures + 1, hasEnded && answer is 403 or 404 or 409);
+        entry.IsRefused = hasEnded && answer?.Failure?.Rejection is Rejection.Forbidden or Rejection.NotFound or Rejection.Conflict;
+        (entry.Hash, entry.Failures) = (hash, isKept ? 0 : entry.Failures + 1);
         // Envoys that have connected together do not stay in step.
         double chance = Random.Shared.NextDouble();
         TimeSpan pause = isKept ? (Interval - Look) * (1 - (chance / 5)) : s_backoff.After(entry.Failures, chance);

@@ -5,7 +5,7 @@ using Praetor.Runtime.Datacenters;
 namespace Praetor.Api.ProxyFeed;
 
 /// <summary>What is known about one input of a setup. Immutable.</summary>
-internal sealed class Followed<T>(T? value, DatacenterAnswer? failure = null) where T : class
+internal sealed class Followed<T>(T? value, DatacenterFailure? failure = null) where T : class
 {
     /// <summary>No attempt has ended yet.</summary>
     public static readonly Followed<T> Pending = new(null);
@@ -14,7 +14,7 @@ internal sealed class Followed<T>(T? value, DatacenterAnswer? failure = null) wh
     public T? Value => value;
 
     /// <summary>Why the last attempt failed; null if it did not.</summary>
-    public DatacenterAnswer? Failure => failure;
+    public DatacenterFailure? Failure => failure;
 
     /// <summary>Why it comes by blocking queries, if a limit is the reason.</summary>
     public ProxyProblem? Obstacle { get; init; }
@@ -22,7 +22,7 @@ internal sealed class Followed<T>(T? value, DatacenterAnswer? failure = null) wh
     public bool IsPending => value is null && failure is null;
 
     /// <summary>True if a server said that the thing is gone or forbidden, as opposed to not answering.</summary>
-    public bool IsRefused => failure is { IsForbidden: true } or { IsNotFound: true };
+    public bool IsRefused => failure?.Rejection is Rejection.Forbidden or Rejection.NotFound;
 
     /// <summary>Returns it with an earlier value, if it has none.</summary>
     public Followed<T> Or(T? earlier) => value is null ? new(earlier, failure) : this;

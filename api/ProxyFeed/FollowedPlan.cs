@@ -15,8 +15,8 @@ namespace Praetor.Api.ProxyFeed;
 /// </summary>
 internal sealed class FollowedPlan : IAsyncDisposable
 {
-    private static readonly DatacenterAnswer s_noView = DatacenterAnswer.Failed("an endpoint set has no view");
-    private static readonly DatacenterAnswer s_late = DatacenterAnswer.Failed("the endpoints of a cluster have not arrived");
+    private static readonly DatacenterFailure s_noView = new("an endpoint set has no view");
+    private static readonly DatacenterFailure s_late = new("the endpoints of a cluster have not arrived");
 
     private readonly Lock _gate = new();
     private readonly ProxySource _source;
@@ -200,17 +200,17 @@ internal sealed class FollowedPlan : IAsyncDisposable
     }
 
     /// <summary>The stream of an Envoy waits for its registration, whatever its rights.</summary>
-    private DatacenterAnswer RefusalOf(PlanLayout layout, Caller caller)
+    private DatacenterFailure RefusalOf(PlanLayout layout, Caller caller)
     {
         try
         {
             if (layout.Service is not null || !_source.IsForEnvoy)
                 caller.RefuseIfMissing(caller.Authorizer.Missing(ProxyRights.Needed(layout.Service)));
-            return DatacenterAnswer.NotFound(ProxyRights.Unknown(_source.Agent!.Node, _source.Id));
+            return new(ProxyRights.Unknown(_source.Agent!.Node, _source.Id), Rejection.NotFound);
         }
         catch (PermissionDeniedException denied)
         {
-            return DatacenterAnswer.Forbidden(denied.Message, denied.Kind);
+            return new(denied.Message, Rejection.Forbidden, denied.Kind);
         }
     }
 

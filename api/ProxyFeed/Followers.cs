@@ -30,7 +30,7 @@ internal sealed class Followers(
     /// <summary>Short, because a proxy with an old plan sends calls to the wrong places.</summary>
     private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3.2)) { Jitter = (0.5, 1.5) };
 
-    private static readonly DatacenterAnswer s_leaderless = DatacenterAnswer.Failed(new NoLeaderException().Message);
+    private static readonly DatacenterFailure s_leaderless = new(new NoLeaderException().Message);
 
     /// <summary>Follows an answer with blocking queries.</summary>
     public Follower<T> Blocking<T>(DatacenterRequest request, Func<ReadOnlyMemory<byte>, T> read) where T : class =>
@@ -41,7 +41,7 @@ internal sealed class Followers(
     {
         Follower<T> asked = Blocking(question, question.Read);
         Followed<T>? Read(ITopicWatch watch) => watch.Read() is { } root && question.Answer(root) is var answer
-            ? new(answer.Value, answer.Value is null ? answer : null)
+            ? new(answer.Value, answer.Failure)
             : null;
         return question.Topic is { } topic ? Watched(topic, Read, asked, question.Datacenter, s_shortestPause) : asked;
     }
@@ -115,9 +115,9 @@ internal sealed class Followers(
         return RepeatAsync(fetch, answer =>
         {
             byte[]? before = hash;
-            hash = answer.Status == 200 ? SHA256.HashData(answer.Body.Span) : null;
+            hash = answer.Failure is null ? SHA256.HashData(answer.Body.Span) : null;
             if (hash is null)
-                publish(new(value, answer));
+                publish(new(value, answer.Failure));
             else if (!hash.AsSpan().SequenceEqual(before) || (answer as DatacenterAnswer<T>)?.Value?.Equals(value) == false)
                 publish(new(value = answer.As(read).Value));
         }, interval, stopping);
@@ -147,14 +147,15 @@ internal sealed class Followers(
             // Certificates expire by the wall clock, and timers stand still while a machine sleeps.
             while (Moment.Of(time).UntilEither(renewal.Due) is { TotalMilliseconds: >= 1 } left)
                 await Task.Delay(left < s_wait ? left : s_wait, time, stopping).ConfigureAwait(false);
-            (LeafCertificate? leaf, DatacenterAnswer? refusal) = await requests.SignAsync(identity, hosts, "", 0, stopping).ConfigureAwait(false);
+            DatacenterAnswer<LeafCertificate> signed = await requests.SignAsync(identity, hosts, "", 0, stopping).ConfigureAwait(false);
+            LeafCertificate? leaf = signed.Value;
             held = leaf is null ? held : new ProxyCertificate(leaf.Chain, leaf.PrivateKey);
             renewal.End ??= leaf is null && gauges is not null ? EndOf(held) : null;
             renewal.Take(leaf, Moment.Of(time), PauseAfter);
             // A server that lags may still have signed with the key before.
             if (leaf is not null && leaf.SigningKeyId != signingKeyId)
                 renewal.Due = Moment.Of(time) + RenewalTimes.Window;
-            publish(new(held, refusal));
+            publish(new(held, signed.Failure));
         }
     };
 
@@ -182,7 +183,7 @@ internal sealed class Followers(
                 take(answer = DatacenterAnswer.Failed(failure.Message));
             }
 
-            (index, failures) = answer.Status == 200 ? (answer.Index, 0) : (0, failures + 1);
+            (index, failures) = answer.Failure is null ? (answer.Index, 0) : (0, failures + 1);
         }
     }
 

@@ -90,7 +90,7 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
     {
         InlineCertificate entry => new(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
         FileSystemCertificate entry => new(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
-        _ => new(DatacenterAnswer.NotFound($"Config entry not found for \"{id[0]}\" / \"{id[1]}\"")),
+        _ => new(new DatacenterFailure($"Config entry not found for \"{id[0]}\" / \"{id[1]}\"", Rejection.NotFound)),
     };
 
     private Followed<ProxyCertificate> Files(string name, Followed<ProxyCertificate> entry) =>
@@ -98,8 +98,8 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
         : Get(name, $"files\0{chain}\0{key}", follow.Repeated((_, _) => new(ReadFiles(chain, key)), ReadPair, s_fileInterval));
 
     private DatacenterAnswer ReadFiles(string chain, string key) => (fence.RefusalOf(chain) ?? fence.RefusalOf(key)) is { } refusal
-        ? DatacenterAnswer.Forbidden(refusal)
-        : new DatacenterAnswer(200, 0, Encoding.UTF8.GetBytes($"{KeyFiles.Read(chain)}\0{KeyFiles.Read(key)}"));
+        ? new(new DatacenterFailure(refusal, Rejection.Forbidden))
+        : new(failure: null, body: Encoding.UTF8.GetBytes($"{KeyFiles.Read(chain)}\0{KeyFiles.Read(key)}"));
 
     /// <summary>Throws while only one of the two files has been replaced, so that the old pair stays in use.</summary>
     private static ProxyCertificate ReadPair(ReadOnlyMemory<byte> files)
@@ -111,7 +111,7 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
 
     private Followed<ProxyCertificate> Refused(string name, string reason) => Get(name, name, (publish, _) =>
     {
-        publish(new(null, DatacenterAnswer.Forbidden(reason)));
+        publish(new(null, new(reason, Rejection.Forbidden)));
         return Task.CompletedTask;
     });
 }

@@ -166,7 +166,7 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
             {
                 Followed<T> state = _running!.Latest;
                 // The refusal of one member's token says nothing about the others.
-                Latest = state.IsRefused ? new(state.Value, DatacenterAnswer.Failed(state.Failure!.Text, state.Failure.Kind)) : state;
+                Latest = state.IsRefused ? new(state.Value, new(state.Failure!.Text, Kind: state.Failure.Kind)) : state;
                 foreach (Member<T> member in Members)
                     member.Publish();
             }

@@ -6,6 +6,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -71,7 +72,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     /// <exception cref="RpcException">The server cannot plan for Envoy.</exception>
     public static ProxyPlan? PlanOf(Followed<ProxyPlan> state) => state switch
     {
-        { Failure: { IsForbidden: true } refusal } => throw new PermissionDeniedException(refusal.Text),
+        { Failure: { Rejection: Rejection.Forbidden } refusal } => throw new PermissionDeniedException(refusal.Text),
         // Older servers ignore the parameter. Their plan lacks overrides and extensions, and may have its listeners closed.
         { Value: { Envoy: null } } =>
             throw EnvoyStatus.NotBuilt("a server of an older release has made the plan; Envoy needs all servers upgraded"),
@@ -83,7 +84,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     {
         Followed<ProxyPlan> plan = Plan.Whole();
         // The catalog gets a new registration a moment after the agent. That is no failure.
-        _planFailure = inUse is null && plan.Failure is { IsNotFound: true } ? null : plan.ProblemOf("plan", ProblemKind.Plan);
+        _planFailure = inUse is null && plan.Failure?.Rejection is Rejection.NotFound ? null : plan.ProblemOf("plan", ProblemKind.Plan);
         // A round without a plan would drop the certificates.
         if (PlanOf(plan) is null && inUse is not null)
             return null;

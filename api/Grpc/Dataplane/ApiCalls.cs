@@ -100,6 +100,6 @@ internal sealed class ApiCalls(ApiServices services, RouteTable routes)
         ReadOnlyMemory<byte> answer = await new ForwardedHttp(new ApiApplication(services, table, _listener))
             .AnswerAsync(encoded.WrittenMemory, null, call.CancellationToken, own);
         (int status, HeaderList headers, int body) = ForwardedCodec.ReadAnswer(answer.Span);
-        return (DatacenterAnswer.Received(status, 0, answer[body..], own.Failure), headers);
+        return (new DatacenterAnswer(status, 0, answer[body..], own.Failure), headers);
     }
 }

@@ -36,7 +36,7 @@ internal sealed class Certificates(ApiCalls api, WatchStreams streams, ServerRun
         (DatacenterAnswer answer, _) = await api.SendAsync(context, sign).ConfigureAwait(false);
         // HTTP has one status for wrong names and for an authority that fails. Only the latter is worth a retry.
         return sign.Certificate is { } issued ? new SignResponse { CertPem = issued.Chain }
-            : answer.Kind == FailureKind.WrongNames ? throw GrpcStatus.Of(StatusCode.InvalidArgument, answer.Text)
+            : answer.Failure?.Kind == FailureKind.WrongNames ? throw GrpcStatus.Of(StatusCode.InvalidArgument, answer.Text)
             : throw GrpcStatus.Of(answer);
     }
 

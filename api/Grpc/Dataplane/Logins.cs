@@ -26,7 +26,7 @@ internal sealed class Logins(ApiCalls api, ServerRuntime server) : ACLService.AC
         string target = TargetOf(LoginPath, request.Datacenter, ApiCalls.ScopeQuery(request.Namespace, request.Partition));
         var call = new OwnCall(RequestOf(target, request));
         (DatacenterAnswer answer, HeaderList headers) = await api.SendAsync(context, call).ConfigureAwait(false);
-        if (answer is { Status: 403, Kind: FailureKind.UnknownToken })
+        if (answer is { Status: 403, Failure.Kind: FailureKind.UnknownToken })
             throw GrpcStatus.Of(StatusCode.InvalidArgument, $"auth method {GoQuote.Quote(request.AuthMethod)} not found");
         if (headers.First(LoginEndpoints.RefusalHeader) is not null)
             throw GrpcStatus.Of(StatusCode.Unauthenticated, answer.Text);
@@ -51,14 +51,14 @@ internal sealed class Logins(ApiCalls api, ServerRuntime server) : ACLService.AC
             throw GrpcStatus.Of(StatusCode.InvalidArgument, "token is required");
         var logout = new DatacenterRequest("POST", TargetOf(LogoutPath, request.Datacenter)) { Token = request.Token };
         (DatacenterAnswer answer, _) = await api.SendAsync(context, new(logout)).ConfigureAwait(false);
-        bool isGone = answer is { Status: 200 or 404 } or { Status: 403, Kind: FailureKind.UnknownToken };
+        bool isGone = answer is { Status: 200 or 404 } or { Status: 403, Failure.Kind: FailureKind.UnknownToken };
         return isGone ? new LogoutResponse() : throw FailureOf(answer);
     }
 
     private static string TargetOf(string path, string datacenter, string scope = "") =>
         datacenter.Length + scope.Length == 0 ? path : $"{path}?dc={Uri.EscapeDataString(datacenter)}{scope}";
 
-    private static RpcException FailureOf(DatacenterAnswer answer) => answer.Kind == FailureKind.NoLocalTokens
+    private static RpcException FailureOf(DatacenterAnswer answer) => answer.Failure?.Kind == FailureKind.NoLocalTokens
         ? GrpcStatus.Of(StatusCode.FailedPrecondition, AclEndpoints.NoLocalTokens.ToLowerInvariant())
         : GrpcStatus.Of(answer);
 

@@ -42,10 +42,10 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
     }
 
     /// <summary>True if asking again will not help. An unknown token ends the streams instead, and their clients keep all.</summary>
-    private static bool IsRefused(DatacenterAnswer? failure) => failure is { IsFinal: true, Kind: not FailureKind.UnknownToken };
+    private static bool IsRefused(DatacenterFailure? failure) => failure is { IsFinal: true, Kind: not FailureKind.UnknownToken };
 
     private static DatacenterAnswer<DiscoveryChain> ChainIn(StateRoot root) =>
-        (ServiceChain)root.Computed! is var found && found.Chain is { } chain ? new(chain) : new(DatacenterAnswer.Failed(found.Refusal));
+        (ServiceChain)root.Computed! is var found && found.Chain is { } chain ? new(chain) : new(new DatacenterFailure(found.Refusal));
 
     /// <summary>Returns null while inputs are missing, so that clients keep their resources.</summary>
     private ServiceResources? Compose(FollowedInputs inputs, HashSet<string> problems)

@@ -20,7 +20,7 @@ internal static class GrpcStatus
     {
         400 => StatusCode.InvalidArgument,
         401 => StatusCode.FailedPrecondition,
-        403 when failed.Kind == FailureKind.UnknownToken => StatusCode.Unauthenticated,
+        403 when failed.Failure?.Kind == FailureKind.UnknownToken => StatusCode.Unauthenticated,
         403 => StatusCode.PermissionDenied,
         404 => StatusCode.NotFound,
         413 or 429 => StatusCode.ResourceExhausted,

@@ -4,7 +4,6 @@ using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
-using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Mesh.Local;
 
@@ -99,8 +98,7 @@ internal sealed class ProxyRoutes
             bool IsNeeded(ProxyNeeds needs) => csr is null ? needs.HasRead(path, datacenter, filter) : needs.HasCertificate(csr);
             string token = request.Options.HasAccessControl ? request.Token : "";
             node = node.Length > 0 ? node : request.Options.NodeName;
-            DatacenterAnswer? refused = await _needs.RefusalAsync(id, node, token, IsNeeded).ConfigureAwait(false);
-            return refused is null ? null : new Refusal(refused.Status, refused.Text);
+            return await _needs.RefusalAsync(id, node, token, IsNeeded).ConfigureAwait(false);
         }
         catch (SigningRefusedException malformed)
         {

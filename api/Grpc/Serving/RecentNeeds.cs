@@ -1,3 +1,4 @@
+using Praetor.Api.Http;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Views;
@@ -22,7 +23,7 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
     private readonly Dictionary<Key, Plan> _plans = [];
 
     /// <summary>Returns null if the proxy needs it; otherwise the answer to its request.</summary>
-    public async Task<DatacenterAnswer?> RefusalAsync(string id, string node, string token, Func<ProxyNeeds, bool> isNeeded)
+    public async Task<Refusal?> RefusalAsync(string id, string node, string token, Func<ProxyNeeds, bool> isNeeded)
     {
         var key = new Key(id, node, token);
         Task<Outcome> reading;
@@ -38,7 +39,7 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
             reading = plan.Outcome;
         }
 
-        (ProxyNeeds? needs, DatacenterAnswer? failure) = await reading.ConfigureAwait(false);
+        (ProxyNeeds? needs, DatacenterFailure? failure) = await reading.ConfigureAwait(false);
         // Failures and long keys are not cached: any client can cause them.
         if (needs is null || id.Length + node.Length + token.Length > MaxKeyLength)
         {
@@ -47,9 +48,9 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
         }
 
         if (needs is not null)
-            return isNeeded(needs) ? null : new DatacenterAnswer(403, 0, "the plan of this proxy does not call for that"u8.ToArray());
+            return isNeeded(needs) ? null : new Refusal(403, "the plan of this proxy does not call for that");
         // At 403 or 404 a proxy drops what it has, which a plan that is missing for a moment must not cause.
-        return new DatacenterAnswer(failure!.Status == 403 ? 403 : 503, 0, failure.Body);
+        return new Refusal(failure!.Rejection == Rejection.Forbidden ? 403 : 503, failure.Text);
     }
 
     private bool Allows(Plan plan, Func<ProxyNeeds, bool> isNeeded) =>
@@ -66,13 +67,13 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
             DatacenterAnswer answer = await ask(new WantedPlan(key.Node, key.Id) { Token = key.Token }, default);
             return answer.As(static body => new PlanCopy().Apply(body.Span)).Value is { } asked
                 ? new(new ProxyNeeds(asked, domains), null)
-                : new(null, answer);
+                : new(null, answer.Failure);
         }
 #pragma warning disable CA1031 // Several requests wait for the result: every failure must reach them.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            return new(null, DatacenterAnswer.Failed(failure.Message));
+            return new(null, new(failure.Message));
         }
     }
 
@@ -80,5 +81,5 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
 
     private sealed record Plan(Task<Outcome> Outcome, long AskedAt);
 
-    private sealed record Outcome(ProxyNeeds? Needs, DatacenterAnswer? Failure);
+    private sealed record Outcome(ProxyNeeds? Needs, DatacenterFailure? Failure);
 }

@@ -46,9 +46,9 @@ internal sealed class OwnCoordinate(AgentContext context, IDatacenter datacenter
             answer = DatacenterAnswer.Failed(failed.Message);
         }
 
-        if (answer.IsOfToken)
+        if (answer.Failure is { IsOfToken: true })
             HostLog.CoordinateBlocked(context.Log, answer.Text);
-        else if (answer.Status != 200)
+        else if (answer.Failure is not null)
             HostLog.CoordinateNotTaken(context.Log, answer.Text);
     }
 }

@@ -37,7 +37,7 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
             if (request.Datacenter.Length > 0 && request.Datacenter != services.Options.Datacenter)
                 return await services.Datacenters!.AskAsync(request, Node, cancellation);
             if (request is not CoordinateReport && MissingFeatures.Find(LeafRequests.Target, services.Options) is { } off)
-                return DatacenterAnswer.Refused(off.Status, off.Text);
+                return DatacenterAnswer.Failed(off.Text);
             if (request is OwnReport && !services.Runtime.IsReadyLeader)
                 return await new OwnRequests(AskLeaderAsync, Node).SendAsync(request, cancellation);
             if (request.Wait > TimeSpan.Zero)
@@ -61,14 +61,14 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
         {
-            int status = failure switch
+            Rejection rejection = failure switch
             {
-                PermissionDeniedException => 403,
-                OverloadedException or SigningRefusedException { IsRateLimit: true } => 429,
-                SigningRefusedException { IsMalformed: true } => 400,
-                _ => 500,
+                PermissionDeniedException => Rejection.Forbidden,
+                OverloadedException or SigningRefusedException { IsRateLimit: true } => Rejection.Busy,
+                SigningRefusedException { IsMalformed: true } => Rejection.Invalid,
+                _ => Rejection.None,
             };
-            return DatacenterAnswer.Refused(status, failure.Message, failure.ToFailure().Kind);
+            return new(new DatacenterFailure(failure.Message, rejection, failure.ToFailure().Kind));
         }
     }
 
@@ -80,14 +80,14 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
     {
         caller.RefuseIfMissing(caller.Authorizer.Missing(new AclRight(AclResource.Node, AclLevel.Write, place.Node)));
         services.Coordinates.Add(place);
-        return new(200, 0, default);
+        return new(failure: null);
     }
 
     private DatacenterAnswer Take(OwnReport own, StateRoot root, Caller caller)
     {
         var report = new ProxyReport(own.Node.Length > 0 ? own.Node : Node, own.Id, "", caller.AccessorId, [], Moment.Of(context.Time));
         report = report with { IsOfEnvoy = own.IsOfEnvoy, Own = own.Content, Term = services.Runtime.ReadyTerm };
-        return new(context.LiveProxies.Take(root, caller, report), 0, default);
+        return new(context.LiveProxies.Take(root, caller, report));
     }
 
     private DatacenterAnswer<ProxyPlan> PlanOf(WantedPlan wanted, StateRoot root, Caller caller)
@@ -95,14 +95,15 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
         PlanRequest request = context.Planning with { Node = wanted.Node, Id = wanted.Id, IsForEnvoy = wanted.IsForEnvoy };
         ProxyPlan? plan = ProxyPlanner.Make(root.VisibleTo(caller.Authorizer), request).Plan;
         caller.RefuseIfMissing(caller.Authorizer.Missing(ProxyRights.Needed(plan?.Service)));
-        return plan is null ? new(DatacenterAnswer.NotFound(ProxyRights.Unknown(wanted.Node, wanted.Id))) : new(plan, root.Index);
+        return plan is not null ? new(plan, root.Index)
+            : new(new DatacenterFailure(ProxyRights.Unknown(wanted.Node, wanted.Id), Rejection.NotFound));
     }
 
     private async Task<DatacenterAnswer<FoundInstances>> RunAsync(
         WantedQuery wanted, StateRoot root, Caller caller, CancellationToken ended)
     {
         if (root.Queries.Resolve(wanted.Name, out string? refusal) is not { } query)
-            return new(refusal is null ? DatacenterAnswer.NotFound(PreparedQueryEndpoints.NotFound) : DatacenterAnswer.Failed(refusal));
+            return new(refusal is null ? new(PreparedQueryEndpoints.NotFound, Rejection.NotFound) : new DatacenterFailure(refusal));
         caller = query.Token.Length > 0 ? await services.Callers.CallerAsync(query.Token, ended) : caller;
         var result = await new ExecuteQuery(wanted.Name, new(Node, null, ""), connect: true, 0, wanted.Home, ReadConsistency.Default)
             .RunAsync(root.VisibleTo(caller.Authorizer), query, services.Failover, wanted.Token, ended);

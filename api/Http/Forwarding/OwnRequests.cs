@@ -24,6 +24,6 @@ internal sealed class OwnRequests(ForwardedAsk ask, string node, OwnCall? own = 
         ReadOnlyMemory<byte> answer = await ask(encoded.WrittenMemory, isRead: true, RequestForwarder.LongestWait(request.Wait), cancellation).ConfigureAwait(false);
         (int status, HeaderList headers, int body) = ForwardedCodec.ReadAnswer(answer.Span);
         _ = long.TryParse(headers.First(HeaderNames.Index), NumberStyles.None, CultureInfo.InvariantCulture, out long index);
-        return DatacenterAnswer.Received(status, index, answer[body..], own?.Failure);
+        return new DatacenterAnswer(status, index, answer[body..], own?.Failure);
     }
 }

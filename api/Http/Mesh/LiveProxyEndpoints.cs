@@ -12,6 +12,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
 using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Mesh;
@@ -76,28 +77,28 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         return request.RespondJsonAsync(json => troubles.WriteTraffic(json, request.Tail));
     }
 
-    /// <summary>Keeps a report, and returns the status for its sender.</summary>
+    /// <summary>Keeps a report, or returns why not.</summary>
     /// <exception cref="PermissionDeniedException">The caller may not act as the proxy.</exception>
-    public int Take(StateRoot root, Caller caller, ProxyReport report)
+    public DatacenterFailure? Take(StateRoot root, Caller caller, ProxyReport report)
     {
         if (Admit(root, caller, report.Node, report.Id) is not { } proxy)
-            return 404;
+            return new("", Rejection.NotFound);
         if (report.Read() is not { } content)
-            return 400;
+            return new($"a report is a JSON object of up to {MaxReportBytes} bytes", Rejection.Invalid);
         report = report with { Node = proxy.Node, Id = proxy.Id, Service = ProxyRights.ServiceOf(proxy), Kind = proxy.Kind };
         bool hasEnded = report.IsOfEnvoy && content.GetValueOrDefault("Connected") is not true;
         if (!hasEnded)
             _lives.Note(root.Catalog, proxy, content.GetValueOrDefault("InAgent") is true, root.Acl.FindToken(report.Sender)?.AccessorId);
         _envoys.SweepIfDue(report.Arrived, Counts(root, report.Term, report.Arrived));
         if (!report.IsOfEnvoy)
-            return _reports.TryPut(report) ? 200 : 429;
+            return _reports.TryPut(report) ? null : new("", Rejection.Busy);
         if (!EnvoyReportRules.Replaces(report, _envoys.Before(report))
             || (content.GetValueOrDefault("Repeated") is true && IsTakenOver(report, report.Arrived)))
         {
-            return hasEnded ? 409 : 200;
+            return hasEnded ? new("", Rejection.Conflict) : null;
         }
 
-        return _envoys.TryPut(report) ? 200 : 429;
+        return _envoys.TryPut(report) ? null : new("", Rejection.Busy);
     }
 
     private static ServiceRecord? Find(StateRoot root, string node, string id) =>
@@ -117,11 +118,11 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         byte[] body = await request.ReadBodyAsync(MaxReportBytes).ConfigureAwait(false) ?? [];
         var report = new ProxyReport(node, request.Tail, "", request.Caller.AccessorId, body, Moment.Of(request.Services.Time));
         ServerRuntime server = request.Services.Runtime;
-        int status = Take(server.Root, request.Caller, report with { IsOfEnvoy = isOfEnvoy, Term = server.ReadyTerm });
-        if (status == 400)
-            await request.RespondErrorAsync(400, $"a report is a JSON object of up to {MaxReportBytes} bytes").ConfigureAwait(false);
+        DatacenterFailure? refusal = Take(server.Root, request.Caller, report with { IsOfEnvoy = isOfEnvoy, Term = server.ReadyTerm });
+        if (refusal is { Text.Length: > 0 })
+            await request.RespondErrorAsync(refusal.Status, refusal.Text).ConfigureAwait(false);
         else
-            await request.RespondStatusAsync(status).ConfigureAwait(false);
+            await request.RespondStatusAsync(refusal?.Status ?? 200).ConfigureAwait(false);
     }
 
     private ValueTask ListAsync(ApiRequest request)

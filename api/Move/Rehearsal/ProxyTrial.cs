@@ -22,7 +22,7 @@ internal static class ProxyTrial
         DatacenterAnswer answer = asked.IsCompletedSuccessfully ? await asked.ConfigureAwait(false)
             : DatacenterAnswer.Failed(asked.Exception?.InnerException?.Message ?? "no answer");
         // The copy may be older than a registration, or than its token.
-        if (answer is { IsNotFound: true } or { IsForbidden: true, Kind: FailureKind.UnknownToken })
+        if (answer.Failure is { Rejection: Rejection.NotFound } or { Rejection: Rejection.Forbidden, Kind: FailureKind.UnknownToken })
             return new(Route, proxy.Record.Id, Outcome.Newer, []);
         if (answer.Status is not (200 or 403))
             return new(Route, proxy.Record.Id, Outcome.Failed, [$"the copy gives no plan: {answer.Text.Trim()}"]);

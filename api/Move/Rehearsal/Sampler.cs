@@ -165,9 +165,9 @@ internal sealed class Sampler(DatacenterCall copy, IDnsListener? dns, RouteTable
         bool isDated = read.IsDated && !fields.Any(static field => field.EndsWith("ModifyIndex", StringComparison.Ordinal));
         if (fields.Count == 0)
             tally.Add(route, Outcome.Equal);
-        else if (ours is { Status: 403, Kind: FailureKind.UnknownToken })
+        else if (ours is { Status: 403, Failure.Kind: FailureKind.UnknownToken })
             tally.Add(route, Outcome.Newer);
-        else if (ours is { Status: 429 or 503 } or { Status: 500, Kind: FailureKind.NoLeader })
+        else if (ours is { Status: 429 or 503 } or { Status: 500, Failure.Kind: FailureKind.NoLeader })
             tally.Add(route, Outcome.Failed);
         else
             tally.Add(route, isDated ? Outcome.Different : Outcome.Undated, fields);

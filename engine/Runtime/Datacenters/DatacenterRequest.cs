@@ -47,60 +47,37 @@ public abstract record TypedRequest : DatacenterRequest
 }
 
 /// <summary>The answer to a <see cref="DatacenterRequest"/>. Thread-safe.</summary>
-/// <param name="status">HTTP status.</param>
-/// <param name="index">X-Consul-Index; 0 without one.</param>
-/// <param name="body">JSON if the status is 200, otherwise the text of the error.</param>
-public class DatacenterAnswer(int status, long index, ReadOnlyMemory<byte> body)
+/// <param name="failure">Null for a success.</param>
+/// <param name="index">The index of the state that it shows; 0 without one.</param>
+/// <param name="body">What the HTTP API has sent.</param>
+public class DatacenterAnswer(DatacenterFailure? failure, long index = 0, ReadOnlyMemory<byte> body = default)
 {
-    /// <summary>HTTP status.</summary>
-    public int Status { get; } = status;
+    /// <summary>An answer of the HTTP API. Its body is JSON if the status is 200, otherwise the text of the error.</summary>
+    public DatacenterAnswer(int status, long index, ReadOnlyMemory<byte> body, FailureKind? kind = null)
+        : this(status == 200 ? null : DatacenterFailure.Received(status, Encoding.UTF8.GetString(body.Span), kind), index, body)
+    {
+    }
 
-    /// <summary>X-Consul-Index; 0 without one.</summary>
+    /// <summary>Null for a success.</summary>
+    public DatacenterFailure? Failure => failure;
+
+    /// <summary>The index of the state that it shows; 0 without one.</summary>
     public long Index => index;
 
-    /// <summary>The body.</summary>
+    /// <summary>What the HTTP API has sent.</summary>
     public ReadOnlyMemory<byte> Body { get; } = body;
 
     /// <summary>About the memory that it holds.</summary>
     public int Bytes { get; init; } = body.Length;
 
-    /// <summary>The body as text, for errors.</summary>
-    public string Text => Encoding.UTF8.GetString(Body.Span);
+    /// <summary>HTTP status, for those who speak HTTP.</summary>
+    public int Status => failure?.Status ?? 200;
 
-    /// <summary>Why it has failed, where the status does not tell.</summary>
-    public FailureKind Kind { get; init; }
-
-    /// <summary>True if the token is unknown or lacks a permission.</summary>
-    public bool IsOfToken => Kind is FailureKind.UnknownToken or FailureKind.Denied;
-
-    /// <summary>True if the asker may not have it.</summary>
-    public bool IsForbidden => Status == 403;
-
-    /// <summary>True if there is no such thing.</summary>
-    public bool IsNotFound => Status == 404;
-
-    /// <summary>True if the request itself is refused, so that asking again will not help.</summary>
-    public bool IsFinal => Status is >= 300 and < 500 and not 429;
-
-    /// <summary>A refusal that this process has made.</summary>
-    public static DatacenterAnswer Refused(int status, string text, FailureKind kind = FailureKind.Unspecified) =>
-        new(status, 0, Encoding.UTF8.GetBytes(text)) { Kind = kind };
+    /// <summary>The text of the failure, or else the body.</summary>
+    public string Text => failure?.Text ?? Encoding.UTF8.GetString(Body.Span);
 
     /// <summary>The answer to a request that no server has answered.</summary>
-    public static DatacenterAnswer Failed(string error, FailureKind kind = FailureKind.Unspecified) => Refused(500, error, kind);
-
-    /// <summary>A refusal with <see cref="IsForbidden"/>.</summary>
-    public static DatacenterAnswer Forbidden(string text, FailureKind kind = FailureKind.Unspecified) => Refused(403, text, kind);
-
-    /// <summary>A refusal with <see cref="IsNotFound"/>.</summary>
-    public static DatacenterAnswer NotFound(string text) => Refused(404, text);
-
-    /// <summary>An answer of the HTTP API. The kind of a failure is known only if this process has made it.</summary>
-    public static DatacenterAnswer Received(int status, long index, ReadOnlyMemory<byte> body, FailureKind? kind = null) =>
-        new(status, index, body)
-        {
-            Kind = kind ?? (status >= 400 ? RequestFailure.OfWire(Encoding.UTF8.GetString(body.Span)).Kind : FailureKind.Unspecified),
-        };
+    public static DatacenterAnswer Failed(string error) => new(new DatacenterFailure(error));
 
     /// <summary>Returns it with its value. The body is read only if another process has answered.</summary>
     public DatacenterAnswer<T> As<T>(Func<ReadOnlyMemory<byte>, T> read) where T : class => this as DatacenterAnswer<T> ?? new(this, read);
@@ -112,12 +89,17 @@ public sealed class DatacenterAnswer<T> : DatacenterAnswer where T : class
     private readonly Func<ReadOnlyMemory<byte>, T>? _read;
 
     /// <summary>A value that this process has made.</summary>
-    public DatacenterAnswer(T value, long index = 0) : base(200, index, default) => Value = value;
+    public DatacenterAnswer(T value, long index = 0) : base(null, index) => Value = value;
 
-    /// <summary>A failure, or an answer whose body is read at the first use of its value.</summary>
-    public DatacenterAnswer(DatacenterAnswer given, Func<ReadOnlyMemory<byte>, T>? read = null)
-        : base(given.Status, given.Index, given.Body) => (Kind, _read) = (given.Kind, read);
+    /// <summary>A failure.</summary>
+    public DatacenterAnswer(DatacenterFailure failure) : base(failure)
+    {
+    }
+
+    /// <summary>An answer whose body is read at the first use of its value.</summary>
+    internal DatacenterAnswer(DatacenterAnswer given, Func<ReadOnlyMemory<byte>, T> read)
+        : base(given.Failure, given.Index, given.Body) => _read = read;
 
     /// <summary>Null for a failure.</summary>
-    public T? Value => field ??= Status == 200 ? _read!(Body) : null;
+    public T? Value => field ??= Failure is null ? _read!(Body) : null;
 }

@@ -178,7 +178,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 return;
             }
 
-            if (answer.Status == 200)
+            if (answer.Failure is not { } failure)
             {
                 Publish(key, query, question.Typed(answer));
                 attempt = 1;
@@ -186,7 +186,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 if (answer.Index > index || time.GetElapsedTime(begun) > s_backoff.First)
                     continue;
             }
-            else if (query.Answer is null || answer is { IsFinal: true, Status: >= 400 })
+            else if (query.Answer is null || failure is { IsFinal: true, Rejection: not Rejection.Redirected })
             {
                 Remove(key, query);
                 query.End(answer);
@@ -195,7 +195,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
             else
             {
                 if (query.Lose(asked))
-                    DatacenterLog.NotRefreshed(log, key.Target, answer.Status, answer.Text);
+                    DatacenterLog.NotRefreshed(log, key.Target, failure.Status, failure.Text);
                 attempt++;
             }
 
@@ -237,7 +237,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         // A method of its own, so that the wait holds no state.
         bool TryPublish(ITopicWatch watch)
         {
-            if (watch.Read() is not { } root || question.AnswerIn(root) is not { Status: 200 } answer)
+            if (watch.Read() is not { } root || question.AnswerIn(root) is not { Failure: null } answer)
                 return false;
             Publish(key, query, answer);
             return true;

@@ -95,12 +95,12 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
         {
             // A refused certificate fails the connection, with the words of the server.
-            answer = DatacenterAnswer.Failed(failure.Message, RequestFailure.OfWire(failure.Message).Kind);
+            answer = new(new DatacenterFailure(failure.Message, Kind: RequestFailure.OfWire(failure.Message).Kind));
         }
 
-        if (answer.Status == 200)
+        if (answer.Failure is null)
             Volatile.Write(ref _refusedSince, null);
-        else if (answer.Kind == FailureKind.AgentRefused)
+        else if (answer.Failure.Kind == FailureKind.AgentRefused)
             Interlocked.CompareExchange(ref _refusedSince, Moment.Of(time), null);
         return answer;
     }
@@ -163,7 +163,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
             (string key, byte[] csr) = agent.Names.NewRequest(trustDomain);
             var request = new WantedCertificate(csr) { Token = agent.Token };
             DatacenterAnswer answer = await AskAsync(request, cancellation).ConfigureAwait(false);
-            using JsonDocument json = answer.Status == 200 ? JsonDocument.Parse(answer.Body) : throw new IOException(answer.Text);
+            using JsonDocument json = answer.Failure is null ? JsonDocument.Parse(answer.Body) : throw new IOException(answer.Text);
             agent.Use(new AgentCertificate(json.RootElement.GetProperty("CertPEM").GetString() ?? "", key));
             return true;
         }

@@ -29,7 +29,7 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
     {
         WatchedRead<TrustedRoots> read = await mesh.Answers.ReadAsync(TrustedRoots.Question, "", request.ReadOptions.Index, WaitOf(request),
             request.Aborted).ConfigureAwait(false);
-        if (read.Answer.Status != 200)
+        if (read.Answer.Failure is not null)
         {
             await request.RespondErrorAsync(read.Answer.Status, read.Answer.Text).ConfigureAwait(false);
             return;
@@ -55,10 +55,11 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
         // The answer has a private key, so every reader needs the right, not only the one for whom the certificate is signed.
         var right = new AclRight(AclResource.Service, AclLevel.Write, service);
         request.Require(right);
-        LeafRead read = await mesh.Leaves.ReadAsync(service, request.Token, request.ReadOptions.Index, WaitOf(request), request.Aborted).ConfigureAwait(false);
-        if (read.Result.Certificate is not { } leaf)
+        WatchedRead<LeafCertificate> read = await mesh.Leaves
+            .ReadAsync(service, request.Token, request.ReadOptions.Index, WaitOf(request), request.Aborted).ConfigureAwait(false);
+        if (read.Answer.Value is not { } leaf)
         {
-            await request.RespondErrorAsync(read.Result.Refusal!.Status, read.Result.Refusal.Text).ConfigureAwait(false);
+            await request.RespondErrorAsync(read.Answer.Status, read.Answer.Text).ConfigureAwait(false);
             return;
         }
 

@@ -7,12 +7,6 @@ using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Mesh.Local;
 
-/// <summary>A certificate for a reader.</summary>
-/// <param name="Result">The certificate, or the refusal.</param>
-/// <param name="IsCached">True if it was there before this read.</param>
-/// <param name="Age">Time since the servers could not be reached any more; zero while they can.</param>
-public readonly record struct LeafRead(LeafResult Result, bool IsCached, TimeSpan Age);
-
 /// <summary>
 /// The certificates of the services on this agent: one for each name, for all its readers (mesh 1.5). They are renewed in time, and when the root changes. Thread-safe.
 /// </summary>
@@ -76,24 +70,25 @@ public sealed class LeafCertificates : IAsyncDisposable
     /// <param name="wait">Maximum wait.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="TooManyWaitersException">All certificates that may be kept have readers.</exception>
-    public async ValueTask<LeafRead> ReadAsync(string service, string token, long index, TimeSpan wait, CancellationToken cancellation)
+    public async ValueTask<WatchedRead<LeafCertificate>> ReadAsync(
+        string service, string token, long index, TimeSpan wait, CancellationToken cancellation)
     {
         WatchedRead<TrustedRoots> roots = await RootsAsync(0, cancellation).ConfigureAwait(false);
         if (roots.Answer.Value is not { } trusted)
-            return new LeafRead(new LeafResult(null, roots.Answer), false, TimeSpan.Zero);
+            return new(new(roots.Answer.Failure!), false, TimeSpan.Zero);
         ManagedLeaf leaf = BeginRead(service, token);
         try
         {
             LeafCertificate? before = leaf.Certificate;
             bool isWaiting = before is not null && index > 0;
-            DatacenterAnswer? refusal = isWaiting || !IsRenewalDue(leaf, trusted) ? null
+            DatacenterFailure? refusal = isWaiting || !IsRenewalDue(leaf, trusted) ? null
                 : await RenewAsync(leaf, before).WaitAsync(cancellation).ConfigureAwait(false);
             if (isWaiting)
                 await WaitAsync(leaf, index, wait, cancellation).ConfigureAwait(false);
             LeafCertificate? current = leaf.Certificate;
             return current is not null && current.ValidBefore > _time.GetUtcNow()
-                ? new LeafRead(new LeafResult(current, null), before is not null && (isWaiting || ReferenceEquals(before, current)), roots.Age)
-                : new LeafRead(new LeafResult(null, refusal ?? DatacenterAnswer.Failed("the certificate has expired and could not be renewed")), false, TimeSpan.Zero);
+                ? new(new(current), before is not null && (isWaiting || ReferenceEquals(before, current)), roots.Age)
+                : new(new(refusal ?? new DatacenterFailure("the certificate has expired and could not be renewed")), false, TimeSpan.Zero);
         }
         finally
         {
@@ -196,18 +191,18 @@ public sealed class LeafCertificates : IAsyncDisposable
     }
 
     /// <summary>Renews a certificate unless it was replaced, or joins the attempt that runs. Returns null or the refusal.</summary>
-    private Task<DatacenterAnswer?> RenewAsync(ManagedLeaf leaf, LeafCertificate? seen)
+    private Task<DatacenterFailure?> RenewAsync(ManagedLeaf leaf, LeafCertificate? seen)
     {
         lock (_gate)
         {
             return ReferenceEquals(leaf.Certificate, seen) ? leaf.Renewal ??= Task.Run(() => RequestAsync(leaf))
-                : Task.FromResult<DatacenterAnswer?>(null);
+                : Task.FromResult<DatacenterFailure?>(null);
         }
     }
 
-    private async Task<DatacenterAnswer?> RequestAsync(ManagedLeaf leaf)
+    private async Task<DatacenterFailure?> RequestAsync(ManagedLeaf leaf)
     {
-        LeafResult result;
+        DatacenterAnswer<LeafCertificate> result;
         try
         {
             await _turns.WaitAsync(_stopping.Token).ConfigureAwait(false);
@@ -222,34 +217,34 @@ public sealed class LeafCertificates : IAsyncDisposable
         }
         catch (Exception failure)
         {
-            string why = _stopping.IsCancellationRequested ? "agent is shutting down" : failure.Message;
-            result = new LeafResult(null, DatacenterAnswer.Failed(why));
+            result = new(new DatacenterFailure(_stopping.IsCancellationRequested ? "agent is shutting down" : failure.Message));
         }
 
         lock (_gate)
         {
             leaf.Renewal = null;
             if (_stopping.IsCancellationRequested)
-                return result.Refusal;
-            if (result.Certificate is { } renewed)
+                return result.Failure;
+            if (result.Value is { } renewed)
                 leaf.Replace(renewed);
-            leaf.Take(result.Certificate, Moment.Of(_time), _times.AfterFailures);
+            leaf.Take(result.Value, Moment.Of(_time), _times.AfterFailures);
             if (leaf.Certificate is not null)
                 Arm(leaf);
             DropIfEmpty(leaf);
         }
 
         // Limits are usual when thousands of certificates are renewed.
-        if (result.Refusal is { Status: not 429 } refusal && leaf.Certificate is not null && _pace.MayWrite(0, (long)_time.GetElapsedTime(0).TotalMilliseconds, out long more))
+        if (result.Failure is { Rejection: not Rejection.Busy } refusal && leaf.Certificate is not null
+            && _pace.MayWrite(0, (long)_time.GetElapsedTime(0).TotalMilliseconds, out long more))
             LeafLog.NotRenewed(_log, GoQuote.Quote(leaf.Service), refusal.Status, refusal.Text + LogPace.More(more));
-        return result.Refusal;
+        return result.Failure;
     }
 
-    private async Task<LeafResult> RequestInTurnAsync(ManagedLeaf leaf)
+    private async Task<DatacenterAnswer<LeafCertificate>> RequestInTurnAsync(ManagedLeaf leaf)
     {
         DatacenterAnswer<TrustedRoots> roots = (await RootsAsync(0, _stopping.Token).ConfigureAwait(false)).Answer;
         if (roots.Value is not { } trusted)
-            return new LeafResult(null, roots);
+            return new(roots.Failure!);
         string token;
         lock (_gate)
             token = leaf.Token;

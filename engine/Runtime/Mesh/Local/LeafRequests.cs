@@ -7,11 +7,6 @@ using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Runtime.Mesh.Local;
 
-/// <summary>The result of a request for a certificate: the certificate, or the refusal.</summary>
-/// <param name="Certificate">The certificate; null if there is none.</param>
-/// <param name="Refusal">Status and text for the client, if there is no certificate.</param>
-public readonly record struct LeafResult(LeafCertificate? Certificate, DatacenterAnswer? Refusal);
-
 /// <summary>Asks for the <see cref="IssuedCertificate"/> of a signing request in DER.</summary>
 public sealed record WantedCertificate(byte[] Csr)
     : TypedRequest("PUT", LeafRequests.Target, PemEncoding.WriteUtf8("CERTIFICATE REQUEST"u8, Csr));
@@ -31,7 +26,8 @@ public sealed class LeafRequests(DatacenterCall ask)
     /// <param name="token">A token with the right to the service.</param>
     /// <param name="previousIndex">Index of the certificate that it replaces; 0 for none.</param>
     /// <param name="cancellation">Cancels the request.</param>
-    public async Task<LeafResult> SignAsync(SpiffeId identity, IReadOnlyList<string> hosts, string token, long previousIndex, CancellationToken cancellation)
+    public async Task<DatacenterAnswer<LeafCertificate>> SignAsync(
+        SpiffeId identity, IReadOnlyList<string> hosts, string token, long previousIndex, CancellationToken cancellation)
     {
         try
         {
@@ -41,14 +37,14 @@ public sealed class LeafRequests(DatacenterCall ask)
             var request = new WantedCertificate(csr.CreateSigningRequest()) { Token = token };
             DatacenterAnswer answer = await ask(request, cancellation).ConfigureAwait(false);
             return answer.As(body => Read(body, identity)).Value is { } issued
-                ? new LeafResult(LeafOf(issued, key, previousIndex), null)
-                : new LeafResult(null, answer);
+                ? new(LeafOf(issued, key, previousIndex))
+                : new(answer.Failure!);
         }
 #pragma warning disable CA1031 // Readers wait for the result: every failure must reach them.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            return new LeafResult(null, DatacenterAnswer.Failed(failure.Message));
+            return new(new DatacenterFailure(failure.Message));
         }
     }
 

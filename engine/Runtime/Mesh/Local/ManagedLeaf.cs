@@ -21,7 +21,7 @@ internal sealed class ManagedLeaf(string service, RenewalTimes times, LeafGauges
     public ITimer? Timer { get; set; }
 
     /// <summary>The attempt that runs; null if none does.</summary>
-    public Task<DatacenterAnswer?>? Renewal { get; set; }
+    public Task<DatacenterFailure?>? Renewal { get; set; }
 
     public int Readers { get; set; }
 

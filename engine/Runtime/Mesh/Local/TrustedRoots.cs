@@ -19,7 +19,7 @@ public sealed record TrustedRoots(string TrustDomain, string SigningKeyId, IRead
 
     /// <summary>Asks for the list.</summary>
     public static readonly WatchedQuestion<TrustedRoots> Question = new(Path, new(ViewKind.Roots, ""), static root =>
-        root.CertificateAuthority is { ActiveRoot: not null } all ? new(Of(all), all.RootsIndex) : new(DatacenterAnswer.Failed(NotReady)),
+        root.CertificateAuthority is { ActiveRoot: not null } all ? new(Of(all), all.RootsIndex) : new(new DatacenterFailure(NotReady)),
         Read);
 
     /// <summary>Has the whole list; null if that came as JSON.</summary>

@@ -43,7 +43,7 @@ public sealed class EndedEnvoyTests
     private void Register(string status) => _state.Register(
         Node("n") with { Service = Service("gate") with { Kind = ServiceKinds.MeshGateway }, Checks = [Check("serfHealth", status)] });
 
-    private void Report(double minute, bool isOfEnvoy) => Assert.Equal(200, _live.Take(
+    private void Report(double minute, bool isOfEnvoy) => Assert.Null(_live.Take(
         _state.Root, Caller.Unrestricted, new("n", "gate", "", "", [.. "{}"u8], At(minute)) { IsOfEnvoy = isOfEnvoy, Term = Term }));
 
     private bool IsKnownAt(int minute) =>

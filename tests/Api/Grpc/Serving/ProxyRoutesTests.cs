@@ -212,7 +212,7 @@ public sealed class ProxyRoutesTests(GrpcDatacenters site) : IClassFixture<GrpcD
         long index = answer.Headers.TryGetValues("X-Consul-Index", out var given)
             ? long.Parse(given.Single(), CultureInfo.InvariantCulture)
             : 0;
-        return DatacenterAnswer.Received((int)answer.StatusCode, index, await answer.Content.ReadAsByteArrayAsync(cancellation));
+        return new DatacenterAnswer((int)answer.StatusCode, index, await answer.Content.ReadAsByteArrayAsync(cancellation));
     }
 
     /// <summary>Runs a proxy whose only way to its agent is the gRPC port, until these paths were answered.</summary>

@@ -65,7 +65,7 @@ public sealed class TakenSidecarTests : IDisposable
             {"cart-sidecar-proxy":{"TaggedAddresses":{"consul-virtual:db":{"Port":1}},"Proxy":{"Upstreams":[{"DestinationName":"*"}]}}}
             """;
         static ValueTask<DatacenterAnswer> Answer(int status, string body) =>
-            new(DatacenterAnswer.Received(status, 0, Encoding.UTF8.GetBytes(body)));
+            new(new DatacenterAnswer(status, 0, Encoding.UTF8.GetBytes(body)));
         var comparison = new FileComparison(_data.Path, _setup, static (request, _) => request.Target switch
         {
             "/v1/agent/services" => Answer(200, Listed),

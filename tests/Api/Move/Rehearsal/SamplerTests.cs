@@ -302,7 +302,7 @@ public sealed partial class SamplerTests
     [GeneratedRegex("""[qQ]uery\.(?:Has|Get|TryGet|HasValue|All)\("([^"]+)""")]
     private static partial Regex ReadParameter();
 
-    private static DatacenterAnswer Answer(int status, string body) => DatacenterAnswer.Received(status, 0, Encoding.UTF8.GetBytes(body));
+    private static DatacenterAnswer Answer(int status, string body) => new(status, 0, Encoding.UTF8.GetBytes(body));
 
     /// <summary>Returns an authoritative reply with addresses in 10.0.0.0/24.</summary>
     private static byte[] Reply(params byte[] hosts)

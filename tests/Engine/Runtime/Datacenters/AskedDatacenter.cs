@@ -35,7 +35,7 @@ internal sealed class AskedRequest(DatacenterRequest request)
     public TimeSpan Wait => request.Wait;
 
     public void Reply(int status, long index, string body) =>
-        _answer.SetResult(DatacenterAnswer.Received(status, index, Encoding.UTF8.GetBytes(body)));
+        _answer.SetResult(new DatacenterAnswer(status, index, Encoding.UTF8.GetBytes(body)));
 
     public void Fail(string error) => _answer.SetException(new IOException(error));
 }

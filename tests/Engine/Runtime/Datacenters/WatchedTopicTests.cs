@@ -53,7 +53,7 @@ public sealed class WatchedTopicTests : IAsyncDisposable
         _topic.IsOpen = false;
         _topic.Change(7);
         (await _datacenter.NextAsync()).Reply(403, 0, "ACL not found");
-        Assert.Equal(FailureKind.UnknownToken, (await waiting).Kind);
+        Assert.Equal(FailureKind.UnknownToken, (await waiting).Failure?.Kind);
     }
 
     [Fact]

@@ -32,6 +32,6 @@ internal sealed class ProxyProcess(ConsulClient client, ProxyChoice choice, Time
         ApiAnswer answer = await client.SendAsync(HttpMethod.Parse(request.Method), new ApiQuery(request.Target), body, cancellation)
             .ConfigureAwait(false);
         return answer.TransportError is { } error ? DatacenterAnswer.Failed(error)
-            : DatacenterAnswer.Received(answer.Status, answer.Index, answer.Body);
+            : new DatacenterAnswer(answer.Status, answer.Index, answer.Body);
     };
 }

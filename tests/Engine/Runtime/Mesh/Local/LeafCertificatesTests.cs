@@ -27,12 +27,12 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     [Fact]
     public async Task The_first_reader_has_a_certificate_signed_and_others_share_it()
     {
-        LeafRead first = await ReadAsync("web", "t1");
-        LeafRead second = await ReadAsync("web", "t2");
+        WatchedRead<LeafCertificate> first = await ReadAsync("web", "t1");
+        WatchedRead<LeafCertificate> second = await ReadAsync("web", "t2");
 
         Assert.False(first.IsCached);
         Assert.True(second.IsCached);
-        Assert.Same(first.Result.Certificate, second.Result.Certificate);
+        Assert.Same(first.Answer.Value, second.Answer.Value);
         Assert.Equal("t1", Assert.Single(_datacenter.Signed).Token);
     }
 
@@ -47,7 +47,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     [Fact]
     public async Task The_private_key_belongs_to_the_certificate_and_never_leaves_the_agent()
     {
-        LeafCertificate leaf = (await ReadAsync("web")).Result.Certificate!;
+        LeafCertificate leaf = (await ReadAsync("web")).Answer.Value!;
 
         using X509Certificate2 certificate = X509Certificate2.CreateFromPem(leaf.Chain, leaf.PrivateKey);
         Assert.True(certificate.HasPrivateKey);
@@ -57,24 +57,24 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     [Fact]
     public async Task Readers_that_come_together_cause_one_request()
     {
-        LeafRead[] all = await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => Task.Run(() => ReadAsync("web"))));
+        WatchedRead<LeafCertificate>[] all = await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => Task.Run(() => ReadAsync("web"))));
 
-        Assert.Single(all.Select(static read => read.Result.Certificate).Distinct());
+        Assert.Single(all.Select(static read => read.Answer.Value).Distinct());
         Assert.Single(_datacenter.Signed);
     }
 
     [Fact]
     public async Task A_certificate_is_renewed_between_60_and_90_percent_of_its_lifetime()
     {
-        LeafCertificate first = (await ReadAsync("web")).Result.Certificate!;
-        Task<LeafRead> waiting = ReadAsync("web", index: first.Index);
+        LeafCertificate first = (await ReadAsync("web")).Answer.Value!;
+        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
 
         _time.Advance(_datacenter.Lifetime * 0.59);
         Assert.False(waiting.IsCompleted);
         Assert.Single(_datacenter.Signed);
 
         _time.Advance(_datacenter.Lifetime * 0.31);
-        LeafCertificate second = (await waiting).Result.Certificate!;
+        LeafCertificate second = (await waiting).Answer.Value!;
         Assert.True(second.Index > first.Index);
         Assert.NotEqual(first.PrivateKey, second.PrivateKey);
     }
@@ -104,15 +104,15 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     [Fact]
     public async Task After_a_change_of_the_root_a_waiting_reader_gets_a_new_certificate_within_30_seconds()
     {
-        LeafCertificate first = (await ReadAsync("web")).Result.Certificate!;
-        Task<LeafRead> waiting = ReadAsync("web", index: first.Index);
+        LeafCertificate first = (await ReadAsync("web")).Answer.Value!;
+        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
 
         _datacenter.Rotate();
         await UntilAsync(() => TimersWithin(30) == 1);
         _time.Advance(TimeSpan.FromSeconds(30));
 
         await UntilAsync(() => waiting.IsCompleted);
-        Assert.Equal(_datacenter.SigningKeyId, (await waiting).Result.Certificate!.SigningKeyId);
+        Assert.Equal(_datacenter.SigningKeyId, (await waiting).Answer.Value!.SigningKeyId);
     }
 
     [Fact]
@@ -121,9 +121,9 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
         await ReadAsync("web");
         _datacenter.Rotate();
 
-        LeafRead read = await ReadAsync("web");
+        WatchedRead<LeafCertificate> read = await ReadAsync("web");
         // The agent itself hears of the change a moment later.
-        while (read.Result.Certificate!.SigningKeyId != _datacenter.SigningKeyId)
+        while (read.Answer.Value!.SigningKeyId != _datacenter.SigningKeyId)
             read = await ReadAsync("web");
 
         Assert.Equal(2, _datacenter.Signed.Length);
@@ -136,23 +136,23 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     {
         _datacenter.Refuse = () => new DatacenterAnswer(status, 0, System.Text.Encoding.UTF8.GetBytes(text));
 
-        LeafResult refused = (await ReadAsync("web")).Result;
+        DatacenterFailure refused = (await ReadAsync("web")).Answer.Failure!;
 
-        Assert.Equal((status, text), (refused.Refusal!.Status, refused.Refusal.Text));
+        Assert.Equal((status, text), (refused.Status, refused.Text));
         Assert.Equal(0, _mesh.Leaves.Count);
     }
 
     [Fact]
     public async Task A_renewal_that_is_refused_keeps_the_old_certificate_and_is_tried_again()
     {
-        LeafCertificate first = (await ReadAsync("web")).Result.Certificate!;
+        LeafCertificate first = (await ReadAsync("web")).Answer.Value!;
         int refusals = 0, lastRefused = int.MaxValue;
         _datacenter.Refuse = () => Interlocked.Increment(ref refusals) <= Volatile.Read(ref lastRefused) ? new DatacenterAnswer(429, 0, default) : null;
         _time.Advance(_datacenter.Lifetime * 0.9);
         await UntilAsync(() => Volatile.Read(ref refusals) > 0);
 
-        Assert.Same(first, (await ReadAsync("web")).Result.Certificate);
-        Task<LeafRead> waiting = ReadAsync("web", index: first.Index);
+        Assert.Same(first, (await ReadAsync("web")).Answer.Value);
+        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
         // Attempts also run while the clock advances, so their number up to here varies.
         Volatile.Write(ref lastRefused, Volatile.Read(ref refusals) + 1);
         await UntilAsync(() =>
@@ -161,7 +161,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
             return waiting.IsCompleted;
         });
         Assert.Equal(lastRefused + 1, refusals);
-        Assert.NotSame(first, (await waiting).Result.Certificate);
+        Assert.NotSame(first, (await waiting).Answer.Value);
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
         using var store = new MetricStore(meter, new MetricOptions(), new ManualTime());
         (_mesh.Leaves.Gauges = new LeafGauges()).Observe(meter, "dc1", _time);
         double Read(string name) => store.Latest.Values.Single(each => each.Series.Name == $"leaf-certs.cert_{name}").Summary.Sum;
-        LeafCertificate first = (await ReadAsync("web")).Result.Certificate!;
+        LeafCertificate first = (await ReadAsync("web")).Answer.Value!;
         Assert.Equal(0, Read("renewal_failure"));
 
         _datacenter.Refuse = static () => new DatacenterAnswer(429, 0, default);
@@ -188,7 +188,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
         _datacenter.Refuse = static () => DatacenterAnswer.Failed("no leader");
         _time.Advance(_datacenter.Lifetime);
 
-        Assert.Null((await ReadAsync("web")).Result.Certificate);
+        Assert.Null((await ReadAsync("web")).Answer.Value);
     }
 
     [Fact]
@@ -214,10 +214,11 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
                 ? throw new OperationCanceledException("planted")
                 : _datacenter.AskAsync(request, cancellation);
         await using var mesh = new LocalMesh(AskAsync, "dc1", IntentionDecision.Default("", true), _time, seed: 1, NullLogger.Instance);
-        ValueTask<LeafRead> ReadAsync() => mesh.Leaves.ReadAsync("web", "t", 0, default, TestContext.Current.CancellationToken);
+        ValueTask<WatchedRead<LeafCertificate>> ReadAsync() =>
+            mesh.Leaves.ReadAsync("web", "t", 0, default, TestContext.Current.CancellationToken);
 
-        Assert.Null((await ReadAsync()).Result.Certificate);
-        Assert.NotNull((await ReadAsync()).Result.Certificate);
+        Assert.Null((await ReadAsync()).Answer.Value);
+        Assert.NotNull((await ReadAsync()).Answer.Value);
     }
 
     [Fact]
@@ -244,7 +245,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
         Assert.InRange(perSecond.Max(), 20, 60);
     }
 
-    private Task<LeafRead> ReadAsync(string service, string token = "t", long index = 0) =>
+    private Task<WatchedRead<LeafCertificate>> ReadAsync(string service, string token = "t", long index = 0) =>
         _mesh.Leaves.ReadAsync(service, token, index, TimeSpan.FromDays(30), TestContext.Current.CancellationToken).AsTask();
 
     private LocalMesh MeshOf(SigningDatacenter datacenter) => new(datacenter.AskAsync, "dc1", IntentionDecision.Default("", aclAllows: true), _time, seed: 1, NullLogger.Instance);
