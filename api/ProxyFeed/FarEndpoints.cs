@@ -37,8 +37,8 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
     private PlanCluster? OfQuery(PlanCluster cluster, ProxyPlan plan)
     {
         var query = new WantedQuery(cluster.Query, plan.TrustDomain, plan.Datacenter, cluster.Remote?.Datacenter ?? "");
-        Followed<FoundInstances> result = inputs.Get(
-            $"prepared query {cluster.Query}", query.Target + plan.TrustDomain, follow.Polled(query, query.Read, s_queryInterval));
+        Followed<FoundInstances> result = inputs.Get($"prepared query {query.Name}", $"{query.Name}\0{query.Far}\0{query.TrustDomain}",
+            follow.Polled(query, query.Read, s_queryInterval));
         return InstancesOf(result) is { } found ? With(cluster, found) : null;
     }
 

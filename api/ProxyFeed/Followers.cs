@@ -90,7 +90,7 @@ internal sealed class Followers(
         var copy = new PlanCopy();
         var request = new WantedPlan(source.Agent?.Node ?? "", source.Id, source.IsForEnvoy, source.PlanQuery);
         return Repeated(
-            (index, cancel) => AskAsync(request.With($"since={Uri.EscapeDataString(copy.Version)}").After(index, s_wait), cancel),
+            (index, cancel) => AskAsync((request with { Since = copy.Version }).After(index, s_wait), cancel),
             answer => copy.Apply(answer.Span),
             s_shortestPause)(publish, stopping);
     };

@@ -53,10 +53,11 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
 }
 
 /// <summary>A prepared query, with the trust domain and the home datacenter of its proxy. It runs there, or in a far one.</summary>
-internal sealed record WantedQuery(string Name, string TrustDomain, string Home, string Far) : TypedRequest("GET",
-    new ApiQuery($"/v1/query/{Uri.EscapeDataString(Name)}/execute").With("connect", "true").WithOptional("dc", Far).ToString(),
-    datacenter: Far)
+internal sealed record WantedQuery(string Name, string TrustDomain, string Home, string Far) : TypedRequest("GET", datacenter: Far)
 {
+    public override string Resource =>
+        new ApiQuery($"/v1/query/{Uri.EscapeDataString(Name)}/execute").With("connect", "true").WithOptional("dc", Far).ToString();
+
     public FoundInstances Read(ReadOnlyMemory<byte> answer)
     {
         using var json = JsonDocument.Parse(answer);

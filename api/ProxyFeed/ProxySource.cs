@@ -73,6 +73,18 @@ internal sealed record FeedingAgent(SharedFollowers Shared, string Token, string
 }
 
 /// <summary>Asks for the whole plan of a proxy. Its node is empty for that of the asked agent.</summary>
-internal sealed record WantedPlan(string Node, string Id, bool IsForEnvoy = false, string Query = "") : TypedRequest("GET",
-    new ApiQuery(ProxySource.PlanPath + Uri.EscapeDataString(Id) + Query).WithFlag("envoy", IsForEnvoy).WithOptional("node", Node)
-        .ToString());
+internal sealed record WantedPlan(string Node, string Id, bool IsForEnvoy = false, string Query = "") : TypedRequest("GET")
+{
+    /// <summary>The version of the asker's copy, if it takes changes in place of the whole plan.</summary>
+    public string? Since { get; init; }
+
+    public override string Resource
+    {
+        get
+        {
+            ApiQuery query = new ApiQuery(ProxySource.PlanPath + Uri.EscapeDataString(Id) + Query).WithFlag("envoy", IsForEnvoy)
+                .WithOptional("node", Node);
+            return (Since is null ? query : query.With("since", Since)).ToString();
+        }
+    }
+}

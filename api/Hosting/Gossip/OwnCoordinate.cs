@@ -7,8 +7,10 @@ using Praetor.Runtime.Datacenters;
 namespace Praetor.Api.Hosting.Gossip;
 
 /// <summary>Tells the servers the coordinate of this agent.</summary>
-internal sealed record CoordinateReport(NodeCoordinate Place)
-    : TypedRequest("PUT", "/v1/coordinate/update", CompactJson.BytesOf(json => CoordinateJson.OfNode(json, Place)));
+internal sealed record CoordinateReport(NodeCoordinate Place) : TypedRequest("PUT", "/v1/coordinate/update")
+{
+    public override ReadOnlyMemory<byte> Body => CompactJson.BytesOf(json => CoordinateJson.OfNode(json, Place));
+}
 
 /// <summary>Regularly reports this agent's network coordinate (gossip-raft 3).</summary>
 internal sealed class OwnCoordinate(AgentContext context, IDatacenter datacenter)

@@ -15,12 +15,13 @@ internal sealed class OwnRequests(ForwardedAsk ask, string node, OwnCall? own = 
     /// <summary>Sends one request.</summary>
     public async ValueTask<DatacenterAnswer> SendAsync(DatacenterRequest request, CancellationToken cancellation)
     {
-        var encoded = new ArrayBufferWriter<byte>(512 + request.Body.Length);
+        ReadOnlyMemory<byte> content = request.Body;
+        var encoded = new ArrayBufferWriter<byte>(512 + content.Length);
         HeaderList sent = ForwardedCodec.HeadersOf(request.Token);
         using TraceSpan? span = TraceSpan.Current?.Child("ask server", SpanKind.Client);
         if (span is not null)
             sent.Add(HeaderNames.TraceParent, TraceParent.Of(span));
-        ForwardedCodec.Write(encoded, node, null, request.Method, request.Target, sent, request.Body.Span);
+        ForwardedCodec.Write(encoded, node, null, request.Method, request.Target, sent, content.Span);
         ReadOnlyMemory<byte> answer = await ask(encoded.WrittenMemory, isRead: true, RequestForwarder.LongestWait(request.Wait), cancellation).ConfigureAwait(false);
         (int status, HeaderList headers, int body) = ForwardedCodec.ReadAnswer(answer.Span);
         _ = long.TryParse(headers.First(HeaderNames.Index), NumberStyles.None, CultureInfo.InvariantCulture, out long index);

@@ -11,39 +11,43 @@ public delegate ValueTask<DatacenterAnswer> DatacenterCall(DatacenterRequest req
 
 /// <summary>A request of the agent itself. It may be sent more than once. Immutable.</summary>
 /// <param name="Method">Method: GET, PUT or DELETE.</param>
-/// <param name="Target">Escaped path with the query.</param>
-public record DatacenterRequest(string Method, string Target)
+/// <param name="Resource">Escaped path with the query.</param>
+public record DatacenterRequest(string Method, string Resource)
 {
+    /// <summary>Escaped path with the query, without index and wait.</summary>
+    public virtual string Resource { get; } = Resource;
+
     /// <summary>The token whose rights apply; empty for the anonymous one. Secret.</summary>
     public string Token { get; init; } = "";
 
     /// <summary>The body.</summary>
-    public ReadOnlyMemory<byte> Body { get; init; }
+    public virtual ReadOnlyMemory<byte> Body { get; init; }
 
     /// <summary>The datacenter that the target names; empty for none.</summary>
     public string Datacenter { get; init; } = "";
 
     /// <summary>How long a server may wait for a change before it answers.</summary>
-    public TimeSpan Wait { get; init; }
+    public TimeSpan Wait { get; private init; }
+
+    /// <summary>What is sent over HTTP: the resource, with index and wait if it is a blocking query.</summary>
+    public string Target => Resource is var resource && Index != 0
+        ? $"{resource}{(resource.Contains('?') ? '&' : '?')}index={Index}&wait={Wait.TotalSeconds}s"
+        : resource;
+
+    private long Index { get; init; }
 
     /// <summary>Returns it as a blocking query, unless the index is 0.</summary>
-    public DatacenterRequest After(long index, TimeSpan wait) =>
-        index == 0 ? this : With($"index={index}&wait={wait.TotalSeconds}s") with { Wait = wait };
-
-    /// <summary>Returns it with further parameters, which are escaped already.</summary>
-    public DatacenterRequest With(string query) => this with { Target = $"{Target}{(Target.Contains('?') ? '&' : '?')}{query}" };
+    public DatacenterRequest After(long index, TimeSpan wait) => index == 0 ? this : this with { Index = index, Wait = wait };
 
     /// <summary>Method and target, without the token.</summary>
     public sealed override string ToString() => $"{Method} {Target}";
 }
 
-/// <summary>A request whose members say what its target and body say. A server that makes one answers it from these.</summary>
-/// <remarks>Target and body are made once, so a copy must not change those members.</remarks>
+/// <summary>A request that a server answers from its members. Resource and body are made only if it goes to another process.</summary>
 public abstract record TypedRequest : DatacenterRequest
 {
-    /// <summary>Takes the form in which another process gets it.</summary>
-    protected TypedRequest(string method, string target, ReadOnlyMemory<byte> body = default, string datacenter = "")
-        : base(method, target) => (Body, Datacenter) = (body, datacenter);
+    /// <summary>Takes the resource if that is at hand. Otherwise the request overrides it.</summary>
+    protected TypedRequest(string method, string resource = "", string datacenter = "") : base(method, resource) => Datacenter = datacenter;
 }
 
 /// <summary>The answer to a <see cref="DatacenterRequest"/>. Thread-safe.</summary>

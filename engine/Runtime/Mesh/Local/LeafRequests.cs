@@ -8,8 +8,11 @@ using Praetor.Runtime.Datacenters;
 namespace Praetor.Runtime.Mesh.Local;
 
 /// <summary>Asks for the <see cref="IssuedCertificate"/> of a signing request in DER.</summary>
-public sealed record WantedCertificate(byte[] Csr)
-    : TypedRequest("PUT", LeafRequests.Target, PemEncoding.WriteUtf8("CERTIFICATE REQUEST"u8, Csr));
+public sealed record WantedCertificate(byte[] Csr) : TypedRequest("PUT", LeafRequests.Target)
+{
+    /// <inheritdoc/>
+    public override ReadOnlyMemory<byte> Body => PemEncoding.WriteUtf8("CERTIFICATE REQUEST"u8, Csr);
+}
 
 /// <summary>Makes keys, and has the datacenter sign certificates for them (mesh 1.5). Thread-safe.</summary>
 /// <param name="ask">Asks the datacenter.</param>
