@@ -30,6 +30,8 @@ internal sealed class Followers(
     /// <summary>Short, because a proxy with an old plan sends calls to the wrong places.</summary>
     private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3.2)) { Jitter = (0.5, 1.5) };
 
+    private static readonly Backoff s_reopening = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(5));
+
     private static readonly DatacenterFailure s_leaderless = new(new NoLeaderException().Message);
 
     /// <summary>Follows an answer with blocking queries.</summary>
@@ -59,8 +61,7 @@ internal sealed class Followers(
             return Task.Delay(pause, time, stopping);
         }
 
-        return TopicSources.FollowAsync(
-            () => open(topic, datacenter, stopping), TakeAsync, ended => otherwise(Publish, ended), time, stopping);
+        return WatchAsync(topic, datacenter, TakeAsync, ended => otherwise(Publish, ended), stopping);
     };
 
     /// <summary>Follows the whole plan of a proxy.</summary>
@@ -158,6 +159,47 @@ internal sealed class Followers(
             publish(new(held, signed.Failure));
         }
     };
+
+    /// <summary>Passes on a watch at its start and after each change. The other callback runs while there is none, never both.</summary>
+    private async Task WatchAsync(ViewTopic topic, string datacenter, Func<ITopicWatch, Task> take, Func<CancellationToken, Task> otherwise,
+        CancellationToken stopping)
+    {
+        while (true)
+        {
+            long begun = time.GetTimestamp();
+            using (ITopicWatch watch = await open!(topic, datacenter, stopping).ConfigureAwait(false)
+                ?? await BridgeAsync().ConfigureAwait(false))
+            {
+                do
+                    await take(watch).ConfigureAwait(false);
+                while (await watch.ChangeAsync(stopping).ConfigureAwait(false));
+            }
+
+            // Watches that end at once must not take a core.
+            bool wasShort = time.GetElapsedTime(begun) < s_reopening.First;
+            await Task.Delay(wasShort ? s_reopening.First : TimeSpan.Zero, time, stopping).ConfigureAwait(false);
+        }
+
+        async Task<ITopicWatch> BridgeAsync()
+        {
+            using var opened = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+            Task bridging = BackgroundLoop.Run("topic without a view", () => otherwise(opened.Token), time, null, null, opened.Token);
+            try
+            {
+                for (int failures = 1; ; failures++)
+                {
+                    await Task.Delay(s_reopening.After(failures), time, stopping).ConfigureAwait(false);
+                    if (await open!(topic, datacenter, stopping).ConfigureAwait(false) is { } watch)
+                        return watch;
+                }
+            }
+            finally
+            {
+                await opened.CancelAsync().ConfigureAwait(false);
+                await bridging.ConfigureAwait(false);
+            }
+        }
+    }
 
     /// <summary>Passes on each answer. If the taker throws for a good one, it gets that as a failure.</summary>
     private async Task RepeatAsync(Func<long, CancellationToken, ValueTask<DatacenterAnswer>> fetch, Action<DatacenterAnswer> take,

@@ -1,4 +1,3 @@
-using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
@@ -37,57 +36,4 @@ public interface ITopicWatch : IDisposable
 
     /// <summary>Waits for a change since the last <see cref="Read"/>, or of <see cref="IsCurrent"/>. False at the end.</summary>
     ValueTask<bool> ChangeAsync(CancellationToken cancellation);
-}
-
-/// <summary>Follows topics for as long as they are needed.</summary>
-public static class TopicSources
-{
-    private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(5));
-
-    /// <summary>Runs until it is cancelled. The two callbacks never run at the same time.</summary>
-    /// <param name="open">Opens a watch, or returns null.</param>
-    /// <param name="take">Called at the start of each watch, and after each change.</param>
-    /// <param name="otherwise">Runs while there is no watch, and is cancelled when there is one again.</param>
-    /// <param name="time">Clock.</param>
-    /// <param name="stopping">Ends it.</param>
-    public static async Task FollowAsync(Func<ValueTask<ITopicWatch?>> open, Func<ITopicWatch, Task> take,
-        Func<CancellationToken, Task> otherwise, TimeProvider time, CancellationToken stopping)
-    {
-        while (true)
-        {
-            long begun = time.GetTimestamp();
-            using (ITopicWatch watch = await open().ConfigureAwait(false)
-                ?? await BridgeAsync(open, otherwise, time, stopping).ConfigureAwait(false))
-            {
-                do
-                    await take(watch).ConfigureAwait(false);
-                while (await watch.ChangeAsync(stopping).ConfigureAwait(false));
-            }
-
-            // Watches that end at once must not take a core.
-            bool wasShort = time.GetElapsedTime(begun) < s_backoff.First;
-            await Task.Delay(wasShort ? s_backoff.First : TimeSpan.Zero, time, stopping).ConfigureAwait(false);
-        }
-    }
-
-    private static async Task<ITopicWatch> BridgeAsync(
-        Func<ValueTask<ITopicWatch?>> open, Func<CancellationToken, Task> otherwise, TimeProvider time, CancellationToken stopping)
-    {
-        using var opened = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        Task bridging = BackgroundLoop.Run("topic without a view", () => otherwise(opened.Token), time, null, null, opened.Token);
-        try
-        {
-            for (int failures = 1; ; failures++)
-            {
-                await Task.Delay(s_backoff.After(failures), time, stopping).ConfigureAwait(false);
-                if (await open().ConfigureAwait(false) is { } watch)
-                    return watch;
-            }
-        }
-        finally
-        {
-            await opened.CancelAsync().ConfigureAwait(false);
-            await bridging.ConfigureAwait(false);
-        }
-    }
 }
