@@ -3,7 +3,6 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Ui;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
-using Praetor.Core.Json;
 using Praetor.Runtime.Agent;
 
 namespace Praetor.Api.Http.Agent;
@@ -13,9 +12,6 @@ namespace Praetor.Api.Http.Agent;
 /// </summary>
 public static class AgentRoom
 {
-    /// <summary>Longest body read; a registration is at most a few kilobytes.</summary>
-    private const int MaxBodyBytes = 8 * 1024 * 1024;
-
     /// <summary>Maps the routes.</summary>
     public static void Map(RouteTable routes, AgentDependencies parts)
     {
@@ -114,26 +110,6 @@ public static class AgentRoom
             ConnectEndpoints.Map(routes, mesh);
     }
 
-    /// <summary>Reads and decodes the body; null once the request was refused.</summary>
-    internal static async ValueTask<T?> ReadBodyAsync<T>(ApiRequest request, Decoder<T> decode) where T : class
-    {
-        byte[]? body = await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);
-        Refusal refusal;
-        try
-        {
-            if (body is not null)
-                return decode(body);
-            refusal = new Refusal(413, $"Request body too large, max allowed is {MaxBodyBytes} bytes");
-        }
-        catch (GoJsonException broken)
-        {
-            refusal = new Refusal(400, $"Request decode failed: {broken.Message}");
-        }
-
-        await request.RespondErrorAsync(refusal.Status, refusal.Text).ConfigureAwait(false);
-        return null;
-    }
-
     /// <summary>Reads <c>enable</c> and <c>reason</c> of a maintenance request.</summary>
     internal static bool TryReadMaintenance(ApiRequest request, out bool enable, out string reason, out Refusal refusal)
     {
@@ -151,7 +127,4 @@ public static class AgentRoom
     internal static ValueTask AnswerAsync(ApiRequest request, AgentRefusal? refusal) => refusal is null
         ? request.RespondEmptyAsync()
         : request.RespondErrorAsync(refusal.Kind == AgentRefusalKind.NotFound ? 404 : 500, refusal.Text);
-
-    /// <summary>Decodes a body.</summary>
-    internal delegate T Decoder<out T>(ReadOnlySpan<byte> body);
 }

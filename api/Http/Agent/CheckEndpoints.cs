@@ -44,7 +44,7 @@ internal sealed class CheckEndpoints(LocalAgent agent)
 
     public async ValueTask RegisterAsync(ApiRequest request)
     {
-        if (await AgentRoom.ReadBodyAsync(request, CheckSpecBodies.ReadOfNode).ConfigureAwait(false) is not { } spec)
+        if (await JsonBody.DecodeOrRefuseAsync(request, CheckSpecBodies.ReadOfNode).ConfigureAwait(false) is not { } spec)
             return;
         if (Refusal(spec) is { } refusal)
         {
@@ -70,7 +70,7 @@ internal sealed class CheckEndpoints(LocalAgent agent)
 
     public async ValueTask UpdateAsync(ApiRequest request)
     {
-        if (await AgentRoom.ReadBodyAsync(request, ReadUpdate).ConfigureAwait(false) is not { } update)
+        if (await JsonBody.DecodeOrRefuseAsync(request, ReadUpdate).ConfigureAwait(false) is not { } update)
             return;
         if (!ServiceRegisterRules.IsStatus(update.Status))
             await request.RespondErrorAsync(400, $"Invalid check status: '{update.Status}'").ConfigureAwait(false);

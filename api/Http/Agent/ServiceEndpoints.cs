@@ -74,7 +74,7 @@ internal sealed class ServiceEndpoints(LocalAgent agent, LocalMesh? mesh)
 
     public async ValueTask RegisterAsync(ApiRequest request)
     {
-        if (await AgentRoom.ReadBodyAsync(request, AgentBodies.ReadService).ConfigureAwait(false) is not { } definition)
+        if (await JsonBody.DecodeOrRefuseAsync(request, AgentBodies.ReadService).ConfigureAwait(false) is not { } definition)
             return;
         if (ServiceRegisterRules.Refusal(definition) is { } refusal)
         {

@@ -15,7 +15,7 @@ internal sealed class TokenEndpoint(AgentDependencies parts)
             return;
         }
 
-        if (await AgentRoom.ReadBodyAsync(request, ReadSecret).ConfigureAwait(false) is not { } secret)
+        if (await JsonBody.DecodeOrRefuseAsync(request, ReadSecret).ConfigureAwait(false) is not { } secret)
             return;
         if (NameOf(request.Tail) is not { } name)
         {

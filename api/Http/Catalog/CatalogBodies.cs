@@ -73,9 +73,6 @@ public static partial class CatalogBodies
         return new DeregisterBody(datacenter, peer, new DeregisterRequest(node, serviceId, checkId));
     }
 
-    /// <summary>What a client reads of a body that does not decode.</summary>
-    public static string RefusalOf(GoJsonException refusal) => $"Request decode failed: {refusal.ClientText}";
-
     /// <summary>A service as the catalog holds it.</summary>
     internal static void ReadService(ref GoJsonReader json, RegisterBody given)
     {

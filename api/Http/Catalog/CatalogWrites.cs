@@ -1,4 +1,3 @@
-using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Leases;
@@ -13,9 +12,6 @@ namespace Praetor.Api.Http.Catalog;
 /// </summary>
 internal static class CatalogWrites
 {
-    /// <summary>Longest body read; a registration is at most a few kilobytes.</summary>
-    private const int MaxBodyBytes = 8 * 1024 * 1024;
-
     public static async ValueTask RegisterAsync(ApiRequest request)
     {
         if (await ReadAsync(request, CatalogBodies.ReadRegister, static body => (body.Datacenter, body.Refusal())).ConfigureAwait(false) is not { } given)
@@ -37,42 +33,21 @@ internal static class CatalogWrites
         await WriteAsync(request, given.Request, catalog => given.PeerName.Length > 0 || catalog.IsUnchangedBy(given.Request)).ConfigureAwait(false);
     }
 
-    private delegate T Decoder<T>(ReadOnlySpan<byte> body);
-
     /// <summary>Reads the body; null if the request was answered with a refusal, or by the datacenter that the body names.</summary>
-    private static async ValueTask<T?> ReadAsync<T>(ApiRequest request, Decoder<T> decode, Func<T, (string Datacenter, string? Refusal)> facts) where T : class
+    private static async ValueTask<T?> ReadAsync<T>(
+        ApiRequest request, DecodeBody<T> decode, Func<T, (string Datacenter, string? Refusal)> facts) where T : class
     {
-        byte[]? body = await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);
-        if (body is null)
-        {
-            await request.RespondErrorAsync(413, $"Request body too large, max allowed is {MaxBodyBytes} bytes").ConfigureAwait(false);
+        if (await JsonBody.DecodeOrRefuseAsync(request, decode, explainsNamespace: true).ConfigureAwait(false) is not { } given)
             return null;
-        }
-
-        Refusal refusal;
-        try
-        {
-            T given = decode(body);
-            (string datacenter, string? refused) = facts(given);
-            if (request.Services.Datacenters is { } others && others.IsElsewhere(request, datacenter))
-            {
-                await others.ForwardReadAsync(request, datacenter).ConfigureAwait(false);
-                return null;
-            }
-
-            if (request.TryReachDatacenter(datacenter, out refusal))
-            {
-                if (refused is null)
-                    return given;
-                refusal = new Refusal(500, refused);
-            }
-        }
-        catch (GoJsonException broken)
-        {
-            refusal = new Refusal(400, CatalogBodies.RefusalOf(broken));
-        }
-
-        await request.RefuseAsync(refusal).ConfigureAwait(false);
+        (string datacenter, string? refused) = facts(given);
+        if (request.Services.Datacenters is { } others && others.IsElsewhere(request, datacenter))
+            await others.ForwardReadAsync(request, datacenter).ConfigureAwait(false);
+        else if (!request.TryReachDatacenter(datacenter, out Refusal refusal))
+            await request.RefuseAsync(refusal).ConfigureAwait(false);
+        else if (refused is not null)
+            await request.RespondErrorAsync(500, refused).ConfigureAwait(false);
+        else
+            return given;
         return null;
     }
 

@@ -12,18 +12,9 @@ internal static class VirtualIpWrites
 
     public static async ValueTask SetAsync(ApiRequest request)
     {
-        (string Service, IReadOnlyList<string> Addresses, string Datacenter) given;
-        try
-        {
-            byte[]? body = await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);
-            given = Read(body ?? throw new GoJsonException("http: request body too large"));
-        }
-        catch (GoJsonException malformed)
-        {
-            await request.RespondErrorAsync(400, $"Request decode failed: {malformed.Message}").ConfigureAwait(false);
+        (bool isRead, var given) = await JsonBody.DecodeAsync(request, JsonBody.DecodeFailed, Read, MaxBodyBytes).ConfigureAwait(false);
+        if (!isRead)
             return;
-        }
-
         if (given.Datacenter.Length > 0 && given.Datacenter != request.Options.Datacenter && request.Services.Datacenters is { } others)
         {
             await others.ForwardReadAsync(request, given.Datacenter).ConfigureAwait(false);

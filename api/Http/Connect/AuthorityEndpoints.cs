@@ -77,17 +77,10 @@ internal static class AuthorityEndpoints
 
     private static async ValueTask PutConfigurationAsync(ApiRequest request)
     {
-        ConfigurationBody body;
-        try
-        {
-            body = ConfigurationBody.Read(await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false) ?? throw new GoJsonException("http: request body too large"));
-        }
-        catch (GoJsonException malformed)
-        {
-            await request.RespondErrorAsync(400, $"Request decode failed: {malformed.ClientText}").ConfigureAwait(false);
+        (bool isRead, ConfigurationBody body) = await JsonBody.DecodeAsync(
+            request, JsonBody.DecodeFailed, ConfigurationBody.Read, MaxBodyBytes, explainsNamespace: true).ConfigureAwait(false);
+        if (!isRead)
             return;
-        }
-
         // No provider keeps a state that clients see.
         if (body.HasState)
         {
@@ -136,7 +129,7 @@ internal static class AuthorityEndpoints
     private sealed record ConfigurationBody(string Provider, SortedList<string, object?>? Settings, bool HasState, bool ForceWithoutCrossSigning)
     {
         /// <exception cref="GoJsonException">Malformed, or with an unknown field.</exception>
-        public static ConfigurationBody Read(byte[] bytes)
+        public static ConfigurationBody Read(ReadOnlySpan<byte> bytes)
         {
             var body = new ConfigurationBody("", null, false, false);
             var json = new GoJsonReader(bytes);

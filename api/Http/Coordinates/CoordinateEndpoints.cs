@@ -65,28 +65,20 @@ public sealed class CoordinateEndpoints(bool isEnabled, Func<IReadOnlyList<Datac
 
     private static async ValueTask UpdateAsync(ApiRequest request)
     {
-        byte[]? body = await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);
-        try
+        (bool isRead, (string node, double[] vec, double error, double adjustment, double height)) =
+            await JsonBody.DecodeAsync(request, JsonBody.DecodeFailed, Read, MaxBodyBytes).ConfigureAwait(false);
+        if (!isRead)
+            return;
+        bool isCompatible = vec.Length is 0 or Coordinate.Dimensions;
+        if (!isCompatible || vec.Length == 0 || new Coordinate(vec, error, adjustment, height) is not { IsValid: true } place)
         {
-            (string node, double[] vec, double error, double adjustment, double height) = Read(body ?? throw new GoJsonException("http: request body too large"));
-            string? refusal = vec.Length != Coordinate.Dimensions ? vec.Length == 0 ? "invalid coordinate" : "incompatible coordinate" : null;
-            var place = refusal is null ? new Coordinate(vec, error, adjustment, height) : Coordinate.Origin;
-            if (refusal is null && !place.IsValid)
-                refusal = "invalid coordinate";
-            if (refusal is not null)
-            {
-                await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
-                return;
-            }
+            await request.RespondErrorAsync(500, isCompatible ? "invalid coordinate" : "incompatible coordinate").ConfigureAwait(false);
+            return;
+        }
 
-            request.Require(new AclRight(AclResource.Node, AclLevel.Write, node));
-            request.Services.Coordinates.Add(new NodeCoordinate(node, place));
-            await request.RespondEmptyAsync().ConfigureAwait(false);
-        }
-        catch (GoJsonException malformed)
-        {
-            await request.RespondErrorAsync(400, $"Request decode failed: {malformed.Message}").ConfigureAwait(false);
-        }
+        request.Require(new AclRight(AclResource.Node, AclLevel.Write, node));
+        request.Services.Coordinates.Add(new NodeCoordinate(node, place));
+        await request.RespondEmptyAsync().ConfigureAwait(false);
     }
 
     private static (string Node, double[] Vec, double Error, double Adjustment, double Height) Read(ReadOnlySpan<byte> body)

@@ -28,18 +28,10 @@ internal static partial class AutopilotConfiguration
     /// <summary>Omitted fields take the defaults, not what is in force.</summary>
     public static async ValueTask PutAsync(ApiRequest request)
     {
-        byte[]? body = await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);
-        AutopilotConfig wanted;
-        try
-        {
-            wanted = Read(body ?? throw new GoJsonException("http: request body too large"));
-        }
-        catch (GoJsonException malformed)
-        {
-            await request.RespondErrorAsync(400, $"Error parsing autopilot config: {malformed.Message}").ConfigureAwait(false);
+        (bool isRead, AutopilotConfig wanted) =
+            await JsonBody.DecodeAsync(request, "Error parsing autopilot config", Read, MaxBodyBytes).ConfigureAwait(false);
+        if (!isRead)
             return;
-        }
-
         long? condition = null;
         if (request.Query.TryGet("cas", out string? cas))
         {

@@ -163,20 +163,11 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
     {
         if (request.Method == "GET")
             return [];
-        string? refusal = "Request decode failed: http: request body too large";
-        if (await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false) is { } body)
-        {
-            try
-            {
-                if (Transport.Gossip.KeyRing.TryParse(KeyOf(body), out refusal) is { } key)
-                    return key;
-            }
-            catch (GoJsonException malformed)
-            {
-                refusal = $"Request decode failed: {malformed.Message}";
-            }
-        }
-
+        (bool isRead, string text) = await JsonBody.DecodeAsync(request, JsonBody.DecodeFailed, KeyOf, MaxBodyBytes).ConfigureAwait(false);
+        if (!isRead)
+            return null;
+        if (Transport.Gossip.KeyRing.TryParse(text, out string? refusal) is { } key)
+            return key;
         await request.RespondErrorAsync(400, refusal ?? "").ConfigureAwait(false);
         return null;
     }

@@ -39,16 +39,20 @@ internal static class PeeringEndpoints
 
     private static async ValueTask CreateAsync(ApiRequest request, bool isDialer)
     {
+        (bool isRead, Body body) = await JsonBody.DecodeAsync(request, "Body decoding failed",
+            bytes => Body.Read(bytes, isDialer), MaxBodyBytes, explainsNamespace: true).ConfigureAwait(false);
+        if (!isRead)
+            return;
+        if (body.Name.Length == 0 || (isDialer && body.Token.Length == 0))
+        {
+            string field = body.Name.Length == 0 ? "PeerName" : "PeeringToken";
+            string step = isDialer ? "establishing a peering" : "generating a new peering token";
+            await request.RespondErrorAsync(400, $"{field} is required in the payload when {step}.").ConfigureAwait(false);
+            return;
+        }
+
         try
         {
-            Body body = Body.Read(await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false) ?? throw new GoJsonException("http: request body too large"), isDialer);
-            if (body.Name.Length == 0 || (isDialer && body.Token.Length == 0))
-            {
-                string field = body.Name.Length == 0 ? "PeerName" : "PeeringToken";
-                await request.RespondErrorAsync(400, $"{field} is required in the payload when {(isDialer ? "establishing a peering" : "generating a new peering token")}.").ConfigureAwait(false);
-                return;
-            }
-
             if (body.Partition is not ("" or "default"))
                 throw new PeeringException("Partitions are a Consul Enterprise feature");
             string token = "";
@@ -64,10 +68,6 @@ internal static class PeeringEndpoints
                 json.EndObject();
             }).ConfigureAwait(false);
         }
-        catch (GoJsonException malformed)
-        {
-            await request.RespondErrorAsync(400, $"Body decoding failed: {malformed.ClientText}").ConfigureAwait(false);
-        }
         catch (PeeringException refused)
         {
             await request.RespondErrorAsync(refused.IsDenied ? 403 : 500, refused.Message).ConfigureAwait(false);
@@ -77,7 +77,7 @@ internal static class PeeringEndpoints
     private sealed record Body(string Name = "", string Token = "", string Partition = "", SortedList<string, string>? Meta = null, string[]? Addresses = null)
     {
         /// <exception cref="GoJsonException">Malformed, or with an unknown field.</exception>
-        public static Body Read(byte[] bytes, bool isDialer)
+        public static Body Read(ReadOnlySpan<byte> bytes, bool isDialer)
         {
             var body = new Body();
             var json = new GoJsonReader(bytes);

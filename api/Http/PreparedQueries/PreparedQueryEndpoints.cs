@@ -143,17 +143,9 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
     /// <summary>The definition in the body; null after an answer to one that can't be read.</summary>
     private static async ValueTask<PreparedQuery?> DefinitionAsync(ApiRequest request, bool isOptional)
     {
-        try
-        {
-            byte[]? body = await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);
-            // An update without a body asks for an empty query (http-core 1.4).
-            return isOptional && body is { Length: 0 } ? new PreparedQuery() : QueryBody.Read(body ?? throw new GoJsonException("http: request body too large"));
-        }
-        catch (GoJsonException malformed)
-        {
-            await request.RespondErrorAsync(400, $"Request decode failed: {malformed.Message}").ConfigureAwait(false);
-            return null;
-        }
+        // An update without a body asks for an empty query (http-core 1.4).
+        PreparedQuery Read(ReadOnlySpan<byte> body) => isOptional && body.IsEmpty ? new PreparedQuery() : QueryBody.Read(body);
+        return (await JsonBody.DecodeAsync(request, JsonBody.DecodeFailed, Read, MaxBodyBytes).ConfigureAwait(false)).Body;
     }
 
     /// <summary>True if there is a query of this id; else it was answered. The state decides again when the write is applied.</summary>

@@ -40,19 +40,12 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
 
     private async ValueTask CreateAsync(ApiRequest request)
     {
-        SessionBody given;
-        try
-        {
-            // Consul ignores a body without an announced length and with it the TTL, so that the lock may never be freed. Chunked and HTTP/2 bodies are read here.
-            byte[]? body = await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);
-            given = SessionBody.Read(body ?? throw new GoJsonException("http: request body too large"), newId().ToString(), request.AgentNode);
-        }
-        catch (GoJsonException malformed)
-        {
-            await request.RespondErrorAsync(400, $"Request decode failed: {malformed.Message}").ConfigureAwait(false);
+        // Consul ignores a body without an announced length and with it the TTL, so that the lock may never be freed.
+        // Chunked and HTTP/2 bodies are read here.
+        (bool isRead, SessionBody given) = await JsonBody.DecodeAsync(request, JsonBody.DecodeFailed,
+            body => SessionBody.Read(body, newId().ToString(), request.AgentNode), MaxBodyBytes).ConfigureAwait(false);
+        if (!isRead)
             return;
-        }
-
         if (given.Accept(_ttlMinNs, s_ttlMaxNs, out string? invalid) is not { } wanted)
         {
             await request.RespondErrorAsync(500, invalid!).ConfigureAwait(false);

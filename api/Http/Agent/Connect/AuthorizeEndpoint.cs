@@ -13,7 +13,7 @@ internal sealed class AuthorizeEndpoint(ConnectionDecisions decisions)
     /// <summary>Answers one question.</summary>
     public async ValueTask AnswerAsync(ApiRequest request)
     {
-        if (await AgentRoom.ReadBodyAsync(request, Question.Read).ConfigureAwait(false) is not { } question)
+        if (await JsonBody.DecodeOrRefuseAsync(request, Question.Read).ConfigureAwait(false) is not { } question)
             return;
         if (Refuse(question, out SpiffeId? client) is { } error)
         {

@@ -73,7 +73,7 @@ public class CatalogBodiesTests
     public void A_body_that_does_not_decode_is_named(string body, string text)
     {
         GoJsonException refusal = Assert.Throws<GoJsonException>(() => CatalogBodies.ReadRegister(Encoding.UTF8.GetBytes(body)));
-        Assert.Equal("Request decode failed: " + text, CatalogBodies.RefusalOf(refusal));
+        Assert.Equal(text, refusal.ClientText);
     }
 
     [Theory]
