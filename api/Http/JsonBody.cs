@@ -56,4 +56,36 @@ internal static class JsonBody
         await request.RespondErrorAsync(413, $"Request body too large, max allowed is {MaxBytes} bytes").ConfigureAwait(false);
         return null;
     }
+
+    /// <summary>Reads an object that has one text field, and refuses other fields. Returns null for null.</summary>
+    public static string? ReadSoleField(ref GoJsonReader json, string field, string goType)
+    {
+        if (!json.BeginObject(goType))
+            return null;
+        string text = "";
+        while (json.NextField(out string name))
+        {
+            if (name == field)
+                text = json.ReadString(text);
+            else
+                json.UnknownField();
+        }
+
+        return text;
+    }
+
+    /// <summary>Reads one text field of an object, and skips the others. Returns an empty text without it.</summary>
+    public static string FindField(ref GoJsonReader json, string field)
+    {
+        string text = "";
+        for (bool isObject = json.BeginObject(); isObject && json.NextField(out string name);)
+        {
+            if (name == field)
+                text = json.ReadString();
+            else
+                json.SkipValue();
+        }
+
+        return text;
+    }
 }

@@ -150,19 +150,5 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
         return long.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out long index) ? index : 0;
     }
 
-    private static string Read(ref GoJsonReader json)
-    {
-        string secret = "";
-        if (!json.BeginObject("struct"))
-            return secret;
-        while (json.NextField(out string name))
-        {
-            if (name == "bootstrapsecret")
-                secret = json.ReadString(secret);
-            else
-                json.UnknownField();
-        }
-
-        return secret;
-    }
+    private static string Read(ref GoJsonReader json) => JsonBody.ReadSoleField(ref json, "bootstrapsecret", "struct") ?? "";
 }

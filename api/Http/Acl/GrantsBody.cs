@@ -153,19 +153,6 @@ internal sealed partial class GrantsBody(string owner)
     }
 
     /// <summary>Reads the variables of a template and returns the only one, <c>name</c>. Returns null for null.</summary>
-    public static string? ReadVariables(ref GoJsonReader json)
-    {
-        if (!json.BeginObject("structs.ACLTemplatedPolicyVariables"))
-            return null;
-        string value = "";
-        while (json.NextField(out string field))
-        {
-            if (field == "name")
-                value = json.ReadString(value);
-            else
-                json.UnknownField();
-        }
-
-        return value;
-    }
+    public static string? ReadVariables(ref GoJsonReader json) =>
+        JsonBody.ReadSoleField(ref json, "name", "structs.ACLTemplatedPolicyVariables");
 }

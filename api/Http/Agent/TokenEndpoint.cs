@@ -41,18 +41,6 @@ internal sealed class TokenEndpoint(AgentDependencies parts)
     internal static string ReadSecret(ReadOnlySpan<byte> body)
     {
         var json = new GoJsonReader(body);
-        string secret = "";
-        if (json.BeginObject("api.AgentToken"))
-        {
-            while (json.NextField(out string name))
-            {
-                if (name == "token")
-                    secret = json.ReadString(secret);
-                else
-                    json.UnknownField();
-            }
-        }
-
-        return secret;
+        return JsonBody.ReadSoleField(ref json, "token", "api.AgentToken") ?? "";
     }
 }

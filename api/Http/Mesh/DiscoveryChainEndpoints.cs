@@ -47,7 +47,7 @@ public static class DiscoveryChainEndpoints
             switch (name)
             {
                 case "overridemeshgateway" or "override_mesh_gateway":
-                    mode = ReadMode(ref json);
+                    mode = JsonBody.FindField(ref json, "mode");
                     break;
                 case "overrideprotocol" or "override_protocol":
                     protocol = json.ReadString();
@@ -62,21 +62,5 @@ public static class DiscoveryChainEndpoints
         }
 
         return new ChainOverrides(mode, protocol, timeoutNs);
-    }
-
-    private static string ReadMode(ref GoJsonReader json)
-    {
-        string mode = "";
-        if (!json.BeginObject())
-            return mode;
-        while (json.NextField(out string name))
-        {
-            if (name == "mode")
-                mode = json.ReadString();
-            else
-                json.SkipValue();
-        }
-
-        return mode;
     }
 }

@@ -174,20 +174,8 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
 
     private static string KeyOf(ReadOnlySpan<byte> body)
     {
-        string key = "";
         var json = new GoJsonReader(body);
-        if (json.BeginObject())
-        {
-            while (json.NextField(out string name))
-            {
-                if (name == "key")
-                    key = json.ReadString();
-                else
-                    json.SkipValue();
-            }
-        }
-
-        return key;
+        return JsonBody.FindField(ref json, "key");
     }
 
     private static void Write(GoJsonWriter json, IReadOnlyList<KeyringPart> parts)
