@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
@@ -30,19 +29,19 @@ public static class CatalogEndpoints
         // GET /v1/catalog/datacenters: Lists the known datacenters, the nearest first.
         routes.Map("GET", "/v1/catalog/datacenters", DatacentersAsync, new RouteRules { IsPublic = true, HasReadParameters = true, IsLimited = true });
         // GET /v1/catalog/nodes: Lists the nodes.
-        MapRead(routes, "/v1/catalog/nodes", TryMakeNodes, s_quick);
+        MapRead(routes, "/v1/catalog/nodes", MakeNodes, s_quick);
         // GET /v1/catalog/services: Lists the names of the services, each with the tags of its instances.
-        MapRead(routes, "/v1/catalog/services", TryMakeServices, s_quick);
+        MapRead(routes, "/v1/catalog/services", MakeServices, s_quick);
         // GET /v1/catalog/service/: Lists the instances of a service.
-        MapRead(routes, "/v1/catalog/service/", TryMakeService, s_quick, "catalog.service");
+        MapRead(routes, "/v1/catalog/service/", MakeService, s_quick, "catalog.service");
         // GET /v1/catalog/connect/: Lists the proxies and native instances that accept calls to a service in the mesh.
-        MapRead(routes, "/v1/catalog/connect/", TryMakeConnect, s_quick, "catalog.connect");
+        MapRead(routes, "/v1/catalog/connect/", MakeConnect, s_quick, "catalog.connect");
         // GET /v1/catalog/node/: Reads a node by name or ID, with its services; the answer is null for an unknown node.
-        MapRead(routes, "/v1/catalog/node/", TryMakeNode);
+        MapRead(routes, "/v1/catalog/node/", MakeNode);
         // GET /v1/catalog/node-services/: Reads a node with its services as a list.
-        MapRead(routes, "/v1/catalog/node-services/", TryMakeNodeServices);
+        MapRead(routes, "/v1/catalog/node-services/", MakeNodeServices);
         // GET /v1/catalog/gateway-services/: Lists the services to which a gateway leads.
-        MapRead(routes, "/v1/catalog/gateway-services/", TryMakeGatewayServices);
+        MapRead(routes, "/v1/catalog/gateway-services/", MakeGatewayServices);
     }
 
     private static void MapRead(RouteTable routes, string path, QueryMaker make, RouteRules? rules = null, string meters = "") =>
@@ -56,65 +55,57 @@ public static class CatalogEndpoints
         return request.RespondJsonAsync(json => json.StringList(request.Services.Federation?.ByDistance() ?? [request.Options.Datacenter]));
     }
 
-    private static bool TryMakeNodes(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal)
+    private static BlockingQuery? MakeNodes(ApiRequest request, out Refusal refusal)
     {
-        query = null;
         if (!RowFilters.TryRead(request.Query, CatalogSelectors.Node, out Filter<NodeRecord>? filter, out refusal))
-            return false;
-        query = new NodeListQuery(NodeMetaFilter.Read(request.Query), filter, ShareKeys.Of("catalog/nodes", request.Query)) { Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
-        return true;
+            return null;
+        return new NodeListQuery(NodeMetaFilter.Read(request.Query), filter, ShareKeys.Of("catalog/nodes", request.Query))
+            { Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
     }
 
-    private static bool TryMakeServices(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal)
+    private static BlockingQuery? MakeServices(ApiRequest request, out Refusal refusal)
     {
-        query = null;
         if (!RowFilters.TryRead(request.Query, CatalogSelectors.ServiceNode, out Filter<ServiceNodeRow>? filter, out refusal))
-            return false;
-        query = new ServiceNamesQuery(request.Query, filter, ShareKeys.Of("catalog/services", request.Query));
-        return true;
+            return null;
+        return new ServiceNamesQuery(request.Query, filter, ShareKeys.Of("catalog/services", request.Query));
     }
 
-    private static bool TryMakeService(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal)
+    private static BlockingQuery? MakeService(ApiRequest request, out Refusal refusal) =>
+        MakeInstances(request, "catalog/service", InstanceSource.Service, out refusal);
+
+    private static BlockingQuery? MakeConnect(ApiRequest request, out Refusal refusal) =>
+        MakeInstances(request, "catalog/connect", InstanceSource.Endpoints, out refusal);
+
+    private static InstancesQuery? MakeInstances(ApiRequest request, string endpoint, InstanceSource source, out Refusal refusal)
     {
-        query = null;
         if (!TryReadName(request, "Missing service name", out string service, out refusal)
-            || !TryReadSelection(request, useTags: true, out InstanceSelection? selection, out refusal))
-            return false;
-        query = new InstancesQuery(service, Form, selection, "catalog/service", request) { Source = InstanceSource.Service, WithChecks = false };
-        return true;
+            || !RowFilters.TryRead(request.Query, CatalogSelectors.ServiceNode, out Filter<ServiceNodeRow>? filter, out refusal))
+            return null;
+        IReadOnlyList<string> tags = source == InstanceSource.Service ? request.Query.All("tag") : [];
+        var selection = new InstanceSelection(tags, NodeMetaFilter.Read(request.Query),
+            instance => filter.Matches(new ServiceNodeRow(instance.Node, instance.Service)), onlyPassing: false);
+        return new InstancesQuery(service, Form, selection, endpoint, request) { Source = source, WithChecks = false };
     }
 
-    private static bool TryMakeConnect(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal)
+    private static BlockingQuery? MakeNode(ApiRequest request, out Refusal refusal) =>
+        MakeNodeServices(request, asList: false, out refusal);
+
+    private static BlockingQuery? MakeNodeServices(ApiRequest request, out Refusal refusal) =>
+        MakeNodeServices(request, asList: true, out refusal);
+
+    private static NodeServicesQuery? MakeNodeServices(ApiRequest request, bool asList, out Refusal refusal)
     {
-        query = null;
-        if (!TryReadName(request, "Missing service name", out string service, out refusal)
-            || !TryReadSelection(request, useTags: false, out InstanceSelection? selection, out refusal))
-            return false;
-        query = new InstancesQuery(service, Form, selection, "catalog/connect", request) { Source = InstanceSource.Endpoints, WithChecks = false };
-        return true;
-    }
-
-    private static bool TryMakeNode(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal) =>
-        TryMakeNodeServices(request, asList: false, out query, out refusal);
-
-    private static bool TryMakeNodeServices(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal) =>
-        TryMakeNodeServices(request, asList: true, out query, out refusal);
-
-    private static bool TryMakeNodeServices(ApiRequest request, bool asList, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal)
-    {
-        query = null;
         if (!TryReadName(request, "Missing node name", out string node, out refusal)
             || !RowFilters.TryRead(request.Query, CatalogSelectors.NodeService, out Filter<ServiceRecord>? filter, out refusal))
-            return false;
-        query = new NodeServicesQuery(node, asList, filter) { IsMerged = asList && CentralConfigRead.IsWanted(request.Query), IsForWan = WanAddresses.AreWanted(request) };
-        return true;
+            return null;
+        return new NodeServicesQuery(node, asList, filter)
+            { IsMerged = asList && CentralConfigRead.IsWanted(request.Query), IsForWan = WanAddresses.AreWanted(request) };
     }
 
-    private static bool TryMakeGatewayServices(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal)
-    {
-        query = TryReadName(request, "Missing gateway name", out string gateway, out refusal) ? new GatewayServicesQuery(gateway, request.Caller.Authorizer) { Guard = ReaderOf(gateway) } : null;
-        return query is not null;
-    }
+    private static BlockingQuery? MakeGatewayServices(ApiRequest request, out Refusal refusal) =>
+        TryReadName(request, "Missing gateway name", out string gateway, out refusal)
+            ? new GatewayServicesQuery(gateway, request.Caller.Authorizer) { Guard = ReaderOf(gateway) }
+            : null;
 
     /// <summary>Refuses callers who may not read a service, and names the right.</summary>
     internal static Action<ApiRequest> ReaderOf(string service) => request => request.Require(new AclRight(AclResource.Service, AclLevel.Read, service));
@@ -125,16 +116,6 @@ public static class CatalogEndpoints
         name = request.Tail;
         refusal = name.Length == 0 ? new Refusal(400, missing) : default;
         return name.Length > 0;
-    }
-
-    private static bool TryReadSelection(ApiRequest request, bool useTags, [NotNullWhen(true)] out InstanceSelection? selection, out Refusal refusal)
-    {
-        selection = null;
-        if (!RowFilters.TryRead(request.Query, CatalogSelectors.ServiceNode, out Filter<ServiceNodeRow>? filter, out refusal))
-            return false;
-        selection = new InstanceSelection(useTags ? request.Query.All("tag") : [], NodeMetaFilter.Read(request.Query),
-            instance => filter.Matches(new ServiceNodeRow(instance.Node, instance.Service)), onlyPassing: false);
-        return true;
     }
 
     private static void Form(GoJsonWriter json, ServiceInstance instance) =>

@@ -1,12 +1,14 @@
-using System.Diagnostics.CodeAnalysis;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Codec;
 
 namespace Praetor.Api.Http.Catalog;
 
-/// <summary>Turns the target of a request (rest of the path, parameters other than those that all reads share) into a query, or refuses it.</summary>
-internal delegate bool QueryMaker(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal);
+/// <summary>
+/// Turns the target of a request (rest of the path, parameters other than those that all reads share) into a query. Returns null with
+/// the refusal.
+/// </summary>
+internal delegate BlockingQuery? QueryMaker(ApiRequest request, out Refusal refusal);
 
 /// <summary>
 /// One read endpoint of catalog or health: common parameters, then the query of this target, then the answer. A query is a pure
@@ -45,11 +47,11 @@ internal sealed class ReadEndpoint(QueryMaker make, string meters = "")
         ref Kept? slot = ref _recent[(uint)QuickHash.Of(target) % SlotCount];
         if (slot?.QueryOf(target) is { } kept)
             return kept.AnswerAsync(request);
-        if (!make(request, out BlockingQuery? query, out Refusal refusal))
+        if (make(request, out Refusal refusal) is not { } query)
             return request.RefuseAsync(refusal);
         query = ImportedQuery.IfWanted(request, query);
         if (MayBeKept(request))
-            slot = new Kept(request.RawTarget, query, request.Query.Get("filter").Contains("matches", StringComparison.Ordinal));
+            slot = new Kept(request.RawTarget, query, FilterPace.Concerns(request));
         return query.AnswerAsync(request);
     }
 

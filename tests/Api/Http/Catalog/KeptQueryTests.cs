@@ -15,11 +15,11 @@ public sealed class KeptQueryTests
     public async Task Queries_with_regular_expressions_are_not_kept_alive()
     {
         var made = new List<WeakReference>();
-        bool Make(ApiRequest request, out BlockingQuery query, out Refusal refusal)
+        BlockingQuery Make(ApiRequest request, out Refusal refusal)
         {
-            (query, refusal) = (new EmptyQuery(), default);
+            (BlockingQuery query, refusal) = (new EmptyQuery(), default);
             made.Add(new WeakReference(query));
-            return true;
+            return query;
         }
 
         await using TestServer server = await TestServer.StartAsync(new TestServerOptions
