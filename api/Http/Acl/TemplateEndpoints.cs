@@ -30,17 +30,11 @@ internal static class TemplateEndpoints
             : AclTemplate.Find(request.Tail) is { } template ? request.RespondJsonAsync(json => Write(json, template))
             : request.RespondErrorAsync(400, $"Invalid templated policy Name: {request.Tail}"), read);
         // POST /v1/acl/templated-policy/preview/: Shows the policy that a template gives for a name.
-        routes.Map("POST", "/v1/acl/templated-policy/preview/", PreviewAsync, read);
+        routes.Map("POST", "/v1/acl/templated-policy/preview/", PathName.Required("Missing templated policy Name", PreviewAsync), read);
     }
 
     private static async ValueTask PreviewAsync(ApiRequest request)
     {
-        if (request.Tail.Length == 0)
-        {
-            await request.RespondErrorAsync(400, "Missing templated policy Name").ConfigureAwait(false);
-            return;
-        }
-
         (bool isRead, string? name) = await JsonBody.ReadAsync(request, "Failed to decode request body", GrantsBody.ReadVariables).ConfigureAwait(false);
         if (!isRead)
             return;

@@ -41,7 +41,8 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
         // PUT /v1/acl/token/: Replaces a token, or copies it (ID/clone).
         routes.Map("PUT", "/v1/acl/token/", PutAsync, write);
         // DELETE /v1/acl/token/: Deletes a token.
-        routes.Map("DELETE", "/v1/acl/token/", DeleteAsync, AclRequests.Deleting(write, Kind));
+        routes.Map("DELETE", "/v1/acl/token/", PathName.Required("Missing token AccessorID", DeleteAsync),
+            AclRequests.Deleting(write, Kind));
     }
 
     private static ValueTask ListAsync(ApiRequest request)
@@ -185,12 +186,6 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
     private async ValueTask DeleteAsync(ApiRequest request)
     {
         string id = request.Tail;
-        if (id.Length == 0)
-        {
-            await request.RespondErrorAsync(400, "Missing token AccessorID").ConfigureAwait(false);
-            return;
-        }
-
         if (await IsElsewhereAsync(request, id).ConfigureAwait(false))
             return;
         string? refusal = !AclRequests.IsUuid(id) ? "Accessor ID is missing or an invalid UUID"

@@ -26,19 +26,14 @@ public sealed class EventEndpoints(UserEvents events, Func<string, ReadOnlyMemor
     public void Map(RouteTable routes)
     {
         // PUT /v1/event/fire/: Sends a user event, with the body as its payload, to the agents.
-        routes.Map("PUT", "/v1/event/fire/", FireAsync, new RouteRules { HasDatacenter = true, UnknownToken = new Refusal(500, "ACL not found") });
+        routes.Map("PUT", "/v1/event/fire/", PathName.Required("Missing name", FireAsync),
+            new RouteRules { HasDatacenter = true, UnknownToken = new Refusal(500, "ACL not found") });
         // GET /v1/event/list: Lists the recent user events that this agent has received.
         routes.Map("GET", "/v1/event/list", ListAsync, RouteRules.None);
     }
 
     private async ValueTask FireAsync(ApiRequest request)
     {
-        if (request.Tail.Length == 0)
-        {
-            await request.RespondErrorAsync(400, "Missing name").ConfigureAwait(false);
-            return;
-        }
-
         if (request.Caller.Authorizer.Missing(new AclRight(AclResource.Event, AclLevel.Write, request.Tail)) is { } missing)
             throw new PermissionDeniedException { Right = missing };
         byte[]? body = await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);

@@ -28,7 +28,7 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
     public void Map(RouteTable routes)
     {
         // GET /v1/internal/mesh/plan/: Returns the plan that a proxy follows, in a form that is private to Praetor.
-        routes.Map("GET", "/v1/internal/mesh/plan/", PlanAsync, RouteRules.State);
+        routes.Map("GET", "/v1/internal/mesh/plan/", PathName.Required("Missing proxy ID", PlanAsync), RouteRules.State);
         // GET /v1/internal/mesh/explain: Explains whether a call from one service reaches another, and why.
         routes.Map("GET", "/v1/internal/mesh/explain", ExplainAtLeaderAsync, RouteRules.State);
         Live.Map(routes);
@@ -42,8 +42,6 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
 
     private ValueTask PlanAsync(ApiRequest request)
     {
-        if (request.Tail.Length == 0)
-            return request.RespondErrorAsync(400, "Missing proxy ID");
         string node = request.Query.Get("node");
         node = node.Length > 0 ? node : request.AgentNode;
         var plan = new PlanRequest(node, request.Tail, request.Options.Datacenter, otherwise.IsAllowed, domain)

@@ -9,6 +9,7 @@ namespace Praetor.Api.Http.Peering;
 internal static class PeeringEndpoints
 {
     private const int MaxBodyBytes = 512 * 1024;
+    private const string NoName = "Must specify a name to fetch.";
 
     /// <summary>Maps the routes.</summary>
     public static void Map(RouteTable routes)
@@ -20,16 +21,15 @@ internal static class PeeringEndpoints
         // POST /v1/peering/establish: Peers with the cluster that has created a peering token.
         routes.Map("POST", "/v1/peering/establish", static request => CreateAsync(request, isDialer: true), write);
         // GET /v1/peering/: Reads a peering.
-        routes.Map("GET", "/v1/peering/", static request => request.Tail.Length == 0 ? NoNameAsync(request) : new PeeringsQuery(request.Tail).AnswerAsync(request), read);
+        routes.Map("GET", "/v1/peering/",
+            PathName.Required(NoName, static request => new PeeringsQuery(request.Tail).AnswerAsync(request)), read);
         // DELETE /v1/peering/: Ends a peering.
-        routes.Map("DELETE", "/v1/peering/", static request => request.Tail.Length == 0 ? NoNameAsync(request) : DeleteAsync(request), write);
+        routes.Map("DELETE", "/v1/peering/", PathName.Required(NoName, DeleteAsync), write);
         // GET /v1/peerings: Lists the peerings.
         routes.Map("GET", "/v1/peerings", static request => new PeeringsQuery(null).AnswerAsync(request), read);
         // GET /v1/imported-services: Lists the services that peers export to this cluster.
         routes.Map("GET", "/v1/imported-services", ImportedServicesQuery.ReadAsync, RouteRules.Read);
     }
-
-    private static ValueTask NoNameAsync(ApiRequest request) => request.RespondErrorAsync(400, "Must specify a name to fetch.");
 
     private static async ValueTask DeleteAsync(ApiRequest request)
     {

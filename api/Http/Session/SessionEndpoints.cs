@@ -24,19 +24,18 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
         // PUT /v1/session/create: Creates a session, with which a client can hold locks.
         routes.Map("PUT", "/v1/session/create", CreateAsync, RouteRules.State with { ElsewhereByClients = new Refusal(500, "cross datacenter lock must be created at server agent") });
         // PUT /v1/session/destroy/: Ends a session, and releases or deletes the keys that it holds.
-        routes.Map("PUT", "/v1/session/destroy/", DestroyAsync, RouteRules.State);
+        routes.Map("PUT", "/v1/session/destroy/", PathName.Required("Missing session", DestroyAsync), RouteRules.State);
         // PUT /v1/session/renew/: Starts the TTL of a session again.
-        routes.Map("PUT", "/v1/session/renew/", RenewAsync, RouteRules.State.Urgent());
+        routes.Map("PUT", "/v1/session/renew/", PathName.Required("Missing session", RenewAsync), RouteRules.State.Urgent());
         // GET /v1/session/info/: Reads a session; the list is empty if it does not exist.
-        routes.Map("GET", "/v1/session/info/", static request => ReadAsync(request, "Missing session", static id => new SessionsQuery(id, null)), RouteRules.Read);
+        routes.Map("GET", "/v1/session/info/", PathName.Required("Missing session",
+            static request => new SessionsQuery(request.Tail, null).AnswerAsync(request)), RouteRules.Read);
         // GET /v1/session/node/: Lists the sessions of a node.
-        routes.Map("GET", "/v1/session/node/", static request => ReadAsync(request, "Missing node name", static node => new SessionsQuery(null, node)), RouteRules.Read);
+        routes.Map("GET", "/v1/session/node/", PathName.Required("Missing node name",
+            static request => new SessionsQuery(null, request.Tail).AnswerAsync(request)), RouteRules.Read);
         // GET /v1/session/list: Lists all sessions.
         routes.Map("GET", "/v1/session/list", static request => new SessionsQuery(null, null).AnswerAsync(request), RouteRules.Read);
     }
-
-    private static ValueTask ReadAsync(ApiRequest request, string missing, Func<string, SessionsQuery> query) =>
-        request.Tail.Length == 0 ? request.RespondErrorAsync(400, missing) : query(request.Tail).AnswerAsync(request);
 
     private async ValueTask CreateAsync(ApiRequest request)
     {
@@ -64,12 +63,6 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
 
     private static async ValueTask DestroyAsync(ApiRequest request)
     {
-        if (request.Tail.Length == 0)
-        {
-            await request.RespondErrorAsync(400, "Missing session").ConfigureAwait(false);
-            return;
-        }
-
         StateRoot root = await request.Services.Runtime.ReadAsync(Runtime.Server.ReadConsistency.Default, request.Aborted).ConfigureAwait(false);
         if (root.Sessions.Find(request.Tail) is { } session)
             await request.Services.Runtime.ProposeAsync(request.Authorized(new DestroySession(session.Id)), CancellationToken.None).ConfigureAwait(false);
@@ -78,12 +71,6 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
 
     private static async ValueTask RenewAsync(ApiRequest request)
     {
-        if (request.Tail.Length == 0)
-        {
-            await request.RespondErrorAsync(400, "Missing session").ConfigureAwait(false);
-            return;
-        }
-
         if (request.Services.Runtime.Root.Sessions.Find(request.Tail) is { } known)
             request.Caller.RefuseIfMissing(SessionRight.Missing(request.Caller.Authorizer, known));
         if (await request.Services.Runtime.RenewSessionAsync(request.Tail, request.Aborted).ConfigureAwait(false) is not { } session)
