@@ -107,6 +107,16 @@ public sealed partial class ApiRequest
         return RespondJsonAsync(status);
     }
 
+    /// <summary>Answers with a JSON object.</summary>
+    public ValueTask RespondObjectAsync(Action<GoJsonWriter> writeMembers)
+    {
+        GoJsonWriter json = BeginJson();
+        json.BeginObject();
+        writeMembers(json);
+        json.EndObject();
+        return RespondJsonAsync();
+    }
+
     /// <summary>Answers with a JSON value that depends on a filter. A slow filter is executed with <see cref="FilterTime"/>.</summary>
     public async ValueTask RespondFilteredAsync(Action<GoJsonWriter> write)
     {

@@ -51,9 +51,8 @@ internal static class ExplainEndpoint
         AclPolicyRecord[] policies = token is null ? [] : [.. tables.PoliciesOf(token)];
         AclExplanation saved = (accessorId is null ? request.Caller.Authorizer : AclRequests.RightsOf(request, policies)).Explain(right);
         var writer = new ExplanationJson(tables, token is null ? [] : [.. tables.RolesOf(token)]);
-        await request.RespondJsonAsync(json =>
+        await request.RespondObjectAsync(json =>
         {
-            json.BeginObject();
             writer.Fields(json, draft is null ? saved : AclRequests.RightsOf(request, PolicyChange.With(policies, draft)).Explain(right));
             if (draft is not null)
             {
@@ -62,8 +61,6 @@ internal static class ExplainEndpoint
                 writer.Fields(json, saved);
                 json.EndObject();
             }
-
-            json.EndObject();
         }).ConfigureAwait(false);
     }
 

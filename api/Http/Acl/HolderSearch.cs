@@ -29,9 +29,8 @@ internal static class HolderSearch
                 found.Add((holder, why));
             return found.Count < MaxHolders;
         }, request.Aborted).ConfigureAwait(false);
-        await request.RespondJsonAsync(json =>
+        await request.RespondObjectAsync(json =>
         {
-            json.BeginObject();
             json.Name("Who"u8);
             json.BeginArray();
             foreach ((AclGrants holder, AclExplanation why) in found)
@@ -47,7 +46,6 @@ internal static class HolderSearch
             json.EndArray();
             ExplanationJson.Default(json, request.Options.DefaultAclPolicy == "allow");
             json.MemberIfNotEmpty("After"u8, end is null ? "" : $"{KindOf(end)}:{IdOf(end)}");
-            json.EndObject();
         }).ConfigureAwait(false);
     }
 

@@ -37,9 +37,8 @@ internal sealed class LoginExplainEndpoint(LoginMethods logins)
         }
 
         LoginOutcome[] outcomes = [.. LoginGrants.Outcomes(fields, method.Name, tables).Take(MaxRules + 1)];
-        await request.RespondJsonAsync(json =>
+        await request.RespondObjectAsync(json =>
         {
-            json.BeginObject();
             json.Name("Fields"u8);
             json.BeginObject();
             foreach ((string field, IReadOnlyList<string> texts) in fields.Named())
@@ -56,7 +55,6 @@ internal sealed class LoginExplainEndpoint(LoginMethods logins)
                 Write(json, outcome, tables);
             json.EndArray();
             json.Member("More"u8, outcomes.Length > MaxRules);
-            json.EndObject();
         }).ConfigureAwait(false);
     }
 

@@ -47,9 +47,8 @@ internal static class PolicyChange
 
             return true;
         }, request.Aborted).ConfigureAwait(false);
-        await request.RespondJsonAsync(json =>
+        await request.RespondObjectAsync(json =>
         {
-            json.BeginObject();
             json.Member("Tokens"u8, count);
             json.Name("Changes"u8);
             json.BeginArray();
@@ -57,7 +56,6 @@ internal static class PolicyChange
                 Write(json, right, isAllowed, tokens);
             json.EndArray();
             json.Member("More"u8, end is not null || asked.Length < samples.Length);
-            json.EndObject();
         }).ConfigureAwait(false);
     }
 

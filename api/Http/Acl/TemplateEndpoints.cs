@@ -13,16 +13,13 @@ internal static class TemplateEndpoints
     public static void Map(RouteTable routes, RouteRules read)
     {
         // GET /v1/acl/templated-policies: Lists the templates of policies.
-        routes.Map("GET", "/v1/acl/templated-policies", static request => request.RespondJsonAsync(static json =>
+        routes.Map("GET", "/v1/acl/templated-policies", static request => request.RespondObjectAsync(static json =>
         {
-            json.BeginObject();
             foreach (AclTemplate template in AclTemplate.All)
             {
                 json.Name(template.Name);
                 Write(json, template);
             }
-
-            json.EndObject();
         }), read);
         // GET /v1/acl/templated-policy/name/: Reads the template of a policy.
         routes.Map("GET", "/v1/acl/templated-policy/name/", static request =>

@@ -27,9 +27,8 @@ internal sealed class MetricsEndpoints(MetricStore store)
     }
 
     /// <summary>The last hour for the charts of the web UI (ui 2.2): one value for each interval, the newest last.</summary>
-    public ValueTask AnswerHistoryAsync(ApiRequest request) => request.RespondJsonAsync(json =>
+    public ValueTask AnswerHistoryAsync(ApiRequest request) => request.RespondObjectAsync(json =>
     {
-        json.BeginObject();
         json.Member("step"u8, MetricStore.IntervalLength.TotalSeconds);
         json.Name("lines"u8);
         json.BeginArray();
@@ -49,7 +48,6 @@ internal sealed class MetricsEndpoints(MetricStore store)
         }
 
         json.EndArray();
-        json.EndObject();
     });
 
     /// <summary>An interval after the other, as they end, until the client goes or loses its right.</summary>

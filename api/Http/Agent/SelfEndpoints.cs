@@ -37,14 +37,12 @@ internal sealed class SelfEndpoints(AgentDependencies parts)
         return request.RespondJsonAsync();
     }
 
-    public static ValueTask VersionAsync(ApiRequest request) => request.RespondJsonAsync(static json =>
+    public static ValueTask VersionAsync(ApiRequest request) => request.RespondObjectAsync(static json =>
     {
-        json.BeginObject();
         json.Member("SHA"u8, BuildStamp.Current.Commit);
         json.Member("BuildDate"u8, BuildStamp.Current.Date);
         json.Member("HumanVersion"u8, ProductVersion.ConsulLevel);
         json.Member("FIPS"u8, "");
-        json.EndObject();
     });
 
     private void WriteConfig(GoJsonWriter json)

@@ -102,11 +102,7 @@ public static class ConfigEntryEndpoints
         else if (expected is not null)
             await request.RespondBoolAsync(result.IsApplied).ConfigureAwait(false);
         else
-            await request.RespondJsonAsync(static json =>
-            {
-                json.BeginObject();
-                json.EndObject();
-            }).ConfigureAwait(false);
+            await request.RespondObjectAsync(static _ => { }).ConfigureAwait(false);
     }
 
     /// <summary>Writes a change. If it is refused, answers 500 with the reason and returns null.</summary>

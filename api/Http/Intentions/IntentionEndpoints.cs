@@ -110,11 +110,6 @@ internal sealed class IntentionEndpoints(IntentionDecision otherwise, Func<Guid>
         request.Require(new AclRight(AclResource.Service, AclLevel.Read, destination.Name));
         StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
         IntentionDecision decision = IntentionMatches.Decide(root.ConfigEntries, source.Name, destination.Name, otherwise);
-        await request.RespondJsonAsync(json =>
-        {
-            json.BeginObject();
-            json.Member("Allowed"u8, decision.IsAllowed);
-            json.EndObject();
-        }).ConfigureAwait(false);
+        await request.RespondObjectAsync(json => json.Member("Allowed"u8, decision.IsAllowed)).ConfigureAwait(false);
     }
 }

@@ -93,12 +93,7 @@ internal sealed class LegacyIntentions(Func<Guid> newId)
         Intention wanted = body.Identified(id, GoTime.Format(request.Services.Time.GetUtcNow()));
         if (!await IntentionWrites.ApplyAsync(request, root => edit(root, wanted)).ConfigureAwait(false))
             return;
-        await request.RespondJsonAsync(json =>
-        {
-            json.BeginObject();
-            json.Member("ID"u8, id);
-            json.EndObject();
-        }).ConfigureAwait(false);
+        await request.RespondObjectAsync(json => json.Member("ID"u8, id)).ConfigureAwait(false);
     }
 
     private static Refusal NoScope(string field, string value, string feature) => new(400, $"Invalid {field}({value}): {feature} is a Consul Enterprise feature");

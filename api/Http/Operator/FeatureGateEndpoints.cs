@@ -53,13 +53,11 @@ internal static class FeatureGateEndpoints
             return;
         }
 
-        await request.RespondJsonAsync(json =>
+        await request.RespondObjectAsync(json =>
         {
-            json.BeginObject();
             json.Member("Applied"u8, expected is null or 0 or Index);
             json.Name("Feature"u8);
             Write(json, name);
-            json.EndObject();
         }).ConfigureAwait(false);
     }
 

@@ -81,12 +81,7 @@ public sealed class OperatorEndpoints(Func<IReadOnlyList<Member>> lanMembers)
             return;
         }
 
-        await request.RespondJsonAsync(static json =>
-        {
-            json.BeginObject();
-            json.Member("Success"u8, true);
-            json.EndObject();
-        }).ConfigureAwait(false);
+        await request.RespondObjectAsync(static json => json.Member("Success"u8, true)).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -61,12 +61,7 @@ internal static class PeeringEndpoints
                 await request.Services.Peerings.EstablishAsync(body.Name, body.Meta, body.Token, CancellationToken.None).ConfigureAwait(false);
             else
                 token = await request.Services.Peerings.GenerateTokenAsync(body.Name, body.Meta, body.Addresses ?? [], CancellationToken.None).ConfigureAwait(false);
-            await request.RespondJsonAsync(json =>
-            {
-                json.BeginObject();
-                json.MemberIfNotEmpty("PeeringToken"u8, token);
-                json.EndObject();
-            }).ConfigureAwait(false);
+            await request.RespondObjectAsync(json => json.MemberIfNotEmpty("PeeringToken"u8, token)).ConfigureAwait(false);
         }
         catch (PeeringException refused)
         {

@@ -4,7 +4,6 @@ using System.Net;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Codec;
-using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Runtime;
@@ -47,11 +46,7 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
         switch (request.Method)
         {
             case "OPTIONS":
-                return request.RespondJsonAsync(static json =>
-                {
-                    json.BeginObject();
-                    json.EndObject();
-                });
+                return request.RespondObjectAsync(static _ => { });
             case "GET" when isRun:
                 return RunAsync(request, tail);
             case "GET":
@@ -114,14 +109,7 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
 
         PreparedQuery wanted = given with { Id = newId().ToString() };
         if (await SetAsync(request, wanted, mustExist: false).ConfigureAwait(false))
-        {
-            await request.RespondJsonAsync(json =>
-            {
-                json.BeginObject();
-                json.Member("ID"u8, wanted.Id);
-                json.EndObject();
-            }).ConfigureAwait(false);
-        }
+            await request.RespondObjectAsync(json => json.Member("ID"u8, wanted.Id)).ConfigureAwait(false);
     }
 
     private static async ValueTask UpdateAsync(ApiRequest request, string id)

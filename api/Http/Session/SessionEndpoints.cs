@@ -53,12 +53,7 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
 
         if (await request.ApplyAsync(request.Authorized(new CreateSession(wanted)), "apply failed: ").ConfigureAwait(false) is null)
             return;
-        await request.RespondJsonAsync(json =>
-        {
-            json.BeginObject();
-            json.Member("ID"u8, wanted.Id);
-            json.EndObject();
-        }).ConfigureAwait(false);
+        await request.RespondObjectAsync(json => json.Member("ID"u8, wanted.Id)).ConfigureAwait(false);
     }
 
     private static async ValueTask DestroyAsync(ApiRequest request)

@@ -24,15 +24,13 @@ internal static class ChangesEndpoint
             .Where(change => about.Length == 0 || change.Change.Name == about || change.Change.Place.StartsWith(about, StringComparison.Ordinal))
             .Where(change => ChangesTopic.IsListed(change.Change, request.Caller.Authorizer, request.Options))
             .Take(MaxRows)];
-        return request.RespondJsonAsync(json =>
+        return request.RespondObjectAsync(json =>
         {
-            json.BeginObject();
             json.Name("changes"u8);
             json.BeginArray();
             foreach (RecentChange change in found)
                 ChangesTopic.WriteObject(json, change);
             json.EndArray();
-            json.EndObject();
         });
     }
 }

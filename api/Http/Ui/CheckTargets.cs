@@ -17,9 +17,8 @@ internal static partial class CheckTargets
     public static ValueTask AnswerAsync(ApiRequest request, LocalAgent agent)
     {
         IReadOnlyList<LocalCheck> checks = request.Visible(agent.Snapshot.Checks.Values, static (rights, check) => CatalogRights.MayRead(rights, check.Record));
-        return request.RespondJsonAsync(json =>
+        return request.RespondObjectAsync(json =>
         {
-            json.BeginObject();
             foreach (LocalCheck check in checks)
             {
                 json.Name(check.Record.CheckId);
@@ -29,8 +28,6 @@ internal static partial class CheckTargets
                 json.Member("output"u8, OutputOf(check.Spec, check.Record.Output));
                 json.EndObject();
             }
-
-            json.EndObject();
         });
     }
 

@@ -29,16 +29,14 @@ internal static class KvLevelEndpoint
         // This concerns the whole prefix, so the first page tells it for all.
         if (after.Length == 0)
             visible.SetHeader(request, root, prefix);
-        await request.RespondJsonAsync(json =>
+        await request.RespondObjectAsync(json =>
         {
-            json.BeginObject();
             json.Name("rows"u8);
             json.BeginArray();
             foreach (Row row in rows.Take(limit))
                 row.Write(json);
             json.EndArray();
             json.Member("more"u8, rows.Count > limit);
-            json.EndObject();
         }).ConfigureAwait(false);
     }
 

@@ -45,9 +45,8 @@ internal static class SearchEndpoint
 
         // Within a kind, short names with the words at the beginning come first.
         Match[] best = [.. found.OrderByDescending(static match => match.Rank).ThenBy(static match => match.Name.Length).ThenBy(static match => match.Name, StringComparer.Ordinal)];
-        await request.RespondJsonAsync(json =>
+        await request.RespondObjectAsync(json =>
         {
-            json.BeginObject();
             json.Name("matches"u8);
             json.BeginArray();
             foreach (Match match in best.Take(limit))
@@ -61,7 +60,6 @@ internal static class SearchEndpoint
 
             json.EndArray();
             json.Member("more"u8, best.Length > limit);
-            json.EndObject();
         }).ConfigureAwait(false);
     }
 

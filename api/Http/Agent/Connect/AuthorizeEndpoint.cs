@@ -37,12 +37,10 @@ internal sealed class AuthorizeEndpoint(ConnectionDecisions decisions)
         }
 
         ConnectEndpoints.SetCacheHeaders(request, read.IsCached, read.Age);
-        await request.RespondJsonAsync(json =>
+        await request.RespondObjectAsync(json =>
         {
-            json.BeginObject();
             json.Member("Authorized"u8, decision.IsAllowed);
             json.Member("Reason"u8, decision.Reason);
-            json.EndObject();
         }).ConfigureAwait(false);
     }
 
