@@ -20,24 +20,10 @@ internal static partial class AclJson
     public static void Expansion(GoJsonWriter json, AclToken token, AclTables tables)
     {
         json.Name("ExpandedPolicies"u8);
-        json.BeginArray();
-        foreach (AclPolicyRecord policy in tables.PoliciesOf(token))
-            Policy(json, policy);
-        json.EndArray();
+        json.List(tables.PoliciesOf(token), Policy);
         json.Name("ExpandedRoles"u8);
         AclRole[] roles = [.. tables.RolesOf(token)];
-        if (roles.Length == 0)
-        {
-            json.Null();
-        }
-        else
-        {
-            json.BeginArray();
-            foreach (AclRole role in roles)
-                Role(json, role, tables);
-            json.EndArray();
-        }
-
+        json.List(roles.Length == 0 ? null : roles, (json, role) => Role(json, role, tables));
         json.Name("NamespaceDefaultPolicyIDs"u8);
         json.Null();
         json.Name("NamespaceDefaultRoleIDs"u8);

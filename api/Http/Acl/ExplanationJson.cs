@@ -15,10 +15,7 @@ internal sealed class ExplanationJson(AclTables tables, IReadOnlyList<AclRole> r
         json.Member("Allow"u8, why.IsAllowed);
         Rule(json, why);
         json.Name("Others"u8);
-        json.BeginArray();
-        foreach (AclSource other in why.Others)
-            Source(json, why.Right, other);
-        json.EndArray();
+        json.List(why.Others, (json, other) => Source(json, why.Right, other));
         Default(json, why.AllowsByDefault);
         json.Member("Merged"u8, why.Others.Any(other => other.Rule.Kind == why.Decisive?.Rule.Kind && other.Rule.Name == why.Decisive.Rule.Name));
     }

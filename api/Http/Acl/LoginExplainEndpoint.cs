@@ -50,10 +50,7 @@ internal sealed class LoginExplainEndpoint(LoginMethods logins)
             json.EndObject();
             json.MemberIfNotEmpty("Refusal"u8, login.Refusal);
             json.Name("Rules"u8);
-            json.BeginArray();
-            foreach (LoginOutcome outcome in outcomes.Take(MaxRules))
-                Write(json, outcome, tables);
-            json.EndArray();
+            json.List(outcomes.Take(MaxRules), (json, outcome) => Write(json, outcome, tables));
             json.Member("More"u8, outcomes.Length > MaxRules);
         }).ConfigureAwait(false);
     }

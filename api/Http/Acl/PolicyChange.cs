@@ -76,16 +76,11 @@ internal static class PolicyChange
         json.Member("Allow"u8, isAllowed);
         json.Member("Count"u8, tokens.Count);
         json.Name("Tokens"u8);
-        json.BeginArray();
-        foreach (AclToken token in tokens.Take(MaxNamed))
+        json.ObjectList(tokens.Take(MaxNamed), token =>
         {
-            json.BeginObject();
             json.Member("AccessorID"u8, token.AccessorId);
             json.Member("Description"u8, token.Description);
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
         json.EndObject();
     }
 }

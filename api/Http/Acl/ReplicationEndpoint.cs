@@ -42,17 +42,12 @@ internal static class ReplicationEndpoint
         if (tables.Count > 0)
         {
             json.Name("Tables"u8);
-            json.BeginArray();
-            foreach (ReplicationStatus table in tables)
+            json.ObjectList(tables, table =>
             {
-                json.BeginObject();
                 json.Member("Name"u8, table.Table);
                 json.Member("Index"u8, table.Index);
                 Times(json, table.LastSuccess, table.LastError, table.LastErrorMessage);
-                json.EndObject();
-            }
-
-            json.EndArray();
+            });
         }
 
         json.EndObject();

@@ -44,10 +44,7 @@ internal static class HostEndpoints
         Write(json, "Disk"u8, disk);
         json.Member("CollectionTime"u8, (request.Services.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick);
         json.Name("Errors"u8);
-        if (errors.Count == 0)
-            json.Null();
-        else
-            json.StringList([.. errors]);
+        json.StringList(errors.Count == 0 ? null : errors);
         json.EndObject();
         await request.RespondJsonAsync().ConfigureAwait(false);
     }

@@ -31,10 +31,8 @@ internal sealed class MetricsEndpoints(MetricStore store)
     {
         json.Member("step"u8, MetricStore.IntervalLength.TotalSeconds);
         json.Name("lines"u8);
-        json.BeginArray();
-        foreach (MetricLine line in store.History.Lines)
+        json.ObjectList(store.History.Lines, line =>
         {
-            json.BeginObject();
             json.Member("name"u8, line.Name);
             json.Member("kind"u8, line.Kind switch { MetricKind.Gauge => "gauge", MetricKind.Counter => "counter", _ => "sample" });
             WritePoints(json, "values"u8, line.Values);
@@ -43,11 +41,7 @@ internal sealed class MetricsEndpoints(MetricStore store)
                 WritePoints(json, "worst"u8, line.Worst);
                 WritePoints(json, "p99"u8, line.Percentile99);
             }
-
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
     });
 
     /// <summary>An interval after the other, as they end, until the client goes or loses its right.</summary>

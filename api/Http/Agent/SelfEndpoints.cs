@@ -68,10 +68,7 @@ internal sealed class SelfEndpoints(AgentDependencies parts)
         json.Name("SupportedProxies"u8);
         json.BeginObject();
         json.Name("envoy"u8);
-        json.BeginArray();
-        foreach (string version in EnvoyVersions.Supported)
-            json.String(version);
-        json.EndArray();
+        json.StringList(EnvoyVersions.Supported);
         json.EndObject();
         json.Member("Port"u8, parts.GrpcTlsPort > 0 ? parts.GrpcTlsPort : parts.GrpcPort);
         json.Name("Ports"u8);

@@ -64,10 +64,7 @@ internal sealed class ServiceHealthEndpoints(LocalAgent agent)
         json.Name("Service"u8);
         AgentJson.Service(json, service, agent.Options.Datacenter);
         json.Name("Checks"u8);
-        json.BeginArray();
-        foreach (CheckRecord check in checks)
-            AgentJson.ServiceCheck(json, check);
-        json.EndArray();
+        json.List(checks, AgentJson.ServiceCheck);
         json.EndObject();
     }
 

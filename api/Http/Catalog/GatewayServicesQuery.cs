@@ -29,10 +29,7 @@ internal sealed class GatewayServicesQuery(string gateway, Authorizer rights) : 
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
-        json.BeginArray();
-        foreach (GatewayService row in GatewayServices.Of(root, gateway).Where(row => root.Viewer?.Sees(row) != false))
-            Write(json, row);
-        json.EndArray();
+        json.List(GatewayServices.Of(root, gateway).Where(row => root.Viewer?.Sees(row) != false), Write);
         return ReadOutcome.Found;
     }
 

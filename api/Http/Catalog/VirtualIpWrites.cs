@@ -43,18 +43,7 @@ internal static class VirtualIpWrites
         json.BeginObject();
         json.Member("Found"u8, result.IsApplied);
         json.Name("UnassignedFrom"u8);
-        if (losers.Length == 0)
-        {
-            json.Null();
-        }
-        else
-        {
-            json.BeginArray();
-            foreach (string loser in losers)
-                WriteName(json, loser);
-            json.EndArray();
-        }
-
+        json.List(losers.Length == 0 ? null : losers, WriteName);
         json.EndObject();
     }
 

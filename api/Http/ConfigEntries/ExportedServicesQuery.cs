@@ -42,20 +42,15 @@ internal sealed class ExportedServicesQuery : BlockingQuery
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
-        json.BeginArray();
-        foreach (ExportedName exported in ExportedName.All(root).Where(_filter.Matches))
+        json.ObjectList(ExportedName.All(root).Where(_filter.Matches), exported =>
         {
-            json.BeginObject();
             json.Member("Service"u8, exported.Service);
             json.Name("Consumers"u8);
             json.BeginObject();
             json.Name("Peers"u8);
             json.StringList(exported.Peers);
             json.EndObject();
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
         return ReadOutcome.Found;
     }
 }

@@ -20,10 +20,7 @@ internal static class AuthorityJson
         json.Member("ActiveRootID"u8, active.Id);
         json.Member("TrustDomain"u8, authority.TrustDomain);
         json.Name("Roots"u8);
-        json.BeginArray();
-        foreach (AuthorityRoot root in authority.Roots)
-            Write(json, root);
-        json.EndArray();
+        json.List(authority.Roots, Write);
         json.EndObject();
     }
 

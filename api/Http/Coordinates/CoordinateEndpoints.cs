@@ -39,21 +39,13 @@ public sealed class CoordinateEndpoints(bool isEnabled, Func<IReadOnlyList<Datac
     private ValueTask DatacentersAsync(ApiRequest request)
     {
         GoJsonWriter json = request.BeginJson();
-        json.BeginArray();
-        foreach (DatacenterCoordinates datacenter in wan())
+        json.ObjectList(wan(), datacenter =>
         {
-            json.BeginObject();
             json.Member("Datacenter"u8, datacenter.Datacenter);
             json.Member("AreaID"u8, "wan");
             json.Name("Coordinates"u8);
-            json.BeginArray();
-            foreach (NodeCoordinate server in datacenter.Servers)
-                CoordinateJson.OfNode(json, server);
-            json.EndArray();
-            json.EndObject();
-        }
-
-        json.EndArray();
+            json.List(datacenter.Servers, CoordinateJson.OfNode);
+        });
         return request.RespondJsonAsync();
     }
 

@@ -65,10 +65,7 @@ internal sealed class DoctorEndpoint(Func<Examination> open)
         void Write(string name, List<Finding> some)
         {
             json.Name(name);
-            json.BeginArray();
-            foreach (Finding finding in some)
-                finding.Write(json);
-            json.EndArray();
+            json.List(some, static (json, finding) => finding.Write(json));
         }
     }
 

@@ -77,10 +77,7 @@ public sealed class EventEndpoints(UserEvents events, Func<string, ReadOnlyMemor
         IReadOnlyList<UserEvent> visible = request.Visible(listed, static (rights, each) => rights.EventRead(each.Name));
         request.SetHeader(HeaderNames.Index, UserEvents.IndexOf(listed).ToString(CultureInfo.InvariantCulture));
         GoJsonWriter json = request.BeginJson();
-        json.BeginArray();
-        foreach (UserEvent each in visible)
-            Write(json, each);
-        json.EndArray();
+        json.List(visible, Write);
         await request.RespondJsonAsync().ConfigureAwait(false);
     }
 

@@ -38,10 +38,7 @@ internal sealed class TopEndpoint(ClientTable clients)
         json.Member("Datacenter"u8, request.Options.Datacenter);
         json.Member("Fairness"u8, clients.IsEnforcing);
         json.Name("Rows"u8);
-        json.BeginArray();
-        foreach (TopRow row in rows.Take(limit))
-            Write(json, row);
-        json.EndArray();
+        json.List(rows.Take(limit), Write);
         if (request.Services.Views?.Figures is { } views)
         {
             json.Name("Views"u8);

@@ -29,10 +29,7 @@ public static class FederationStateEndpoints
 
     private static ReadOutcome All(StateRoot root, GoJsonWriter json)
     {
-        json.BeginArray();
-        foreach (FederationState state in root.FederationStates.ByDatacenter.Values)
-            Write(json, state);
-        json.EndArray();
+        json.List(root.FederationStates.ByDatacenter.Values, Write);
         return ReadOutcome.Found;
     }
 
@@ -73,10 +70,7 @@ public static class FederationStateEndpoints
         if (gateways.Length == 0)
             return;
         json.Name(name);
-        json.BeginArray();
-        foreach (ServiceInstance gateway in gateways)
-            CatalogJson.CheckServiceNode(json, gateway);
-        json.EndArray();
+        json.List(gateways, CatalogJson.CheckServiceNode);
     }
 
     private sealed class StatesQuery(Func<StateRoot, GoJsonWriter, ReadOutcome> render) : BlockingQuery

@@ -111,10 +111,7 @@ internal static class FeatureGateEndpoints
                 return ReadOutcome.Found;
             }
 
-            json.BeginArray();
-            foreach (string each in s_descriptions.Keys)
-                Write(json, each);
-            json.EndArray();
+            json.List(s_descriptions.Keys, Write);
             return ReadOutcome.Found;
         }
     }

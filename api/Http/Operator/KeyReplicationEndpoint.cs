@@ -13,10 +13,8 @@ internal static class KeyReplicationEndpoint
 
     private static void Write(GoJsonWriter json, IReadOnlyList<KeyCopy> copies)
     {
-        json.BeginArray();
-        foreach (KeyCopy copy in copies)
+        json.ObjectList(copies, copy =>
         {
-            json.BeginObject();
             json.Member("SourceDatacenter"u8, copy.Rule.Source);
             json.Member("Prefix"u8, copy.Rule.Prefix);
             json.Member("DestinationPrefix"u8, copy.Rule.Destination);
@@ -24,9 +22,6 @@ internal static class KeyReplicationEndpoint
             json.Member("LagSeconds"u8, (long)copy.Lag.TotalSeconds);
             json.Member("ReplicatedIndex"u8, copy.Index);
             ReplicationEndpoint.Times(json, copy.Status.LastSuccess, copy.Status.LastError, copy.Status.LastErrorMessage);
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
     }
 }

@@ -178,11 +178,6 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
         return JsonBody.FindField(ref json, "key");
     }
 
-    private static void Write(GoJsonWriter json, IReadOnlyList<KeyringPart> parts)
-    {
-        json.BeginArray();
-        foreach (KeyringPart part in parts)
-            part.Write(json);
-        json.EndArray();
-    }
+    private static void Write(GoJsonWriter json, IReadOnlyList<KeyringPart> parts) =>
+        json.List(parts, static (json, part) => part.Write(json));
 }

@@ -33,10 +33,7 @@ internal sealed class PeeringsQuery(string? name) : BlockingQuery
     {
         if (name is null)
         {
-            json.BeginArray();
-            foreach (PeeringRecord each in root.Peerings.All())
-                Write(json, root, each);
-            json.EndArray();
+            json.List(root.Peerings.All(), (json, each) => Write(json, root, each));
             return ReadOutcome.Found;
         }
 

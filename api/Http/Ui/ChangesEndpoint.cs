@@ -27,10 +27,7 @@ internal static class ChangesEndpoint
         return request.RespondObjectAsync(json =>
         {
             json.Name("changes"u8);
-            json.BeginArray();
-            foreach (RecentChange change in found)
-                ChangesTopic.WriteObject(json, change);
-            json.EndArray();
+            json.List(found, ChangesTopic.WriteObject);
         });
     }
 }

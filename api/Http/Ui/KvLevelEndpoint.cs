@@ -32,10 +32,7 @@ internal static class KvLevelEndpoint
         await request.RespondObjectAsync(json =>
         {
             json.Name("rows"u8);
-            json.BeginArray();
-            foreach (Row row in rows.Take(limit))
-                row.Write(json);
-            json.EndArray();
+            json.List(rows.Take(limit), static (json, row) => row.Write(json));
             json.Member("more"u8, rows.Count > limit);
         }).ConfigureAwait(false);
     }

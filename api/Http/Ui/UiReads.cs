@@ -40,15 +40,9 @@ internal abstract class UiRead : CatalogList
         json.Name("Meta"u8);
         json.StringMap(view.Node.Meta);
         json.Name("Services"u8);
-        json.BeginArray();
-        foreach (ServiceRecord service in view.Services)
-            CatalogJson.NodeService(json, service);
-        json.EndArray();
+        json.List(view.Services, CatalogJson.NodeService);
         json.Name("Checks"u8);
-        json.BeginArray();
-        foreach (CheckRecord check in view.Checks)
-            CatalogJson.HealthCheck(json, check);
-        json.EndArray();
+        json.List(view.Checks, CatalogJson.HealthCheck);
         json.EndObject();
     }
 }

@@ -78,8 +78,23 @@ public sealed partial class GoJsonWriter
         EndArray();
     }
 
+    /// <summary>Writes a list with one value for each item; null as null.</summary>
+    public void List<T>(IEnumerable<T>? items, Action<GoJsonWriter, T> write) where T : class
+    {
+        if (items is null)
+        {
+            Null();
+            return;
+        }
+
+        BeginArray();
+        foreach (T item in items)
+            write(this, item);
+        EndArray();
+    }
+
     /// <summary>Writes a list with one object for each item.</summary>
-    public void ObjectList<T>(IReadOnlyList<T> items, Action<T> writeMembers)
+    public void ObjectList<T>(IEnumerable<T> items, Action<T> writeMembers)
     {
         BeginArray();
         foreach (T item in items)

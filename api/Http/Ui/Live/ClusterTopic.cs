@@ -4,7 +4,6 @@ using Praetor.Core.Json;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
-using Praetor.Core.State.Peering;
 using Praetor.Runtime.Changes;
 using Praetor.Runtime.Server;
 
@@ -46,10 +45,8 @@ internal sealed class ClusterTopic(ServerRuntime server, ApiServices services) :
         if (Array.TrueForAll(servers, each => IsAlive(root, each) is not null))
             json.Member("tolerance"u8, Math.Max(0, healthy - ((voters / 2) + 1)));
         json.Name("servers"u8);
-        json.BeginArray();
-        foreach (ServerMember each in servers)
+        json.ObjectList(servers, each =>
         {
-            json.BeginObject();
             json.Member("name"u8, NameOf(root, each));
             json.Member("voter"u8, each.IsVoter);
             if (IsAlive(root, each) is { } isAlive)
@@ -58,10 +55,7 @@ internal sealed class ClusterTopic(ServerRuntime server, ApiServices services) :
                 json.Member("disk"u8, Math.Round(disk.TotalMilliseconds, 1));
             if (hasFigures && status.LeaderAddress.Length == 0 && (each.Id == status.ServerId ? server.IsCandidate : services.IsCandidate(each.Id)))
                 json.Member("candidate"u8, true);
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
         json.Member("seesAll"u8, root.Viewer?.Rights is null or { NodeReadAll: true, ServiceReadAll: true });
         json.Member("seesSessions"u8, root.Viewer?.Rights.Allows(new AclRight(AclResource.Session, AclLevel.Read, Scope: AclScope.All)) != false);
         json.Member("seesKeys"u8, root.Viewer?.Rights.KeyReadTree([]) != false);
@@ -90,16 +84,11 @@ internal sealed class ClusterTopic(ServerRuntime server, ApiServices services) :
     private static void WritePeers(GoJsonWriter json, StateRoot root)
     {
         json.Name("peers"u8);
-        json.BeginArray();
-        foreach (PeeringRecord peering in root.Peerings.All().Where(static each => !each.HasEnded))
+        json.ObjectList(root.Peerings.All().Where(static each => !each.HasEnded), peering =>
         {
-            json.BeginObject();
             json.Member("name"u8, peering.Name);
             json.Member("lost"u8, peering.LostAt?.ToUnixTimeMilliseconds() ?? 0);
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
     }
 
     private static string NameOf(StateRoot root, ServerMember member) => root.Catalog.FindNodeById(member.Id)?.Name ?? member.Address;

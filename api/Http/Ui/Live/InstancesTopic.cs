@@ -80,10 +80,7 @@ internal sealed class InstancesTopic(string name, bool isNode, string peer = "")
             json.Bool(Array.Exists(checks, static check => check.IsMaintenance));
             json.String(service?.Proxy?.DestinationServiceName ?? "");
             json.String(node.PeerName);
-            json.BeginArray();
-            foreach (CheckRecord check in checks)
-                Write(json, check, changes);
-            json.EndArray();
+            json.List(checks, (json, check) => Write(json, check, changes));
             CatalogJson.Ports(json, service?.Ports ?? []);
             json.StringListOrEmpty(shared);
         }));
