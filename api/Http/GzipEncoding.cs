@@ -29,7 +29,7 @@ internal static class GzipEncoding
     /// <summary>Compresses a whole body.</summary>
     public static void Compress(ReadOnlySpan<byte> body, IBufferWriter<byte> target)
     {
-        using var gzip = new GZipStream(new WriterStream(target), CompressionLevel.Fastest);
+        using GZipStream gzip = Over(target);
         gzip.Write(body);
     }
 

@@ -56,10 +56,7 @@ public sealed class StreamedJson : IDisposable
     {
         Json.Flush();
         if (_request.Query.Has("pretty"))
-        {
-            _piece.GetSpan(1)[0] = (byte)'\n';
-            _piece.Advance(1);
-        }
+            _piece.Append("\n"u8);
         return HasStarted ? SendPieceAsync(ended: true) : _request.SendAsync(200, ContentTypes.Json, _piece.Memory);
     }
 

@@ -1,6 +1,5 @@
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
-using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
@@ -25,7 +24,7 @@ internal sealed class GatewayServicesQuery(string gateway, Authorizer rights) : 
 
     public override long IndexOf(StateRoot root) => Math.Max(HasEntry(root) ? root.Catalog.ServicesIndex : 0, s_kinds.Max(kind => root.ConfigEntries.IndexOf(kind.Name)));
 
-    public override object ContentOf(StateRoot root) => Fnv64.Of(CompactJson.BytesOf(json => Render(root.VisibleTo(rights), json)));
+    public override object ContentOf(StateRoot root) => HashOfBody(root.VisibleTo(rights));
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {

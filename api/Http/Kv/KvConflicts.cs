@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text;
-
 namespace Praetor.Api.Http.Kv;
 
 /// <summary>Parameters that exclude each other (http-core 5.2, 5.3). No state.</summary>
@@ -21,29 +18,9 @@ internal static class KvConflicts
         var pairs = new KeyValuePair<string, string>[query.Count];
         for (int i = 0; i < pairs.Length; i++)
             pairs[i] = query.At(i);
-        var text = new StringBuilder();
-        foreach (KeyValuePair<string, string> pair in pairs.OrderBy(static pair => pair.Key, StringComparer.Ordinal))
-        {
-            if (text.Length > 0)
-                text.Append('&');
-            Escape(text, pair.Key);
-            text.Append('=');
-            Escape(text, pair.Value);
-        }
-        return text.ToString();
+        return string.Join('&', pairs.OrderBy(static pair => pair.Key, StringComparer.Ordinal)
+            .Select(static pair => $"{Escape(pair.Key)}={Escape(pair.Value)}"));
     }
 
-    private static void Escape(StringBuilder text, string value)
-    {
-        foreach (byte b in Encoding.UTF8.GetBytes(value))
-        {
-            char c = (char)b;
-            if (char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '~')
-                text.Append(c);
-            else if (c == ' ')
-                text.Append('+');
-            else
-                text.Append('%').Append(b.ToString("X2", CultureInfo.InvariantCulture));
-        }
-    }
+    private static string Escape(string text) => Uri.EscapeDataString(text).Replace("%20", "+", StringComparison.Ordinal);
 }

@@ -1,9 +1,9 @@
 using System.Globalization;
-using System.Text;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
+using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Gossip;
@@ -124,13 +124,7 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
             errors.AddRange(part.Report.Messages.Select(static message => $"{message.Key}: {message.Value}"));
         }
 
-        if (errors.Count == 0)
-            return null;
-        var text = new StringBuilder();
-        text.Append(CultureInfo.InvariantCulture, $"{errors.Count} error{(errors.Count == 1 ? "" : "s")} occurred:\n");
-        foreach (string error in errors)
-            text.Append("\t* ").Append(error).Append('\n');
-        return text.Append('\n').ToString();
+        return errors.Count == 0 ? null : ServiceRules.Combine(errors);
     }
 
     private static bool TryReadParameters(ApiRequest request, out bool localOnly, [System.Diagnostics.CodeAnalysis.NotNullWhen(false)] out string? error)

@@ -46,8 +46,7 @@ internal sealed class ImportedServicesQuery(Filter<ImportedServicesQuery.Row> fi
         return ReadOutcome.Found;
     }
 
-    private static void RequireRight(ApiRequest request) =>
-        request.Caller.RefuseIfMissing(request.Caller.Authorizer.Missing(new AclRight(AclResource.Mesh, AclLevel.Read)));
+    private static void RequireRight(ApiRequest request) => request.Require(new AclRight(AclResource.Mesh, AclLevel.Read));
 
     /// <summary>One service of one peer.</summary>
     internal sealed record Row(string Service, string Peer);

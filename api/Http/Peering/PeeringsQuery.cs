@@ -24,7 +24,7 @@ internal sealed class PeeringsQuery(string? name) : BlockingQuery
     /// <summary>Runs after the wait, so the status is as new as the records.</summary>
     public override async ValueTask<StateRoot> VisibleAsync(StateRoot root, ApiRequest request)
     {
-        request.Caller.RefuseIfMissing(request.Caller.Authorizer.Missing(new AclRight(AclResource.Peering, AclLevel.Read)));
+        request.Require(new AclRight(AclResource.Peering, AclLevel.Read));
         _streams = await request.Services.Peerings.StreamsAsync(isList: name is null, request.Aborted).ConfigureAwait(false);
         return root;
     }
