@@ -74,6 +74,14 @@ public sealed partial class ApiRequest
             ? new ReadHeaders(index, State.KnowsLeader, (long)State.SinceLeaderContact.TotalMilliseconds, consistency)
             : new ReadHeaders(index, KnowsLeader: true, ContactMs: 0, consistency));
 
+    /// <summary>Sets the headers of an answer from a cache (http-core 3). The age is null for a miss.</summary>
+    internal void SetCacheHeaders(TimeSpan? age)
+    {
+        SetHeader(HeaderNames.Cache, age is null ? "MISS" : "HIT");
+        if (age is { } hit)
+            SetHeader(HeaderNames.Age, ((long)hit.TotalSeconds).ToString(CultureInfo.InvariantCulture));
+    }
+
     /// <summary>Reports that rows without the right to read them were left out. Only callers with a token get this header (acl 2).</summary>
     public void SetFilteredHeader()
     {

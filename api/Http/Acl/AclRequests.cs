@@ -1,3 +1,4 @@
+using System.Text;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
@@ -61,6 +62,15 @@ internal static class AclRequests
         request.Tail.Length == 0 ? request.RespondErrorAsync(400, $"Missing {missing}")
         : request.Tail.Length != UuidChars ? request.RespondErrorAsync(500, MalformedId(kind))
         : answer(request, request.Tail);
+
+    /// <summary>Creates a handler for paths that end in a name. That is decoded again, like a query string (acl 5.3).</summary>
+    public static ApiHandler ByName(string kind, Func<ApiRequest, string, ValueTask> answer) => request =>
+    {
+        byte[] decoded = new byte[request.Tail.Length];
+        return PercentCoding.TryDecode(request.Tail, decoded, plusIsSpace: true, out int length) && length > 0
+            ? answer(request, Encoding.UTF8.GetString(decoded, 0, length))
+            : request.RespondErrorAsync(400, $"Missing {kind} Name");
+    };
 
     /// <summary>Returns the error text for an id of the wrong length.</summary>
     public static string MalformedId(string kind) => $"failed acl {kind} lookup: index error: UUID must be 36 characters";

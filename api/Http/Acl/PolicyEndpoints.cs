@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Shapes;
@@ -23,9 +22,8 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
         routes.Map("GET", "/v1/acl/policies", static request =>
             new AclListQuery<AclPolicyRecord>(static tables => tables.Policies, static _ => true, static (json, policy, _) => AclJson.ListedPolicy(json, policy)).AnswerAsync(request), read);
         // GET /v1/acl/policy/name/: Reads a policy by its name.
-        routes.Map("GET", "/v1/acl/policy/name/", static request => NameOf(request) is { Length: > 0 } name
-            ? GetAsync(request, tables => tables.FindPolicyByName(name))
-            : request.RespondErrorAsync(400, "Missing policy Name"), read);
+        routes.Map("GET", "/v1/acl/policy/name/", AclRequests.ByName(Kind,
+            static (request, name) => GetAsync(request, tables => tables.FindPolicyByName(name))), read);
         // GET /v1/acl/policy/: Reads a policy by its ID.
         routes.Map("GET", "/v1/acl/policy/", AclRequests.ById("policy ID", Kind, static (request, id) => GetAsync(request, tables => tables.FindPolicy(id))), read);
         // PUT /v1/acl/policy: Creates a policy.
@@ -34,13 +32,6 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
         routes.Map("PUT", "/v1/acl/policy/", SetAsync, write);
         // DELETE /v1/acl/policy/: Deletes a policy.
         routes.Map("DELETE", "/v1/acl/policy/", AclRequests.ById("policy ID", Kind, static (request, id) => AclRequests.DeleteAsync(request, request.Authorized(new DeletePolicy(id)), Kind)), AclRequests.Deleting(write, Kind));
-    }
-
-    /// <summary>Returns the name at the end of the path. It is decoded again, like a query string (acl 5.3).</summary>
-    public static string? NameOf(ApiRequest request)
-    {
-        byte[] decoded = new byte[request.Tail.Length];
-        return PercentCoding.TryDecode(request.Tail, decoded, plusIsSpace: true, out int length) ? Encoding.UTF8.GetString(decoded, 0, length) : null;
     }
 
     private static ValueTask GetAsync(ApiRequest request, Func<AclTables, AclPolicyRecord?> find) =>

@@ -19,9 +19,8 @@ internal sealed partial class RoleEndpoints(Func<Guid> newId)
         // GET /v1/acl/roles: Lists the roles.
         routes.Map("GET", "/v1/acl/roles", ListAsync, read);
         // GET /v1/acl/role/name/: Reads a role by its name.
-        routes.Map("GET", "/v1/acl/role/name/", static request => PolicyEndpoints.NameOf(request) is { Length: > 0 } name
-            ? GetAsync(request, tables => tables.FindRoleByName(name))
-            : request.RespondErrorAsync(400, "Missing role Name"), read);
+        routes.Map("GET", "/v1/acl/role/name/", AclRequests.ByName(Kind,
+            static (request, name) => GetAsync(request, tables => tables.FindRoleByName(name))), read);
         // GET /v1/acl/role/: Reads a role by its ID.
         routes.Map("GET", "/v1/acl/role/", AclRequests.ById("role ID", Kind, static (request, id) => GetAsync(request, tables => tables.FindRole(id))), read);
         // PUT /v1/acl/role: Creates a role.

@@ -71,7 +71,7 @@ public sealed class RegisterBody
     {
         var checks = new List<CheckRecord>();
         foreach (CheckRecord check in AllChecks())
-            checks.Add(WithDefaults(check));
+            checks.Add(WithDefaults(check, Node.Name));
         return new RegisterRequest
         {
             Node = Node with { Datacenter = ownDatacenter },
@@ -115,9 +115,10 @@ public sealed class RegisterBody
 
     private IEnumerable<CheckRecord> AllChecks() => Check is null ? Checks : Checks.Append(Check);
 
-    private CheckRecord WithDefaults(CheckRecord check) => check with
+    /// <summary>The check with its defaults, on a node.</summary>
+    internal static CheckRecord WithDefaults(CheckRecord check, string node) => check with
     {
-        Node = Node.Name,
+        Node = node,
         CheckId = IdOf(check),
         Status = check.Status.Length == 0 ? CheckStatus.Critical : check.Status,
         Type = check.Type.Length == 0 ? CheckTypes.Of(check.Definition) : check.Type,

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Fairness;
 using Praetor.Core.Ports;
@@ -192,13 +191,7 @@ internal static class BlockingQueryRunner
     {
         request.SetMetadata(index, options, query.EffectiveConsistencyHeader);
         if (query.Cacheable && options.Cached)
-        {
-            TimeSpan? age = request.State.CacheAge(isReused);
-            request.SetHeader(HeaderNames.Cache, age is null ? "MISS" : "HIT");
-            if (age is { } hit)
-                request.SetHeader(HeaderNames.Age, ((long)hit.TotalSeconds).ToString(CultureInfo.InvariantCulture));
-        }
-
+            request.SetCacheHeaders(request.State.CacheAge(isReused));
         if (root.Viewer is { HasHidden: true })
             request.SetFilteredHeader();
     }

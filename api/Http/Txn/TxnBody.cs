@@ -71,7 +71,8 @@ internal sealed class TxnBody
         else if (service is { } givenService)
             Add(TxnVerb.ServiceGet, "service", givenService.Verb, givenService.Verb == "get" ? null : givenService.Body.ServiceRefusal(), verb => new TxnOp { Verb = verb, Service = givenService.Body.ServiceOn(givenService.Node) });
         else if (check is { } givenCheck)
-            Add(TxnVerb.CheckGet, "check", givenCheck.Verb, null, verb => new TxnOp { Verb = verb, Check = WithDefaults(givenCheck.Check) });
+            Add(TxnVerb.CheckGet, "check", givenCheck.Verb, null,
+                verb => new TxnOp { Verb = verb, Check = RegisterBody.WithDefaults(givenCheck.Check, givenCheck.Check.Node) });
     }
 
     private void Add(KvGiven given, long maxValueBytes)
@@ -134,13 +135,6 @@ internal sealed class TxnBody
     private static string? NodeRefusal(string verb, NodeRecord node) =>
         verb == "get" && node.Id.Length > 0 ? null
         : node.Name.Length == 0 ? "Must provide node" : node.Id.Length > 0 && NodeIds.Error(node.Id) is { } error ? $"Bad node ID: {error}" : null;
-
-    private static CheckRecord WithDefaults(CheckRecord check) => check with
-    {
-        CheckId = check.CheckId.Length == 0 ? check.Name : check.CheckId,
-        Status = check.Status.Length == 0 ? CheckStatus.Critical : check.Status,
-        Type = check.Type.Length == 0 ? CheckTypes.Of(check.Definition) : check.Type,
-    };
 
     private static KvGiven? ReadKv(ref GoJsonReader json)
     {

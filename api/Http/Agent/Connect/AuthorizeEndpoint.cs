@@ -36,7 +36,7 @@ internal sealed class AuthorizeEndpoint(ConnectionDecisions decisions)
             return;
         }
 
-        ConnectEndpoints.SetCacheHeaders(request, read.IsCached, read.Age);
+        request.SetCacheHeaders(read.IsCached ? read.Age : null);
         await request.RespondObjectAsync(json =>
         {
             json.Member("Authorized"u8, decision.IsAllowed);

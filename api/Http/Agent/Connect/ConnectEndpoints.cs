@@ -36,7 +36,7 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
         }
 
         request.SetMetadata(read.Answer.Index, default, effectiveConsistency: false);
-        SetCacheHeaders(request, read.IsCached, read.Age);
+        request.SetCacheHeaders(read.IsCached ? read.Age : null);
         // An answer that came as JSON is passed on without being parsed.
         await request.RespondJsonAsync(read.Answer.Body.IsEmpty && read.Answer.Value?.Authority is { } authority
             ? json => AuthorityJson.Write(json, authority, authority.ActiveRoot!)
@@ -71,16 +71,8 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
         }
 
         request.SetHeader(HeaderNames.Index, leaf.Index.ToString(CultureInfo.InvariantCulture));
-        SetCacheHeaders(request, read.IsCached, read.Age);
+        request.SetCacheHeaders(read.IsCached ? read.Age : null);
         await request.RespondJsonAsync(json => Write(json, leaf)).ConfigureAwait(false);
-    }
-
-    /// <summary>Sets the headers of answers from the cache of the agent (http-core 3).</summary>
-    internal static void SetCacheHeaders(ApiRequest request, bool isCached, TimeSpan age)
-    {
-        request.SetHeader(HeaderNames.Cache, isCached ? "HIT" : "MISS");
-        if (isCached)
-            request.SetHeader(HeaderNames.Age, ((long)age.TotalSeconds).ToString(CultureInfo.InvariantCulture));
     }
 
     /// <summary>Reads from the cache wait longer than others unless the client says how long.</summary>

@@ -22,12 +22,9 @@ internal sealed class ChangesTopic(HttpOptions options) : LiveTopic
 
     public override long IndexOf(StateRoot root) => root.Index;
 
-    public override OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes)
-    {
-        OrderedIndexBatch<LiveRow> rows = (before?.Rows ?? OrderedIndex<LiveRow>.Empty).Begin();
-        Replace(rows, [], changes.All().Where(change => root.Viewer is not { } viewer || IsListed(change.Change, viewer.Rights, options)).Take(MaxRows).Select(RowOf));
-        return rows.Commit();
-    }
+    public override OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes) => ReplaceAll(before,
+        changes.All().Where(change => root.Viewer is not { } viewer || IsListed(change.Change, viewer.Rights, options))
+            .Take(MaxRows).Select(RowOf));
 
     /// <summary>True if a caller may learn of a change. It tells the name of a key, which can need the right to list (acl 1).</summary>
     public static bool IsListed(StateChange change, Authorizer rights, HttpOptions options) => change.IsVisibleTo(rights)

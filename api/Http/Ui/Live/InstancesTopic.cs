@@ -32,9 +32,7 @@ internal sealed class InstancesTopic(string name, bool isNode, string peer = "")
     public override OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes)
     {
         root = root.OfPeer(peer);
-        OrderedIndexBatch<LiveRow> rows = (before?.Rows ?? OrderedIndex<LiveRow>.Empty).Begin();
-        Replace(rows, [], isNode ? OfNode(root, changes) : OfService(root, changes));
-        return rows.Commit();
+        return ReplaceAll(before, isNode ? OfNode(root, changes) : OfService(root, changes));
     }
 
     private IEnumerable<(byte[] Key, LiveRow Row)> OfService(StateRoot root, RecentChanges changes)

@@ -23,10 +23,6 @@ internal sealed class ListTopic(IReadOnlyList<WatchTopic> watches, string[] colu
 
     public override long IndexOf(StateRoot root) => indexOf(root);
 
-    public override OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes)
-    {
-        OrderedIndexBatch<LiveRow> batch = (before?.Rows ?? OrderedIndex<LiveRow>.Empty).Begin();
-        Replace(batch, [], rows(root, changes));
-        return batch.Commit();
-    }
+    public override OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes) =>
+        ReplaceAll(before, rows(root, changes));
 }

@@ -35,6 +35,14 @@ internal abstract class LiveTopic
     /// <param name="changes">Since when checks have their status.</param>
     public abstract OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes);
 
+    /// <summary>Returns these rows in place of all older ones.</summary>
+    protected static OrderedIndex<LiveRow> ReplaceAll(LiveRows? before, IEnumerable<(byte[] Key, LiveRow Row)> with)
+    {
+        OrderedIndexBatch<LiveRow> rows = (before?.Rows ?? OrderedIndex<LiveRow>.Empty).Begin();
+        Replace(rows, [], with);
+        return rows.Commit();
+    }
+
     /// <summary>Puts rows into an index, in place of all with the same prefix.</summary>
     protected static void Replace(OrderedIndexBatch<LiveRow> rows, byte[] prefix, IEnumerable<(byte[] Key, LiveRow Row)> with)
     {

@@ -9,8 +9,6 @@ namespace Praetor.Api.Http.Ui.Live;
 /// <summary>All services, each with counts of its instances and the reason of the worst failure.</summary>
 internal sealed class ServicesTopic : CatalogTopic
 {
-    private const string ExternalSource = "external-source";
-
     /// <summary>Leaves out sidecars, and services whose instances all pass. The overview of a large catalog needs no more.</summary>
     public bool IsOnlyTroubled { get; init; }
 
@@ -77,7 +75,7 @@ internal sealed class ServicesTopic : CatalogTopic
         json.Number(counts[2]);
         json.StringListOrEmpty([.. service.Instances.SelectMany(static instance => instance.Service.Tags ?? []).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)]);
         json.Number(service.Instances.DistinctBy(static instance => instance.Node.Name).Count());
-        json.String(first.Meta?.GetValueOrDefault(ExternalSource) ?? "");
+        json.String(first.Meta?.GetValueOrDefault(ServiceSummary.ExternalSource) ?? "");
         json.StringListOrEmpty([.. FlagsOf(first, root)]);
         json.Number(service.Index);
         json.Number(InstanceStatus.SinceOf(worst, changes));
