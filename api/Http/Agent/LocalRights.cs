@@ -17,7 +17,11 @@ internal sealed class LocalRights(LocalAgent agent)
     }
 
     /// <summary>The same for a check.</summary>
-    public void RequireCheck(ApiRequest request, string id) => RequireCheck(request.Caller, id);
+    public void RequireCheck(ApiRequest request, string id)
+    {
+        if (agent.Snapshot.Checks.TryGetValue(id, out LocalCheck? check))
+            request.Caller.RefuseIfMissing(CatalogRights.OfCheck(request.Caller.Authorizer, check.Record));
+    }
 
     /// <summary>Requires the rights to register a check, and to replace the one with its id. For an unknown service, 404 precedes a 403.</summary>
     public void RequireRegistration(ApiRequest request, CheckSpec spec)
@@ -74,10 +78,4 @@ internal sealed class LocalRights(LocalAgent agent)
     }
 
     private static bool IsSame(string id, string other) => id.Equals(other, StringComparison.OrdinalIgnoreCase);
-
-    private void RequireCheck(Caller caller, string id)
-    {
-        if (agent.Snapshot.Checks.TryGetValue(id, out LocalCheck? check))
-            caller.RefuseIfMissing(CatalogRights.OfCheck(caller.Authorizer, check.Record));
-    }
 }

@@ -52,9 +52,8 @@ internal sealed class ServiceEndpoints(LocalAgent agent, LocalMesh? mesh)
         string hash = request.Query.Get("hash");
         LocalService? service = agent.Snapshot.Services.GetValueOrDefault(id);
         if (service is not null)
-            request.Require(ReadOf(service));
-        if (service is not null)
         {
+            request.Require(ReadOf(service));
             service = await new MergedServices(agent, mesh, request.Services.Time).ReadAsync(id, hash, wait + agent.Jitter(wait / JitterPart), request.Token, request.Aborted).ConfigureAwait(false);
             // A registration may have given the id to a service with another name.
             if (service is not null)

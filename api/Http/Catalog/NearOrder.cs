@@ -5,12 +5,8 @@ namespace Praetor.Api.Http.Catalog;
 /// <summary>
 /// The order of a list by <c>near</c>. Immutable.
 /// </summary>
-internal sealed class NearOrder
+internal sealed class NearOrder(string origin)
 {
-    private readonly string _node;
-
-    private NearOrder(string node) => _node = node;
-
     /// <summary>The order asked for by <c>near</c>; null if none is. <c>_agent</c> is the agent that was asked.</summary>
     public static NearOrder? Read(ApiRequest request) => request.Query.Get("near") switch
     {
@@ -20,10 +16,11 @@ internal sealed class NearOrder
     };
 
     /// <summary>The rows in this order.</summary>
-    public IEnumerable<T> Apply<T>(StateRoot root, IEnumerable<T> rows, Func<T, string> nodeOf) => root.Coordinates.FromNode(_node, rows, nodeOf);
+    public IEnumerable<T> Apply<T>(StateRoot root, IEnumerable<T> rows, Func<T, string> nodeOf) =>
+        root.Coordinates.FromNode(origin, rows, nodeOf);
 
     /// <summary>The same for a whole table that is sorted by node. It keeps only names, and reads each node's rows again.</summary>
     public IEnumerable<T> ByNode<T>(StateRoot root, IEnumerable<T> rows, Func<T, string> nodeOf, Func<string, IEnumerable<T>> rowsOf) =>
-        root.Coordinates.Find(_node) is null ? rows
+        root.Coordinates.Find(origin) is null ? rows
         : Apply(root, rows.Select(row => nodeOf(row).ToLowerInvariant()).Distinct(), static node => node).SelectMany(rowsOf);
 }

@@ -17,12 +17,6 @@ internal static class KvListGet
     /// <summary>Fresh starts before a list under heavy writing is taken as it comes.</summary>
     private const int MaxRestarts = 4;
 
-    private enum Written
-    {
-        Yes,
-        Gone,
-    }
-
     public static async ValueTask AnswerAsync(ApiRequest request, KvListWaits waits)
     {
         if (!KvPage.TryRead(request, out KvPage page, out Refusal refusal))
@@ -57,7 +51,7 @@ internal static class KvListGet
             (ReadOnlyMemory<byte> key, KvEntry entry) = keys.Current;
             if (count++ == page.Limit)
                 break;
-            if (await WriteAsync(request, body, key, entry).ConfigureAwait(false) == Written.Gone)
+            if (!await WriteAsync(request, body, key, entry).ConfigureAwait(false))
             {
                 if (mayRestart && !body.HasStarted)
                     return false;
@@ -73,42 +67,41 @@ internal static class KvListGet
         return true;
     }
 
-    private static ValueTask<Written> WriteAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry)
+    /// <summary>Writes an entry; false if its value is gone.</summary>
+    private static ValueTask<bool> WriteAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry)
     {
         if (entry.HeldValue is { } value)
         {
             KvJson.Write(body.Json, key.Span, entry, value);
-            return ValueTask.FromResult(Written.Yes);
+            return ValueTask.FromResult(true);
         }
         if (entry.IsLarge)
-            return WriteLargeAsync(request, body, key, entry);
+            return LargeValues.TryWriteAsync(request, body, key, entry);
         ServerRuntime runtime = request.Services.Runtime;
         var writer = new KvEntryWriter(body.Json, key, entry);
         return runtime.Heap.TryRead(entry.Version, ref writer) switch
         {
-            RecordRead.Found => ValueTask.FromResult(Written.Yes),
+            RecordRead.Found => ValueTask.FromResult(true),
             RecordRead.OnDisk => WriteFromDiskAsync(runtime, body, key, entry),
-            _ => ValueTask.FromResult(Written.Gone),
+            _ => ValueTask.FromResult(false),
         };
     }
 
-    private static async ValueTask<Written> WriteLargeAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry) =>
-        await LargeValues.TryWriteAsync(request, body, key, entry).ConfigureAwait(false) ? Written.Yes : Written.Gone;
-
-    private static async ValueTask<Written> WriteFromDiskAsync(ServerRuntime runtime, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry)
+    private static async ValueTask<bool> WriteFromDiskAsync(
+        ServerRuntime runtime, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry)
     {
         byte[]? value = await runtime.Heap.ReadAsync(entry.Version, default).ConfigureAwait(false);
         if (value is null)
-            return Written.Gone;
+            return false;
         KvJson.Write(body.Json, key.Span, entry, value);
-        return Written.Yes;
+        return true;
     }
 
     /// <summary>The entry as it is now; nothing if it was deleted.</summary>
     private static async ValueTask WriteNewestAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key)
     {
         while (request.Services.Runtime.RootAtOnce.Kv.TryGet(key.Span, out KvEntry? entry)
-            && await WriteAsync(request, body, key, entry).ConfigureAwait(false) == Written.Gone)
+            && !await WriteAsync(request, body, key, entry).ConfigureAwait(false))
         {
             // Replaced again between the look and the read: the next look has a newer root.
         }

@@ -11,9 +11,6 @@ namespace Praetor.Api.Http.Txn;
 /// </summary>
 internal sealed class TxnBuffer(OutputBudget budget) : IBufferWriter<byte>, IDisposable
 {
-    /// <summary>Longest body, whatever the settings: the whole budget.</summary>
-    public const int MaxBytes = HttpBudgets.LongTransactionBytes;
-
     private readonly PooledBuffer _bytes = new();
     private int _reserved;
 

@@ -1,4 +1,4 @@
-using Praetor.Api.Http.Txn;
+using Praetor.Api.Http;
 using Praetor.Tests.Host;
 
 namespace Praetor.Tests.Fairness;
@@ -13,7 +13,7 @@ public sealed class SharedBudgetTests
         string transaction = """[{"KV": {"Verb": "set", "Key": "k", "Value": "dg=="}}""" + new string(' ', 1_000_000) + "]";
         var budget = cluster.Agents[0].Host.Budgets.LongTransactions;
 
-        int taken = budget.Reserve(TxnBuffer.MaxBytes);
+        int taken = budget.Reserve(HttpBudgets.LongTransactionBytes);
         foreach (HostedAgent agent in cluster.Agents)
             Assert.Equal(429, (await agent.SendAsync("PUT", "/v1/txn", transaction)).Status);
         budget.Return(taken);

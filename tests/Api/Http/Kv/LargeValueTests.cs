@@ -1,3 +1,4 @@
+using Praetor.Api.Http;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Txn;
@@ -161,7 +162,7 @@ public sealed class LargeValueTests
     public async Task A_long_transaction_is_refused_while_others_fill_the_memory_for_them()
     {
         await using TestServer server = await TestServer.StartAsync(s_options);
-        int taken = server.Services.Budgets.LongTransactions.Reserve(TxnBuffer.MaxBytes - 1_000_000);
+        int taken = server.Services.Budgets.LongTransactions.Reserve(HttpBudgets.LongTransactionBytes - 1_000_000);
         Assert.Equal(429, (await server.PutAsync("/v1/txn", Transaction())).Status);
         server.Services.Budgets.LongTransactions.Return(taken);
 
