@@ -11,7 +11,7 @@ internal static class MovePage
 {
     private const string Root = "/v1/operator/move/ui";
 
-    private static readonly UiPages s_pages = new(EmbeddedUi.Instance, new UiFacts(), []);
+    private static readonly UiPages s_pages = new(EmbeddedUi.Instance, new UiFacts { ContentPath = Root + "/" }, []);
 
     // GET /v1/operator/move/ui/: Serves the web page that shows a move from Consul.
     /// <summary>Adds the route to an ordinary agent that has a web UI.</summary>

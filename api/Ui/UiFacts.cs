@@ -8,7 +8,7 @@ namespace Praetor.Api.Ui;
 public sealed record UiFacts
 {
     /// <summary>Path below which the UI is served, with a slash at both ends.</summary>
-    public string ContentPath { get; init; } = "/ui/";
+    public required string ContentPath { get; init; }
 
     /// <summary>Datacenter of the agent.</summary>
     public string Datacenter { get; init; } = "";

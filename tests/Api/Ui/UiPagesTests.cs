@@ -16,6 +16,7 @@ public sealed class UiPagesTests : IAsyncLifetime
         Http = new HttpOptions { UiEnabled = true },
         Map = (routes, _) => new UiPages(EmbeddedUi.Instance, new UiFacts
         {
+            ContentPath = "/ui/",
             Datacenter = "dc1",
             Dashboards = new Dictionary<string, string> { ["service"] = "</script><b>" },
             MetricsOptionsJson = """{"connect_src": ["https://user;sandbox:secret@metrics.example:8443/api", "'unsafe-inline'"]}""",
