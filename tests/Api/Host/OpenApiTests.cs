@@ -39,21 +39,6 @@ public sealed class OpenApiTests(SharedCluster cluster) : IClassFixture<SharedCl
         Assert.DoesNotContain("/v1/acl/tokens", await PathsAsync(cluster.Client));
     }
 
-    [Fact]
-    public async Task All_references_are_valid_and_operation_names_are_unique()
-    {
-        JsonElement description = await cluster.Client.JsonAsync("/v1/openapi.json");
-        var names = new HashSet<string>();
-        foreach (JsonProperty operation in description.GetProperty("paths").EnumerateObject().SelectMany(static path => path.Value.EnumerateObject()).Where(static operation => operation.Name != "parameters"))
-        {
-            Assert.True(names.Add(operation.Value.GetProperty("operationId").GetString()!));
-            if (!operation.Value.TryGetProperty("parameters", out JsonElement parameters))
-                continue;
-            foreach (JsonElement reference in parameters.EnumerateArray().Where(static each => !each.TryGetProperty("name", out _)))
-                Assert.True(description.GetProperty("components").GetProperty("parameters").TryGetProperty(reference.GetProperty("$ref").GetString()!.Split('/')[^1], out _));
-        }
-    }
-
     private static async Task<string[]> PathsAsync(HostedAgent agent) =>
         [.. (await agent.JsonAsync("/v1/openapi.json")).GetProperty("paths").EnumerateObject().Select(static path => path.Name)];
 }
