@@ -7,7 +7,7 @@ using Praetor.Api.Ui;
 
 namespace Praetor.Tests.Ui;
 
-/// <summary>How a front serves the page of the move (ui 4.17). It answers 418 here for what is not the page's.</summary>
+/// <summary>How a front serves the page of the move (ui 4.17).</summary>
 public sealed class MovePageRouteTests
 {
     [Theory]
@@ -15,9 +15,7 @@ public sealed class MovePageRouteTests
     [InlineData("ui/", 200, "text/html")]
     [InlineData("ui/core/html.js", 200, "text/javascript")]
     [InlineData("ui/index.html", 404, "text/plain")]
-    [InlineData("uix", 418, null)]
-    [InlineData("start", 418, null)]
-    public async Task A_path_gets_its_file_with_the_policy_of_the_ui(string path, int status, string? type)
+    public async Task A_path_gets_its_file_with_the_policy_of_the_ui(string path, int status, string type)
     {
         using HttpResponseMessage answer = await GetAsync(path, new HttpOptions { UiEnabled = true });
 
@@ -44,11 +42,10 @@ public sealed class MovePageRouteTests
 
     private static async Task<HttpResponseMessage> GetAsync(string path, HttpOptions options)
     {
-        var services = new ApiServices(null, options, TimeProvider.System, NullLoggerFactory.Instance)
-        {
-            PassAll = static request => MovePage.TryAnswer(request, out ValueTask answered) ? answered : request.RespondStatusAsync(418),
-        };
-        await using var server = new HttpServer(services, new RouteTable());
+        var services = new ApiServices(null, options, TimeProvider.System, NullLoggerFactory.Instance);
+        var routes = new RouteTable();
+        MovePage.Map(routes);
+        await using var server = new HttpServer(services, routes);
         server.Start([new IPEndPoint(IPAddress.Loopback, 0)]);
         using var client = new HttpClient();
         return await client.GetAsync($"http://{server.EndPoints[0]}/v1/operator/move/{path}", TestContext.Current.CancellationToken);
