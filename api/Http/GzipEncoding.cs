@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Compression;
+using Praetor.Core;
 
 namespace Praetor.Api.Http;
 
@@ -41,34 +42,10 @@ internal static class GzipEncoding
         parameter.StartsWith("q=", StringComparison.OrdinalIgnoreCase) && parameter[2..].Trim("0.").IsEmpty;
 
     /// <summary>The writing half of a stream over a buffer writer.</summary>
-    private sealed class WriterStream(IBufferWriter<byte> target) : Stream
+    private sealed class WriterStream(IBufferWriter<byte> target) : SequentialStream
     {
-        public override bool CanRead => false;
-
-        public override bool CanSeek => false;
-
         public override bool CanWrite => true;
 
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
-
-        public override void Flush()
-        {
-        }
-
-        public override void Write(byte[] buffer, int offset, int count) => target.Write(buffer.AsSpan(offset, count));
-
         public override void Write(ReadOnlySpan<byte> buffer) => target.Write(buffer);
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
     }
 }
