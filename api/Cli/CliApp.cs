@@ -121,7 +121,20 @@ public static class CliApp
         foreach (var flag in command.Flags)
             parser.Options.Add(flag.Option);
         parser.SetAction((result, cancellation) =>
-            command.RunAsync(new CliCall(result, result.GetValue(arguments) ?? [], io), cancellation));
+            InvokeAsync(command, new CliCall(result, result.GetValue(arguments) ?? [], io), cancellation));
         return parser;
+    }
+
+    private static async Task<int> InvokeAsync(CliCommand command, CliCall call, CancellationToken cancellation)
+    {
+        try
+        {
+            return await command.RunAsync(call, cancellation).ConfigureAwait(false);
+        }
+        catch (CliFailure failure)
+        {
+            _ = failure.HasHelp ? call.FailWithHelp(command, failure.Message) : call.Io.Fail(failure.Message);
+            return command.FailureCode;
+        }
     }
 }

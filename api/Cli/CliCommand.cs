@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Praetor.Api.Cli.Flags;
+using Praetor.Api.Client;
 
 namespace Praetor.Api.Cli;
 
@@ -16,6 +17,14 @@ public sealed record CliCall(ParseResult Flags, IReadOnlyList<string> Arguments,
         Io.Error.WriteLine();
         Io.Error.Write(HelpText.Of(command, Io));
         return ExitCode.Failure;
+    }
+
+    /// <summary>Prints a line if the request has succeeded, and otherwise ends the command with the error.</summary>
+    public int Confirm(ApiAnswer answer, string failure, string success)
+    {
+        answer.Require(failure);
+        Io.Out.WriteLine(success);
+        return ExitCode.Success;
     }
 
     /// <summary>Returns the value of a flag, or else that of an environment variable; null if both are empty.</summary>
@@ -56,7 +65,10 @@ public abstract class CliCommand
     public virtual IReadOnlyList<string> Select(IReadOnlyList<string> words, CliIo io) => words;
 
     /// <summary>Exit code after a flag error.</summary>
-    public virtual int FlagErrorCode => ExitCode.Failure;
+    public virtual int FlagErrorCode => FailureCode;
+
+    /// <summary>Exit code after a <see cref="CliFailure"/>.</summary>
+    public virtual int FailureCode => ExitCode.Failure;
 
     /// <summary>Runs the command and returns the exit code.</summary>
     public abstract Task<int> RunAsync(CliCall call, CancellationToken cancellation);

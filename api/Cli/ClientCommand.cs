@@ -22,13 +22,11 @@ public abstract class ClientCommand : CliCommand
     /// <summary>Whether requests carry the token that flags and environment name.</summary>
     protected virtual bool SendsToken => true;
 
-    /// <summary>Makes the client; on failure writes the error and returns null.</summary>
-    protected ConsulClient? Connect(CliCall call)
+    /// <summary>Makes the client; ends the command if that fails.</summary>
+    protected ConsulClient Connect(CliCall call)
     {
-        ConsulClient? client = null;
-        if ((Client.Resolve(call, SendsToken, out ClientSettings settings) ?? ConsulClient.Create(settings, out client)) is not { } error)
-            return client;
-        call.Io.Fail(ConnectErrorPrefix + error);
-        return null;
+        ConsulClient client = null!;
+        string? error = Client.Resolve(call, SendsToken, out ClientSettings settings) ?? ConsulClient.Create(settings, out client);
+        return error is null ? client : throw new CliFailure(ConnectErrorPrefix + error);
     }
 }

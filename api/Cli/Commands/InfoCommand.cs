@@ -18,14 +18,8 @@ internal sealed class InfoCommand() : ClientCommand(ClientFlagGroups.Client)
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var answer = await client.GetAsync(new ApiQuery("/v1/agent/self"), cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return call.Io.Fail($"Error querying agent: {error}");
-        using var json = answer.ReadJson(out var jsonError);
-        if (json is null)
-            return call.Io.Fail($"Error querying agent: {jsonError}");
+        using var json = answer.RequireJson("Error querying agent");
         var text = new StringBuilder();
         foreach (var section in json.RootElement.Field("Stats").Members().OrderBy(section => section.Name, StringComparer.Ordinal))
         {

@@ -24,12 +24,7 @@ internal sealed class LeaveCommand() : ClientCommand(ClientFlagGroups.Client)
         }
 
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var answer = await client.PutAsync(new ApiQuery("/v1/agent/leave"), null, cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return call.Io.Fail($"Error leaving: {error}");
-        call.Io.Out.WriteLine("Graceful leave complete");
-        return ExitCode.Success;
+        return call.Confirm(answer, "Error leaving", "Graceful leave complete");
     }
 }

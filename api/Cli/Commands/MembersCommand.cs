@@ -43,18 +43,12 @@ internal sealed class MembersCommand : ClientCommand
         if (!GoRegex.TryCompile(_status.Get(call.Flags), out var status, out var patternError))
             return io.Fail($"Failed to compile status regexp: {patternError}");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = new ApiQuery("/v1/agent/members")
             .WithOptional("segment", _segment.Get(call.Flags))
             .WithOptional("filter", _filter.Get(call.Flags))
             .WithOptional("wan", _wan.Get(call.Flags) ? "1" : null);
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return io.Fail($"Error retrieving members: {error}");
-        using var json = answer.ReadJson(out var jsonError);
-        if (json is null)
-            return io.Fail($"Error retrieving members: {jsonError}");
+        using var json = answer.RequireJson("Error retrieving members");
         var members = json.RootElement.Elements().Select(Member.Read).Where(member => status.IsMatch(member.Status)).ToList();
         if (members.Count == 0)
             return ExitCode.Special;

@@ -5,7 +5,7 @@ using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands.Acl;
 
-/// <summary>A running command with its connection. A request that fails ends the command with <see cref="AclFailure"/>.</summary>
+/// <summary>A running command with its connection. A request that fails ends the command with <see cref="CliFailure"/>.</summary>
 /// <param name="call">What the command was given.</param>
 /// <param name="client">The agent.</param>
 /// <param name="cancellation">Ends the requests.</param>
@@ -41,12 +41,11 @@ internal sealed class AclCall(CliCall call, ConsulClient client, CancellationTok
 
     /// <summary>An argument that may stand for a file or for standard input.</summary>
     public string ReadText(string argument, string failure) =>
-        TextArgument.Read(argument, Io, out string text) is { } unreadable ? throw new AclFailure($"{failure}: {unreadable}") : text;
+        TextArgument.Read(argument, Io, out string text) is { } unreadable ? throw new CliFailure($"{failure}: {unreadable}") : text;
 
     private static JsonElement Read(ApiAnswer answer, string failure)
     {
-        string? error = answer.Error;
-        using JsonDocument? json = error is null && answer.Body.Length > 0 ? answer.ReadJson(out error) : null;
-        return error is null ? json?.RootElement.Clone() ?? default : throw new AclFailure($"{failure}: {error}");
+        using JsonDocument json = answer.RequireJson(failure);
+        return answer.Body.Length > 0 ? json.RootElement.Clone() : default;
     }
 }

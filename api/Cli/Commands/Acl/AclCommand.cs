@@ -6,15 +6,8 @@ internal abstract class AclCommand(ClientFlagGroups groups = ClientFlagGroups.Se
     /// <inheritdoc/>
     public sealed override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
-        try
-        {
-            using var client = Connect(call);
-            return client is null ? ExitCode.Failure : await RunAsync(new AclCall(call, client, cancellation)).ConfigureAwait(false);
-        }
-        catch (AclFailure failure)
-        {
-            return failure.HasHelp ? call.FailWithHelp(this, failure.Message) : call.Io.Fail(failure.Message);
-        }
+        using var client = Connect(call);
+        return await RunAsync(new AclCall(call, client, cancellation)).ConfigureAwait(false);
     }
 
     /// <summary>Runs the command and returns the exit code.</summary>

@@ -34,7 +34,7 @@ internal abstract class AclObjectCommand : AclCommand
     {
         // First of all: a command that is refused must not have changed anything.
         if (_format.Get(call.Flags) is not ("pretty" or Json) and var unknown)
-            throw new AclFailure(UnknownFormat(unknown));
+            throw new CliFailure(UnknownFormat(unknown));
         await ShowAsync(call).ConfigureAwait(false);
         return ExitCode.Success;
     }

@@ -27,7 +27,7 @@ internal sealed class BootstrapCommand() : AclObjectCommand(ClientFlagGroups.Ser
     protected override async Task ShowAsync(AclCall call)
     {
         if (call.Arguments.Count > 1)
-            throw new AclFailure("This command takes up to one argument");
+            throw new CliFailure("This command takes up to one argument");
         string secret = call.Arguments is [var source] ? call.ReadText(source == "-" ? source : $"@{source}", "Error reading provided token").Trim() : "";
         Show(call, AclKind.Token, await call.SendAsync(HttpMethod.Put, "/v1/acl/bootstrap", secret.Length == 0 ? null : json =>
         {

@@ -44,12 +44,12 @@ internal sealed class ExplainCommand : AclCommand
         // Errors tell a permission as one text, which people paste: 'key:write app/color'.
         string[] words = string.Join(' ', call.Arguments).Split(' ', 2);
         if (words[0].Split(':') is not [var resource, var access])
-            throw new AclFailure("Must specify a permission such as key:write", hasHelp: true);
+            throw new CliFailure("Must specify a permission such as key:write", hasHelp: true);
         string token = _token.Get(call.Flags) is { Length: > 0 } given ? await ObjectFlags.ResolveAsync(call, AclKind.Token, given).ConfigureAwait(false) : "";
         string policy = _policy.Get(call.Flags) is { Length: > 0 } changed ? await ObjectFlags.ResolveAsync(call, AclKind.Policy, changed).ConfigureAwait(false) : "";
         string? rules = _rules.IsSet(call.Flags) ? call.ReadText(_rules.Get(call.Flags), "Error loading rules") : null;
         if (rules is null && policy.Length > 0)
-            throw new AclFailure("-policy-id needs -rules");
+            throw new CliFailure("-policy-id needs -rules");
         var answer = await call.SendAsync(HttpMethod.Post, "/v1/acl/explain", json =>
         {
             json.BeginObject();

@@ -61,9 +61,9 @@ internal sealed class GrantFlags
         [var name] => new AclServiceUse(name, []),
         // An empty datacenter is a variable that a script forgot; it must not widen the grant to all of them.
         [var name, var datacenters] when datacenters.Split(',') is var places && !places.Contains("") => new AclServiceUse(name, places),
-        _ => throw new AclFailure($"Malformed -service-identity argument: \"{text}\""),
+        _ => throw new CliFailure($"Malformed -service-identity argument: \"{text}\""),
     };
 
     private static AclNodeUse Node(string text) =>
-        text.Split(':') is [var name, var datacenter] ? new AclNodeUse(name, datacenter) : throw new AclFailure($"Malformed -node-identity argument: \"{text}\"");
+        text.Split(':') is [var name, var datacenter] ? new AclNodeUse(name, datacenter) : throw new CliFailure($"Malformed -node-identity argument: \"{text}\"");
 }

@@ -39,7 +39,7 @@ internal sealed class ObjectFlags
         string name = Name(call);
         string failure = $"Error {verb} {_kind.Noun} {(_kind == AclKind.Policy ? $"\"name:{name}\"" : $"\"{name}\"")}";
         return await call.FindAsync(new ApiQuery(_kind.PathOfName(name)), failure).ConfigureAwait(false)
-            ?? throw new AclFailure(_kind == AclKind.Policy ? $"Error policy not found: {name}" : $"{_kind.Title} not found with name \"{name}\"");
+            ?? throw new CliFailure(_kind == AclKind.Policy ? $"Error policy not found: {name}" : $"{_kind.Title} not found with name \"{name}\"");
     }
 
     /// <summary>What identifies the object in paths.</summary>
@@ -58,9 +58,9 @@ internal sealed class ObjectFlags
         // Policies tell the agent's own text.
         return kind == AclKind.Policy
             ? await call.GetAsync(query, $"Error {verb} policy \"id:{id}\"").ConfigureAwait(false)
-            : await call.FindAsync(query, $"Error {verb} {kind.Noun} \"{id}\"").ConfigureAwait(false) ?? throw new AclFailure($"{kind.Title} not found with ID \"{id}\"");
+            : await call.FindAsync(query, $"Error {verb} {kind.Noun} \"{id}\"").ConfigureAwait(false) ?? throw new CliFailure($"{kind.Title} not found with ID \"{id}\"");
     }
 
-    private string Name(AclCall call) => _name?.Get(call.Flags) is { Length: > 0 } name ? name : throw new AclFailure(
+    private string Name(AclCall call) => _name?.Get(call.Flags) is { Length: > 0 } name ? name : throw new CliFailure(
         _id is null ? "Must specify the -name parameter" : _name is null ? "Must specify the -id parameter" : "Must specify either the -id or -name parameters");
 }

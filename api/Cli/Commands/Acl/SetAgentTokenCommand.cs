@@ -31,7 +31,7 @@ internal sealed class SetAgentTokenCommand() : AclCommand(ClientFlagGroups.Serve
     {
         if (call.Arguments is not [var type, var token])
         {
-            throw new AclFailure(call.Arguments switch
+            throw new CliFailure(call.Arguments switch
             {
                 [] => "Error! Missing TYPE and TOKEN arguments",
                 [var only] => s_types.Contains(only) ? "Error! Missing TOKEN argument" : "Error! MISSING TYPE argument",
@@ -40,7 +40,7 @@ internal sealed class SetAgentTokenCommand() : AclCommand(ClientFlagGroups.Serve
         }
 
         if (!s_types.Contains(type))
-            throw new AclFailure("Unknown token type");
+            throw new CliFailure("Unknown token type");
         string secret = call.ReadText(token, "Error reading provided token").Trim();
         await call.SendAsync(HttpMethod.Put, $"/v1/agent/token/{(type == "recovery" ? "agent_recovery" : type)}", json =>
         {

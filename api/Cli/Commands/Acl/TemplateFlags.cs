@@ -39,7 +39,7 @@ internal sealed class TemplateFlags
         string file = _file.Get(call.Flags);
         if (template.Length > 0 && file.Length > 0)
         {
-            throw new AclFailure(
+            throw new CliFailure(
                 $"Cannot combine the use of {_name} flag with {_name}-file. To create a {_owner} with a single templated policy and simple use case, use -{_name}. "
                 + $"For multiple templated policies and more complicated use cases, use -{_name}-file");
         }
@@ -55,7 +55,7 @@ internal sealed class TemplateFlags
         {
             value = variable.Split(':', 2) is [var name, var given] && name.Equals(VariableName, StringComparison.OrdinalIgnoreCase)
                 ? given
-                : throw new AclFailure($"Invalid -{flag} \"{variable}\": the variable of a templated policy is called {VariableName}");
+                : throw new CliFailure($"Invalid -{flag} \"{variable}\": the variable of a templated policy is called {VariableName}");
         }
 
         return value;
@@ -65,14 +65,14 @@ internal sealed class TemplateFlags
     public static IReadOnlyList<AclTemplateUse> ReadFile(string path)
     {
         if (GoFile.TryReadText(path, out string text) is { } unreadable)
-            throw new AclFailure($"Error loading templated policies: {unreadable}");
+            throw new CliFailure($"Error loading templated policies: {unreadable}");
         try
         {
             return [.. HclParser.Parse(text).Items.Select(ReadBlock)];
         }
         catch (HclException wrong)
         {
-            throw new AclFailure($"Error loading templated policies: {path}: {wrong.Message}");
+            throw new CliFailure($"Error loading templated policies: {path}: {wrong.Message}");
         }
     }
 

@@ -21,14 +21,8 @@ internal sealed class CatalogDatacentersCommand() : ClientCommand(ClientFlagGrou
         if (call.TooMany(0) is { } tooMany)
             return call.Io.Fail(tooMany);
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var answer = await client.GetAsync(new ApiQuery("/v1/catalog/datacenters"), cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return call.Io.Fail($"Error listing datacenters: {error}");
-        using var json = answer.ReadJson(out var jsonError);
-        if (json is null)
-            return call.Io.Fail($"Error listing datacenters: {jsonError}");
+        using var json = answer.RequireJson("Error listing datacenters");
         foreach (var name in json.RootElement.Elements())
             call.Io.Out.WriteLine(CliOutput.Plain(name.AsText()));
         return ExitCode.Success;

@@ -47,19 +47,13 @@ internal sealed class CatalogNodesCommand : ClientCommand
         if (TextArgument.Read(_filter.Get(call.Flags), io, out var filter) is { } filterError)
             return io.Fail($"Error! Failed to process filter argument: {filterError}");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var service = _service.Get(call.Flags);
         var query = new ApiQuery(service.Length == 0 ? "/v1/catalog/nodes" : "/v1/catalog/service/" + Uri.EscapeDataString(service));
         foreach (var (key, value) in _nodeMeta.Get(call.Flags))
             query.With("node-meta", $"{key}:{value}");
         query.WithOptional("near", _near.Get(call.Flags)).WithOptional("filter", filter);
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return io.Fail($"Error listing nodes: {error}");
-        using var json = answer.ReadJson(out var jsonError);
-        if (json is null)
-            return io.Fail($"Error listing nodes: {jsonError}");
+        using var json = answer.RequireJson("Error listing nodes");
         var rows = json.RootElement.Elements().Select(node => Row(node, _detailed.Get(call.Flags), service.Length > 0)).ToList();
         if (rows.Count == 0)
         {

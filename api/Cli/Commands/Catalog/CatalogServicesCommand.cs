@@ -40,18 +40,12 @@ internal sealed class CatalogServicesCommand : ClientCommand
         if (call.TooMany(0) is { } tooMany)
             return io.Fail(tooMany);
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var node = _node.Get(call.Flags);
         var query = new ApiQuery(node.Length == 0 ? "/v1/catalog/services" : "/v1/catalog/node/" + Uri.EscapeDataString(node));
         foreach (var (key, value) in _nodeMeta.Get(call.Flags))
             query.With("node-meta", $"{key}:{value}");
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return io.Fail($"Error listing services: {error}");
-        using var json = answer.ReadJson(out var jsonError);
-        if (json is null)
-            return io.Fail($"Error listing services: {jsonError}");
+        using var json = answer.RequireJson("Error listing services");
         var services = node.Length == 0 ? TagsByName(json.RootElement) : TagsByInstance(json.RootElement);
         if (services.Count == 0)
         {

@@ -58,8 +58,6 @@ internal sealed class DebugCommand : ClientCommand
         if (call.Arguments.Count > 0)
             return call.Io.Fail($"{Arrow}debug: Too many arguments provided, expected 0");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var name = _output.Get(call.Flags) is { Length: > 0 } given ? given : string.Create(CultureInfo.InvariantCulture, $"consul-debug-{call.Io.Time.GetUtcNow():yyyy-MM-dd'T'HH-mm-ss'Z'}");
         var directory = call.Io.PathOf(name);
         string[] targets = [.. _capture.Get(call.Flags) is { Length: > 0 } wanted ? wanted.Select(static target => target == "cluster" ? "members" : target) : s_targets];

@@ -49,17 +49,12 @@ internal sealed class EventCommand : ClientCommand
         if (call.Arguments.Count > 1)
             return call.FailWithHelp(this, "Too many command line arguments.");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         // Asked first, so that an agent that is not there is told apart from an event that is refused.
-        if ((await client.GetAsync(new ApiQuery("/v1/agent/self"), cancellation).ConfigureAwait(false)).Error is { } unreachable)
-            return call.Io.Fail($"Error querying Consul agent: {unreachable}");
+        (await client.GetAsync(new ApiQuery("/v1/agent/self"), cancellation).ConfigureAwait(false)).Require("Error querying Consul agent");
         var query = new ApiQuery("/v1/event/fire/" + ApiQuery.EscapePath(name)).WithOptional("node", node).WithOptional("service", service).WithOptional("tag", tag);
         ReadOnlyMemory<byte>? payload = call.Arguments.Count == 1 ? Encoding.UTF8.GetBytes(call.Arguments[0]) : null;
         var answer = await client.PutAsync(query, payload, cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out _);
-        if (json is null)
-            return call.Io.Fail($"Error firing event: {answer.Error ?? "the agent's answer is not JSON"}");
+        using var json = answer.RequireJson("Error firing event");
         call.Io.Out.WriteLine($"Event ID: {json.RootElement.Text("ID")}");
         return ExitCode.Success;
     }

@@ -70,14 +70,9 @@ internal sealed class ExecCommand : ClientCommand
         if (_tag.Get(call.Flags).Length > 0 && _service.Get(call.Flags).Length == 0)
             return call.Io.Fail("Cannot provide tag filter without service filter.");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var self = await client.GetAsync(new ApiQuery("/v1/agent/self"), cancellation).ConfigureAwait(false);
-        if (self.Error is { } unreachable)
-            return call.Io.Fail($"Error querying Consul agent: {unreachable}");
-        var (node, missing) = await FarNodeAsync(call, client, self, cancellation).ConfigureAwait(false);
-        if (missing is not null)
-            return call.Io.Fail($"Failed to create session: {missing}");
+        self.Require("Error querying Consul agent");
+        var node = await FarNodeAsync(call, client, self, cancellation).ConfigureAwait(false);
         using var interrupts = new Interrupts(cancellation);
         try
         {
@@ -90,19 +85,19 @@ internal sealed class ExecCommand : ClientCommand
     }
 
     /// <summary>Another datacenter does not know this agent's node, so one of its servers holds the session. Empty for the own.</summary>
-    private async Task<(string Node, string? Error)> FarNodeAsync(
-        CliCall call, ConsulClient client, ApiAnswer self, CancellationToken cancellation)
+    private async Task<string> FarNodeAsync(CliCall call, ConsulClient client, ApiAnswer self, CancellationToken cancellation)
     {
         var datacenter = Client.Datacenter(call.Flags);
         using var agent = self.ReadJson(out _);
         if (datacenter.Length == 0 || datacenter == agent?.RootElement.Field("Config").Text("Datacenter"))
-            return ("", null);
+            return "";
         var answer = await client.GetAsync(new ApiQuery("/v1/health/service/consul").WithFlag("passing"), cancellation)
             .ConfigureAwait(false);
-        using var servers = answer.ReadJson(out var error);
-        return servers?.RootElement is { ValueKind: JsonValueKind.Array } found && found.GetArrayLength() > 0
-            ? (found[0].Field("Node").Text("Node"), null)
-            : ("", error ?? $"{datacenter} has no healthy server, or the token may not read the service consul and its nodes");
+        using var servers = answer.RequireJson("Failed to create session");
+        return servers.RootElement is { ValueKind: JsonValueKind.Array } found && found.GetArrayLength() > 0
+            ? found[0].Field("Node").Text("Node")
+            : throw new CliFailure($"Failed to create session: {datacenter} has no healthy server, "
+                + "or the token may not read the service consul and its nodes");
     }
 
     private async Task<int> ExecuteAsync(CliCall call, ConsulClient client, string node, bool isScript, CancellationToken cancellation)
@@ -202,9 +197,7 @@ internal sealed class ExecCommand : ClientCommand
                 if (index > 0)
                     query.With("index", index.ToString(CultureInfo.InvariantCulture)).With("wait", string.Create(CultureInfo.InvariantCulture, $"{Math.Max(1, (long)left.TotalMilliseconds)}ms"));
                 var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-                using var json = answer.ReadJson(out _);
-                if (json is null)
-                    return call.Io.Fail($"Failed to read results: {answer.Error ?? "the agent's answer is not JSON"}");
+                using var json = answer.RequireJson("Failed to read results");
                 index = answer.Index;
                 // The end of a node comes after its output, also when both are new.
                 foreach (var key in json.RootElement.Elements().Select(static key => key.AsText()).Where(_seen.Add).OrderBy(static key => key.EndsWith("/exit", StringComparison.Ordinal)))

@@ -31,8 +31,6 @@ internal sealed class ForceLeaveCommand : ClientCommand
         if (call.Arguments.Count != 1)
             return call.FailWithHelp(this, "A single node name must be specified to force leave.");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = new ApiQuery("/v1/agent/force-leave/" + ApiQuery.EscapePath(call.Arguments[0]))
             .WithFlag("prune", _prune.Get(call.Flags)).WithFlag("wan", _wan.Get(call.Flags));
         var answer = await client.PutAsync(query, null, cancellation).ConfigureAwait(false);

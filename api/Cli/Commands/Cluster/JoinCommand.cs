@@ -27,8 +27,6 @@ internal sealed class JoinCommand : ClientCommand
         if (call.Arguments.Count == 0)
             return call.FailWithHelp(this, "At least one address to join must be specified.");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         int joined = 0;
         foreach (var address in call.Arguments)
         {

@@ -63,8 +63,6 @@ internal sealed class KeyringCommand : ClientCommand
         if (localOnly && !lists)
             return call.Io.Fail("Error validating local-only: local-only can only be set for list requests");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = new ApiQuery("/v1/operator/keyring").WithOptional("relay-factor", relay > 0 ? relay.ToString(CultureInfo.InvariantCulture) : null)
             .WithOptional("local-only", localOnly ? "true" : null);
         return lists || listsPrimary
@@ -91,9 +89,7 @@ internal sealed class KeyringCommand : ClientCommand
     {
         call.Io.Out.WriteLine(field == "Keys" ? "==> Gathering installed encryption keys..." : "==> Gathering installed primary encryption keys...");
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out _);
-        if (json is null)
-            return call.Io.Fail($"error: {answer.Error ?? "the agent's answer is not JSON"}");
+        using var json = answer.RequireJson("error");
         foreach (var pool in json.RootElement.Elements())
         {
             call.Io.Out.WriteLine();

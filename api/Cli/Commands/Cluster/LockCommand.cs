@@ -65,11 +65,8 @@ internal sealed class LockCommand : ClientCommand
         if (retries < 0)
             return call.Io.Fail("Number for 'monitor-retry' must be >= 0");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var self = await client.GetAsync(new ApiQuery("/v1/agent/self"), cancellation).ConfigureAwait(false);
-        if (self.Error is { } error)
-            return call.Io.Fail($"Error querying Consul agent: {error}");
+        self.Require("Error querying Consul agent");
         var prefix = KvCommands.Join(call.Arguments[0]).TrimEnd('/');
         if (prefix.Length == 0 && limit > 1)
             return call.Io.Fail("Lock setup failed: missing prefix");

@@ -46,16 +46,13 @@ internal sealed class MaintCommand : ClientCommand
         if (!enable && !disable && service.Length > 0)
             return io.Fail("Service requires either -enable or -disable");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         if (!enable && !disable)
             return await ShowAsync(call, client, cancellation).ConfigureAwait(false);
         var query = new ApiQuery(service.Length == 0 ? "/v1/agent/maintenance" : "/v1/agent/service/maintenance/" + Uri.EscapeDataString(service))
             .With("enable", enable ? "true" : "false").WithOptional("reason", reason);
         var answer = await client.PutAsync(query, body: null, cancellation).ConfigureAwait(false);
         var what = service.Length == 0 ? "node" : "service";
-        if (answer.Error is { } error)
-            return io.Fail($"Error {(enable ? "enabling" : "disabling")} {what} maintenance: {error}");
+        answer.Require($"Error {(enable ? "enabling" : "disabling")} {what} maintenance");
         io.Out.WriteLine(service.Length == 0
             ? $"Node maintenance is now {(enable ? "enabled" : "disabled")}"
             : $"Service maintenance is now {(enable ? "enabled" : "disabled")} for {GoQuote.Quote(service)}");
@@ -65,9 +62,7 @@ internal sealed class MaintCommand : ClientCommand
     private static async Task<int> ShowAsync(CliCall call, ConsulClient client, CancellationToken cancellation)
     {
         var answer = await client.GetAsync(new ApiQuery("/v1/agent/checks"), cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out _);
-        if (json is null)
-            return call.Io.Fail($"Error getting checks: {answer.Error ?? "the agent's answer is not JSON"}");
+        using var json = answer.RequireJson("Error getting checks");
         foreach (var check in json.RootElement.Members())
         {
             if (check.Name == CheckRecord.NodeMaintenance)

@@ -29,8 +29,6 @@ internal sealed class MonitorCommand : ClientCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         using var interrupts = new Interrupts(cancellation);
         ProcessSignals.SurviveHangUpAsService();
         var asJson = _json.Get(call.Flags);

@@ -17,12 +17,7 @@ internal sealed class ReloadCommand() : ClientCommand(ClientFlagGroups.Client)
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var answer = await client.PutAsync(new ApiQuery("/v1/agent/reload"), null, cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return call.Io.Fail($"Error reloading: {error}");
-        call.Io.Out.WriteLine("Configuration reload triggered");
-        return ExitCode.Success;
+        return call.Confirm(answer, "Error reloading", "Configuration reload triggered");
     }
 }

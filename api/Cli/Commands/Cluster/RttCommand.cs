@@ -30,8 +30,6 @@ internal sealed class RttCommand : ClientCommand
         if (call.Arguments.Count is not (1 or 2))
             return call.FailWithHelp(this, "One or two node names must be specified");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         bool wan = _wan.Get(call.Flags);
         string first = call.Arguments[0];
         string second;
@@ -42,9 +40,7 @@ internal sealed class RttCommand : ClientCommand
         else
         {
             var self = await client.GetAsync(new ApiQuery("/v1/agent/self"), cancellation).ConfigureAwait(false);
-            using var json = self.ReadJson(out _);
-            if (json is null)
-                return call.Io.Fail($"Unable to look up agent info: {self.Error ?? "the agent's answer is not JSON"}");
+            using var json = self.RequireJson("Unable to look up agent info");
             var config = json.RootElement.Field("Config");
             second = wan ? $"{config.Text("NodeName")}.{config.Text("Datacenter")}" : config.Text("NodeName");
         }
@@ -52,9 +48,7 @@ internal sealed class RttCommand : ClientCommand
         if (wan && !(IsQualified(first) && IsQualified(second)))
             return call.Io.Fail("Node names must be specified as <node name>.<datacenter> with -wan");
         var coordinates = await client.GetAsync(new ApiQuery(wan ? "/v1/coordinate/datacenters" : "/v1/coordinate/nodes"), cancellation).ConfigureAwait(false);
-        using var listed = coordinates.ReadJson(out _);
-        if (listed is null)
-            return call.Io.Fail($"Error getting coordinates: {coordinates.Error ?? "the agent's answer is not JSON"}");
+        using var listed = coordinates.RequireJson("Error getting coordinates");
         Dictionary<string, Coordinate> known = wan ? OfDatacenters(listed.RootElement) : OfNodes(listed.RootElement, "");
         foreach (string name in new[] { first, second })
         {

@@ -59,8 +59,6 @@ internal sealed class WatchCommand : ClientCommand
         if (ReadParameters(call, type, out var parameters) is { } wrong)
             return call.Io.Fail(wrong);
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         using var interrupts = new Interrupts(cancellation);
         ProcessSignals.SurviveHangUpAsService();
         try

@@ -21,13 +21,9 @@ internal sealed class CaGetConfigCommand() : ClientCommand(ClientFlagGroups.Clie
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = new ApiQuery("/v1/connect/ca/configuration").WithFlag("stale", Client.IsStale(call.Flags));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out _);
-        if (json is null)
-            return call.Io.Fail($"Error querying CA configuration: {answer.Error ?? "the agent's answer is not JSON"}");
+        using var json = answer.RequireJson("Error querying CA configuration");
         call.Io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(writer =>
         {
             writer.BeginObject();

@@ -53,13 +53,8 @@ internal sealed class CaSetConfigCommand : ClientCommand
         }
 
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var answer = await client.PutAsync(new ApiQuery("/v1/connect/ca/configuration"), body, cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return call.Io.Fail($"Error setting CA configuration: {error}");
-        call.Io.Out.WriteLine("Configuration updated!");
-        return ExitCode.Success;
+        return call.Confirm(answer, "Error setting CA configuration", "Configuration updated!");
     }
 
     /// <summary>Only the known settings are sent, because the agent refuses others.</summary>

@@ -67,17 +67,13 @@ internal sealed class ConnectExplainCommand : ClientCommand
             return call.Io.Fail("Invalid format, valid formats are {pretty|json}");
         if (ExampleHead.HeadersOf(_header.Get(call.Flags)) is not { } headers)
             return call.Io.Fail(ExampleHead.Form);
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
+        using ConsulClient client = Connect(call);
         ApiQuery query = new ApiQuery("/v1/internal/mesh/explain").With("source", source).With("destination", destination)
             .With("path", _path.Get(call.Flags)).With("method", _method.Get(call.Flags)).WithFlag("stale", Client.IsStale(call.Flags));
         query.WithFlag("exact", _path.IsSet(call.Flags) || _method.IsSet(call.Flags)).WithFlag("local", _probe.Get(call.Flags));
         Array.ForEach(_header.Get(call.Flags), header => query.With("header", header));
         ApiAnswer answer = await AskAsync(client, query, call.Io.Time, cancellation).ConfigureAwait(false);
-        using JsonDocument? json = answer.ReadJson(out string? error);
-        if (json is null)
-            return call.Io.Fail($"Error explaining the call: {error}");
+        using JsonDocument json = answer.RequireJson("Error explaining the call");
         if (headers.Length > 0 && json.RootElement.Field("Doubts").ValueKind != JsonValueKind.Array)
             return call.Io.Fail("Error explaining the call: the leader is of a release without -header");
         List<JsonElement> callers = await LiveProxyText.ReadAsync(client, source, cancellation).ConfigureAwait(false);

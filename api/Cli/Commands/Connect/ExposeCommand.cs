@@ -50,8 +50,6 @@ internal sealed class ExposeCommand : ClientCommand
         if (_port.Get(call.Flags) == 0)
             return call.Io.Fail("A port must be provided via the -port flag.");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         if ((await AddListenerAsync(call, client, cancellation).ConfigureAwait(false) ?? await AllowAsync(call, client, cancellation).ConfigureAwait(false)) is { } error)
             return call.Io.Fail(error);
         return ExitCode.Success;

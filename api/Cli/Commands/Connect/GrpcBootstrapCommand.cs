@@ -44,9 +44,7 @@ internal sealed class GrpcBootstrapCommand : ClientCommand
             return call.Io.Fail("-name must not be empty");
         if (Client.Resolve(call, withToken: true, out ClientSettings settings) is { } error)
             return call.Io.Fail(ConnectErrorPrefix + error);
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
+        using ConsulClient client = Connect(call);
         AgentGrpc agent;
         try
         {

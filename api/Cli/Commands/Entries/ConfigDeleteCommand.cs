@@ -51,11 +51,8 @@ internal sealed class ConfigDeleteCommand : EntryCommand
         }
 
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var answer = await client.DeleteAsync(QueryOf(kind, name).WithOptional("cas", expected), cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return call.Io.Fail($"Error deleting config entry {kind}/{name}: {error}");
+        answer.Require($"Error deleting config entry {kind}/{name}");
         if (expected is not null && !answer.IsTrue)
             return call.Io.Fail($"Config entry not deleted: {kind}/{name}");
         call.Io.Out.WriteLine($"Config entry deleted: {kind}/{name}");

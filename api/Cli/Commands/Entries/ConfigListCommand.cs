@@ -33,12 +33,8 @@ internal sealed class ConfigListCommand : EntryCommand
         if (kind.Length == 0)
             return call.Io.Fail("Must specify the -kind parameter");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var answer = await client.GetAsync(QueryOf(kind).WithFlag("stale", Client.IsStale(call.Flags)).WithOptional("filter", _filter.Get(call.Flags)), cancellation).ConfigureAwait(false);
-        using JsonDocument? entries = answer.ReadJson(out string? error);
-        if (entries is null)
-            return call.Io.Fail($"Error listing config entries for kind \"{kind}\": {error}");
+        using JsonDocument entries = answer.RequireJson($"Error listing config entries for kind \"{kind}\"");
         foreach (JsonElement entry in entries.RootElement.EnumerateArray())
         {
             // The entry of the mesh has no name of its own.

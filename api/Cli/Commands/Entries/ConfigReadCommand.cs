@@ -35,11 +35,8 @@ internal sealed class ConfigReadCommand : EntryCommand
         if (name.Length == 0)
             return call.Io.Fail("Must specify the -name parameter");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var answer = await client.GetAsync(QueryOf(kind, name).WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return call.Io.Fail($"Error reading config entry {kind}/{name}: {error}");
+        answer.Require($"Error reading config entry {kind}/{name}");
         call.Io.Out.WriteExactLine(IndentedJson.Format(Encoding.UTF8.GetString(answer.Body), "    "));
         return ExitCode.Success;
     }

@@ -45,11 +45,8 @@ internal sealed class ConfigWriteCommand : EntryCommand
             return call.Io.Fail(unread);
         string name = $"{entry!.Kind.Name}/{entry.Name}";
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var answer = await client.PutAsync(new ApiQuery("/v1/config").WithOptional("cas", expected), entry.Kind.Encode(entry, hasStatus: false), cancellation).ConfigureAwait(false);
-        if (answer.Error is { } refusal)
-            return call.Io.Fail($"Error writing config entry {name}: {refusal}");
+        answer.Require($"Error writing config entry {name}");
         if (!answer.IsTrue)
             return call.Io.Fail($"Config entry not updated: {name}");
         call.Io.Out.WriteLine($"Config entry written: {name}");

@@ -38,23 +38,18 @@ internal sealed class HealthCommand : ClientCommand
     public override bool TakesFlagsAnywhere => true;
 
     /// <inheritdoc/>
-    public override int FlagErrorCode => NagiosCode.Unknown;
+    public override int FailureCode => NagiosCode.Unknown;
 
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         string peer = _peer.Get(call.Flags);
         if (call.Arguments is not ([] or ["service" or "node", { Length: > 0 }]))
-        {
-            call.FailWithHelp(this, "Expected no argument, \"service NAME\" or \"node NAME\"");
-            return NagiosCode.Unknown;
-        }
+            throw new CliFailure("Expected no argument, \"service NAME\" or \"node NAME\"", hasHelp: true);
 
         if (call.Arguments.Count == 0 && peer.Length > 0)
-            return Fail(call, "-peer needs \"service NAME\" or \"node NAME\". Without it, the list includes what is imported.");
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return NagiosCode.Unknown;
+            throw Failure("-peer needs \"service NAME\" or \"node NAME\". Without it, the list includes what is imported.");
+        using ConsulClient client = Connect(call);
 
         string[] names = call.Arguments is [string kind, string name]
             ? [$"{(peer.Length > 0 ? $"peer:{peer}:" : "")}{kind}:{name}"]
@@ -68,15 +63,15 @@ internal sealed class HealthCommand : ClientCommand
         }
 
         if (answer.Error is not null || TopicEvents.Read(answer.Body, names) is not { } topics)
-            return Fail(call, $"Error reading health: {answer.Error ?? "the agent's answer is incomplete"}");
+            throw Failure($"Error reading health: {answer.Error ?? "the agent's answer is incomplete"}");
         List<TopicRow> rows = topics.RowsOf(names[0]);
         if (call.Arguments.Count > 0 && rows.Count == 0)
-            return Fail(call, Unknown(call, peer, topics.SeesAll));
+            throw Failure(Unknown(call, peer, topics.SeesAll));
         // A forgotten token must not look like good health.
         if (!topics.SeesAll && rows.Count + topics.RowsOf(Failing).Count == 0
             && await SeesNoServiceAsync(client, cancellation).ConfigureAwait(false))
         {
-            return Fail(call, "Your token may read no service. Pass one with service:read and node:read in -token or CONSUL_HTTP_TOKEN.");
+            throw Failure("Your token may read no service. Pass one with service:read and node:read in -token or CONSUL_HTTP_TOKEN.");
         }
 
         // Only the leader has the reports, and they are about local services.
@@ -99,11 +94,7 @@ internal sealed class HealthCommand : ClientCommand
         return NagiosCode.Of(hasCritical: worst == Severity.Critical || !topics.HasLeader, hasWarning: worst == Severity.Warning);
     }
 
-    private static int Fail(CliCall call, string message)
-    {
-        call.Io.Fail(CliOutput.Plain(message));
-        return NagiosCode.Unknown;
-    }
+    private static CliFailure Failure(string message) => new(CliOutput.Plain(message));
 
     /// <summary>Checks can pass in a cluster that is broken. A token without operator:read learns nothing of that.</summary>
     private static async Task<string> AllWellAsync(ConsulClient client, bool hasLeader, string program, CancellationToken cancellation)

@@ -17,29 +17,19 @@ internal sealed class IntentionCheckCommand() : ClientCommand(ClientFlagGroups.S
         """;
 
     /// <inheritdoc/>
-    public override int FlagErrorCode => ExitCode.Special;
+    public override int FailureCode => ExitCode.Special;
 
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         if (call.Arguments is not [var source, var destination])
-            return Fail(call, "Error: command requires exactly two arguments: src and dst");
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Special;
+            throw new CliFailure("Error: command requires exactly two arguments: src and dst");
+        using ConsulClient client = Connect(call);
         ApiQuery query = new ApiQuery($"{IntentionCommands.Path}/check").With("source", source).With("destination", destination).WithFlag("stale", Client.IsStale(call.Flags));
         ApiAnswer answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out string? error);
-        if (json is null)
-            return Fail(call, $"Error checking the connection: {error}");
+        using var json = answer.RequireJson("Error checking the connection");
         bool isAllowed = json.RootElement.Text("Allowed") == "true";
         call.Io.Out.WriteLine(isAllowed ? "Allowed" : "Denied");
         return isAllowed ? ExitCode.Success : ExitCode.Failure;
-    }
-
-    private static int Fail(CliCall call, string message)
-    {
-        call.Io.Fail(message);
-        return ExitCode.Special;
     }
 }

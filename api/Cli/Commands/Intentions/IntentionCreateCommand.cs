@@ -55,9 +55,7 @@ internal sealed class IntentionCreateCommand : ClientCommand
             return call.Io.Fail("Only one of -allow or -deny may be specified.");
         if (Read(call, out List<Wanted> intentions) is { } error)
             return call.Io.Fail(error);
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
+        using ConsulClient client = Connect(call);
         foreach (Wanted intention in intentions)
         {
             if (await SetAsync(call, client, intention, cancellation).ConfigureAwait(false) is { } failure)

@@ -20,12 +20,8 @@ internal sealed class IntentionDeleteCommand() : ClientCommand(ClientFlagGroups.
     {
         if (IntentionCommands.Query(call.Arguments) is not { } query)
             return call.Io.Fail("command requires exactly 1 or 2 arguments");
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
-        if ((await client.DeleteAsync(query, cancellation).ConfigureAwait(false)).Error is { } error)
-            return call.Io.Fail($"Error deleting the intention: {error}");
-        call.Io.Out.WriteLine("Intention deleted.");
-        return ExitCode.Success;
+        using ConsulClient client = Connect(call);
+        ApiAnswer answer = await client.DeleteAsync(query, cancellation).ConfigureAwait(false);
+        return call.Confirm(answer, "Error deleting the intention", "Intention deleted.");
     }
 }

@@ -23,9 +23,7 @@ internal sealed class IntentionGetCommand() : ClientCommand(ClientFlagGroups.Ser
     {
         if (IntentionCommands.Query(call.Arguments) is not { } query)
             return call.Io.Fail("command requires exactly 1 or 2 arguments");
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
+        using ConsulClient client = Connect(call);
         ApiAnswer answer = await client.GetAsync(query.WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
         if (answer.IsNotFound)
         {
@@ -34,9 +32,7 @@ internal sealed class IntentionGetCommand() : ClientCommand(ClientFlagGroups.Ser
                 : $"ID {GoQuote.Quote(call.Arguments[0])}"));
         }
 
-        using var json = answer.ReadJson(out string? error);
-        if (json is null)
-            return call.Io.Fail($"Error reading the intention: {error}");
+        using var json = answer.RequireJson("Error reading the intention");
         call.Io.Out.Write(TextOf(json.RootElement));
         return ExitCode.Success;
     }

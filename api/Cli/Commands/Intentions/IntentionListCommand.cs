@@ -22,13 +22,9 @@ internal sealed class IntentionListCommand() : ClientCommand(ClientFlagGroups.Se
     {
         if (call.TooMany(0) is { } tooMany)
             return call.Io.Fail(tooMany);
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
+        using ConsulClient client = Connect(call);
         ApiAnswer answer = await client.GetAsync(new ApiQuery(IntentionCommands.Path).WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out string? error);
-        if (json is null)
-            return call.Io.Fail($"Failed to retrieve the intentions list: {error}");
+        using var json = answer.RequireJson("Failed to retrieve the intentions list");
         List<string[]> rows = [s_header];
         foreach (var each in json.RootElement.Elements())
             rows.Add([each.Text("ID"), IntentionCommands.SourceOf(each), IntentionCommands.EffectOf(each), IntentionCommands.DestinationOf(each), each.Text("Precedence")]);

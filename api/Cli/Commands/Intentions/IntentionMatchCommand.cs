@@ -42,14 +42,10 @@ internal sealed class IntentionMatchCommand : ClientCommand
             return call.Io.Fail("Error: command requires exactly one argument: src or dst");
         if (isBySource && _destination.Get(call.Flags))
             return call.Io.Fail("Error: only one of -source or -destination may be specified");
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
+        using ConsulClient client = Connect(call);
         ApiQuery query = new ApiQuery($"{IntentionCommands.Path}/match").With("by", isBySource ? "source" : "destination").With("name", name).WithFlag("stale", Client.IsStale(call.Flags));
         ApiAnswer answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out string? error);
-        if (json is null)
-            return call.Io.Fail($"Error matching the connection: {error}");
+        using var json = answer.RequireJson("Error matching the connection");
         foreach (JsonElement intention in json.RootElement.Field(name).Elements())
             call.Io.Out.WriteLine(CliOutput.Plain(IntentionCommands.TextOf(intention)));
         return ExitCode.Success;

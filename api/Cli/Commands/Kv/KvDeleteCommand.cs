@@ -51,8 +51,6 @@ internal sealed class KvDeleteCommand : KvWriteCommand
         if (KvCommands.Refusal(key) is { } refusal)
             return io.Fail($"Error! Did not delete {(recurse ? "prefix" : "key")} {key}: {refusal}");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = QueryOf(call, key).WithFlag("recurse", recurse)
             .WithOptional("cas", cas ? modifyIndex.ToString(CultureInfo.InvariantCulture) : null);
         var answer = await client.DeleteAsync(query, cancellation).ConfigureAwait(false);

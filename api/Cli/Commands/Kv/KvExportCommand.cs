@@ -25,8 +25,6 @@ internal sealed class KvExportCommand() : ClientCommand(ClientFlagGroups.Server 
         if (call.TooMany(1) is { } tooMany)
             return io.Fail($"Error! {tooMany}");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var prefix = KvCommands.WithoutLeadingSlash(call.Arguments is [var first, ..] ? first : "");
         var answer = await client.GetAsync(new ApiQuery(KvCommands.ReadPathOf(prefix)).WithFlag("recurse").WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
         if (!answer.IsNotFound && answer.Error is { } error)

@@ -51,14 +51,10 @@ internal sealed class KvGetCommand : ClientCommand
         if (key.Length == 0 && !keys && !recurse)
             return io.Fail("Error! Missing KEY argument");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = new ApiQuery(KvCommands.ReadPathOf(key));
         if (keys && !recurse)
             query.WithFlag("keys").WithOptional("separator", _separator.Get(call.Flags));
         var answer = await client.GetAsync(query.WithFlag("recurse", recurse).WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
-        if (!answer.IsNotFound && answer.Error is { } error)
-            return io.Fail($"Error querying Consul agent: {error}");
         if (answer.IsNotFound)
             return keys || recurse ? ExitCode.Success : io.Fail($"Error! No key exists at: {key}");
         return Print(call, answer, keys, recurse);
@@ -66,9 +62,7 @@ internal sealed class KvGetCommand : ClientCommand
 
     private int Print(CliCall call, ApiAnswer answer, bool keys, bool recurse)
     {
-        using var json = answer.ReadJson(out var error);
-        if (json is null)
-            return call.Io.Fail($"Error querying Consul agent: {error}");
+        using var json = answer.RequireJson("Error querying Consul agent");
         if (keys && !recurse)
         {
             foreach (var name in json.RootElement.Elements())

@@ -38,8 +38,6 @@ internal sealed class KvImportCommand : ClientCommand
         if (TextArgument.Read(call.Arguments[0], io, out var data) is { } unreadable)
             return io.Fail($"Error! {unreadable}");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         if (TryRead(data, out var entries) is { } malformed)
             return io.Fail($"Cannot unmarshal data: {malformed}");
         return await WriteAsync(call, client, entries, cancellation).ConfigureAwait(false) is { } error ? io.Fail(error) : ExitCode.Success;

@@ -65,8 +65,6 @@ internal sealed class KvPutCommand : KvWriteCommand
         if (KvCommands.Refusal(key) is { } refusal)
             return io.Fail($"Error! Failed writing data: {refusal}");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var answer = await client.PutAsync(BuildQuery(call, key), data, cancellation).ConfigureAwait(false);
         if (answer.Error is { } error)
             return io.Fail(_cas.Get(flags) ? $"Error! Did not write to {key}: {error}" : $"Error! Failed writing data: {error}");

@@ -18,13 +18,9 @@ internal sealed class AutopilotGetConfigCommand : AutopilotCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = new ApiQuery("/v1/operator/autopilot/configuration").WithFlag("stale", Client.IsStale(call.Flags));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out _);
-        if (json is null)
-            return call.Io.Fail($"Error querying Autopilot configuration: {answer.Error ?? "the agent's answer is not JSON"}");
+        using var json = answer.RequireJson("Error querying Autopilot configuration");
         foreach (string name in new[] { "CleanupDeadServers", "LastContactThreshold", "MaxTrailingLogs", "MinQuorum", "ServerStabilizationTime" })
             call.Io.Out.WriteLine($"{name} = {json.RootElement.Text(name)}");
         call.Io.Out.WriteLine($"RedundancyZoneTag = {GoQuote.Quote(json.RootElement.Text("RedundancyZoneTag"))}");

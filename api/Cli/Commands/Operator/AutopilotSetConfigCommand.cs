@@ -35,8 +35,6 @@ internal sealed class AutopilotSetConfigCommand : AutopilotCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var read = await client.GetAsync(new ApiQuery("/v1/operator/autopilot/configuration"), cancellation).ConfigureAwait(false);
         using var json = read.ReadJson(out _);
         if (json is null || JsonNode.Parse(read.Body) is not JsonObject settings)
@@ -49,8 +47,7 @@ internal sealed class AutopilotSetConfigCommand : AutopilotCommand
 
         var query = new ApiQuery("/v1/operator/autopilot/configuration").With("cas", json.RootElement.Text("ModifyIndex"));
         var answer = await client.PutAsync(query, Encoding.UTF8.GetBytes(settings.ToJsonString()), cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return call.Io.Fail($"Error setting Autopilot configuration: {error}");
+        answer.Require("Error setting Autopilot configuration");
         call.Io.Out.WriteLine(answer.IsTrue ? "Configuration updated!" : "Configuration could not be atomically updated, please try again");
         return answer.IsTrue ? ExitCode.Success : ExitCode.Failure;
     }

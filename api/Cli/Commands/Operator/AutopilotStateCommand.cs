@@ -27,13 +27,9 @@ internal sealed class AutopilotStateCommand : AutopilotCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = new ApiQuery("/v1/operator/autopilot/state").WithFlag("stale", Client.IsStale(call.Flags));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out _);
-        if (json is null)
-            return call.Io.Fail($"Error querying Autopilot state: {answer.Error ?? "the agent's answer is not JSON"}");
+        using var json = answer.RequireJson("Error querying Autopilot state");
         switch (_format.Get(call.Flags))
         {
             case "pretty":

@@ -37,7 +37,7 @@ internal sealed class DoctorCommand : ClientCommand
         """;
 
     /// <inheritdoc/>
-    public override int FlagErrorCode => NagiosCode.Unknown;
+    public override int FailureCode => NagiosCode.Unknown;
 
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
@@ -45,18 +45,16 @@ internal sealed class DoctorCommand : ClientCommand
         string format = _format.Get(call.Flags);
         string[] skipped = [.. _skip.Get(call.Flags).SelectMany(static list => list.Split(','))];
         if (call.TooMany(0) is { } tooMany)
-            return Fail(call, tooMany);
+            throw new CliFailure(tooMany);
         if (format is not ("pretty" or "json"))
-            return Fail(call, $"Invalid format {GoQuote.Quote(format)}: use pretty or json");
+            throw new CliFailure($"Invalid format {GoQuote.Quote(format)}: use pretty or json");
         if (Array.Find(skipped, static topic => !Topics.All.Contains(topic)) is { } strange)
-            return Fail(call, $"Unknown topic {GoQuote.Quote(strange)}: use {string.Join(", ", Topics.All)}");
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return NagiosCode.Unknown;
+            throw new CliFailure($"Unknown topic {GoQuote.Quote(strange)}: use {string.Join(", ", Topics.All)}");
+        using ConsulClient client = Connect(call);
         ApiAnswer answer = await AskAsync(client, cancellation).ConfigureAwait(false);
         using JsonDocument? json = answer.ReadJson(out _);
         if (json?.RootElement.Field("Findings") is not { ValueKind: JsonValueKind.Array } all)
-            return Fail(call, $"Error examining the cluster: {answer.Error ?? "the answer has no findings"}\n{WayOut(answer.Status)}");
+            throw new CliFailure($"Error examining the cluster: {answer.Error ?? "the answer has no findings"}\n{WayOut(answer.Status)}");
 
         JsonElement[] shown = Wanted(all), notes = Wanted(json.RootElement.Field("Notes"));
         int critical = shown.Count(static finding => finding.Text("Severity") == "critical");
@@ -96,12 +94,6 @@ internal sealed class DoctorCommand : ClientCommand
         0 => "Check that the agent runs, and for HTTPS the address and -ca-file. Or ask another agent with -http-addr.",
         _ => "Check the address and the flags, or ask another agent with -http-addr.",
     };
-
-    private static int Fail(CliCall call, string message)
-    {
-        call.Io.Fail(message);
-        return NagiosCode.Unknown;
-    }
 
     private static string TextOf(JsonElement finding)
     {

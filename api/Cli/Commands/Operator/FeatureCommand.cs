@@ -58,17 +58,13 @@ internal sealed class FeatureCommand : RaftCommand
             return call.Io.Fail($"unknown format {GoQuote.Quote(format)} (expected pretty or json)");
         if (call.Arguments is [_, not ("enabled" or "disabled" or "true" or "false") and var wrong])
             return call.Io.Fail($"Invalid enabled value {GoQuote.Quote(wrong)}: expected enabled, disabled, true, or false");
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
+        using ConsulClient client = Connect(call);
         string path = call.Arguments is [var name, ..] ? $"feature/{Uri.EscapeDataString(name)}" : "features";
         var query = new ApiQuery($"/v1/operator/{path}");
         ApiAnswer answer = await (call.Arguments is [_, var value]
             ? client.PutAsync(query.WithOptional("cas", cas), BodyOf(value is "enabled" or "true"), cancellation)
             : client.GetAsync(query.WithFlag("stale", Client.IsStale(call.Flags)), cancellation)).ConfigureAwait(false);
-        using JsonDocument? read = answer.ReadJson(out string? error);
-        if (read is null)
-            return call.Io.Fail($"Error {(_cas is null ? "reading" : "updating")} feature gate: {error}");
+        using JsonDocument read = answer.RequireJson($"Error {(_cas is null ? "reading" : "updating")} feature gate");
         JsonElement found = _cas is null ? read.RootElement : read.RootElement.Field("Feature");
         if (_cas is not null && read.RootElement.Field("Applied").ValueKind != JsonValueKind.True)
             return call.Io.Fail($"Feature gate was not updated because policy index {cas} did not match");

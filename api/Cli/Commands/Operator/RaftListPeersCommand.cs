@@ -19,13 +19,9 @@ internal sealed class RaftListPeersCommand : RaftCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = new ApiQuery("/v1/operator/raft/configuration").WithFlag("stale", Client.IsStale(call.Flags));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out _);
-        if (json is null)
-            return call.Io.Fail($"Error getting peers: Failed to retrieve raft configuration: {answer.Error ?? "the agent's answer is not JSON"}");
+        using var json = answer.RequireJson("Error getting peers: Failed to retrieve raft configuration");
         call.Io.Out.Write(ColumnTable.Format(Rows([.. json.RootElement.Field("Servers").Elements()])));
         return ExitCode.Success;
     }

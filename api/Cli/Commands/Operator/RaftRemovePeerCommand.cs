@@ -33,13 +33,9 @@ internal sealed class RaftRemovePeerCommand : RaftCommand
         if (address.Length > 0 && id.Length > 0)
             return call.Io.Fail("Error removing peer: cannot give both an address and id");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = new ApiQuery("/v1/operator/raft/peer").WithOptional("address", address).WithOptional("id", id);
         var answer = await client.DeleteAsync(query, cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return call.Io.Fail($"Error removing peer: {error}");
-        call.Io.Out.WriteLine(address.Length > 0 ? $"Removed peer with address \"{address}\"" : $"Removed peer with id \"{id}\"");
-        return ExitCode.Success;
+        string peer = address.Length > 0 ? $"address \"{address}\"" : $"id \"{id}\"";
+        return call.Confirm(answer, "Error removing peer", $"Removed peer with {peer}");
     }
 }

@@ -24,13 +24,8 @@ internal sealed class RaftTransferLeaderCommand : RaftCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = new ApiQuery("/v1/operator/raft/transfer-leader").WithOptional("id", _id.Get(call.Flags)).WithFlag("stale", Client.IsStale(call.Flags));
         var answer = await client.PostAsync(query, cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return call.Io.Fail($"Error transfering leadership: Failed to transfer leadership: {error}");
-        call.Io.Out.WriteLine("Success");
-        return ExitCode.Success;
+        return call.Confirm(answer, "Error transfering leadership: Failed to transfer leadership", "Success");
     }
 }

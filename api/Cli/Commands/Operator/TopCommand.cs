@@ -42,15 +42,11 @@ internal sealed class TopCommand : ClientCommand
         if (call.TooMany(0) is { } tooMany)
             return call.Io.Fail(tooMany);
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var query = new ApiQuery(_local.Get(call.Flags) || _views.Get(call.Flags) ? "/v1/agent/top" : "/v1/operator/top");
         if (_limit.IsSet(call.Flags))
             query = query.With("limit", _limit.Get(call.Flags).ToString(CultureInfo.InvariantCulture));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out _);
-        if (json is null)
-            return call.Io.Fail($"Error fetching the clients: {answer.Error ?? "the agent's answer is not JSON"}");
+        using var json = answer.RequireJson("Error fetching the clients");
         JsonElement top = json.RootElement;
         if (_views.Get(call.Flags))
             return ShowViews(call, top.Field("Views"));

@@ -44,12 +44,8 @@ internal sealed class UsageInstancesCommand : ClientCommand
         if (billable && connect)
             return io.Fail("Cannot specify both -billable and -connect flags");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var answer = await client.GetAsync(new ApiQuery("/v1/operator/usage").WithFlag("global", all).WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
-        using var json = answer.ReadJson(out _);
-        if (json is null)
-            return io.Fail($"Error fetching usage information: {answer.Error ?? "the agent's answer is not JSON"}");
+        using var json = answer.RequireJson("Error fetching usage information");
         JsonMember[] datacenters = [.. json.RootElement.Field("Usage").Members().OrderBy(static each => each.Name, StringComparer.Ordinal)];
         var text = new StringBuilder();
         if (!connect)

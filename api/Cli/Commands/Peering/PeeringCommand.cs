@@ -29,8 +29,8 @@ internal abstract class PeeringCommand : ClientCommand
             return call.Io.Fail("Missing the required -name flag");
         if (_format?.Get(call.Flags) is not (null or "pretty" or "json"))
             return call.Io.Fail("Invalid format, valid formats are {pretty|json}");
-        using ConsulClient? client = Connect(call);
-        return client is null ? ExitCode.Failure : await RunAsync(call, client, name ?? "", cancellation).ConfigureAwait(false);
+        using ConsulClient client = Connect(call);
+        return await RunAsync(call, client, name ?? "", cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Runs the command after the shared flags are checked.</summary>
@@ -45,21 +45,10 @@ internal abstract class PeeringCommand : ClientCommand
     /// <summary>The length of a list in the status of the stream.</summary>
     protected static string CountOf(JsonElement peering, string list) => $"{peering.Field("StreamStatus").Strings(list).Length}";
 
-    /// <summary>Prints a line if the request has succeeded, and otherwise the error.</summary>
-    protected static int Confirm(CliCall call, ApiAnswer answer, string failure, string success)
-    {
-        if (answer.Error is { } error)
-            return call.Io.Fail($"{failure}: {error}");
-        call.Io.Out.WriteLine(success);
-        return ExitCode.Success;
-    }
-
     /// <summary>Prints an answer in the wanted format, or the error.</summary>
     protected int Print(CliCall call, ApiAnswer answer, string failure, Func<JsonElement, string> pretty)
     {
-        using JsonDocument? json = answer.ReadJson(out string? error);
-        if (json is null)
-            return call.Io.Fail($"{failure}: {error}");
+        using JsonDocument json = answer.RequireJson(failure);
         if (_format!.Get(call.Flags) == "json")
             call.Io.Out.WriteExactLine(CompactJson.Of(to => WriteJson(to, json.RootElement)));
         else

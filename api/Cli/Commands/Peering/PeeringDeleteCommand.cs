@@ -15,6 +15,6 @@ internal sealed class PeeringDeleteCommand() : PeeringCommand(hasFormat: false)
     protected override async Task<int> RunAsync(CliCall call, ConsulClient client, string name, CancellationToken cancellation)
     {
         ApiAnswer answer = await client.DeleteAsync(QueryOf(name), cancellation).ConfigureAwait(false);
-        return Confirm(call, answer, $"Error deleting peering for {name}", $"Successfully submitted peering connection, {name}, for deletion");
+        return call.Confirm(answer, $"Error deleting peering for {name}", $"Successfully submitted peering connection, {name}, for deletion");
     }
 }

@@ -24,6 +24,6 @@ internal sealed class PeeringEstablishCommand : PeeringCommand
             return call.Io.Fail("Missing the required -peering-token flag");
         byte[] body = BodyOf(call, name, json => json.Member("PeeringToken"u8, token));
         ApiAnswer answer = await client.SendAsync(HttpMethod.Post, new ApiQuery("/v1/peering/establish"), body, cancellation).ConfigureAwait(false);
-        return Confirm(call, answer, $"Error establishing peering for {name}", $"Successfully established peering connection with {name}");
+        return call.Confirm(answer, $"Error establishing peering for {name}", $"Successfully established peering connection with {name}");
     }
 }

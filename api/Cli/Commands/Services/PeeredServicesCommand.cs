@@ -48,14 +48,10 @@ internal sealed class PeeredServicesCommand : ClientCommand
         if (format is not ("pretty" or "json"))
             return call.Io.Fail("Invalid format, valid formats are {pretty|json}");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         ApiQuery query = new ApiQuery($"/v1/{Direction}-services").WithFlag("stale", Client.IsStale(call.Flags))
             .WithOptional("filter", _filter.Get(call.Flags));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        using JsonDocument? services = answer.ReadJson(out string? error);
-        if (services is null)
-            return call.Io.Fail($"Error reading {Direction} services: {error}");
+        using JsonDocument services = answer.RequireJson($"Error reading {Direction} services");
         if (format == "json")
             call.Io.Out.WriteExactLine(IndentedJson.Format(Encoding.UTF8.GetString(answer.Body), "    "));
         else if (services.RootElement.GetArrayLength() == 0)

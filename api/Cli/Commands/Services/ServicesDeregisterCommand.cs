@@ -37,8 +37,6 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
         if (files.Count > 0 && ServiceFiles.Load(files, io, out services) is { } error)
             return io.Fail(error);
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         foreach (var service in services)
         {
             var target = service.Id.Length > 0 ? service.Id : service.Name;

@@ -50,15 +50,12 @@ internal sealed class ServicesExportCommand : ClientCommand
         if (names.Contains(""))
             return call.Io.Fail("Invalid peer \"\"");
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         (JsonObject? entry, string? unread) = await StoredEntry.ReadAsync(client, Kind, Name, cancellation).ConfigureAwait(false);
         if (entry is null)
             return call.Io.Fail($"Error reading config entry {Kind}/{Name}: {unread}");
         AddConsumers(entry, service, names);
         var answer = await StoredEntry.WriteAsync(client, entry, cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return call.Io.Fail($"Error writing config entry {Kind}/{Name}: {error}");
+        answer.Require($"Error writing config entry {Kind}/{Name}");
         if (!answer.IsTrue)
             return call.Io.Fail("Config entry was changed during update. Please try again");
         call.Io.Out.WriteLine($"Successfully exported service {GoQuote.Quote(service)} to cluster peers {GoQuote.Quote(peers)}");

@@ -67,8 +67,6 @@ internal sealed class ServicesRegisterCommand : ClientCommand
         }
 
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         foreach (var service in services)
         {
             var answer = await client.PutAsync(new ApiQuery("/v1/agent/service/register"), service.Body, cancellation).ConfigureAwait(false);

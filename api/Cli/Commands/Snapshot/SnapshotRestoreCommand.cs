@@ -51,8 +51,6 @@ internal sealed class SnapshotRestoreCommand : ClientCommand
         await using (archive.ConfigureAwait(false))
         {
             using var client = Connect(call);
-            if (client is null)
-                return ExitCode.Failure;
             ApiQuery query = new ApiQuery("/v1/snapshot").WithOptional("from-datacenter", _from.Get(call.Flags))
                 .WithFlag("accept-losses", _acceptsLosses.Get(call.Flags));
             // A pipe can be read only once.

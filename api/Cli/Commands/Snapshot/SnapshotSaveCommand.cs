@@ -42,8 +42,6 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         if (call.TooMany(1) is { } tooMany)
             return io.Fail(tooMany);
         using var client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
         var file = call.Arguments[0];
         if (_append.Get(call.Flags) is { Length: > 0 } parts)
         {

@@ -32,7 +32,7 @@ internal sealed class AuthMethodCreateCommand : AuthMethodWriteCommand
         foreach (var flag in new[] { _type, NameFlag })
         {
             if (flag.Get(call.Flags).Length == 0)
-                throw new AclFailure($"Missing required '-{flag.Name}' flag", hasHelp: true);
+                throw new CliFailure($"Missing required '-{flag.Name}' flag", hasHelp: true);
         }
 
         return SendAsync(call, AclKind.AuthMethod.CreatePath, _type.Get(call.Flags), default, "Failed to create new auth method");

@@ -27,9 +27,9 @@ internal sealed class AuthMethodUpdateCommand : AuthMethodWriteCommand
     protected override async Task ShowAsync(AclCall call)
     {
         if (NameFlag.Get(call.Flags) is not { Length: > 0 } name)
-            throw new AclFailure("Cannot update an auth method without specifying the -name parameter");
+            throw new CliFailure("Cannot update an auth method without specifying the -name parameter");
         string path = AclKind.AuthMethod.PathOf(name);
-        var current = await call.FindAsync(new ApiQuery(path), $"Error reading auth method \"{name}\"").ConfigureAwait(false) ?? throw new AclFailure($"Auth method not found with name \"{name}\"");
+        var current = await call.FindAsync(new ApiQuery(path), $"Error reading auth method \"{name}\"").ConfigureAwait(false) ?? throw new CliFailure($"Auth method not found with name \"{name}\"");
         await SendAsync(call, path, current.Text("Type"), _noMerge.Get(call.Flags) ? default : current, $"Error updating auth method \"{name}\"").ConfigureAwait(false);
     }
 }

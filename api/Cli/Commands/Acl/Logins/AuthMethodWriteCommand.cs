@@ -74,7 +74,7 @@ internal abstract class AuthMethodWriteCommand : AclObjectCommand
         if (_config.Get(call.Flags) is { Length: > 0 } text)
         {
             return Array.Exists(_kubernetes, each => each.Flag.IsSet(call.Flags))
-                ? throw new AclFailure("Cannot use command line arguments with '-config' flags")
+                ? throw new CliFailure("Cannot use command line arguments with '-config' flags")
                 : Parse(call.ReadText(text, "Error loading configuration file"));
         }
 
@@ -87,7 +87,7 @@ internal abstract class AuthMethodWriteCommand : AclObjectCommand
             if (flag.Get(call.Flags) is { Length: > 0 } value)
                 fields[key] = key == "CACert" ? call.ReadText(value, "Error loading the Kubernetes certificate") : value;
             else if (!fields.ContainsKey(key))
-                throw new AclFailure($"Missing required '-{flag.Name}' flag", hasHelp: true);
+                throw new CliFailure($"Missing required '-{flag.Name}' flag", hasHelp: true);
         }
 
         return fields;
@@ -101,7 +101,7 @@ internal abstract class AuthMethodWriteCommand : AclObjectCommand
         }
         catch (GoJsonException wrong)
         {
-            throw new AclFailure($"Error parsing JSON configuration: {wrong.Message}");
+            throw new CliFailure($"Error parsing JSON configuration: {wrong.Message}");
         }
     }
 }

@@ -45,7 +45,7 @@ internal sealed class AwsLoginFlags
         }
         catch (IOException failed)
         {
-            throw new AclFailure($"Error generating the AWS bearer token: {failed.Message}");
+            throw new CliFailure($"Error generating the AWS bearer token: {failed.Message}");
         }
     }
 

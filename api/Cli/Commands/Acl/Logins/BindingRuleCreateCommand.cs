@@ -24,5 +24,5 @@ internal sealed class BindingRuleCreateCommand : BindingRuleWriteCommand
     /// <inheritdoc/>
     protected override Task ShowAsync(AclCall call) => _method.Get(call.Flags) is { Length: > 0 } method
         ? SendAsync(call, "", method, default, "Failed to create new binding rule")
-        : throw new AclFailure("Missing required '-method' flag", hasHelp: true);
+        : throw new CliFailure("Missing required '-method' flag", hasHelp: true);
 }

@@ -40,7 +40,7 @@ internal abstract class BindingRuleWriteCommand : AclObjectCommand
         string Value(StringFlag flag, string field) => flag.IsSet(call.Flags) || current.ValueKind == JsonValueKind.Undefined ? flag.Get(call.Flags) : current.Text(field);
         string type = Value(_bindType, "BindType");
         if (_bindVars.IsSet(call.Flags) && type != TemplatedPolicy)
-            throw new AclFailure($"Cannot specify -bind-vars when -bind-type is not {TemplatedPolicy}");
+            throw new CliFailure($"Cannot specify -bind-vars when -bind-type is not {TemplatedPolicy}");
         string variable = _bindVars.IsSet(call.Flags) ? Variable(call) : type == TemplatedPolicy ? AclTemplateUse.VariableOf(current.Field("BindVars")) : "";
         void Write(GoJsonWriter json)
         {

@@ -46,7 +46,7 @@ internal sealed class LoginCommand : AclCommand
     protected override async Task<int> RunAsync(AclCall call)
     {
         if (call.Arguments.Count > 0)
-            throw new AclFailure(SurplusWords);
+            throw new CliFailure(SurplusWords);
         string method = Required(call, _method);
         string sink = Required(call, _sink);
         string bearer = _aws.IsAsked(call.Flags) ? await _aws.MakeTokenAsync(call).ConfigureAwait(false) : ReadBearer(Required(call, _bearer));
@@ -71,13 +71,13 @@ internal sealed class LoginCommand : AclCommand
     }
 
     private static string Required(AclCall call, StringFlag flag) =>
-        flag.Get(call.Flags) is { Length: > 0 } value ? value : throw new AclFailure($"Missing required '-{flag.Name}' flag");
+        flag.Get(call.Flags) is { Length: > 0 } value ? value : throw new CliFailure($"Missing required '-{flag.Name}' flag");
 
     private static string ReadBearer(string path)
     {
         if (GoFile.TryReadText(path, out string text) is { } unreadable)
-            throw new AclFailure(unreadable);
-        return text.Trim() is { Length: > 0 } bearer ? bearer : throw new AclFailure($"No bearer token found in {path}");
+            throw new CliFailure(unreadable);
+        return text.Trim() is { Length: > 0 } bearer ? bearer : throw new CliFailure($"No bearer token found in {path}");
     }
 
     /// <summary>Writes the secret for its owner alone, at once: a program that reads the file finds the old secret or the new one.</summary>
@@ -103,7 +103,7 @@ internal sealed class LoginCommand : AclCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new AclFailure($"Error writing token to file sink: {GoFile.Explain(path, e)}");
+            throw new CliFailure($"Error writing token to file sink: {GoFile.Explain(path, e)}");
         }
     }
 }

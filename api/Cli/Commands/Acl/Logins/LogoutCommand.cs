@@ -25,7 +25,7 @@ internal sealed class LogoutCommand : AclCommand
     protected override async Task<int> RunAsync(AclCall call)
     {
         if (call.Arguments.Count > 0)
-            throw new AclFailure(LoginCommand.SurplusWords);
+            throw new CliFailure(LoginCommand.SurplusWords);
         if (_opensBrowser.Get(call.Flags))
             call.Io.Error.WriteLine("Warning: -open-browser has no effect, because Praetor has no logins with OIDC");
         await call.SendAsync(HttpMethod.Post, "/v1/acl/logout", null, "Error destroying token").ConfigureAwait(false);

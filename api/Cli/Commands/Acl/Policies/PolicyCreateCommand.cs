@@ -24,5 +24,5 @@ internal sealed class PolicyCreateCommand : PolicyWriteCommand
     /// <inheritdoc/>
     protected override Task ShowAsync(AclCall call) => _name.Get(call.Flags) is { Length: > 0 } name
         ? SendAsync(call, "", name, default, "Failed to create new policy")
-        : throw new AclFailure("Missing required '-name' flag", hasHelp: true);
+        : throw new CliFailure("Missing required '-name' flag", hasHelp: true);
 }

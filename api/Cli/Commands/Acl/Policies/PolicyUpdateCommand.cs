@@ -38,9 +38,9 @@ internal sealed class PolicyUpdateCommand : PolicyWriteCommand
     {
         var (id, name) = (_id.Get(call.Flags), _name.Get(call.Flags));
         if (id.Length + name.Length == 0)
-            throw new AclFailure("Must specify either the -id or -name parameters");
+            throw new CliFailure("Must specify either the -id or -name parameters");
         var current = id.Length == 0
-            ? await call.FindAsync(new ApiQuery(AclKind.Policy.PathOfName(name)), $"Error reading policy \"name:{name}\"").ConfigureAwait(false) ?? throw new AclFailure($"Error policy not found: {name}")
+            ? await call.FindAsync(new ApiQuery(AclKind.Policy.PathOfName(name)), $"Error reading policy \"name:{name}\"").ConfigureAwait(false) ?? throw new CliFailure($"Error policy not found: {name}")
             : await ObjectFlags.ReadAsync(call, AclKind.Policy, await ObjectFlags.ResolveAsync(call, AclKind.Policy, id).ConfigureAwait(false), "reading").ConfigureAwait(false);
         id = current.Text("ID");
         bool isMerged = !_noMerge.Get(call.Flags);

@@ -25,11 +25,11 @@ internal sealed class RoleCreateCommand : RoleWriteCommand
     protected override async Task ShowAsync(AclCall call)
     {
         if (_name.Get(call.Flags) is not { Length: > 0 } name)
-            throw new AclFailure("Missing required '-name' flag", hasHelp: true);
+            throw new CliFailure("Missing required '-name' flag", hasHelp: true);
         AclGrants grants = await ReadGrantsAsync(call).ConfigureAwait(false);
         if (grants.IsEmpty)
         {
-            throw new AclFailure(
+            throw new CliFailure(
                 "Cannot create a role without specifying -policy-name, -policy-id, -service-identity, -node-identity, -templated-policy, or -templated-policy-file at least once");
         }
 

@@ -37,7 +37,7 @@ internal sealed class RoleUpdateCommand : RoleWriteCommand
     protected override async Task ShowAsync(AclCall call)
     {
         if (_id.Get(call.Flags) is not { Length: > 0 } given)
-            throw new AclFailure("Cannot update a role without specifying the -id parameter");
+            throw new CliFailure("Cannot update a role without specifying the -id parameter");
         string id = await ObjectFlags.ResolveAsync(call, AclKind.Role, given).ConfigureAwait(false);
         AclGrants grants = await ReadGrantsAsync(call).ConfigureAwait(false);
         var current = await ObjectFlags.ReadAsync(call, AclKind.Role, id, "reading").ConfigureAwait(false);

@@ -36,12 +36,12 @@ internal sealed class TemplatePreviewCommand : TemplateCommand
     {
         var (name, file) = (_name.Get(call.Flags), _file.Get(call.Flags));
         if (name.Length + file.Length == 0)
-            throw new AclFailure("Must specify either the -name or -file parameters", hasHelp: true);
+            throw new CliFailure("Must specify either the -name or -file parameters", hasHelp: true);
         if (name.Length > 0 && file.Length > 0)
-            throw new AclFailure(OnlyOne);
+            throw new CliFailure(OnlyOne);
         AclTemplateUse use = name.Length > 0
             ? new AclTemplateUse(name, TemplateFlags.ReadVariable(_variables.Get(call.Flags)), [])
-            : TemplateFlags.ReadFile(file) is [var only] ? only : throw new AclFailure(OnlyOne);
+            : TemplateFlags.ReadFile(file) is [var only] ? only : throw new CliFailure(OnlyOne);
         string path = $"/v1/acl/templated-policy/preview/{ApiQuery.EscapePath(use.Template)}";
         Show(call, AclKind.Policy, await call.SendAsync(HttpMethod.Post, path, json => AclGrants.WriteVariable(json, use.Variable), "Failed to generate the templated policy preview").ConfigureAwait(false));
     }

@@ -34,7 +34,7 @@ internal sealed class TemplateReadCommand : TemplateCommand
     protected override async Task ShowAsync(AclCall call)
     {
         if (_name.Get(call.Flags) is not { Length: > 0 } name)
-            throw new AclFailure("Must specify the -name parameter", hasHelp: true);
+            throw new CliFailure("Must specify the -name parameter", hasHelp: true);
         var template = await call.GetAsync(new ApiQuery($"/v1/acl/templated-policy/name/{ApiQuery.EscapePath(name)}"), $"Error reading templated policy \"{name}\"").ConfigureAwait(false);
         Show(call, page => Print(page, template, call.Io.ProgramName), json => Write(json, template));
     }

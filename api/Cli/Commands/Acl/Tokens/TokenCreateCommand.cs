@@ -49,7 +49,7 @@ internal sealed class TokenCreateCommand : AclObjectCommand
         AclGrants grants = await _grants.ReadAsync(call).ConfigureAwait(false) with { Templates = _templates.Read(call) };
         if (grants.IsEmpty)
         {
-            throw new AclFailure(
+            throw new CliFailure(
                 "Cannot create a token without specifying -policy-name, -policy-id, -role-name, -role-id, -service-identity, -node-identity, -templated-policy, or -templated-policy-file at least once");
         }
 

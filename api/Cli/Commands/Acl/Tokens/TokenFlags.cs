@@ -20,6 +20,6 @@ internal sealed class TokenFlags
     public Task<string> FindAsync(AclCall call, string missing = "Must specify the -accessor-id parameter")
     {
         string id = _accessorId.Get(call.Flags) is { Length: > 0 } given ? given : _id.Get(call.Flags);
-        return id.Length == 0 ? throw new AclFailure(missing) : AclKind.Token.ResolveAsync(call, id, "Error determining token ID");
+        return id.Length == 0 ? throw new CliFailure(missing) : AclKind.Token.ResolveAsync(call, id, "Error determining token ID");
     }
 }

@@ -40,7 +40,7 @@ internal sealed class TokenReadCommand : AclObjectCommand
         if (_self.Get(call.Flags))
         {
             if (isExpanded)
-                throw new AclFailure("Cannot use both -expanded and -self. Instead, use -expanded and -accessor-id=<accessor id>.");
+                throw new CliFailure("Cannot use both -expanded and -self. Instead, use -expanded and -accessor-id=<accessor id>.");
             Show(call, AclKind.Token, await call.GetAsync(new ApiQuery(AclKind.Token.PathOf("self")), "Error reading token").ConfigureAwait(false));
             return;
         }

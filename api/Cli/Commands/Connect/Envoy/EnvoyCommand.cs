@@ -67,9 +67,7 @@ internal sealed class EnvoyCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
+        using ConsulClient client = Connect(call);
         bool runs = !_bootstrap.Get(call.Flags);
         string binary = Texts.FirstOf(_binary.Get(call.Flags), "envoy");
         try

@@ -65,9 +65,7 @@ internal sealed class ProxyCommand : ClientCommand
             return call.Io.Fail("-tcp-idle-timeout must not be negative");
         if (!LogLevels.TryParse(_logLevel.Get(call.Flags), out LogLevel level))
             return call.Io.Fail(LogLevels.Refusal(_logLevel.Get(call.Flags)));
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
+        using ConsulClient client = Connect(call);
         ProxyChoice choice;
         try
         {

@@ -58,8 +58,7 @@ internal sealed class RedirectTrafficCommand : ClientCommand
             return call.Io.Fail("either -proxy-id or -proxy-inbound-port are required");
         if (isRegistered && (_inbound.Get(call.Flags) != 0 || _outbound.Get(call.Flags) is not (0 or Redirection.DefaultOutboundPort)))
             return call.Io.Fail("-proxy-inbound-port and -proxy-outbound-port cannot be used with -proxy-id: the ports are taken from the registration");
-        if ((isRegistered ? await OfRegistrationAsync(call, cancellation).ConfigureAwait(false) : OfFlags(call)) is not { } rules)
-            return ExitCode.Failure;
+        Redirection rules = isRegistered ? await OfRegistrationAsync(call, cancellation).ConfigureAwait(false) : OfFlags(call);
         if ((rules.Problem() ?? await new Firewall(_namespace.Get(call.Flags)).ApplyAsync(rules, cancellation).ConfigureAwait(false)) is { } error)
             return call.Io.Fail($"Error setting up traffic redirection rules: {error}");
         call.Io.Out.WriteLine("Successfully applied traffic redirection rules");
@@ -79,12 +78,9 @@ internal sealed class RedirectTrafficCommand : ClientCommand
         DnsPort = _dnsPort.Get(call.Flags) is not 0 and var port ? $"{port}" : "",
     };
 
-    /// <summary>Returns null after it has printed an error.</summary>
-    private async Task<Redirection?> OfRegistrationAsync(CliCall call, CancellationToken cancellation)
+    private async Task<Redirection> OfRegistrationAsync(CliCall call, CancellationToken cancellation)
     {
         using var client = Connect(call);
-        if (client is null)
-            return null;
         string id = _proxy.Get(call.Flags), node = ApiQuery.EscapePath(_node.Get(call.Flags));
         bool isLocal = node.Length == 0;
         ApiQuery query = isLocal ? new($"/v1/agent/service/{ApiQuery.EscapePath(id)}") : new ApiQuery($"/v1/catalog/node-services/{node}").WithFlag("merge-central-config");
@@ -102,8 +98,7 @@ internal sealed class RedirectTrafficCommand : ClientCommand
             }
         }
 
-        call.Io.Fail($"Failed to fetch proxy service {GoQuote.Quote(id)}: {error ?? "it is not a sidecar proxy"}");
-        return null;
+        throw new CliFailure($"Failed to fetch proxy service {GoQuote.Quote(id)}: {error ?? "it is not a sidecar proxy"}");
     }
 
     /// <summary>Rules for a family on which the proxy does not listen would cut all its connections.</summary>

@@ -23,9 +23,7 @@ internal sealed class MeshRootCommand : ClientCommand
     {
         if (call.TooMany(0) is { } surplus)
             return call.Io.Fail(surplus);
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
+        using ConsulClient client = Connect(call);
         bool keepsActive = _keepsActive.Get(call.Flags);
         string[] before = await RootsAsync(client, cancellation);
         ApiQuery query = new ApiQuery("/v1/connect/ca/trust").WithFlag("replace", !keepsActive);
