@@ -97,9 +97,8 @@ public sealed class EnrollmentSettings(ConfigReader keys)
     }
 
     /// <summary>Auth methods have the same names without underscores, and leeways in nanoseconds.</summary>
-    private static string MethodOf(ConfigReader keys) => CompactJson.Of(json =>
+    private static string MethodOf(ConfigReader keys) => CompactJson.ObjectOf(json =>
     {
-        json.BeginObject();
         foreach (var (key, value) in keys.Root.FindPath(Static)?.Members ?? [])
         {
             if (key is "claim_assertions" or "allow_reuse")
@@ -110,7 +109,5 @@ public sealed class EnrollmentSettings(ConfigReader keys)
             else
                 json.Any(ConfigBlockValues.ToJson(value));
         }
-
-        json.EndObject();
     });
 }

@@ -56,27 +56,19 @@ internal sealed class KeyWrites(ConsulClient target)
         return target.PutAsync(query, Convert.FromBase64String(fields["Value"]?.ToString() ?? ""), cancellation);
     }
 
-    private static void Write(GoJsonWriter json, Difference[] batch)
+    private static void Write(GoJsonWriter json, Difference[] batch) => json.ObjectList(batch, change =>
     {
-        json.BeginArray();
-        foreach (Difference change in batch)
+        json.Name("KV"u8);
+        json.BeginObject();
+        json.Member("Verb"u8, change.After is null ? "delete-cas" : "cas");
+        json.Member("Key"u8, change.Subject.Name);
+        json.Member("Index"u8, change.Before?.ModifyIndex ?? 0);
+        if (change.After?.Fields() is { } fields)
         {
-            json.BeginObject();
-            json.Name("KV"u8);
-            json.BeginObject();
-            json.Member("Verb"u8, change.After is null ? "delete-cas" : "cas");
-            json.Member("Key"u8, change.Subject.Name);
-            json.Member("Index"u8, change.Before?.ModifyIndex ?? 0);
-            if (change.After?.Fields() is { } fields)
-            {
-                json.MemberIfNotEmpty("Value"u8, fields["Value"]?.ToString() ?? "");
-                json.Member("Flags"u8, ulong.Parse(fields["Flags"]!.ToString(), CultureInfo.InvariantCulture));
-            }
-
-            json.EndObject();
-            json.EndObject();
+            json.MemberIfNotEmpty("Value"u8, fields["Value"]?.ToString() ?? "");
+            json.Member("Flags"u8, ulong.Parse(fields["Flags"]!.ToString(), CultureInfo.InvariantCulture));
         }
 
-        json.EndArray();
-    }
+        json.EndObject();
+    });
 }

@@ -43,9 +43,8 @@ internal sealed record MigrationMark(long SourceIndex, long TargetIndex, bool Is
 
     public static string AddressDigest(StateRoot root) => $"{root.Catalog.VirtualIps.ManualSum()}";
 
-    public byte[] Encode(ClusterCopy source) => CompactJson.BytesOf(json =>
+    public byte[] Encode(ClusterCopy source) => CompactJson.ObjectBytesOf(json =>
     {
-        json.BeginObject();
         json.Name("Servers"u8);
         json.StringList(source.Servers);
         json.Member("Index"u8, SourceIndex);
@@ -54,7 +53,6 @@ internal sealed record MigrationMark(long SourceIndex, long TargetIndex, bool Is
         json.Member("Time"u8, GoTime.Format(source.Time));
         json.Name("Digests"u8);
         json.StringList([.. Digests]);
-        json.EndObject();
     });
 
     /// <summary>Returns the mark of the last run between these clusters. Null without one, or if the source has begun anew with lower indexes.</summary>

@@ -2,7 +2,6 @@ using System.Text;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Move;
-using Praetor.Core.Json;
 using Praetor.Runtime.Processes;
 using Praetor.Storage;
 
@@ -53,8 +52,8 @@ internal sealed class KeptProgram(string program, ConfigInput input)
         if (input.Format is not null && ConfigFiles.Read(input.Paths, input.Format, sources, []) is { } unreadable)
             return unreadable;
         // Before 1.9, the flags of the UI stood for other keys.
-        object? flags = ConfigBlockValues.ToJson(ConfigValue.OfMembers(input.Flags.Members.Where(static each => each.Key != "ui_config")));
-        sources.Add(new ConfigSource("flags", ConfigSource.Json, Encoding.UTF8.GetString(CompactJson.BytesOf(json => json.Any(flags)))));
+        var flags = ConfigValue.OfMembers(input.Flags.Members.Where(static each => each.Key != "ui_config"));
+        sources.Add(new ConfigSource("flags", ConfigSource.Json, flags.JsonText()));
         sources.AddRange(input.Fragments.Select(static text => new ConfigSource("flags", ConfigSource.Hcl, text)));
         List<string> words = ["validate", .. input.Format is null ? input.Paths : []];
         DurableFile.CreateDirectory(folder);

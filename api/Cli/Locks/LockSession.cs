@@ -38,14 +38,12 @@ internal sealed class LockSession : IAsyncDisposable
     public static async Task<(LockSession? Session, string? Error)> CreateAsync(
         ConsulClient client, TimeProvider time, string name, string behavior, CancellationToken cancellation, string node = "")
     {
-        var body = CompactJson.BytesOf(json =>
+        var body = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.Member("Name"u8, name);
             json.MemberIfNotEmpty("Node"u8, node);
             json.Member("TTL"u8, "15s");
             json.Member("Behavior"u8, behavior);
-            json.EndObject();
         });
         var answer = await client.PutAsync(new ApiQuery("/v1/session/create"), body, cancellation).ConfigureAwait(false);
         using var json = answer.ReadJson(out _);

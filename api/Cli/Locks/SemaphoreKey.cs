@@ -99,9 +99,8 @@ internal sealed class SemaphoreKey(LockStore store, string prefix, long limit) :
 
     private Task<(bool Done, string? Error)> WriteAsync(LockEntry? state, SortedSet<string> holders, CancellationToken cancellation)
     {
-        var value = CompactJson.BytesOf(json =>
+        var value = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.Member("Limit"u8, limit);
             json.Name("Holders"u8);
             json.BeginObject();
@@ -111,7 +110,6 @@ internal sealed class SemaphoreKey(LockStore store, string prefix, long limit) :
                 json.Bool(true);
             }
 
-            json.EndObject();
             json.EndObject();
         });
         return store.WriteAsync(_lockKey, "cas", (state?.ModifyIndex ?? 0).ToString(System.Globalization.CultureInfo.InvariantCulture), Use, value, cancellation);

@@ -1,7 +1,3 @@
-using System.Buffers;
-using System.Text;
-using Praetor.Core.Json;
-
 namespace Praetor.Api.Config.Schema;
 
 /// <summary>Reads members of a canonical block; what is missing counts as empty.</summary>
@@ -34,17 +30,10 @@ internal static class ConfigBlockValues
     }
 
     /// <summary>An opaque map as compact JSON with sorted keys; null if the key is not set.</summary>
-    public static string? CompactJson(this ConfigValue block, string key)
-    {
-        if (block.Find(key) is not { } value)
-            return null;
-        var buffer = new ArrayBufferWriter<byte>();
-        var json = new GoJsonWriter();
-        json.Reset(buffer, pretty: false);
-        json.Any(ToJson(value));
-        json.Flush();
-        return Encoding.UTF8.GetString(buffer.WrittenSpan);
-    }
+    public static string? CompactJson(this ConfigValue block, string key) => block.Find(key)?.JsonText();
+
+    /// <summary>The value as compact JSON with sorted keys.</summary>
+    public static string JsonText(this ConfigValue value) => Core.Json.CompactJson.Of(json => json.Any(ToJson(value)));
 
     /// <summary>The value in the shape that the JSON writer takes.</summary>
     public static object? ToJson(ConfigValue value)

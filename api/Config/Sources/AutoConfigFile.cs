@@ -1,5 +1,4 @@
 using Praetor.Api.Config.Schema;
-using Praetor.Core.Json;
 
 namespace Praetor.Api.Config.Sources;
 
@@ -45,7 +44,7 @@ internal static class AutoConfigFile
         // Local keys win, also those in tls.defaults. Version and cipher suites depend on each other.
         if (s_tlsKeys.Any(key => (local.FindPath($"tls.defaults.{key}") ?? local.FindPath($"tls.internal_rpc.{key}")) is not null))
             settings.Remove("tls");
-        return new ConfigSource(PathIn(directory), ConfigSource.Json, JsonOf(settings));
+        return new ConfigSource(PathIn(directory), ConfigSource.Json, settings.JsonText());
     }
 
     /// <summary>Copies the keys that servers may set.</summary>
@@ -60,7 +59,4 @@ internal static class AutoConfigFile
 
         return picked;
     }
-
-    /// <summary>Returns values as JSON.</summary>
-    public static string JsonOf(ConfigValue values) => CompactJson.Of(json => json.Any(ConfigBlockValues.ToJson(values)));
 }

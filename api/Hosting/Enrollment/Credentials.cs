@@ -42,6 +42,6 @@ internal sealed record Credentials(AgentCertificate Certificate, string Authorit
         saved.Set("CAPEM", ConfigValue.Of(Authorities));
         saved.Set("VerifyHostname", ConfigValue.Of(VerifyServerHostname));
         saved.Set("AgentToken", ConfigValue.Of(Token));
-        DurableFile.Replace(AutoConfigFile.PathIn(dataDirectory), Encoding.UTF8.GetBytes(AutoConfigFile.JsonOf(saved)));
+        DurableFile.Replace(AutoConfigFile.PathIn(dataDirectory), Encoding.UTF8.GetBytes(saved.JsonText()));
     }
 }

@@ -93,7 +93,7 @@ internal sealed class ServerEnrollment(AgentContext context, TlsContext tls, IDa
         // The token comes last, so that a refused request leaves none behind.
         string token = context.Config.Acl.Enabled ? await signing.CreateTokenAsync(request.Node, cancellation).ConfigureAwait(false) : "";
         EnrollmentLog.Configured(context.Log, request.Node);
-        return answer with { Settings = AutoConfigFile.JsonOf(SettingsFor(request.Node)), Token = token };
+        return answer with { Settings = SettingsFor(request.Node).JsonText(), Token = token };
     }
 
     private ConfigValue SettingsFor(string node)

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using Praetor.Api.Client;
-using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands.Acl;
 
@@ -36,8 +35,8 @@ internal sealed class AclCall(CliCall call, ConsulClient client, CancellationTok
     }
 
     /// <summary>Sends an object and gives what the agent answers.</summary>
-    public async Task<JsonElement> SendAsync(HttpMethod method, string path, Action<GoJsonWriter>? body, string failure) => Read(
-        await client.SendAsync(method, new ApiQuery(path), body is null ? null : CompactJson.BytesOf(body), cancellation).ConfigureAwait(false), failure);
+    public async Task<JsonElement> SendAsync(HttpMethod method, string path, byte[]? body, string failure) =>
+        Read(await client.SendAsync(method, new ApiQuery(path), body, cancellation).ConfigureAwait(false), failure);
 
     /// <summary>An argument that may stand for a file or for standard input.</summary>
     public string ReadText(string argument, string failure) =>

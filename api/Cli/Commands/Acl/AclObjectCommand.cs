@@ -39,6 +39,10 @@ internal abstract class AclObjectCommand : AclCommand
         return ExitCode.Success;
     }
 
+    /// <summary>Sends an object, and prints what the agent answers.</summary>
+    protected async Task PutAsync(AclCall call, AclKind kind, string path, byte[]? body, string failure) =>
+        Show(call, kind, await call.SendAsync(HttpMethod.Put, path, body, failure).ConfigureAwait(false));
+
     /// <summary>Prints one object.</summary>
     protected void Show(AclCall call, AclKind kind, JsonElement item) => Show(call, page => kind.Print(page, item, isEntry: false), json => kind.Write(json, item, isEntry: false));
 

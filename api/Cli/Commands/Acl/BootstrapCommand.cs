@@ -1,4 +1,5 @@
 using Praetor.Api.Cli.Commands.Acl.Objects;
+using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands.Acl;
 
@@ -29,11 +30,7 @@ internal sealed class BootstrapCommand() : AclObjectCommand(ClientFlagGroups.Ser
         if (call.Arguments.Count > 1)
             throw new CliFailure("This command takes up to one argument");
         string secret = call.Arguments is [var source] ? call.ReadText(source == "-" ? source : $"@{source}", "Error reading provided token").Trim() : "";
-        Show(call, AclKind.Token, await call.SendAsync(HttpMethod.Put, "/v1/acl/bootstrap", secret.Length == 0 ? null : json =>
-        {
-            json.BeginObject();
-            json.Member("BootstrapSecret"u8, secret);
-            json.EndObject();
-        }, "Failed ACL bootstrapping").ConfigureAwait(false));
+        byte[]? body = secret.Length == 0 ? null : CompactJson.ObjectBytesOf(json => json.Member("BootstrapSecret"u8, secret));
+        await PutAsync(call, AclKind.Token, "/v1/acl/bootstrap", body, "Failed ACL bootstrapping").ConfigureAwait(false);
     }
 }

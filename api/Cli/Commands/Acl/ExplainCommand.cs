@@ -3,6 +3,7 @@ using Praetor.Api.Cli.Commands.Acl.Objects;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Core.Codec;
+using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands.Acl;
 
@@ -50,9 +51,8 @@ internal sealed class ExplainCommand : AclCommand
         string? rules = _rules.IsSet(call.Flags) ? call.ReadText(_rules.Get(call.Flags), "Error loading rules") : null;
         if (rules is null && policy.Length > 0)
             throw new CliFailure("-policy-id needs -rules");
-        var answer = await call.SendAsync(HttpMethod.Post, "/v1/acl/explain", json =>
+        byte[] body = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.MemberIfNotEmpty("AccessorID"u8, token);
             json.Member("Resource"u8, resource);
             json.Member("Segment"u8, words is [_, var name] ? name : "");
@@ -65,9 +65,8 @@ internal sealed class ExplainCommand : AclCommand
                 json.Member("Rules"u8, rules);
                 json.EndObject();
             }
-
-            json.EndObject();
-        }, "Error explaining the permission").ConfigureAwait(false);
+        });
+        var answer = await call.SendAsync(HttpMethod.Post, "/v1/acl/explain", body, "Error explaining the permission").ConfigureAwait(false);
 
         var page = new AclPage(withMeta: false);
         page.Line(Decision(answer));

@@ -1,3 +1,5 @@
+using Praetor.Core.Json;
+
 namespace Praetor.Api.Cli.Commands.Acl;
 
 /// <summary>acl set-agent-token (acl 5.8, 11).</summary>
@@ -42,12 +44,8 @@ internal sealed class SetAgentTokenCommand() : AclCommand(ClientFlagGroups.Serve
         if (!s_types.Contains(type))
             throw new CliFailure("Unknown token type");
         string secret = call.ReadText(token, "Error reading provided token").Trim();
-        await call.SendAsync(HttpMethod.Put, $"/v1/agent/token/{(type == "recovery" ? "agent_recovery" : type)}", json =>
-        {
-            json.BeginObject();
-            json.Member("Token"u8, secret);
-            json.EndObject();
-        }, $"Failed to set ACL token \"{type}\"").ConfigureAwait(false);
+        await call.SendAsync(HttpMethod.Put, $"/v1/agent/token/{(type == "recovery" ? "agent_recovery" : type)}",
+            CompactJson.ObjectBytesOf(json => json.Member("Token"u8, secret)), $"Failed to set ACL token \"{type}\"").ConfigureAwait(false);
         call.Io.Out.WriteLine($"ACL token \"{type}\" set successfully");
         return ExitCode.Success;
     }

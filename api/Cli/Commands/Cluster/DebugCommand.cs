@@ -155,21 +155,18 @@ internal sealed class DebugCommand : ClientCommand
         await Task.WhenAll(streams).ConfigureAwait(false);
     }
 
-    private static string Index(string version, string[] targets, TimeSpan duration, TimeSpan interval) => IndentedJson.Format(CompactJson.Of(json =>
+    private static string Index(string version, string[] targets, TimeSpan duration, TimeSpan interval) => IndentedJson.Format(CompactJson.ObjectOf(json =>
     {
-        json.BeginObject();
         json.Member("Version"u8, 1);
         json.Member("AgentVersion"u8, version);
         json.Member("Interval"u8, GoDuration.Format(GoDuration.FromTimeSpan(interval)));
         json.Member("Duration"u8, GoDuration.Format(GoDuration.FromTimeSpan(duration)));
         json.Name("Targets"u8);
         json.StringList(targets);
-        json.EndObject();
     }), "\t");
 
-    private static string Ports(JsonDocument? self) => IndentedJson.Format(CompactJson.Of(json =>
+    private static string Ports(JsonDocument? self) => IndentedJson.Format(CompactJson.ObjectOf(json =>
     {
-        json.BeginObject();
         foreach (JsonMember setting in self?.RootElement.Field("DebugConfig").Members() ?? [])
         {
             if (setting.Value.ValueKind != JsonValueKind.Number || !setting.Name.Contains("Port", StringComparison.Ordinal))
@@ -177,8 +174,6 @@ internal sealed class DebugCommand : ClientCommand
             json.Name(setting.Name);
             json.Raw(Encoding.UTF8.GetBytes(setting.Value.GetRawText()));
         }
-
-        json.EndObject();
     }), "\t");
 
     private static async Task StreamAsync(ConsulClient client, ApiQuery query, string file, CancellationToken cancellation)

@@ -117,12 +117,10 @@ internal sealed class ExecCommand : ClientCommand
                     return call.Io.Fail($"Failed to create job file: {written.Error ?? "failed to acquire"}");
                 Tell(call, "Uploaded remote execution spec");
                 await Task.Delay(_replication.Get(call.Flags), call.Io.Time, cancellation).ConfigureAwait(false);
-                var fired = await client.PutAsync(Event(call), CompactJson.BytesOf(json =>
+                var fired = await client.PutAsync(Event(call), CompactJson.ObjectBytesOf(json =>
                 {
-                    json.BeginObject();
                     json.Member("Prefix"u8, _prefix.Get(call.Flags));
                     json.Member("Session"u8, session.Id);
-                    json.EndObject();
                 }), cancellation).ConfigureAwait(false);
                 using var answer = fired.ReadJson(out _);
                 if (answer is null)
@@ -151,9 +149,8 @@ internal sealed class ExecCommand : ClientCommand
             script = Convert.ToBase64String(bytes.ToArray());
         }
 
-        return CompactJson.BytesOf(json =>
+        return CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             if (!isScript && _shell.Get(call.Flags))
                 json.Member("Command"u8, string.Join(' ', call.Arguments));
             if (!isScript && !_shell.Get(call.Flags))
@@ -164,7 +161,6 @@ internal sealed class ExecCommand : ClientCommand
 
             json.MemberIfNotEmpty("Script"u8, script);
             json.Member("Wait"u8, _wait.Get(call.Flags).Ticks * 100);
-            json.EndObject();
         });
     }
 

@@ -24,16 +24,13 @@ internal sealed class CaGetConfigCommand() : ClientCommand(ClientFlagGroups.Clie
         var query = new ApiQuery("/v1/connect/ca/configuration").WithFlag("stale", Client.IsStale(call.Flags));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
         using var json = answer.RequireJson("Error querying CA configuration");
-        call.Io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(writer =>
+        call.Io.Out.WriteExactLine(IndentedJson.Format(CompactJson.ObjectOf(writer =>
         {
-            writer.BeginObject();
             foreach (string name in s_fields)
             {
                 writer.Name(name);
                 writer.Copy(json.RootElement.Field(name));
             }
-
-            writer.EndObject();
         }), "\t"));
         return ExitCode.Success;
     }

@@ -129,13 +129,11 @@ internal sealed class ConnectExplainCommand : ClientCommand
             return;
         }
 
-        string probe = probed is null ? "" : ",\"Probe\":" + CompactJson.Of(json =>
+        string probe = probed is null ? "" : ",\"Probe\":" + CompactJson.ObjectOf(json =>
         {
-            json.BeginObject();
             json.Member("Hop"u8, probed.Hop);
             json.Member("Text"u8, probed.Text);
             json.Member("Via"u8, probed.Via);
-            json.EndObject();
         });
         string reports = string.Join(',', proxies.Select(static proxy => proxy.GetRawText()));
         call.Io.Out.WriteExactLine(IndentedJson.Format($"{explained.ToJson()[..^1]},\"Proxies\":[{reports}]{probe}}}", "    "));

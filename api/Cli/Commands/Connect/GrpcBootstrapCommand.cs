@@ -57,12 +57,10 @@ internal sealed class GrpcBootstrapCommand : ClientCommand
 
         if (agent is { CaPath: not null, CaFile: null })
             return call.Io.Fail("gRPC clients cannot read a directory of authorities: use -grpc-ca-file");
-        call.Io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(json =>
+        call.Io.Out.WriteExactLine(IndentedJson.Format(CompactJson.ObjectOf(json =>
         {
-            json.BeginObject();
             WriteServer(json, agent, settings, call.Io);
             WriteNode(json, name, settings.Token ?? "");
-            json.EndObject();
         }), "  "));
         return ExitCode.Success;
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Praetor.Api.Cli.Commands.Acl;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Core.Codec;
@@ -102,9 +103,8 @@ internal sealed class IntentionCreateCommand : ClientCommand
 
     private string ActionOf(CliCall call) => _deny.Get(call.Flags) ? "deny" : "allow";
 
-    private byte[] BodyOf(CliCall call, string source, string destination) => CompactJson.BytesOf(json =>
+    private byte[] BodyOf(CliCall call, string source, string destination) => CompactJson.ObjectBytesOf(json =>
     {
-        json.BeginObject();
         WriteName(json, "Source", source);
         WriteName(json, "Destination", destination);
         json.Member("SourceType"u8, "consul");
@@ -114,8 +114,6 @@ internal sealed class IntentionCreateCommand : ClientCommand
             json.Name("Meta"u8);
             json.StringMap(new SortedList<string, string>(meta.ToDictionary(), StringComparer.Ordinal));
         }
-
-        json.EndObject();
     });
 
     /// <summary>A name may have a namespace in front, and before that a partition.</summary>
@@ -123,16 +121,10 @@ internal sealed class IntentionCreateCommand : ClientCommand
     {
         string[] parts = text.Split('/', 3);
         if (parts.Length > 2)
-            WriteMember("Partition", parts[0]);
+            json.TextMember($"{end}Partition", parts[0]);
         if (parts.Length > 1)
-            WriteMember("NS", parts[^2]);
-        WriteMember("Name", parts[^1]);
-
-        void WriteMember(string field, string value)
-        {
-            json.Name(end + field);
-            json.String(value);
-        }
+            json.TextMember($"{end}NS", parts[^2]);
+        json.TextMember($"{end}Name", parts[^1]);
     }
 
     /// <summary>Creates or replaces an intention. Returns the error, or null.</summary>

@@ -31,21 +31,13 @@ internal sealed class KvExportCommand() : ClientCommand(ClientFlagGroups.Server 
             return io.Fail($"Error querying Consul agent: {error}");
         using var json = answer.IsNotFound ? null : answer.ReadJson(out _);
         var pairs = json is null ? [] : KvPair.ReadList(json.RootElement);
-        io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(writer =>
+        io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(writer => writer.ObjectList(pairs, pair =>
         {
-            writer.BeginArray();
-            foreach (var pair in pairs)
-            {
-                writer.BeginObject();
-                writer.Member("key"u8, pair.Key);
-                writer.Name("flags"u8);
-                writer.Raw(System.Text.Encoding.ASCII.GetBytes(pair.Flags));
-                writer.Member("value"u8, Convert.ToBase64String(pair.Value));
-                writer.EndObject();
-            }
-
-            writer.EndArray();
-        }), "\t"));
+            writer.Member("key"u8, pair.Key);
+            writer.Name("flags"u8);
+            writer.Raw(System.Text.Encoding.ASCII.GetBytes(pair.Flags));
+            writer.Member("value"u8, Convert.ToBase64String(pair.Value));
+        })), "\t"));
         return ExitCode.Success;
     }
 }

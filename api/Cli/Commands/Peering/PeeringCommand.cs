@@ -60,9 +60,8 @@ internal abstract class PeeringCommand : ClientCommand
     protected virtual void WriteJson(GoJsonWriter json, JsonElement answer) => json.Copy(answer);
 
     /// <summary>The body of a request that creates a peering.</summary>
-    protected byte[] BodyOf(CliCall call, string name, Action<GoJsonWriter> further) => CompactJson.BytesOf(json =>
+    protected byte[] BodyOf(CliCall call, string name, Action<GoJsonWriter> further) => CompactJson.ObjectBytesOf(json =>
     {
-        json.BeginObject();
         json.Member("PeerName"u8, name);
         json.Name("Meta"u8);
         json.BeginObject();
@@ -70,6 +69,5 @@ internal abstract class PeeringCommand : ClientCommand
             json.TextMember(key, value);
         json.EndObject();
         further(json);
-        json.EndObject();
     });
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Praetor.Api.Config.Schema;
 using Praetor.Core.Json;
 
@@ -13,15 +12,8 @@ internal static class ServiceRegistrationBody
     private const string Token = "token";
 
     /// <summary>The body.</summary>
-    public static byte[] Of(ConfigValue service)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        var json = new GoJsonWriter();
-        json.Reset(buffer, pretty: false);
-        WriteBlock(json, service, AgentSchema.Root.Find("services")!.Block!);
-        json.Flush();
-        return buffer.WrittenSpan.ToArray();
-    }
+    public static byte[] Of(ConfigValue service) =>
+        CompactJson.BytesOf(json => WriteBlock(json, service, AgentSchema.Root.Find("services")!.Block!));
 
     private static void WriteBlock(GoJsonWriter json, ConfigValue block, ConfigBlock schema, bool isCheck = false)
     {

@@ -15,9 +15,8 @@ internal sealed class SnapshotAgentService(ConsulClient client, BackupSettings s
     private readonly string _id = $"{settings.Service}:{Guid.NewGuid()}";
 
     /// <summary>Registers the service as alive.</summary>
-    public Task<ApiAnswer> RegisterAsync(CancellationToken cancellation) => PutAsync("service/register", CompactJson.BytesOf(json =>
+    public Task<ApiAnswer> RegisterAsync(CancellationToken cancellation) => PutAsync("service/register", CompactJson.ObjectBytesOf(json =>
     {
-        json.BeginObject();
         json.Member("ID"u8, _id);
         json.Member("Name"u8, settings.Service);
         json.Name("Check"u8);
@@ -28,7 +27,6 @@ internal sealed class SnapshotAgentService(ConsulClient client, BackupSettings s
         json.Member("TTL"u8, Format(3 * s_heartbeat));
         if (settings.DeregisterAfter > TimeSpan.Zero)
             json.Member("DeregisterCriticalServiceAfter"u8, Format(settings.DeregisterAfter));
-        json.EndObject();
         json.EndObject();
     }), cancellation);
 
@@ -55,23 +53,19 @@ internal sealed class SnapshotAgentService(ConsulClient client, BackupSettings s
     /// <summary>Sets the check of the backups, which servers read. Returns null, or the error.</summary>
     public async Task<string?> ReportAsync(string status, string output, long lastId, CancellationToken cancellation)
     {
-        byte[] check = CompactJson.BytesOf(json =>
+        byte[] check = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.Member("ID"u8, $"{_id}:saving");
             json.Member("ServiceID"u8, _id);
             json.Member("Name"u8, SnapshotAgentCheck.Name);
             json.Member("Notes"u8, SnapshotAgentCheck.Notes(settings.Interval, lastId));
             json.Member("Status"u8, status);
             json.Member("TTL"u8, Format((2 * settings.Interval) + TimeSpan.FromMinutes(1)));
-            json.EndObject();
         });
-        byte[] update = CompactJson.BytesOf(json =>
+        byte[] update = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.Member("Status"u8, status);
             json.Member("Output"u8, output);
-            json.EndObject();
         });
         Task<ApiAnswer> UpdateAsync() => PutAsync($"check/update/{_id}:saving", update, cancellation);
         // A check that exists takes the output first, so that it reaches the catalog with the notes.

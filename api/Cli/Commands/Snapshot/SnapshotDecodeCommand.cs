@@ -50,13 +50,11 @@ internal sealed class SnapshotDecodeCommand : CliCommand
 
     private static async Task PrintAsync(CliCall call, StateRoot root, MemoryRecordHeap heap, CancellationToken cancellation)
     {
-        void Line(string type, Action<GoJsonWriter> data) => call.Io.Out.WriteExactLine(CompactJson.Of(json =>
+        void Line(string type, Action<GoJsonWriter> data) => call.Io.Out.WriteExactLine(CompactJson.ObjectOf(json =>
         {
-            json.BeginObject();
             json.Name("Data"u8);
             data(json);
             json.Member("Type"u8, type);
-            json.EndObject();
         }));
         Line("SnapshotHeader", json =>
         {

@@ -147,20 +147,12 @@ internal sealed class SnapshotInspectCommand : CliCommand
         json.EndObject();
     }
 
-    private static void WriteStats(GoJsonWriter json, IEnumerable<Tally> tallies)
+    private static void WriteStats(GoJsonWriter json, IReadOnlyList<Tally> tallies) => json.ObjectList(tallies, tally =>
     {
-        json.BeginArray();
-        foreach (var tally in tallies)
-        {
-            json.BeginObject();
-            json.Member("Name"u8, tally.Name);
-            json.Member("Sum"u8, tally.Bytes);
-            json.Member("Count"u8, tally.Count);
-            json.EndObject();
-        }
-
-        json.EndArray();
-    }
+        json.Member("Name"u8, tally.Name);
+        json.Member("Sum"u8, tally.Bytes);
+        json.Member("Count"u8, tally.Count);
+    });
 
     private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 

@@ -51,9 +51,8 @@ internal abstract class AuthMethodWriteCommand : AclObjectCommand
     {
         object? config = ReadConfig(call, type, current.Field("Config"));
         string Value(StringFlag flag, string field) => flag.IsSet(call.Flags) ? flag.Get(call.Flags) : current.Text(field);
-        void Write(GoJsonWriter json)
+        byte[] body = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.Member("Name"u8, NameFlag.Get(call.Flags));
             json.Member("Type"u8, type);
             json.MemberIfNotEmpty("DisplayName"u8, Value(_displayName, "DisplayName"));
@@ -63,10 +62,8 @@ internal abstract class AuthMethodWriteCommand : AclObjectCommand
             json.MemberIfNotEmpty("TokenNameFormat"u8, Value(_nameFormat, "TokenNameFormat"));
             json.Name("Config"u8);
             json.Any(config);
-            json.EndObject();
-        }
-
-        Show(call, AclKind.AuthMethod, await call.SendAsync(HttpMethod.Put, path, Write, failure).ConfigureAwait(false));
+        });
+        await PutAsync(call, AclKind.AuthMethod, path, body, failure).ConfigureAwait(false);
     }
 
     private object? ReadConfig(AclCall call, string type, JsonElement current)

@@ -85,12 +85,7 @@ internal sealed class AwsLoginFlags
         // The server sends this request, so an endpoint in this machine's environment does not count.
         Uri url = aws.EndpointOf("sts", region, CloudClient.First(aws.StsEndpoint, AwsPartition.UrlOf("sts", region)));
         AwsPost request = AskWho(url, [.. entity, .. serverId]);
-        return CompactJson.Of(json =>
-        {
-            json.BeginObject();
-            request.WriteLoginMembers(json);
-            json.EndObject();
-        });
+        return CompactJson.ObjectOf(request.WriteLoginMembers);
     }
 
     /// <summary>The request to IAM for the role or user with an ARN such as <c>arn:aws:sts::1234:assumed-role/web/i-0a1b</c>.</summary>

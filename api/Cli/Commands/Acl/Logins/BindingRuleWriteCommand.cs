@@ -42,9 +42,8 @@ internal abstract class BindingRuleWriteCommand : AclObjectCommand
         if (_bindVars.IsSet(call.Flags) && type != TemplatedPolicy)
             throw new CliFailure($"Cannot specify -bind-vars when -bind-type is not {TemplatedPolicy}");
         string variable = _bindVars.IsSet(call.Flags) ? Variable(call) : type == TemplatedPolicy ? AclTemplateUse.VariableOf(current.Field("BindVars")) : "";
-        void Write(GoJsonWriter json)
+        byte[] body = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.MemberIfNotEmpty("ID"u8, id);
             json.Member("Description"u8, Value(_description, "Description"));
             json.Member("AuthMethod"u8, method);
@@ -56,12 +55,9 @@ internal abstract class BindingRuleWriteCommand : AclObjectCommand
                 json.Name("BindVars"u8);
                 AclGrants.WriteVariable(json, variable);
             }
-
-            json.EndObject();
-        }
-
+        });
         string path = id.Length == 0 ? AclKind.BindingRule.CreatePath : AclKind.BindingRule.PathOf(id);
-        Show(call, AclKind.BindingRule, await call.SendAsync(HttpMethod.Put, path, Write, failure).ConfigureAwait(false));
+        await PutAsync(call, AclKind.BindingRule, path, body, failure).ConfigureAwait(false);
     }
 
     private string Variable(AclCall call) => TemplateFlags.ReadVariable([.. _bindVars.Get(call.Flags).Select(static pair => $"{pair.Key}:{pair.Value}")], _bindVars.Name);

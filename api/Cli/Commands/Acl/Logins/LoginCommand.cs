@@ -1,5 +1,6 @@
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Core.Json;
 using Praetor.Storage;
 
 namespace Praetor.Api.Cli.Commands.Acl.Logins;
@@ -50,9 +51,8 @@ internal sealed class LoginCommand : AclCommand
         string method = Required(call, _method);
         string sink = Required(call, _sink);
         string bearer = _aws.IsAsked(call.Flags) ? await _aws.MakeTokenAsync(call).ConfigureAwait(false) : ReadBearer(Required(call, _bearer));
-        var token = await call.SendAsync(HttpMethod.Post, "/v1/acl/login", json =>
+        byte[] body = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.Member("AuthMethod"u8, method);
             json.Member("BearerToken"u8, bearer);
             if (_meta.IsSet(call.Flags))
@@ -63,9 +63,8 @@ internal sealed class LoginCommand : AclCommand
                     json.TextMember(key, value);
                 json.EndObject();
             }
-
-            json.EndObject();
-        }, "Error logging in").ConfigureAwait(false);
+        });
+        var token = await call.SendAsync(HttpMethod.Post, "/v1/acl/login", body, "Error logging in").ConfigureAwait(false);
         Write(call.Io.PathOf(sink), token.Text("SecretID"));
         return ExitCode.Success;
     }

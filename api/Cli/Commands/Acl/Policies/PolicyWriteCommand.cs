@@ -32,18 +32,15 @@ internal abstract class PolicyWriteCommand : AclObjectCommand
         string description = _description.IsSet(call.Flags) ? _description.Get(call.Flags) : current.Text("Description");
         string rules = _rules.IsSet(call.Flags) ? call.ReadText(_rules.Get(call.Flags), "Error loading rules") : current.Text("Rules");
         string[] datacenters = _datacenters.IsSet(call.Flags) ? _datacenters.Get(call.Flags) : current.Strings("Datacenters");
-        void Write(GoJsonWriter json)
+        byte[] body = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.MemberIfNotEmpty("ID"u8, id);
             json.Member("Name"u8, name);
             json.Member("Description"u8, description);
             json.Member("Rules"u8, rules);
             json.ListIfSet("Datacenters", datacenters);
-            json.EndObject();
-        }
-
+        });
         string path = id.Length == 0 ? AclKind.Policy.CreatePath : AclKind.Policy.PathOf(id);
-        Show(call, AclKind.Policy, await call.SendAsync(HttpMethod.Put, path, Write, failure).ConfigureAwait(false));
+        await PutAsync(call, AclKind.Policy, path, body, failure).ConfigureAwait(false);
     }
 }

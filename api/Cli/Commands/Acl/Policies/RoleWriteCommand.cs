@@ -27,17 +27,14 @@ internal abstract class RoleWriteCommand : AclObjectCommand
     /// <summary>Sends the role and prints what the agent answers. A new one has no id.</summary>
     protected async Task SendAsync(AclCall call, string id, string name, string description, AclGrants grants, string failure)
     {
-        void Write(GoJsonWriter json)
+        byte[] body = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.MemberIfNotEmpty("ID"u8, id);
             json.Member("Name"u8, name);
             json.Member("Description"u8, description);
             grants.Write(json);
-            json.EndObject();
-        }
-
+        });
         string path = id.Length == 0 ? AclKind.Role.CreatePath : AclKind.Role.PathOf(id);
-        Show(call, AclKind.Role, await call.SendAsync(HttpMethod.Put, path, Write, failure).ConfigureAwait(false));
+        await PutAsync(call, AclKind.Role, path, body, failure).ConfigureAwait(false);
     }
 }

@@ -1,6 +1,7 @@
 using Praetor.Api.Cli.Commands.Acl.Objects;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands.Acl.Policies;
 
@@ -43,6 +44,8 @@ internal sealed class TemplatePreviewCommand : TemplateCommand
             ? new AclTemplateUse(name, TemplateFlags.ReadVariable(_variables.Get(call.Flags)), [])
             : TemplateFlags.ReadFile(file) is [var only] ? only : throw new CliFailure(OnlyOne);
         string path = $"/v1/acl/templated-policy/preview/{ApiQuery.EscapePath(use.Template)}";
-        Show(call, AclKind.Policy, await call.SendAsync(HttpMethod.Post, path, json => AclGrants.WriteVariable(json, use.Variable), "Failed to generate the templated policy preview").ConfigureAwait(false));
+        byte[] body = CompactJson.BytesOf(json => AclGrants.WriteVariable(json, use.Variable));
+        Show(call, AclKind.Policy,
+            await call.SendAsync(HttpMethod.Post, path, body, "Failed to generate the templated policy preview").ConfigureAwait(false));
     }
 }

@@ -32,13 +32,7 @@ internal sealed class TokenCloneCommand : AclObjectCommand
     {
         string id = await _token.FindAsync(call).ConfigureAwait(false);
         string description = _description.Get(call.Flags);
-        void Write(GoJsonWriter json)
-        {
-            json.BeginObject();
-            json.MemberIfNotEmpty("Description"u8, description);
-            json.EndObject();
-        }
-
-        Show(call, AclKind.Token, await call.SendAsync(HttpMethod.Put, $"{AclKind.Token.PathOf(id)}/clone", Write, "Error cloning token").ConfigureAwait(false));
+        byte[] body = CompactJson.ObjectBytesOf(json => json.MemberIfNotEmpty("Description"u8, description));
+        await PutAsync(call, AclKind.Token, $"{AclKind.Token.PathOf(id)}/clone", body, "Error cloning token").ConfigureAwait(false);
     }
 }

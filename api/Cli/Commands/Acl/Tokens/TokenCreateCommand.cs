@@ -53,12 +53,12 @@ internal sealed class TokenCreateCommand : AclObjectCommand
                 "Cannot create a token without specifying -policy-name, -policy-id, -role-name, -role-id, -service-identity, -node-identity, -templated-policy, or -templated-policy-file at least once");
         }
 
-        Show(call, AclKind.Token, await call.SendAsync(HttpMethod.Put, AclKind.Token.CreatePath, json => Write(json, call, grants), "Failed to create new token").ConfigureAwait(false));
+        byte[] body = CompactJson.ObjectBytesOf(json => Write(json, call, grants));
+        await PutAsync(call, AclKind.Token, AclKind.Token.CreatePath, body, "Failed to create new token").ConfigureAwait(false);
     }
 
     private void Write(GoJsonWriter json, AclCall call, AclGrants grants)
     {
-        json.BeginObject();
         json.MemberIfNotEmpty("AccessorID"u8, _accessor.Get(call.Flags));
         json.MemberIfNotEmpty("SecretID"u8, _secret.Get(call.Flags));
         json.Member("Description"u8, _description.Get(call.Flags));
@@ -66,6 +66,5 @@ internal sealed class TokenCreateCommand : AclObjectCommand
         json.Member("Local"u8, _local.Get(call.Flags));
         if (_expires.IsSet(call.Flags))
             json.Member("ExpirationTTL"u8, GoDuration.Format(GoDuration.FromTimeSpan(_expires.Get(call.Flags))));
-        json.EndObject();
     }
 }

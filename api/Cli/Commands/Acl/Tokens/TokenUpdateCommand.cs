@@ -69,18 +69,15 @@ internal sealed class TokenUpdateCommand : AclObjectCommand
             Templates = Join(old.Templates, replacing, templates, replacing.Count == 0),
         };
         string description = _description.IsSet(call.Flags) ? _description.Get(call.Flags) : current.Text("Description");
-        void Write(GoJsonWriter json)
+        byte[] body = CompactJson.ObjectBytesOf(json =>
         {
-            json.BeginObject();
             json.Member("AccessorID"u8, id);
             json.Member("Description"u8, description);
             grants.Write(json);
             json.Member("Local"u8, TokenKind.IsLocal(current));
             json.TextsIfSet(current, "AuthMethod", "ExpirationTime");
-            json.EndObject();
-        }
-
-        Show(call, AclKind.Token, await call.SendAsync(HttpMethod.Put, AclKind.Token.PathOf(id), Write, $"Failed to update token {id}").ConfigureAwait(false));
+        });
+        await PutAsync(call, AclKind.Token, AclKind.Token.PathOf(id), body, $"Failed to update token {id}").ConfigureAwait(false);
     }
 
     /// <summary>The old items if they stay, then the new ones. The agent drops what is there twice.</summary>
