@@ -41,6 +41,15 @@ public sealed class CliIo(Stream standardOutput, Stream standardError, Func<Stre
     /// <summary>Opens standard input.</summary>
     public Stream OpenInput() => standardInput();
 
+    /// <summary>Reads all of standard input.</summary>
+    public byte[] ReadInput()
+    {
+        using Stream input = OpenInput();
+        using var bytes = new MemoryStream();
+        input.CopyTo(bytes);
+        return bytes.ToArray();
+    }
+
     /// <summary>The value of an environment variable; null if it is unset or empty.</summary>
     public string? Environment(string name) => environment(name) is { Length: > 0 } value ? value : null;
 

@@ -62,7 +62,8 @@ public sealed class ListFlag(string name, string help) : CliFlag<string[]>(name,
 }
 
 /// <summary>A repeatable <c>key=value</c>; a later value for a key replaces the earlier one.</summary>
-public sealed class MapFlag(string name, string help) : CliFlag<IReadOnlyList<KeyValuePair<string, string>>>(name, "value", help, [])
+public class MapFlag(string name, string help, char separator = '=')
+    : CliFlag<IReadOnlyList<KeyValuePair<string, string>>>(name, "value", help, [])
 {
     internal override string? Check(string value) => value.Contains('=', StringComparison.Ordinal) ? null : $"Missing \"=\" value in argument: {value}";
 
@@ -71,12 +72,18 @@ public sealed class MapFlag(string name, string help) : CliFlag<IReadOnlyList<Ke
         var map = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var value in values)
         {
-            var split = value.IndexOf('=', StringComparison.Ordinal);
-            map[value[..split]] = value[(split + 1)..];
+            string[] parts = value.Split(separator, 2);
+            map[parts[0]] = parts is [_, var given] ? given : "";
         }
 
         return [.. map];
     }
+}
+
+/// <summary>A repeatable <c>key:value</c> as <c>agent -node-meta</c> takes it; a missing value is empty.</summary>
+public sealed class NodeMetaFlag(string name, string help) : MapFlag(name, help, ':')
+{
+    internal override string? Check(string value) => null;
 }
 
 /// <summary>The two words to which Go's flag package shortens strconv's texts.</summary>

@@ -74,12 +74,10 @@ internal sealed class ExplainCommand : AclCommand
         if (answer.Field("Now") is { ValueKind: JsonValueKind.Object } now)
             page.Line($"Without these rules: {Decision(now)}");
         call.Io.Out.Write(page.ToString());
-        return IsAllowed(answer) ? ExitCode.Success : ExitCode.Special;
+        return answer.IsSet("Allow") ? ExitCode.Success : ExitCode.Special;
     }
 
-    private static bool IsAllowed(JsonElement answer) => answer.Field("Allow").ValueKind == JsonValueKind.True;
-
-    private static string Decision(JsonElement answer) => (IsAllowed(answer) ? "Allowed: " : "Denied: ")
+    private static string Decision(JsonElement answer) => (answer.IsSet("Allow") ? "Allowed: " : "Denied: ")
         + (answer.Field("Rule") is { ValueKind: JsonValueKind.Object } rule ? Rule(rule) : $"no rule matches, and the default is {answer.Text("Default")}");
 
     /// <summary>Such as <c>key_prefix "app/" = read in policy readers, through role developers</c>.</summary>

@@ -13,17 +13,20 @@ internal sealed class ObjectFlags
     private readonly StringFlag? _name;
 
     /// <summary>Declares those that the kind has.</summary>
-    public ObjectFlags(Action<CliFlag> declare, AclKind kind)
+    public ObjectFlags(Action<CliFlag> declare, AclKind kind, string? nameHelp = null)
     {
         _kind = kind;
         if (kind.HasId)
             declare(_id = IdFlag(kind));
         if (kind.HasName)
-            declare(_name = new StringFlag("name", $"Name of the {kind.Noun}."));
+            declare(_name = new StringFlag("name", nameHelp ?? $"Name of the {kind.Noun}."));
     }
 
     /// <summary>The flag for an id or a beginning of it.</summary>
     public static StringFlag IdFlag(AclKind kind) => new("id", $"Id of the {kind.Noun}, or a unique prefix of it.");
+
+    /// <summary>The value of -name; empty if it is not given.</summary>
+    public string GivenName(AclCall call) => _name?.Get(call.Flags) ?? "";
 
     /// <summary>Reads the object; ends the command if it is not there.</summary>
     /// <param name="call">The command.</param>
@@ -61,6 +64,6 @@ internal sealed class ObjectFlags
             : await call.FindAsync(query, $"Error {verb} {kind.Noun} \"{id}\"").ConfigureAwait(false) ?? throw new CliFailure($"{kind.Title} not found with ID \"{id}\"");
     }
 
-    private string Name(AclCall call) => _name?.Get(call.Flags) is { Length: > 0 } name ? name : throw new CliFailure(
+    private string Name(AclCall call) => GivenName(call) is { Length: > 0 } name ? name : throw new CliFailure(
         _id is null ? "Must specify the -name parameter" : _name is null ? "Must specify the -id parameter" : "Must specify either the -id or -name parameters");
 }

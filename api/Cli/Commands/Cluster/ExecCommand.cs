@@ -140,15 +140,7 @@ internal sealed class ExecCommand : ClientCommand
 
     private byte[] Job(CliCall call, bool isScript)
     {
-        var script = "";
-        if (isScript)
-        {
-            using var input = call.Io.OpenInput();
-            using var bytes = new MemoryStream();
-            input.CopyTo(bytes);
-            script = Convert.ToBase64String(bytes.ToArray());
-        }
-
+        var script = isScript ? Convert.ToBase64String(call.Io.ReadInput()) : "";
         return CompactJson.ObjectBytesOf(json =>
         {
             if (!isScript && _shell.Get(call.Flags))

@@ -50,31 +50,28 @@ internal sealed class ExposeCommand : ClientCommand
         if (_port.Get(call.Flags) == 0)
             return call.Io.Fail("A port must be provided via the -port flag.");
         using var client = Connect(call);
-        if ((await AddListenerAsync(call, client, cancellation).ConfigureAwait(false) ?? await AllowAsync(call, client, cancellation).ConfigureAwait(false)) is { } error)
-            return call.Io.Fail(error);
+        await AddListenerAsync(call, client, cancellation).ConfigureAwait(false);
+        await AllowAsync(call, client, cancellation).ConfigureAwait(false);
         return ExitCode.Success;
     }
 
-    /// <summary>Writes the config entry if it has not changed since it was read. Returns null or the error.</summary>
-    private async Task<string?> AddListenerAsync(CliCall call, ConsulClient client, CancellationToken cancellation)
+    /// <summary>Writes the config entry if it has not changed since it was read.</summary>
+    private async Task AddListenerAsync(CliCall call, ConsulClient client, CancellationToken cancellation)
     {
         string gateway = _gateway.Get(call.Flags);
-        (JsonObject? entry, string? unread) = await StoredEntry.ReadAsync(client, "ingress-gateway", gateway, cancellation).ConfigureAwait(false);
-        if (entry is null)
-            return $"Error fetching existing ingress gateway configuration: {unread}";
-        if (Merge(call, entry) is { } conflict)
-            return conflict;
+        JsonObject entry = await StoredEntry
+            .ReadAsync(client, "ingress-gateway", gateway, "Error fetching existing ingress gateway configuration", cancellation)
+            .ConfigureAwait(false);
+        Merge(call, entry);
         var written = await StoredEntry.WriteAsync(client, entry, cancellation).ConfigureAwait(false);
-        if (written.Error is { } error)
-            return $"Error writing ingress config entry: {error}";
+        written.Require("Error writing ingress config entry");
         if (!written.IsTrue)
-            return "Ingress config entry was changed while attempting to update, please try again.";
+            throw new CliFailure("Ingress config entry was changed while attempting to update, please try again.");
         call.Io.Out.WriteLine($"Successfully updated config entry for ingress service {GoQuote.Quote(gateway)}");
-        return null;
     }
 
-    /// <summary>Adds the service to the listener of the port, or replaces it there. Returns null or the error.</summary>
-    private string? Merge(CliCall call, JsonObject entry)
+    /// <summary>Adds the service to the listener of the port, or replaces it there.</summary>
+    private void Merge(CliCall call, JsonObject entry)
     {
         (ulong port, string protocol, string service) = (_port.Get(call.Flags), _protocol.Get(call.Flags), _service.Get(call.Flags));
         JsonArray listeners = StoredEntry.ListOf(entry, "Listeners");
@@ -86,24 +83,16 @@ internal sealed class ExposeCommand : ClientCommand
         }
         else if ((listener["Protocol"]?.ToString() is { Length: > 0 } given ? given : "tcp") is var present && present != protocol)
         {
-            return $"Listener on port {port} already configured with conflicting protocol {GoQuote.Quote(present)}";
+            throw new CliFailure($"Listener on port {port} already configured with conflicting protocol {GoQuote.Quote(present)}");
         }
 
-        JsonArray services = StoredEntry.ListOf(listener, "Services");
-        JsonObject? exposed = StoredEntry.Find(services, "Name", service);
-        if (exposed is null)
-        {
-            exposed = new JsonObject { ["Name"] = service };
-            services.Add((JsonNode)exposed);
-        }
-
+        JsonObject exposed = StoredEntry.FindOrAdd(StoredEntry.ListOf(listener, "Services"), "Name", service);
         if (_hosts.Get(call.Flags) is { Length: > 0 } hosts)
             exposed["Hosts"] = new JsonArray([.. hosts.Select(static host => (JsonNode)JsonValue.Create(host))]);
-        return null;
     }
 
-    /// <summary>Allows the gateway to call the service, unless there is an intention for both. Returns null or the error.</summary>
-    private async Task<string?> AllowAsync(CliCall call, ConsulClient client, CancellationToken cancellation)
+    /// <summary>Allows the gateway to call the service, unless there is an intention for both.</summary>
+    private async Task AllowAsync(CliCall call, ConsulClient client, CancellationToken cancellation)
     {
         string gateway = _gateway.Get(call.Flags), service = _service.Get(call.Flags);
         string both = $"{GoQuote.Quote(gateway)} -> {GoQuote.Quote(service)}";
@@ -112,15 +101,13 @@ internal sealed class ExposeCommand : ClientCommand
         if (present.Error is null)
         {
             call.Io.Out.WriteLine($"Intention already exists for {both}");
-            return null;
+            return;
         }
 
         if (!present.IsNotFound)
-            return $"Error creating intention: {present.Error}";
+            present.Require("Error creating intention");
         var written = await client.PutAsync(query, """{"SourceType":"consul","Action":"allow"}"""u8.ToArray(), cancellation).ConfigureAwait(false);
-        if (written.Error is { } error)
-            return $"Error creating intention: {error}";
+        written.Require("Error creating intention");
         call.Io.Out.WriteLine($"Successfully set up intention for {both}");
-        return null;
     }
 }

@@ -8,14 +8,14 @@ namespace Praetor.Api.Cli.Commands.Entries;
 internal static class StoredEntry
 {
     /// <summary>Reads an entry. If there is none, returns a new one with kind and name.</summary>
-    public static async Task<(JsonObject? Entry, string? Error)> ReadAsync(ConsulClient client, string kind, string name, CancellationToken cancellation)
+    public static async Task<JsonObject> ReadAsync(
+        ConsulClient client, string kind, string name, string failure, CancellationToken cancellation)
     {
         var answer = await client.GetAsync(new ApiQuery($"/v1/config/{kind}/{Uri.EscapeDataString(name)}"), cancellation).ConfigureAwait(false);
         if (answer.IsNotFound)
-            return (new JsonObject { ["Kind"] = kind, ["Name"] = name }, null);
-        using var json = answer.ReadJson(out string? error);
-        JsonObject? entry = json is null ? null : JsonNode.Parse(answer.Body) as JsonObject;
-        return (entry, entry is null ? error ?? "the agent's answer is not JSON" : null);
+            return new JsonObject { ["Kind"] = kind, ["Name"] = name };
+        using var json = answer.RequireJson(failure);
+        return JsonNode.Parse(answer.Body) as JsonObject ?? throw new CliFailure($"{failure}: the agent's answer is not JSON");
     }
 
     /// <summary>Writes an entry. The answer is <c>false</c> if it has changed since it was read.</summary>
@@ -30,6 +30,14 @@ internal static class StoredEntry
         var created = new JsonArray();
         parent[name] = created;
         return created;
+    }
+
+    /// <summary>The object in a list whose field has a value. It is added if there is none.</summary>
+    public static JsonObject FindOrAdd(JsonArray list, string field, string value)
+    {
+        if (Find(list, field, value) is not { } found)
+            list.Add((JsonNode)(found = new JsonObject { [field] = value }));
+        return found;
     }
 
     /// <summary>The object in a list whose field has a value, or null.</summary>

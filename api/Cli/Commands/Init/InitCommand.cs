@@ -158,8 +158,7 @@ internal sealed class InitCommand : ChangeCommand
         }
         finally
         {
-            if (Directory.Exists(draft))
-                Directory.Delete(draft, recursive: true);
+            ClusterDirectory.Delete(draft);
         }
 
         DurableFile.SyncDirectory(Path.GetDirectoryName(directory)!);

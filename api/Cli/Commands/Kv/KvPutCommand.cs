@@ -123,13 +123,7 @@ internal sealed class KvPutCommand : KvWriteCommand
             case [_, ['@', .. var path]]:
                 return GoFile.TryReadBytes(path, out data);
             case [_, "-"]:
-                using (var buffer = new MemoryStream())
-                using (var input = call.Io.OpenInput())
-                {
-                    input.CopyTo(buffer);
-                    data = buffer.ToArray();
-                }
-
+                data = call.Io.ReadInput();
                 return null;
             case [_, var literal]:
                 data = Encoding.UTF8.GetBytes(literal);

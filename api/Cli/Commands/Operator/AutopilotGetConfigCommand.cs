@@ -4,7 +4,7 @@ using Praetor.Core.Codec;
 namespace Praetor.Api.Cli.Commands.Operator;
 
 /// <summary>operator autopilot get-config (cli 8.17).</summary>
-internal sealed class AutopilotGetConfigCommand : AutopilotCommand
+internal sealed class AutopilotGetConfigCommand : OperatorCommand
 {
     /// <inheritdoc/>
     public override string Usage => "operator autopilot get-config [options]";

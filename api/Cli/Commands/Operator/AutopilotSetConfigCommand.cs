@@ -6,7 +6,7 @@ using Praetor.Api.Client;
 namespace Praetor.Api.Cli.Commands.Operator;
 
 /// <summary>operator autopilot set-config (cli 8.17): reads, lays the given flags over, writes if nobody else has in between.</summary>
-internal sealed class AutopilotSetConfigCommand : AutopilotCommand
+internal sealed class AutopilotSetConfigCommand : OperatorCommand
 {
     private readonly (string Field, CliFlag Flag, Func<CliCall, JsonNode?> Value)[] _settings;
 

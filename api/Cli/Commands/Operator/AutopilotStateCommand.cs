@@ -8,7 +8,7 @@ using Praetor.Runtime.Cluster;
 namespace Praetor.Api.Cli.Commands.Operator;
 
 /// <summary>operator autopilot state (cli 8.17).</summary>
-internal sealed class AutopilotStateCommand : AutopilotCommand
+internal sealed class AutopilotStateCommand : OperatorCommand
 {
     private readonly StringFlag _format;
 

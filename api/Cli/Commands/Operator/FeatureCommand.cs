@@ -7,7 +7,7 @@ using Praetor.Core.Codec;
 namespace Praetor.Api.Cli.Commands.Operator;
 
 /// <summary>operator feature list, get and set (cli 8.17).</summary>
-internal sealed class FeatureCommand : RaftCommand
+internal sealed class FeatureCommand : OperatorCommand
 {
     private static readonly string[] s_fields =
         ["Name", "Stage", "DesiredEnabled", "EffectiveEnabled", "Eligible", "Source", "Reason", "MinVersion", "PolicyIndex", "StatusIndex"];

@@ -5,7 +5,7 @@ using Praetor.Api.Client;
 namespace Praetor.Api.Cli.Commands.Operator;
 
 /// <summary>operator raft list-peers (cli 8.17).</summary>
-internal sealed class RaftListPeersCommand : RaftCommand
+internal sealed class RaftListPeersCommand : OperatorCommand
 {
     /// <inheritdoc/>
     public override string Usage => "operator raft list-peers [options]";

@@ -4,7 +4,7 @@ using Praetor.Api.Client;
 namespace Praetor.Api.Cli.Commands.Operator;
 
 /// <summary>operator raft remove-peer (cli 8.17).</summary>
-internal sealed class RaftRemovePeerCommand : RaftCommand
+internal sealed class RaftRemovePeerCommand : OperatorCommand
 {
     private readonly StringFlag _address;
     private readonly StringFlag _id;

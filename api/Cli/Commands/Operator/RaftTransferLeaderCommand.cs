@@ -4,7 +4,7 @@ using Praetor.Api.Client;
 namespace Praetor.Api.Cli.Commands.Operator;
 
 /// <summary>operator raft transfer-leader (cli 8.17).</summary>
-internal sealed class RaftTransferLeaderCommand : RaftCommand
+internal sealed class RaftTransferLeaderCommand : OperatorCommand
 {
     private readonly StringFlag _id;
 
@@ -25,7 +25,7 @@ internal sealed class RaftTransferLeaderCommand : RaftCommand
     {
         using var client = Connect(call);
         var query = new ApiQuery("/v1/operator/raft/transfer-leader").WithOptional("id", _id.Get(call.Flags)).WithFlag("stale", Client.IsStale(call.Flags));
-        var answer = await client.PostAsync(query, cancellation).ConfigureAwait(false);
+        var answer = await client.SendAsync(HttpMethod.Post, query, null, cancellation).ConfigureAwait(false);
         return call.Confirm(answer, "Error transfering leadership: Failed to transfer leadership", "Success");
     }
 }

@@ -50,33 +50,16 @@ internal sealed class ServicesExportCommand : ClientCommand
         if (names.Contains(""))
             return call.Io.Fail("Invalid peer \"\"");
         using var client = Connect(call);
-        (JsonObject? entry, string? unread) = await StoredEntry.ReadAsync(client, Kind, Name, cancellation).ConfigureAwait(false);
-        if (entry is null)
-            return call.Io.Fail($"Error reading config entry {Kind}/{Name}: {unread}");
-        AddConsumers(entry, service, names);
+        JsonObject entry = await StoredEntry.ReadAsync(client, Kind, Name, $"Error reading config entry {Kind}/{Name}", cancellation)
+            .ConfigureAwait(false);
+        JsonObject exported = StoredEntry.FindOrAdd(StoredEntry.ListOf(entry, "Services"), "Name", service);
+        foreach (string peer in names)
+            StoredEntry.FindOrAdd(StoredEntry.ListOf(exported, "Consumers"), "Peer", peer);
         var answer = await StoredEntry.WriteAsync(client, entry, cancellation).ConfigureAwait(false);
         answer.Require($"Error writing config entry {Kind}/{Name}");
         if (!answer.IsTrue)
             return call.Io.Fail("Config entry was changed during update. Please try again");
         call.Io.Out.WriteLine($"Successfully exported service {GoQuote.Quote(service)} to cluster peers {GoQuote.Quote(peers)}");
         return ExitCode.Success;
-    }
-
-    private static void AddConsumers(JsonObject entry, string service, string[] peers)
-    {
-        JsonArray services = StoredEntry.ListOf(entry, "Services");
-        JsonObject? exported = StoredEntry.Find(services, "Name", service);
-        if (exported is null)
-        {
-            exported = new JsonObject { ["Name"] = service };
-            services.Add((JsonNode)exported);
-        }
-
-        JsonArray consumers = StoredEntry.ListOf(exported, "Consumers");
-        foreach (string peer in peers)
-        {
-            if (StoredEntry.Find(consumers, "Peer", peer) is null)
-                consumers.Add((JsonNode)new JsonObject { ["Peer"] = peer });
-        }
     }
 }

@@ -48,10 +48,7 @@ internal sealed class SnapshotFile : IDisposable
     }
 
     /// <summary>The state's records.</summary>
-    public SnapshotPieces OpenPieces() => new(OpenState(), PieceBytes);
-
-    /// <summary>The state as a snapshot of this program.</summary>
-    public Stream OpenState() => State.Open();
+    public SnapshotPieces OpenPieces() => new(State.Open(), PieceBytes);
 
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();

@@ -91,26 +91,18 @@ internal sealed class SnapshotInspectCommand : CliCommand
     {
         var text = new StringBuilder();
         Table(text, [["ID", meta.Id], ["Size", Number(meta.Size)], ["Index", Number(meta.Index)], ["Term", Number(meta.Term)], ["Version", Number(meta.Version)]]);
-        text.Append('\n');
-        Table(text,
-        [
-            ["Type", "Count", "Size"], ["----", "----", "----"],
-            .. content.Types.Select(static each => new[] { each.Name, Number(each.Count), Size(each.Bytes) }),
-            ["----", "----", "----"], ["Total", "", Size(content.Types.Sum(static each => each.Bytes))],
-        ]);
+        Table(text.Append('\n'), Rows("Type", content.Types));
         if (content.Keys is { } keys)
-        {
-            text.Append('\n');
-            Table(text,
-            [
-                ["Key Name", "Count", "Size"], ["----", "----", "----"],
-                .. keys.Select(static each => new[] { each.Name, Number(each.Count), Size(each.Bytes) }),
-                ["----", "----", "----"], ["Total", "", Size(keys.Sum(static each => each.Bytes))],
-            ]);
-        }
-
+            Table(text.Append('\n'), Rows("Key Name", keys));
         return text.ToString();
     }
+
+    private static string[][] Rows(string title, IReadOnlyList<Tally> tallies) =>
+    [
+        [title, "Count", "Size"], ["----", "----", "----"],
+        .. tallies.Select(static each => new[] { each.Name, Number(each.Count), Size(each.Bytes) }),
+        ["----", "----", "----"], ["Total", "", Size(tallies.Sum(static each => each.Bytes))],
+    ];
 
     private static void Table(StringBuilder text, IReadOnlyList<string[]> rows)
     {

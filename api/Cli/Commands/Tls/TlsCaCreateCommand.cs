@@ -67,11 +67,7 @@ internal sealed class TlsCaCreateCommand : CliCommand
 
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var authority = Create(call, key, domain);
-        if ((TlsFiles.WriteCertificate(io.PathOf(certificateFile), authority) ?? TlsFiles.WriteKey(io.PathOf(keyFile), key)) is { } failure)
-            return io.Fail(failure);
-        io.Out.WriteLine($"==> Saved {certificateFile}");
-        io.Out.WriteLine($"==> Saved {keyFile}");
-        return ExitCode.Success;
+        return TlsFiles.Save(io, certificateFile, authority, keyFile, key);
     }
 
     private X509Certificate2 Create(CliCall call, ECDsa key, string domain)

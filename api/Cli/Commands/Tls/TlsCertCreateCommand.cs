@@ -131,10 +131,6 @@ internal sealed class TlsCertCreateCommand : CliCommand
         string FileOf(string end) => string.Create(CultureInfo.InvariantCulture, $"{datacenter}-{kind}-{domain}-{number}{end}");
         while (File.Exists(call.Io.PathOf(FileOf(".pem"))) || File.Exists(call.Io.PathOf(FileOf("-key.pem"))))
             number++;
-        if ((TlsFiles.WriteCertificate(call.Io.PathOf(FileOf(".pem")), certificate) ?? TlsFiles.WriteKey(call.Io.PathOf(FileOf("-key.pem")), key)) is { } failure)
-            return call.Io.Fail(failure);
-        call.Io.Out.WriteLine($"==> Saved {FileOf(".pem")}");
-        call.Io.Out.WriteLine($"==> Saved {FileOf("-key.pem")}");
-        return ExitCode.Success;
+        return TlsFiles.Save(call.Io, FileOf(".pem"), certificate, FileOf("-key.pem"), key);
     }
 }

@@ -9,11 +9,16 @@ internal static class TlsFiles
     private const UnixFileMode Public = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>Writes a certificate for all to read.</summary>
-    public static string? WriteCertificate(string path, X509Certificate2 certificate) => Write(path, certificate.ExportCertificatePem() + "\n", Public);
-
-    /// <summary>Writes a key for its owner alone.</summary>
-    public static string? WriteKey(string path, ECDsa key) => Write(path, key.ExportECPrivateKeyPem() + "\n", Private);
+    /// <summary>Writes a certificate for all to read and its key for the owner alone, and returns the exit code.</summary>
+    public static int Save(CliIo io, string certificateFile, X509Certificate2 certificate, string keyFile, ECDsa key)
+    {
+        if ((Write(io.PathOf(certificateFile), certificate.ExportCertificatePem() + "\n", Public)
+            ?? Write(io.PathOf(keyFile), key.ExportECPrivateKeyPem() + "\n", Private)) is { } failure)
+            return io.Fail(failure);
+        io.Out.WriteLine($"==> Saved {certificateFile}");
+        io.Out.WriteLine($"==> Saved {keyFile}");
+        return ExitCode.Success;
+    }
 
     /// <summary>Whole seconds of now, backdated a little: clocks differ.</summary>
     public static DateTimeOffset ValidFrom(TimeProvider time) => DateTimeOffset.FromUnixTimeSeconds(time.GetUtcNow().ToUnixTimeSeconds() - 60);

@@ -29,14 +29,11 @@ internal sealed class TokenKind() : AclKind("token", "tokens")
         json.TextsIfSet(item, "Name");
         json.Texts(item, "Description");
         AclGrants.Read(item).Write(json);
-        json.Member("Local"u8, IsLocal(item));
+        json.Member("Local"u8, item.IsSet("Local"));
         json.TextsIfSet(item, "AuthMethod", "ExpirationTime");
         json.Member("CreateTime"u8, CreateTime(item));
         json.Hash(item);
     }
-
-    /// <summary>Whether it is valid in its datacenter alone.</summary>
-    public static bool IsLocal(JsonElement item) => item.Field("Local").ValueKind == JsonValueKind.True;
 
     /// <inheritdoc/>
     public override void Print(AclPage page, JsonElement item, bool isEntry)
@@ -55,7 +52,7 @@ internal sealed class TokenKind() : AclKind("token", "tokens")
         page.Field("SecretID", item.Text("SecretID"));
         page.FieldIfSet("Name", item.Text("Name"));
         page.Field("Description", item.Text("Description"));
-        page.Field("Local", IsLocal(item) ? "true" : "false");
+        page.Field("Local", item.IsSet("Local") ? "true" : "false");
         if (item.Text("AuthMethod") is { Length: > 0 } method)
             page.Field("Auth Method", $"{method} (Namespace: )");
         page.Field("Create Time", GoTime(CreateTime(item)));

@@ -74,7 +74,7 @@ internal sealed class TokenUpdateCommand : AclObjectCommand
             json.Member("AccessorID"u8, id);
             json.Member("Description"u8, description);
             grants.Write(json);
-            json.Member("Local"u8, TokenKind.IsLocal(current));
+            json.Member("Local"u8, current.IsSet("Local"));
             json.TextsIfSet(current, "AuthMethod", "ExpirationTime");
         });
         await PutAsync(call, AclKind.Token, AclKind.Token.PathOf(id), body, $"Failed to update token {id}").ConfigureAwait(false);
