@@ -6,6 +6,7 @@ using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Checks;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Mesh.Local;
+using Praetor.Runtime.Telemetry;
 
 namespace Praetor.Api.Config;
 
@@ -123,11 +124,11 @@ public sealed class MeshSettings(ConfigReader keys)
 public sealed class TelemetrySettings(ConfigReader keys)
 {
     [Setting("First part of the name of each metric.")]
-    public string Prefix { get; } = keys.Text("telemetry.metrics_prefix", "consul");
+    public string Prefix { get; } = keys.Text("telemetry.metrics_prefix", new MetricOptions().Prefix);
     [Setting("Prefixes of metrics to keep (`+name`) or to drop (`-name`); the longest match decides.", Reloads = true)]
     public IReadOnlyList<string> Filters { get; } = [.. keys.List("telemetry.prefix_filter").Where(static rule => rule.Length > 0 && rule[0] is '+' or '-')];
     [Setting("Keeps the metrics that no filter matches.")]
-    public bool FilterDefault { get; } = keys.Flag("telemetry.filter_default", true);
+    public bool FilterDefault { get; } = keys.Flag("telemetry.filter_default", new MetricOptions().KeepsByDefault);
     [Setting("Leaves the host's name out of the names of gauges.")]
     public bool DisableHostName { get; } = keys.Flag("telemetry.disable_hostname");
     [Setting("Adds the `host.*` gauges of memory, processor and disk.")]

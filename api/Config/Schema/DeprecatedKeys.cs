@@ -3,8 +3,8 @@ namespace Praetor.Api.Config.Schema;
 /// <summary>Moves the values of old keys to their new places, one source at a time (config 6). Pure but for the warnings.</summary>
 internal static class DeprecatedKeys
 {
-    /// <summary>Old path, new path, and whether the new name is what the warning tells.</summary>
-    private static readonly (string Old, string New)[] s_moves =
+    /// <summary>All old keys with their replacements.</summary>
+    public static readonly (string Old, string New)[] All =
     [
         ("acl_agent_master_token", "acl.tokens.agent_recovery"),
         ("acl.tokens.agent_master", "acl.tokens.agent_recovery"),
@@ -34,9 +34,9 @@ internal static class DeprecatedKeys
         ("ui", "ui_config.enabled"),
         ("ui_dir", "ui_config.dir"),
         ("ui_content_path", "ui_config.content_path"),
+        ("start_join", "retry_join"),
+        ("start_join_wan", "retry_join_wan"),
     ];
-
-    private static readonly (string Old, string New)[] s_appends = [("start_join", "retry_join"), ("start_join_wan", "retry_join_wan")];
 
     private static readonly string[] s_enterprise =
     [
@@ -53,30 +53,20 @@ internal static class DeprecatedKeys
         ("telemetry.certificate.cache_duration", "the time left is computed whenever it is read"),
     ];
 
-    /// <summary>All old keys with their replacements.</summary>
-    public static IEnumerable<(string Old, string New)> All => [.. s_moves, .. s_appends];
-
     /// <summary>Moves what is old in one canonical source.</summary>
     public static void Apply(ConfigValue source, ConfigWarnings warnings)
     {
-        foreach (var (old, replacement) in s_moves)
+        foreach (var (old, replacement) in All)
         {
             if (source.FindPath(old) is not { } value)
                 continue;
             warnings.Advise($"The '{old}' field is deprecated. Use the '{replacement}' field instead.");
             Remove(source, old);
             ApplySideEffects(source, old, ref value, warnings);
-            if (source.FindPath(replacement) is null)
-                source.SetPath(replacement, value);
-        }
-
-        foreach (var (old, replacement) in s_appends)
-        {
-            if (source.FindPath(old) is not { } value)
-                continue;
-            warnings.Advise($"The '{old}' field is deprecated. Use the '{replacement}' field instead.");
-            source.Remove(old);
-            source.Set(replacement, ConfigValue.OfList([.. source.Find(replacement)?.Items ?? [], .. value.Items]));
+            if (value.Kind == ConfigKind.List)
+                source.Set(replacement, ConfigValue.OfList([.. source.Find(replacement)?.Items ?? [], .. value.Items]));
+            else
+                SetIfMissing(source, replacement, value);
         }
 
         WarnOfIgnored(source, warnings);

@@ -22,17 +22,8 @@ internal static class AutoConfigFile
     public static string PathIn(string dataDirectory) => Path.Join(dataDirectory, "auto-config.json");
 
     /// <summary>Reads the file; null if it is missing, unreadable or no JSON.</summary>
-    public static ConfigValue? Read(string dataDirectory)
-    {
-        try
-        {
-            return JsonConfigText.Parse(File.ReadAllText(PathIn(dataDirectory)), out var saved) is null ? saved : null;
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
+    public static ConfigValue? Read(string dataDirectory) =>
+        GoFile.TryReadText(PathIn(dataDirectory), out var text) is null && JsonConfigText.Parse(text, out var saved) is null ? saved : null;
 
     /// <summary>Returns the saved settings for an agent with this local configuration; null if there are none.</summary>
     public static ConfigSource? SourceFor(ConfigValue local)

@@ -7,9 +7,7 @@ internal static class ConfigMerge
     /// <summary>The result of laying <paramref name="later"/> over <paramref name="earlier"/>; neither is changed.</summary>
     public static ConfigValue Merge(ConfigValue earlier, ConfigValue later, ConfigBlock block)
     {
-        var merged = ConfigValue.NewObject();
-        foreach (var (key, value) in earlier.Members)
-            merged.Set(key, value);
+        var merged = ConfigValue.OfMembers(earlier.Members);
         foreach (var (key, value) in later.Members)
             merged.Set(key, merged.Find(key) is { } before ? MergeField(before, value, block.Find(key)!) : value);
         return merged;

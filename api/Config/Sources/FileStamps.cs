@@ -63,16 +63,11 @@ internal sealed class FileStamps : IEquatable<FileStamps>
 
     private static int HashOf(string path)
     {
-        try
-        {
-            var hash = new HashCode();
-            hash.AddBytes(File.ReadAllBytes(path));
-            return hash.ToHashCode();
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
+        if (GoFile.TryReadBytes(path, out byte[] content) is not null)
             return 0;
-        }
+        var hash = new HashCode();
+        hash.AddBytes(content);
+        return hash.ToHashCode();
     }
 
     private sealed record Stamp(string Path, long WrittenTicks, long Length, int Hash);

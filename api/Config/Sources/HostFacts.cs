@@ -42,17 +42,8 @@ public sealed record HostFacts(string HostName, Func<IReadOnlyList<HostAddress>>
         return null;
     }
 
-    private static string[] ReadRoutes()
-    {
-        try
-        {
-            return OperatingSystem.IsLinux() ? File.ReadAllLines("/proc/net/route") : [];
-        }
-        catch (Exception missing) when (missing is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
+    private static string[] ReadRoutes() =>
+        OperatingSystem.IsLinux() && GoFile.TryReadText("/proc/net/route", out string table) is null ? table.Split('\n') : [];
 
     private static List<HostAddress> ReadAddresses()
     {

@@ -25,16 +25,6 @@ public static class HostIdentity
         : s_paths.Select(Read).FirstOrDefault(static id => id is not null);
 
     /// <summary>An id, with dashes as in a UUID.</summary>
-    private static string? Read(string path)
-    {
-        try
-        {
-            string text = File.ReadAllText(path).Trim();
-            return Guid.TryParse(text, out Guid id) ? id.ToString("D") : null;
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
+    private static string? Read(string path) =>
+        GoFile.TryReadText(path, out string text) is null && Guid.TryParse(text.Trim(), out Guid id) ? id.ToString("D") : null;
 }

@@ -6,7 +6,6 @@ namespace Praetor.Api.Config.Templates;
 /// <summary>Kinds of words inside an action.</summary>
 internal enum TokenKind
 {
-    End,
     Word,
     Field,
     Variable,
