@@ -66,7 +66,8 @@ internal sealed class ExplainCommand : AclCommand
                 json.EndObject();
             }
         });
-        var answer = await call.SendAsync(HttpMethod.Post, "/v1/acl/explain", body, "Error explaining the permission").ConfigureAwait(false);
+        var answer = await call.SendAsync(HttpMethod.Post, "/v1/acl/explain", body, "Error explaining the permission")
+            .ConfigureAwait(false);
 
         var page = new AclPage(withMeta: false);
         page.Line(Decision(answer));

@@ -65,5 +65,6 @@ internal sealed class GrantFlags
     };
 
     private static AclNodeUse Node(string text) =>
-        text.Split(':') is [var name, var datacenter] ? new AclNodeUse(name, datacenter) : throw new CliFailure($"Malformed -node-identity argument: \"{text}\"");
+        text.Split(':') is [var name, var datacenter] ? new AclNodeUse(name, datacenter)
+            : throw new CliFailure($"Malformed -node-identity argument: \"{text}\"");
 }

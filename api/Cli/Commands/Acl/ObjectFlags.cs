@@ -42,7 +42,8 @@ internal sealed class ObjectFlags
         string name = Name(call);
         string failure = $"Error {verb} {_kind.Noun} {(_kind == AclKind.Policy ? $"\"name:{name}\"" : $"\"{name}\"")}";
         return await call.FindAsync(new ApiQuery(_kind.PathOfName(name)), failure).ConfigureAwait(false)
-            ?? throw new CliFailure(_kind == AclKind.Policy ? $"Error policy not found: {name}" : $"{_kind.Title} not found with name \"{name}\"");
+            ?? throw new CliFailure(_kind == AclKind.Policy ? $"Error policy not found: {name}"
+                : $"{_kind.Title} not found with name \"{name}\"");
     }
 
     /// <summary>What identifies the object in paths.</summary>
@@ -61,7 +62,8 @@ internal sealed class ObjectFlags
         // Policies tell the agent's own text.
         return kind == AclKind.Policy
             ? await call.GetAsync(query, $"Error {verb} policy \"id:{id}\"").ConfigureAwait(false)
-            : await call.FindAsync(query, $"Error {verb} {kind.Noun} \"{id}\"").ConfigureAwait(false) ?? throw new CliFailure($"{kind.Title} not found with ID \"{id}\"");
+            : await call.FindAsync(query, $"Error {verb} {kind.Noun} \"{id}\"").ConfigureAwait(false)
+                ?? throw new CliFailure($"{kind.Title} not found with ID \"{id}\"");
     }
 
     private string Name(AclCall call) => GivenName(call) is { Length: > 0 } name ? name : throw new CliFailure(

@@ -155,15 +155,16 @@ internal sealed class DebugCommand : ClientCommand
         await Task.WhenAll(streams).ConfigureAwait(false);
     }
 
-    private static string Index(string version, string[] targets, TimeSpan duration, TimeSpan interval) => IndentedJson.Format(CompactJson.ObjectOf(json =>
-    {
-        json.Member("Version"u8, 1);
-        json.Member("AgentVersion"u8, version);
-        json.Member("Interval"u8, GoDuration.Format(GoDuration.FromTimeSpan(interval)));
-        json.Member("Duration"u8, GoDuration.Format(GoDuration.FromTimeSpan(duration)));
-        json.Name("Targets"u8);
-        json.StringList(targets);
-    }), "\t");
+    private static string Index(string version, string[] targets, TimeSpan duration, TimeSpan interval) =>
+        IndentedJson.Format(CompactJson.ObjectOf(json =>
+        {
+            json.Member("Version"u8, 1);
+            json.Member("AgentVersion"u8, version);
+            json.Member("Interval"u8, GoDuration.Format(GoDuration.FromTimeSpan(interval)));
+            json.Member("Duration"u8, GoDuration.Format(GoDuration.FromTimeSpan(duration)));
+            json.Name("Targets"u8);
+            json.StringList(targets);
+        }), "\t");
 
     private static string Ports(JsonDocument? self) => IndentedJson.Format(CompactJson.ObjectOf(json =>
     {

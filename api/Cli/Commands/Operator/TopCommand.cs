@@ -52,8 +52,10 @@ internal sealed class TopCommand : ClientCommand
             return ShowViews(call, top.Field("Views"));
         List<string[]> rows = [s_titles];
         foreach (JsonElement row in top.Field("Rows").Elements())
-            rows.Add([.. s_fields.Select(name => row.Field(name).AsText() is { Length: > 0 } text ? text : "-"), row.IsSet("Slowed") ? "slowed" : "ok"]);
-        call.Io.Out.WriteLine($"Clients of {top.Text("Node")} in {top.Text("Datacenter")}, fairness is {(top.IsSet("Fairness") ? "on" : "off")}");
+            rows.Add([.. s_fields.Select(name => row.Field(name).AsText() is { Length: > 0 } text ? text : "-"),
+                row.IsSet("Slowed") ? "slowed" : "ok"]);
+        string fairness = top.IsSet("Fairness") ? "on" : "off";
+        call.Io.Out.WriteLine($"Clients of {top.Text("Node")} in {top.Text("Datacenter")}, fairness is {fairness}");
         call.Io.Out.Write(ColumnTable.Format(rows));
         return ExitCode.Success;
     }

@@ -15,6 +15,7 @@ internal sealed class PeeringDeleteCommand() : PeeringCommand(hasFormat: false)
     protected override async Task<int> RunAsync(CliCall call, ConsulClient client, string name, CancellationToken cancellation)
     {
         ApiAnswer answer = await client.DeleteAsync(QueryOf(name), cancellation).ConfigureAwait(false);
-        return call.Confirm(answer, $"Error deleting peering for {name}", $"Successfully submitted peering connection, {name}, for deletion");
+        return call.Confirm(answer, $"Error deleting peering for {name}",
+            $"Successfully submitted peering connection, {name}, for deletion");
     }
 }

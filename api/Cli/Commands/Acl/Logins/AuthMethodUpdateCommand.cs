@@ -29,7 +29,8 @@ internal sealed class AuthMethodUpdateCommand : AuthMethodWriteCommand
         if (NameFlag.Get(call.Flags) is not { Length: > 0 } name)
             throw new CliFailure("Cannot update an auth method without specifying the -name parameter");
         string path = AclKind.AuthMethod.PathOf(name);
-        var current = await call.FindAsync(new ApiQuery(path), $"Error reading auth method \"{name}\"").ConfigureAwait(false) ?? throw new CliFailure($"Auth method not found with name \"{name}\"");
+        var current = await call.FindAsync(new ApiQuery(path), $"Error reading auth method \"{name}\"").ConfigureAwait(false)
+            ?? throw new CliFailure($"Auth method not found with name \"{name}\"");
         await SendAsync(call, path, current.Text("Type"), _noMerge.Get(call.Flags) ? default : current, $"Error updating auth method \"{name}\"").ConfigureAwait(false);
     }
 }

@@ -80,7 +80,8 @@ internal abstract class AclKind(string word, string listWord)
             return known;
         var list = await call.GetAsync(new ApiQuery(ListPath), failure).ConfigureAwait(false);
         string[] found = [.. list.Elements().Select(item => item.Text(IdField)).Where(each => each.StartsWith(id, StringComparison.Ordinal))];
-        return found.Length == 1 ? found[0] : throw new CliFailure($"{failure}: {(found.Length == 0 ? NoSuchId(id) : $"Partial {ShortNoun} ID is not unique")}");
+        return found.Length == 1 ? found[0]
+            : throw new CliFailure($"{failure}: {(found.Length == 0 ? NoSuchId(id) : $"Partial {ShortNoun} ID is not unique")}");
     }
 
     /// <summary>An id that the user has given, as error texts repeat it.</summary>
