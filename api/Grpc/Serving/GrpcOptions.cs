@@ -11,11 +11,6 @@ internal sealed record GrpcOptions(AgentConfig Config)
     private const int MaxStreams = 2048;
     private const int MaxHeaderBytes = 32 * 1024;
 
-    /// <summary>The defaults.</summary>
-    public GrpcOptions() : this(ConfigLoader.Empty())
-    {
-    }
-
     /// <summary>The limit of the heap. Callers need no token to fill the next four bounds, so a small heap lowers them.</summary>
     public long HeapBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
