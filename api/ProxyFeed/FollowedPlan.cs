@@ -11,7 +11,7 @@ namespace Praetor.Api.ProxyFeed;
 
 /// <summary>
 /// The plan of one proxy in an agent: its layout, which is a topic of its own, with the endpoint sets that it shares with other proxies.
-/// While one of these has no view, it asks the HTTP API for the whole plan. Thread-safe.
+/// Each of these comes from its view, and from the HTTP API only while it has none. Thread-safe.
 /// </summary>
 internal sealed class FollowedPlan : IAsyncDisposable
 {
@@ -25,7 +25,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
     private readonly Follower<ProxyPlan> _ask;
     private readonly RunningFollower<Edition> _layouts;
 
-    /// <summary>Runs while the layout has a view, and one of its sets has none.</summary>
+    /// <summary>Runs while the layout has a view, and one of its sets has none. Only the endpoints of its plans are used.</summary>
     private RunningFollower<ProxyPlan>? _asking;
 
     /// <summary>The state of <see cref="_layouts"/> that the sets belong to.</summary>
@@ -38,11 +38,8 @@ internal sealed class FollowedPlan : IAsyncDisposable
     /// <summary>Otherwise the last result.</summary>
     private Followed<ProxyPlan> _last = Followed<ProxyPlan>.Pending;
 
-    /// <summary>The <see cref="PlanLayout.AccessHash"/> of the last plan that had all its endpoints; null before the first.</summary>
+    /// <summary>The <see cref="PlanLayout.AccessHash"/> of the last plan with all its endpoints; null before the first.</summary>
     private string? _access;
-
-    /// <summary>The last one that the layout had, too. While the layout keeps it, a plan with another is newer.</summary>
-    private string? _matched;
 
     /// <summary>Cancelled when other intentions have waited long enough for endpoints.</summary>
     private CancellationTokenSource? _patience;
@@ -76,14 +73,16 @@ internal sealed class FollowedPlan : IAsyncDisposable
         lock (_gate)
         {
             Interlocked.Exchange(ref _isWoken, false);
-            Edition? edition = (_seen = _layouts.Latest).Value;
+            (ProxyPlan? asked, Edition? edition) = (_seen.Value?.Asked, (_seen = _layouts.Latest).Value);
+            if (asked is not null && edition?.Watch is not null)
+                NoteAccess(new PlanLayout(null, asked, []));
             PlanLayout? layout = edition?.Read(isKept: !_source.IsForEnvoy);
             Join(layout, edition?.Watch?.Caller.Authorizer);
             if (LacksView)
                 _asking ??= new(_ask, _wake, _time);
             else if (!AwaitsSet)
                 Interlocked.Exchange(ref _asking, null)?.DisposeAsync().AsTask().Detach("end of a proxy input");
-            _isFromSets = layout?.Plan is not null && _asking is null && !AwaitsSet;
+            _isFromSets = false;
             Followed<ProxyPlan> result = layout is null ? new(edition?.Asked, _seen.Failure)
                 : layout.Plan is not null ? Complete(layout)
                 : new(null, RefusalOf(layout, edition!.Watch!.Caller));
@@ -105,7 +104,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
                 return _isFromSets ? ChangedSets() : [];
             (Followed<ProxyPlan> before, Followed<ProxyPlan> after) = (_last, Whole());
             return after.IsPending || before.IsSameAs(after) ? []
-                : before is { Value: { } old, Failure: null } && after is { Value: { } plan, Failure: null }
+                : before.Value is { } old && after.Value is { } plan && before.Failure?.Text == after.Failure?.Text
                     && before.Obstacle == after.Obstacle
                 ? SetupDifference.EndpointsOnly(old, plan)?.ConvertAll(static each => (each.Name, EndpointSet.Of(each.Endpoints)))
                 : null;
@@ -163,29 +162,44 @@ internal sealed class FollowedPlan : IAsyncDisposable
     /// <summary>Calls to a cluster without its endpoints fail. Only a change of access, which may be a deny, is worth that.</summary>
     private Followed<ProxyPlan> Complete(PlanLayout layout)
     {
-        Followed<ProxyPlan> asked = _asking?.Latest ?? Followed<ProxyPlan>.Pending;
-        ProxyPlan Filled() => layout.Plan! with { Clusters = [.. layout.Plan!.Clusters.Select(WithEndpoints)] };
-        if (_isFromSets || asked.Value is not null)
-            _access = (_isFromSets ? layout : new PlanLayout(null, asked.Value, [])).AccessHash;
-        if (_access is null || _access == layout.AccessHash)
-            Interlocked.Exchange(ref _patience, null)?.Dispose();
-        else if (_patience is null && _matched != layout.AccessHash)
+        (Followed<ProxyPlan>? asked, bool isComplete) = (_asking?.Latest, true);
+        // While asking fails, the last result may have newer endpoints than the last answer: from a view that has ended since.
+        ProxyPlan? whole = asked?.Failure is null ? asked?.Value : _last.Value ?? asked.Value;
+        PlanCluster[] clusters = [.. layout.Plan!.Clusters];
+        for (int i = 0; i < clusters.Length; i++)
+        {
+            if (_sets[i].Set is not { } set)
+                continue;
+            set.TakeNews();
+            Followed<EndpointSet> viewed = set.Latest;
+            IReadOnlyList<PlanEndpoint>? current = viewed.Value is not null && viewed.Failure != s_noView ? viewed.Value
+                : EndpointsIn(whole?.Clusters ?? [], clusters[i].Name, i);
+            isComplete &= current is not null;
+            clusters[i] = clusters[i] with { Endpoints = current ?? viewed.Value ?? EndpointSet.Empty };
+        }
+
+        // After a layout was used without its endpoints, a return to the earlier intentions is a change, too.
+        bool isLate = _patience is { IsCancellationRequested: true };
+        if (isComplete || (!isLate && _access == layout.AccessHash))
+            NoteAccess(layout);
+        else if (_access is not null && _patience is null)
             (_patience = new(FollowedInputs.Patience, _time)).Token.Register(_wake);
-        _matched = _access == layout.AccessHash ? _access : _matched;
-        return _isFromSets ? new(Filled(), _seen.Failure)
-            : _patience is { IsCancellationRequested: true } ? new(Filled(), asked.Failure ?? s_late)
-            : asked;
+        _isFromSets = isComplete && asked is null;
+        return isComplete ? new(layout.Plan with { Clusters = clusters }, asked?.Failure ?? _seen.Failure)
+            : isLate ? new(layout.Plan with { Clusters = clusters }, asked?.Failure ?? s_late)
+            : new(null, asked?.Failure);
     }
 
-    private PlanCluster WithEndpoints(PlanCluster cluster, int at)
+    /// <summary>Notes that the proxy has the intentions of this layout, so that only others begin a wait.</summary>
+    private void NoteAccess(PlanLayout layout)
     {
-        _sets[at].Set?.TakeNews();
-        IReadOnlyList<PlanEndpoint>? asked = _isFromSets ? null
-            : _asking?.Latest.Value?.Clusters.FirstOrDefault(each => each.Name == cluster.Name)?.Endpoints;
-        return _sets[at].Set is { } set
-            ? cluster with { Endpoints = asked ?? set.Latest.Value ?? EndpointSet.Empty }
-            : cluster;
+        _access = layout.AccessHash;
+        Interlocked.Exchange(ref _patience, null)?.Dispose();
     }
+
+    /// <summary>A cluster has the same place as in the layout, unless one of the two lacks a change.</summary>
+    private static IReadOnlyList<PlanEndpoint>? EndpointsIn(IReadOnlyList<PlanCluster> all, string name, int likelyAt) =>
+        (likelyAt < all.Count && all[likelyAt].Name == name ? all[likelyAt] : all.FirstOrDefault(each => each.Name == name))?.Endpoints;
 
     private List<(string, EndpointSet)> ChangedSets()
     {

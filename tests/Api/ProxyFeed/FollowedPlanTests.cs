@@ -1,7 +1,9 @@
+using System.Text;
 using System.Threading.Channels;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.Views;
@@ -13,21 +15,34 @@ using Praetor.Tests.Support;
 
 namespace Praetor.Tests.ProxyFeed;
 
-/// <summary>A layout that names a set which never arrives.</summary>
+/// <summary>A layout that names a set which never arrives, or is refused.</summary>
 public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
 {
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
+
     private readonly MeshState _mesh = new();
     private readonly ManualTime _time = new();
     private readonly Channel<bool> _writes = Channel.CreateUnbounded<bool>();
     private readonly Channel<bool> _changes = Channel.CreateUnbounded<bool>();
     private readonly TaskCompletionSource _setLeft = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _setRefused = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Channel<DatacenterAnswer> _answers = Channel.CreateUnbounded<DatacenterAnswer>();
+    private volatile bool _refusesLayout;
     private SharedFollowers _shared = null!;
     private FollowedPlan? _plan;
+    private int _passes;
+
+    /// <summary>Completed when the follower has published the next change of the layout, and waits again.</summary>
+    private TaskCompletionSource? _shown;
+
+    private ProxyPlan Planned => _mesh.Plan("web-21000");
 
     public async ValueTask InitializeAsync()
     {
         _mesh.RegisterSidecar("web", 21000);
-        _shared = new SharedFollowers(static (_, _) => new(DatacenterAnswer.Failed("unused")), _time, this);
+        _mesh.RegisterSidecar("pay", 22000);
+        Intend("allow");
+        _shared = new SharedFollowers((_, cancellation) => _answers.Reader.ReadAsync(cancellation), _time, this);
         ProxySource source = ProxySource.In(new(_shared, "", "node-web-21000"), "web-21000");
         _plan = new FollowedPlan(source, _time, () => _changes.Writer.TryWrite(true));
         Assert.NotNull((await NextAsync()).Value);
@@ -54,15 +69,100 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     [Fact]
     public async Task A_deny_is_used_without_them_after_a_moment_and_with_a_problem()
     {
-        _mesh.Write("""{"Kind":"service-intentions","Name":"web","Sources":[{"Name":"job","Action":"deny"}]}""");
+        Intend("deny");
         _writes.Writer.TryWrite(true);
         Assert.True((await NextAsync()).IsPending);
 
         _time.Advance(FollowedInputs.Patience);
         Followed<ProxyPlan> late = await NextAsync();
 
-        Assert.Equal(MeshState.Json(_mesh.Plan("web-21000")), MeshState.Json(late.Value!));
+        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(late.Value!));
         Assert.NotNull(late.Failure);
+    }
+
+    [Fact]
+    public async Task A_return_to_the_earlier_intentions_is_used_without_them_too()
+    {
+        await ChangeAsync("deny");
+        await UntilAsync(static state => state.Value is not null);
+
+        Followed<ProxyPlan> back = await ChangeAsync("allow");
+
+        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(back.Value!));
+    }
+
+    [Fact]
+    public async Task A_layout_that_gets_its_view_back_is_compared_with_the_plan_that_was_asked_for()
+    {
+        _refusesLayout = true;
+        _writes.Writer.TryWrite(false);
+        Intend("deny");
+        Answer(Planned);
+        await UntilAsync(static state => state.Value is not null);
+
+        Intend("allow");
+        _refusesLayout = false;
+        Followed<ProxyPlan> late = await UntilAsync(static state => state.Failure is not null);
+
+        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(late.Value!));
+    }
+
+    [Fact]
+    public async Task A_set_without_a_view_gets_its_endpoints_from_the_HTTP_API()
+    {
+        Followed<ProxyPlan> whole = await RefuseSetAsync();
+
+        Assert.Equal((MeshState.Json(Planned), null), (MeshState.Json(whole.Value!), whole.Failure));
+    }
+
+    [Fact]
+    public async Task A_deny_does_not_wait_for_the_HTTP_API()
+    {
+        await RefuseSetAsync();
+
+        Followed<ProxyPlan> denied = await ChangeAsync("deny");
+
+        Assert.Equal((MeshState.Json(Planned), null), (MeshState.Json(denied.Value!), denied.Failure));
+    }
+
+    [Fact]
+    public async Task An_older_answer_of_the_HTTP_API_brings_its_endpoints_and_takes_no_deny_back()
+    {
+        await RefuseSetAsync();
+        _mesh.RegisterSidecar("pay", 22001);
+        ProxyPlan older = Planned;
+        await ChangeAsync("deny");
+
+        Answer(older);
+        Followed<ProxyPlan> next = await UntilAsync(static state => state.Value!.Clusters[^1].Endpoints.Count == 2);
+
+        Assert.Equal(MeshState.Json(Planned), MeshState.Json(next.Value!));
+    }
+
+    [Fact]
+    public async Task While_the_HTTP_API_fails_the_endpoints_stay_and_a_deny_arrives()
+    {
+        await RefuseSetAsync();
+        _answers.Writer.TryWrite(DatacenterAnswer.Failed("busy"));
+        await UntilAsync(static state => state.Failure is not null);
+
+        Followed<ProxyPlan> denied = await ChangeAsync("deny");
+
+        Assert.Equal((MeshState.Json(Planned), "busy"), (MeshState.Json(denied.Value!), denied.Failure?.Text));
+    }
+
+    [Fact]
+    public async Task An_answer_with_other_endpoints_changes_only_their_cluster()
+    {
+        await RefuseSetAsync();
+        _mesh.RegisterSidecar("pay", 22001);
+        Answer(Planned);
+
+        List<(string Cluster, EndpointSet Set)>? changes;
+        while ((changes = _plan!.Changes()) is [])
+            await PassAsync();
+
+        Assert.Equal([(Planned.Clusters[^1].Name, 2)], changes!.Select(static each => (each.Cluster, each.Set.Count)));
     }
 
     [Fact]
@@ -76,9 +176,52 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     async ValueTask<ITopicWatch?> ITopicSource.OpenAsync(string token, ViewTopic topic, string datacenter, CancellationToken cancellation)
     {
         if (topic.Kind == ViewKind.Plan)
-            return new Watch(this, StateTopic.Open(topic, Caller.Unrestricted, new PlanRequest("", "", "dc1", true))!);
-        await Task.Delay(Timeout.Infinite, cancellation).ContinueWith(_ => _setLeft.SetResult(), TaskScheduler.Default);
-        throw new OperationCanceledException(cancellation);
+            return _refusesLayout ? null : new Watch(this, StateTopic.Open(topic, Caller.Unrestricted, new("", "", "dc1", true))!);
+        await _setRefused.Task.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (cancellation.IsCancellationRequested)
+            _setLeft.TrySetResult();
+        cancellation.ThrowIfCancellationRequested();
+        return null;
+    }
+
+    private static ProxyPlan WithoutSet(ProxyPlan plan) =>
+        plan with { Clusters = [.. plan.Clusters.SkipLast(1), plan.Clusters[^1] with { Endpoints = [] }] };
+
+    private void Intend(string action) =>
+        _mesh.Write($$"""{"Kind":"service-intentions","Name":"web","Sources":[{"Name":"job","Action":"{{action}}"}]}""");
+
+    private void Answer(ProxyPlan plan) => _answers.Writer.TryWrite(new(200, 1, Encoding.UTF8.GetBytes(MeshState.Json(plan))));
+
+    /// <summary>Returns the state after the view has brought another intention. No time passes.</summary>
+    private async Task<Followed<ProxyPlan>> ChangeAsync(string action)
+    {
+        Intend(action);
+        TaskCompletionSource shown = _shown = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _writes.Writer.TryWrite(true);
+        await shown.Task.WaitAsync(TestContext.Current.CancellationToken);
+        return _plan!.Whole();
+    }
+
+    private Task<Followed<ProxyPlan>> RefuseSetAsync()
+    {
+        _setRefused.SetResult();
+        Answer(Planned);
+        return UntilAsync(static state => state.Value is not null);
+    }
+
+    private async Task<Followed<ProxyPlan>> UntilAsync(Func<Followed<ProxyPlan>, bool> isReached)
+    {
+        Followed<ProxyPlan> state;
+        while (!isReached(state = _plan!.Whole()))
+            await PassAsync();
+        return state;
+    }
+
+    private async Task PassAsync()
+    {
+        Assert.InRange(++_passes, 1, 10_000);
+        _time.Advance(s_pause);
+        await Task.Delay(1, TestContext.Current.CancellationToken);
     }
 
     private async Task<Followed<ProxyPlan>> NextAsync()
@@ -89,15 +232,27 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
 
     private sealed class Watch(FollowedPlanTests test, StateTopic topic) : ITopicWatch
     {
+        private volatile StateRoot _read = topic.Read(test._mesh.Root);
+        private TaskCompletionSource? _taken;
+
         public Caller Caller => Caller.Unrestricted;
 
         public bool IsOpen { get; private set; } = true;
 
         public bool IsCurrent => true;
 
-        public StateRoot? Read() => topic.Read(test._mesh.Root);
+        /// <summary>As at a client agent, a layout stays the same object until it changes.</summary>
+        public StateRoot? Read() => _read;
 
-        public ValueTask<bool> ChangeAsync(CancellationToken cancellation) => test._writes.Reader.ReadAsync(cancellation);
+        public async ValueTask<bool> ChangeAsync(CancellationToken cancellation)
+        {
+            _taken?.TrySetResult();
+            if (!await test._writes.Reader.ReadAsync(cancellation))
+                return false;
+            _read = topic.Read(test._mesh.Root);
+            _taken = Interlocked.Exchange(ref test._shown, null);
+            return true;
+        }
 
         public void Dispose() => IsOpen = false;
     }
