@@ -10,8 +10,10 @@ public static class CloseNotify
     public static Task SendAsync(SslStream secured)
     {
         // Reads and writes of SslStream call OpenSSL under this lock, but its shutdown does not. Beside a read, that corrupts memory.
+#pragma warning disable RS0030
         lock (LockOf(secured))
             return secured.ShutdownAsync();
+#pragma warning restore RS0030
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get__handshakeLock")]
