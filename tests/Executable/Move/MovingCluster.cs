@@ -41,14 +41,15 @@ internal sealed class MovingCluster : IDisposable
 
     /// <param name="node">The host.</param>
     /// <param name="child">"consul"; "stranded" for one that finds no servers; null for a start without the variable.</param>
-    public AgentProcess Start(string node, string? child = "consul")
+    /// <param name="hasSeeds">False if only the stand-in knows the servers, from its last run.</param>
+    public AgentProcess Start(string node, string? child = "consul", bool hasSeeds = true)
     {
         string address = AddressOf(node), tokens = $"tokens {{ initial_management = \"{Token}\", agent = \"{Token}\" }}";
         string[] role = node[0] == 's' ? ["-server", "-bootstrap-expect=3"] : [];
         string[] flags =
         [
             .. role, $"-node={node}", $"-data-dir={PathOf(node, "")}", $"-bind={address}", $"-client={address}", "-retry-interval=100ms",
-            .. Servers.Select(each => $"-retry-join={AddressOf(each)}"),
+            .. (hasSeeds ? Servers : []).Select(each => $"-retry-join={AddressOf(each)}"),
             // A change of either leader aborts an attempt, so elections are as slow as they can be.
             "-hcl=performance { raft_multiplier = 10 }", $"-hcl=acl {{ enabled = true, default_policy = \"deny\", {tokens} }}",
         ];

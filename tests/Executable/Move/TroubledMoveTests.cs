@@ -103,7 +103,8 @@ public sealed class TroubledMoveTests : IDisposable
 
         await _cluster.ExpectAsync("c2", "PUT /v1/agent/service/register", body: """{"Name":"web"}""");
         _cluster["c2"].Kill();
-        _cluster.Start("c2");
+        // With seeds, the front could store a revision before a slow stand-in has started.
+        _cluster.Start("c2", hasSeeds: false);
         await _cluster.SaysAsync("c2", "phase=Copying");
         await _cluster.StatesAsync("front front front front front");
     }
