@@ -59,18 +59,6 @@ internal sealed partial class CloudClient(
     public string Variable(string name) =>
         readVariable(name) ?? (OperatingSystem.IsWindows() && name == "HOME" ? readVariable("USERPROFILE") : null) ?? "";
 
-    /// <summary>The first text that is not empty; else empty.</summary>
-    public static string First(params ReadOnlySpan<string> texts)
-    {
-        foreach (var text in texts)
-        {
-            if (text.Length > 0)
-                return text;
-        }
-
-        return "";
-    }
-
     /// <summary>A file's text; null if there is none. <paramref name="what"/> names it in errors, for its path may be a value of the line.</summary>
     public async Task<string?> ReadFileAsync(string path, string what, CancellationToken cancellation)
     {

@@ -35,9 +35,7 @@ internal abstract class MoveCommand : ClientCommand
             return call.Io.Fail(tooMany);
         if (format is not ("pretty" or "json"))
             return call.Io.Fail($"Invalid format {GoQuote.Quote(format)}: use pretty or json");
-        using ConsulClient? client = Connect(call);
-        if (client is null)
-            return ExitCode.Failure;
+        using ConsulClient client = Connect(call);
         ApiAnswer answer;
         using (new Progress(call.Io, () => char.ToUpperInvariant(Doing[0]) + Doing[1..]))
             answer = await client.SendAsync(Method, QueryOf(call), null, cancellation).ConfigureAwait(false);

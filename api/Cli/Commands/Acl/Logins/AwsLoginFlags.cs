@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands.Acl.Logins;
@@ -73,7 +74,7 @@ internal sealed class AwsLoginFlags
             var answer = XmlTree.Parse(await client.SendAsync(who, tls: null, call.Cancellation).ConfigureAwait(false));
             string form = EntityQuestion(answer.All("GetCallerIdentityResult").FirstOrDefault()?.Text("Arn") ?? "");
             var partition = AwsPartition.Of(region);
-            Uri iam = aws.EndpointOf("iam", region, CloudClient.First(_iamEndpoint.Get(call.Flags), partition.IamUrl.AbsoluteUri));
+            Uri iam = aws.EndpointOf("iam", region, Texts.FirstOf(_iamEndpoint.Get(call.Flags), partition.IamUrl.AbsoluteUri));
             AwsPost what = AwsSignature.Sign(iam, form, key, partition.IamRegion, "iam", client.Time.GetUtcNow(), serverId);
             entity =
             [
@@ -83,7 +84,7 @@ internal sealed class AwsLoginFlags
         }
 
         // The server sends this request, so an endpoint in this machine's environment does not count.
-        Uri url = aws.EndpointOf("sts", region, CloudClient.First(aws.StsEndpoint, AwsPartition.UrlOf("sts", region)));
+        Uri url = aws.EndpointOf("sts", region, Texts.FirstOf(aws.StsEndpoint, AwsPartition.UrlOf("sts", region)));
         AwsPost request = AskWho(url, [.. entity, .. serverId]);
         return CompactJson.ObjectOf(request.WriteLoginMembers);
     }
