@@ -38,6 +38,9 @@ internal sealed class FollowedPlan : IAsyncDisposable
     /// <summary>Otherwise the last result.</summary>
     private Followed<ProxyPlan> _last = Followed<ProxyPlan>.Pending;
 
+    /// <summary>The last endpoints of each cluster, which outlast its view. Null while the sets have them all.</summary>
+    private Dictionary<string, IReadOnlyList<PlanEndpoint>>? _kept;
+
     /// <summary>The <see cref="PlanLayout.AccessHash"/> of the last plan with all its endpoints; null before the first.</summary>
     private string? _access;
 
@@ -73,7 +76,10 @@ internal sealed class FollowedPlan : IAsyncDisposable
         lock (_gate)
         {
             Interlocked.Exchange(ref _isWoken, false);
-            (ProxyPlan? asked, Edition? edition) = (_seen.Value?.Asked, (_seen = _layouts.Latest).Value);
+            if (_isFromSets)
+                _kept = EndpointsOfSets();
+            ProxyPlan? asked = _seen.Value?.Asked;
+            Edition? edition = (_seen = _layouts.Latest).Value;
             if (asked is not null && edition?.Watch is not null)
                 NoteAccess(new PlanLayout(null, asked, []));
             PlanLayout? layout = edition?.Read(isKept: !_source.IsForEnvoy);
@@ -89,6 +95,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
             if (!_isFromSets && result.Value is not null && _source.Agent!.Shared.Topics is { } topics)
                 result = new(result.Value, result.Failure) { Obstacle = ObstacleOf(topics, layout) };
             _last = _isFromSets ? Followed<ProxyPlan>.Pending : result;
+            _kept = _isFromSets ? null : EndpointsOf(result.Value) ?? _kept;
             return result;
         }
     }
@@ -102,12 +109,16 @@ internal sealed class FollowedPlan : IAsyncDisposable
             bool isSame = _asking is null && ReferenceEquals(_layouts.Latest, _seen) && _seen.Value is { Watch.IsOpen: true };
             if (isSame && !LacksView && (_isFromSets || (AwaitsSet && _patience is not { IsCancellationRequested: true })))
                 return _isFromSets ? ChangedSets() : [];
-            (Followed<ProxyPlan> before, Followed<ProxyPlan> after) = (_last, Whole());
-            return after.IsPending || before.IsSameAs(after) ? []
+            (string? access, Followed<ProxyPlan> before, Followed<ProxyPlan> after) = (_access, _last, Whole());
+            List<(string Cluster, EndpointSet Set)>? changes = after.IsPending || before.IsSameAs(after) ? []
                 : before.Value is { } old && after.Value is { } plan && before.Failure?.Text == after.Failure?.Text
                     && before.Obstacle == after.Obstacle
                 ? SetupDifference.EndpointsOnly(old, plan)?.ConvertAll(static each => (each.Name, EndpointSet.Of(each.Endpoints)))
                 : null;
+            // The caller has not got these intentions yet, so they must still limit a wait for endpoints.
+            if (changes is null && after.Value is not null)
+                _access = access ?? _access;
+            return changes;
         }
     }
 
@@ -163,19 +174,18 @@ internal sealed class FollowedPlan : IAsyncDisposable
     private Followed<ProxyPlan> Complete(PlanLayout layout)
     {
         (Followed<ProxyPlan>? asked, bool isComplete) = (_asking?.Latest, true);
-        // While asking fails, the last result may have newer endpoints than the last answer: from a view that has ended since.
-        ProxyPlan? whole = asked?.Failure is null ? asked?.Value : _last.Value ?? asked.Value;
+        Dictionary<string, IReadOnlyList<PlanEndpoint>>? answered = EndpointsOf(asked is { Failure: null } ? asked.Value : null);
         PlanCluster[] clusters = [.. layout.Plan!.Clusters];
         for (int i = 0; i < clusters.Length; i++)
         {
             if (_sets[i].Set is not { } set)
                 continue;
             set.TakeNews();
-            Followed<EndpointSet> viewed = set.Latest;
+            (Followed<EndpointSet> viewed, IReadOnlyList<PlanEndpoint>? kept) = (set.Latest, _kept?.GetValueOrDefault(clusters[i].Name));
             IReadOnlyList<PlanEndpoint>? current = viewed.Value is not null && viewed.Failure != s_noView ? viewed.Value
-                : EndpointsIn(whole?.Clusters ?? [], clusters[i].Name, i);
+                : answered?.GetValueOrDefault(clusters[i].Name) ?? (viewed.Failure == s_noView ? kept : null);
             isComplete &= current is not null;
-            clusters[i] = clusters[i] with { Endpoints = current ?? viewed.Value ?? EndpointSet.Empty };
+            clusters[i] = clusters[i] with { Endpoints = current ?? kept ?? viewed.Value ?? EndpointSet.Empty };
         }
 
         // After a layout was used without its endpoints, a return to the earlier intentions is a change, too.
@@ -197,9 +207,20 @@ internal sealed class FollowedPlan : IAsyncDisposable
         Interlocked.Exchange(ref _patience, null)?.Dispose();
     }
 
-    /// <summary>A cluster has the same place as in the layout, unless one of the two lacks a change.</summary>
-    private static IReadOnlyList<PlanEndpoint>? EndpointsIn(IReadOnlyList<PlanCluster> all, string name, int likelyAt) =>
-        (likelyAt < all.Count && all[likelyAt].Name == name ? all[likelyAt] : all.FirstOrDefault(each => each.Name == name))?.Endpoints;
+    private static Dictionary<string, IReadOnlyList<PlanEndpoint>>? EndpointsOf(ProxyPlan? plan) =>
+        plan?.Clusters.DistinctBy(static each => each.Name).ToDictionary(static each => each.Name, static each => each.Endpoints);
+
+    private Dictionary<string, IReadOnlyList<PlanEndpoint>> EndpointsOfSets()
+    {
+        Dictionary<string, IReadOnlyList<PlanEndpoint>> found = [];
+        foreach ((string cluster, SharedFollowers.Member<EndpointSet>? set) in _sets)
+        {
+            if (set?.Latest.Value is { } endpoints)
+                found[cluster] = endpoints;
+        }
+
+        return found;
+    }
 
     private List<(string, EndpointSet)> ChangedSets()
     {

@@ -152,6 +152,40 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     }
 
     [Fact]
+    public async Task Endpoints_outlast_the_view_of_the_layout_while_the_HTTP_API_fails()
+    {
+        await RefuseSetAsync();
+        _refusesLayout = true;
+        _writes.Writer.TryWrite(false);
+        await UntilAsync(state =>
+        {
+            _answers.Writer.TryWrite(DatacenterAnswer.Failed("busy"));
+            return state is { Value: null, Failure: not null };
+        });
+
+        Intend("deny");
+        _refusesLayout = false;
+        Followed<ProxyPlan> denied = await UntilAsync(static state => state.Value is not null);
+
+        Assert.Equal(MeshState.Json(Planned), MeshState.Json(denied.Value!));
+    }
+
+    [Fact]
+    public async Task A_deny_that_was_only_announced_still_limits_the_wait_for_a_new_upstream()
+    {
+        await RefuseSetAsync();
+        Intend("deny");
+        await ShowAsync();
+        Assert.Null(_plan!.Changes());
+
+        _mesh.RegisterSidecar("web", 21000, proxy: new() { Upstreams = [new() { DestinationName = "db", LocalBindPort = 9001 }] });
+        await ShowAsync();
+        Followed<ProxyPlan> late = await UntilAsync(static state => state.Value is not null);
+
+        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(late.Value!));
+    }
+
+    [Fact]
     public async Task An_answer_with_other_endpoints_changes_only_their_cluster()
     {
         await RefuseSetAsync();
@@ -196,10 +230,15 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     private async Task<Followed<ProxyPlan>> ChangeAsync(string action)
     {
         Intend(action);
+        await ShowAsync();
+        return _plan!.Whole();
+    }
+
+    private async Task ShowAsync()
+    {
         TaskCompletionSource shown = _shown = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _writes.Writer.TryWrite(true);
         await shown.Task.WaitAsync(TestContext.Current.CancellationToken);
-        return _plan!.Whole();
     }
 
     private Task<Followed<ProxyPlan>> RefuseSetAsync()
