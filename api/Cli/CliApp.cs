@@ -133,7 +133,10 @@ public static class CliApp
         }
         catch (CliFailure failure)
         {
-            _ = failure.HasHelp ? call.FailWithHelp(command, failure.Message) : call.Io.Fail(failure.Message);
+            if (failure.HasHelp)
+                call.FailWithHelp(command, failure.Message);
+            else
+                call.Io.Fail(failure.Message);
             return command.FailureCode;
         }
     }

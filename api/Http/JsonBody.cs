@@ -51,6 +51,7 @@ internal static class JsonBody
     public static async ValueTask<T?> DecodeOrRefuseAsync<T>(ApiRequest request, DecodeBody<T> decode, bool explainsNamespace = false)
         where T : class
     {
+        // The request keeps its body for the second read.
         if (await request.ReadBodyAsync(MaxBytes).ConfigureAwait(false) is not null)
             return (await DecodeAsync(request, DecodeFailed, decode, MaxBytes, explainsNamespace).ConfigureAwait(false)).Body;
         await request.RespondErrorAsync(413, $"Request body too large, max allowed is {MaxBytes} bytes").ConfigureAwait(false);

@@ -63,6 +63,7 @@ internal static class DeprecatedKeys
             warnings.Advise($"The '{old}' field is deprecated. Use the '{replacement}' field instead.");
             Remove(source, old);
             ApplySideEffects(source, old, ref value, warnings);
+            // Lists are appended. Their keys are all at the top level.
             if (value.Kind == ConfigKind.List)
                 source.Set(replacement, ConfigValue.OfList([.. source.Find(replacement)?.Items ?? [], .. value.Items]));
             else

@@ -61,9 +61,9 @@ public sealed class CoordinateEndpoints(bool isEnabled, Func<IReadOnlyList<Datac
             await JsonBody.DecodeAsync(request, JsonBody.DecodeFailed, Read, MaxBodyBytes).ConfigureAwait(false);
         if (!isRead)
             return;
-        bool isCompatible = vec.Length is 0 or Coordinate.Dimensions;
-        if (!isCompatible || vec.Length == 0 || new Coordinate(vec, error, adjustment, height) is not { IsValid: true } place)
+        if (vec.Length != Coordinate.Dimensions || new Coordinate(vec, error, adjustment, height) is not { IsValid: true } place)
         {
+            bool isCompatible = vec.Length is 0 or Coordinate.Dimensions;
             await request.RespondErrorAsync(500, isCompatible ? "invalid coordinate" : "incompatible coordinate").ConfigureAwait(false);
             return;
         }

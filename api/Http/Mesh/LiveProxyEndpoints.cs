@@ -77,7 +77,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         return request.RespondJsonAsync(json => troubles.WriteTraffic(json, request.Tail));
     }
 
-    /// <summary>Keeps a report, or returns why not.</summary>
+    /// <summary>Keeps a report, or returns why not. A failure without a text is answered without a body.</summary>
     /// <exception cref="PermissionDeniedException">The caller may not act as the proxy.</exception>
     public DatacenterFailure? Take(StateRoot root, Caller caller, ProxyReport report)
     {

@@ -185,7 +185,10 @@ internal sealed class ExecCommand : ClientCommand
                 if (index > 0)
                     query.With("index", index.ToString(CultureInfo.InvariantCulture)).With("wait", string.Create(CultureInfo.InvariantCulture, $"{Math.Max(1, (long)left.TotalMilliseconds)}ms"));
                 var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-                using var json = answer.RequireJson("Failed to read results");
+                using var json = answer.ReadJson(out string? error);
+                // The clean-up may take long, so this is said first.
+                if (json is null)
+                    return call.Io.Fail($"Failed to read results: {error}");
                 index = answer.Index;
                 // The end of a node comes after its output, also when both are new.
                 foreach (var key in json.RootElement.Elements().Select(static key => key.AsText()).Where(_seen.Add).OrderBy(static key => key.EndsWith("/exit", StringComparison.Ordinal)))

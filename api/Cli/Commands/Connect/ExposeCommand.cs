@@ -105,7 +105,7 @@ internal sealed class ExposeCommand : ClientCommand
         }
 
         if (!present.IsNotFound)
-            present.Require("Error creating intention");
+            throw new CliFailure($"Error creating intention: {present.Error}");
         var written = await client.PutAsync(query, """{"SourceType":"consul","Action":"allow"}"""u8.ToArray(), cancellation).ConfigureAwait(false);
         written.Require("Error creating intention");
         call.Io.Out.WriteLine($"Successfully set up intention for {both}");

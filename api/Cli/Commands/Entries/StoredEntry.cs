@@ -35,9 +35,11 @@ internal static class StoredEntry
     /// <summary>The object in a list whose field has a value. It is added if there is none.</summary>
     public static JsonObject FindOrAdd(JsonArray list, string field, string value)
     {
-        if (Find(list, field, value) is not { } found)
-            list.Add((JsonNode)(found = new JsonObject { [field] = value }));
-        return found;
+        if (Find(list, field, value) is { } found)
+            return found;
+        var created = new JsonObject { [field] = value };
+        list.Add((JsonNode)created);
+        return created;
     }
 
     /// <summary>The object in a list whose field has a value, or null.</summary>
