@@ -47,8 +47,12 @@ public sealed class GuardedRoutesTests
     [MemberData(nameof(Guarded))]
     [InlineData("Api/tokens")]
     [InlineData("Upstreams/failover")]
-    public void The_bytes_pass_the_schema_of_Envoy(string scene) => Assert.All(ServedBy(SceneOf(scene)).Resources, static each =>
-        Schema.RealEnvoy.Check(each.Type.Url().Split('/')[1], RealForms.Read(each).Content!));
+    public void The_bytes_pass_the_schema_of_Envoy(string scene)
+    {
+        // Assert.All would turn the skip without the schema into a failure.
+        foreach (var each in ServedBy(SceneOf(scene)).Resources)
+            Schema.RealEnvoy.Check(each.Type.Url().Split('/')[1], RealForms.Read(each).Content!);
+    }
 
     [Fact]
     public void An_exposed_path_stays_open_and_inside_its_listener()
