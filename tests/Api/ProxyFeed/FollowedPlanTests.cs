@@ -104,7 +104,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         _refusesLayout = false;
         Followed<ProxyPlan> late = await UntilAsync(static state => state.Failure is not null);
 
-        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(late.Value!));
+        Assert.Equal(MeshState.Json(Planned), MeshState.Json(late.Value!));
     }
 
     [Fact]
@@ -182,7 +182,8 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         await ShowAsync();
         Followed<ProxyPlan> late = await UntilAsync(static state => state.Value is not null);
 
-        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(late.Value!));
+        Assert.Equal(MeshState.Json(Planned), MeshState.Json(late.Value!));
+        Assert.NotNull(late.Failure);
     }
 
     [Fact]
