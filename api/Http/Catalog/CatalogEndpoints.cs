@@ -60,7 +60,10 @@ public static class CatalogEndpoints
         if (!RowFilters.TryRead(request.Query, CatalogSelectors.Node, out Filter<NodeRecord>? filter, out refusal))
             return null;
         return new NodeListQuery(NodeMetaFilter.Read(request.Query), filter, ShareKeys.Of("catalog/nodes", request.Query))
-            { Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
+        {
+            Near = NearOrder.Read(request),
+            IsForWan = WanAddresses.AreWanted(request),
+        };
     }
 
     private static BlockingQuery? MakeServices(ApiRequest request, out Refusal refusal)
@@ -99,7 +102,10 @@ public static class CatalogEndpoints
             || !RowFilters.TryRead(request.Query, CatalogSelectors.NodeService, out Filter<ServiceRecord>? filter, out refusal))
             return null;
         return new NodeServicesQuery(node, asList, filter)
-            { IsMerged = asList && CentralConfigRead.IsWanted(request.Query), IsForWan = WanAddresses.AreWanted(request) };
+        {
+            IsMerged = asList && CentralConfigRead.IsWanted(request.Query),
+            IsForWan = WanAddresses.AreWanted(request),
+        };
     }
 
     private static BlockingQuery? MakeGatewayServices(ApiRequest request, out Refusal refusal) =>

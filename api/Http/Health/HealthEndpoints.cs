@@ -64,7 +64,9 @@ public static class HealthEndpoints
             || !TryReadFilter(request, out Filter<CheckRecord>? filter, out refusal))
             return null;
         return new StateChecksQuery(state, NodeMetaFilter.Read(request.Query), filter, ShareKeys.Of("health/state", state, request.Query))
-            { Near = NearOrder.Read(request) };
+        {
+            Near = NearOrder.Read(request),
+        };
     }
 
     private static BlockingQuery? MakeService(ApiRequest request, out Refusal refusal) =>
@@ -88,7 +90,9 @@ public static class HealthEndpoints
 
         InstanceForm form = format.Length == 0 ? CatalogJson.CheckServiceNode : new PrometheusTargets(request.Options.Datacenter).Write;
         return new ManyServicesQuery(names, form, selection, ShareKeys.Of("health/services", format, request.Query))
-            { IsForWan = WanAddresses.AreWanted(request) };
+        {
+            IsForWan = WanAddresses.AreWanted(request),
+        };
     }
 
     private static BlockingQuery? MakeConnect(ApiRequest request, out Refusal refusal) =>
@@ -132,7 +136,11 @@ public static class HealthEndpoints
         if (!TryReadRows(request.Query, useTags: isPlain, onlyPassing, out InstanceSelection? selection, out refusal))
             return null;
         return new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, endpoint, request)
-            { Source = source, WithChecks = true, Guard = isPlain ? null : ReaderOf(service) };
+        {
+            Source = source,
+            WithChecks = true,
+            Guard = isPlain ? null : ReaderOf(service),
+        };
     }
 
     private static bool TryReadRows(QueryParameters query, bool useTags, bool onlyPassing, [NotNullWhen(true)] out InstanceSelection? selection, out Refusal refusal)
