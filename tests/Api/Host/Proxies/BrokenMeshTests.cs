@@ -72,9 +72,13 @@ public sealed class BrokenMeshTests : IAsyncLifetime
         Assert.Equal((1, false), (code, output.Contains("Probe:", StringComparison.Ordinal)));
         Assert.Contains("lacks permission 'service:write' on \"to-probed\"", error, StringComparison.Ordinal);
 
-        (code, output, _) = await ProbeAsync(await call.TokenAsync(call.Source));
-        Assert.StartsWith("to-probed reaches probed\nProbe:    GET / gets status 200 from ", output, StringComparison.Ordinal);
-        Assert.Equal(0, code);
+        // The calls that have failed while the sidecars started count for a few seconds.
+        string own = await call.TokenAsync(call.Source);
+        await UntilAsync(async () =>
+        {
+            (code, output, _) = await ProbeAsync(own);
+            return $"exit={code} {output}";
+        }, "exit=0 to-probed reaches probed\nProbe:    GET / gets status 200 from ");
 
         Task<(int, string, string)> ProbeAsync(string token) =>
             Client.RunAsync("connect", "explain", "-probe", $"-token={token}", call.Source, call.Destination);
