@@ -125,12 +125,11 @@ public sealed class ServiceReadTests
         await using AgentServer agent = await AgentServer.StartAsync();
         await agent.PutAsync(Register, """{"Name":"web"}""");
         Reply first = await agent.GetAsync("/v1/agent/service/web");
-        int timers = agent.Time.ActiveTimers;
-        Task<Reply> waiting = agent.GetAsync($"/v1/agent/service/web?hash={first.Header("X-Consul-ContentHash")}&wait=1m");
-        await Until(() => agent.Time.ActiveTimers > timers);
-        agent.Time.Advance(TimeSpan.FromSeconds(59));
+        Task<Reply> waiting = agent.GetAsync($"/v1/agent/service/web?hash={first.Header("X-Consul-ContentHash")}&wait=7m");
+        await UntilItWaits(agent);
+        agent.Time.Advance(TimeSpan.FromSeconds(419));
         Assert.False(waiting.IsCompleted);
-        agent.Time.Advance(TimeSpan.FromSeconds(5));
+        agent.Time.Advance(TimeSpan.FromSeconds(28));
         Reply second = await waiting;
         Assert.Equal((200, first.Body), (second.Status, second.Body));
     }
@@ -141,9 +140,8 @@ public sealed class ServiceReadTests
         await using AgentServer agent = await AgentServer.StartAsync();
         await agent.PutAsync(Register, """{"Name":"web"}""");
         Reply first = await agent.GetAsync("/v1/agent/service/web");
-        int timers = agent.Time.ActiveTimers;
-        Task<Reply> waiting = agent.GetAsync($"/v1/agent/service/web?hash={first.Header("X-Consul-ContentHash")}");
-        await Until(() => agent.Time.ActiveTimers > timers);
+        Task<Reply> waiting = agent.GetAsync($"/v1/agent/service/web?hash={first.Header("X-Consul-ContentHash")}&wait=7m");
+        await UntilItWaits(agent);
         await agent.PutAsync("/v1/agent/service/deregister/web");
         Assert.Equal(404, (await waiting).Status);
     }
@@ -190,6 +188,10 @@ public sealed class ServiceReadTests
         Reply reply = await agent.Server.SendAsync(method, target);
         Assert.Equal((405, $"method {method} not allowed"), (reply.Status, reply.Body));
     }
+
+    /// <summary>Looks for the timer of a wait of 7 minutes with its jitter. Other timers begin and end meanwhile.</summary>
+    private static Task UntilItWaits(AgentServer agent) =>
+        Until(() => Array.Exists(agent.Time.TimesLeft, static left => left.TotalSeconds is >= 420 and <= 447));
 
     private static async Task Until(Func<bool> condition)
     {
