@@ -2,10 +2,10 @@ using Praetor.Core;
 
 namespace Praetor.Runtime.Datacenters;
 
-/// <summary>What the one who was asked holds against a request.</summary>
+/// <summary>Why a request was refused.</summary>
 public enum Rejection : byte
 {
-    /// <summary>Nothing: nobody has answered, or the fault is not the request's.</summary>
+    /// <summary>It was not refused: no server has answered, or the server itself has failed.</summary>
     None,
 
     /// <summary>It is beyond a limit for now.</summary>
