@@ -21,12 +21,13 @@ internal sealed class RealResolver : IAsyncDisposable
     /// <param name="program">named or unbound.</param>
     /// <param name="agent">Gets all queries.</param>
     /// <param name="zones">A resolver refuses records from outside the zone that it has forwarded.</param>
-    public RealResolver(string program, IPEndPoint agent, string[] zones)
+    /// <param name="leastTtl">Seconds for which BIND keeps a record at least.</param>
+    public RealResolver(string program, IPEndPoint agent, string[] zones, int leastTtl)
     {
         bool isBind = program == "named";
         string config = Path.Combine(_directory.Path, "config");
         File.WriteAllText(Path.Combine(_directory.Path, "hints"), $". 3600 NS root.invalid.\nroot.invalid. 3600 A {agent.Address}\n");
-        File.WriteAllText(config, isBind ? BindConfig(agent, zones) : UnboundConfig(agent, zones));
+        File.WriteAllText(config, isBind ? BindConfig(agent, zones, leastTtl) : UnboundConfig(agent, zones));
         string[] arguments = isBind ? ["-g", "-4", "-n", "1", "-c", config] : ["-d", "-c", config];
         _process = Process.Start(new ProcessStartInfo(PathOf(program), arguments) { RedirectStandardError = true })!;
         _process.ErrorDataReceived += (_, line) =>
@@ -78,14 +79,14 @@ internal sealed class RealResolver : IAsyncDisposable
         }
     }
 
-    private string BindConfig(IPEndPoint agent, string[] zones)
+    private string BindConfig(IPEndPoint agent, string[] zones, int leastTtl)
     {
         string forward = $"forward only; forwarders {{ {agent.Address} port {agent.Port}; }};";
         return $$"""
             options {
               directory "{{_directory.Path}}"; pid-file none; session-keyfile none;
               listen-on port {{EndPoint.Port}} { 127.0.0.1; }; listen-on-v6 { none; }; query-source address 127.0.0.1;
-              dnssec-validation no; empty-zones-enable no; servfail-ttl 0; max-cache-size 8m;
+              dnssec-validation no; empty-zones-enable no; servfail-ttl 0; max-cache-size 8m; min-cache-ttl {{leastTtl}};
               {{forward}}
             };
             controls { };

@@ -6,7 +6,7 @@ namespace Praetor.Tests.Dns.Resolvers;
 /// <summary>Real resolvers judge the answers of a client agent (dns 3). Skipped where they are not installed.</summary>
 public sealed class ResolverTests
 {
-    private static readonly string[] s_types = ["SRV", "SOA", "NS", "TXT", "MX", "CAA", "HTTPS", "DS", "PTR", "ANY", "AAAA", "A", "CNAME"];
+    private static readonly string[] s_types = ["SRV", "SOA", "NS", "TXT", "MX", "CAA", "HTTPS", "DS", "PTR", "AAAA", "A", "CNAME"];
 
     private static readonly string[] s_names =
     [
@@ -47,14 +47,21 @@ public sealed class ResolverTests
         await JudgeAsync(program, recursing, [.. names.Select(MixedCase)]);
     }
 
-    /// <summary>Each call has a resolver of its own, whose cache is empty.</summary>
     private static async Task JudgeAsync(string program, HostedAgent agent, string[] names)
     {
+        await JudgeAsync(program, agent, names, s_types, leastTtl: 0);
+        // BIND answers ANY from its cache, and fails if a record with a TTL of 0 has arrived just before the next second.
+        await JudgeAsync(program, agent, names, ["ANY"], leastTtl: 90);
+    }
+
+    /// <summary>Each call has a resolver of its own, whose cache is empty.</summary>
+    private static async Task JudgeAsync(string program, HostedAgent agent, string[] names, string[] types, int leastTtl)
+    {
         var dns = new IPEndPoint(IPAddress.Parse(agent.Address), 8600);
-        await using var resolver = new RealResolver(program, dns, ["consul", "corp.example", "10.in-addr.arpa", "ip6.arpa"]);
+        await using var resolver = new RealResolver(program, dns, ["consul", "corp.example", "10.in-addr.arpa", "ip6.arpa"], leastTtl);
         await resolver.Ready;
         List<string> wrong = [];
-        foreach (DnsQuery query in names.SelectMany(static name => s_types.Select(type => new DnsQuery(name, type))))
+        foreach (DnsQuery query in names.SelectMany(name => types.Select(type => new DnsQuery(name, type))))
         {
             // The parent of a forwarded zone is not the agent's.
             if (query is { Type: "DS", Name: "10.in-addr.arpa" })
