@@ -1,7 +1,11 @@
 using System.Collections;
 using System.Reflection;
+using Praetor.Api.Dns;
+using Praetor.Api.Dns.Forwarding;
+using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Acl;
+using Praetor.Api.Http.Connect;
 using Praetor.Api.Http.Operator;
 using Praetor.Api.Http.PreparedQueries;
 using Praetor.Api.Http.Session;
@@ -20,10 +24,14 @@ using Praetor.Core.State.Move;
 using Praetor.Core.State.Peering;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Core.State.Sessions;
+using Praetor.Core.Views;
 using Praetor.Runtime.Backups;
+using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Enrollment;
+using Praetor.Runtime.Events;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Peering;
+using Praetor.Transport.Framing;
 
 namespace Praetor.Tests.Shapes;
 
@@ -83,6 +91,18 @@ public partial class PinnedMappingTests
         ["message.move"] = () => Message<MoveRequest>(static it => it.Encode(), MoveRequest.Decode),
         ["message.host-report"] = () => Message<HostReport>(static it => it.Encode(), HostReport.Decode),
         ["message.host-order"] = () => Message<HostOrder>(static it => it.Encode(), HostOrder.Decode),
+        ["message.hello"] = () => Message<Hello>(static it => it.Encode(), Hello.Decode),
+        ["message.welcome"] = () => Message<Welcome>(static it => it.Encode(), Welcome.Decode),
+        ["message.views"] = () => Message<ViewCall>(static it => it.Encode(), ViewCall.Decode),
+        ["message.server-report"] = () => Message<ServerReport>(static it => it.Encode(), ServerReport.Decode),
+        ["message.replica"] = () => Message<ReplicaRequest>(static it => it.Encode(), ReplicaRequest.Decode),
+        ["message.event"] = () => Message<UserEvent>(static it => it.Encode(), static bytes => UserEvent.TryDecode(bytes, 7)!),
+        ["message.dns-settings"] = () => Message<DnsOptions>(
+            static it => DnsQueryCodec.EncodeSettings("a", "b", it), static bytes => DnsQueryCodec.DecodeSettings(bytes).Options),
+        ["message.dns-notes"] = () => Message<AnswerNotes>(
+            static it => DnsQueryCodec.EncodeAnswer(0, [], [], it), static bytes => DnsQueryCodec.DecodeAnswer(bytes, 0).Notes!),
+        ["answer.root"] = () => Each(Answer<AuthorityRoot>(static (json, it) =>
+            AuthorityJson.Write(json, new CertificateAuthority { Roots = [it] }, it))),
         ["answer.session"] = () => Each(Session),
         ["answer.query"] = () => Each(Query).Concat(Each(Answer<PreparedQuery>(static (json, it) =>
             QueryJson.Write(json, it, new Visibility(new Authorizer([], allowsByDefault: false)))))),

@@ -70,6 +70,7 @@ internal sealed class RandomRecords(int seed)
         _ when type == typeof(long) => Math.Abs((long)Number()) * 1_000_003,
         _ when type == typeof(TimeSpan) => TimeSpan.FromMilliseconds(Number()),
         _ when type == typeof(ulong) => unchecked((ulong)Number()),
+        _ when type == typeof(uint) => unchecked((uint)Number()),
         _ when type == typeof(byte) => unchecked((byte)Number()),
         _ when type == typeof(ReadOnlyMemory<byte>) => new ReadOnlyMemory<byte>((byte[])List(typeof(byte))),
         _ when type == typeof(DateTimeOffset) => DateTimeOffset.UnixEpoch.AddTicks(Number() * 1_000_003L),
