@@ -14,6 +14,7 @@ internal enum Kind
     Bytes,
     Int32,
     Int64,
+    UInt32,
     UInt64,
     Index,
     Duration,

@@ -93,6 +93,7 @@ internal sealed class RecordParser
             "Nullable" when inner!.Name == "DateTimeOffset" => Kind.Time,
             "" or "ReadOnlyMemory" when inner?.Name == "Byte" => Kind.Bytes,
             _ when ((type as INamedTypeSymbol)?.EnumUnderlyingType ?? type).Name == "Byte" => Kind.Byte,
+            _ when ((type as INamedTypeSymbol)?.EnumUnderlyingType ?? type).Name == "UInt32" => Kind.UInt32,
             "IReadOnlyList" => Kind.List,
             "IReadOnlyDictionary" when ((INamedTypeSymbol)type).TypeArguments[0].Name == "String" => Kind.Map,
             _ when type is IArrayTypeSymbol => Kind.List,

@@ -52,12 +52,13 @@ internal sealed class StoredCode(MappingClass owner, Mapping mapping)
         (Kind.Flag, _) => $"{to}.Bool({value})",
         (Kind.Int32 or Kind.Int64 or Kind.Duration, _) => $"{to}.Int({value})",
         (Kind.OptionalNumber, _) => $"{to}.OptionalInt({value})",
-        (Kind.UInt64, _) => $"{to}.UInt({value})",
+        (Kind.UInt32 or Kind.UInt64, _) => $"{to}.UInt((ulong){value})",
+        (Kind.Span, _) => $"{to}.Int({value}.Ticks)",
         (Kind.Byte, _) => $"{to}.Byte((byte){value})",
         (Kind.Bytes, _) => $"{to}.Bytes({value}{(type.Name == "byte[]" ? "" : ".Span")})",
         (Kind.Index, _) => $"{(_asksForIndexes ? "if (withIndexes) " : "")}{to}.Int({value})",
         (Kind.List or Kind.Map, Kind.Text) => $"{to}.Text{type.Kind}({value})",
-        (Kind.List or Kind.Map, Kind.Record or Kind.List) =>
+        (Kind.List or Kind.Map, Kind.Record or Kind.List) or (Kind.List, Kind.Int32 or Kind.UInt64) =>
             $"{to}.{type.Kind}({value}, static (inner, item) => {Write(field, type.Item!, "inner", "item")})",
         (Kind.Record, _) => (type.IsOptional ? $"{to}.Bool({value} is not null);\nif ({value} is not null) " : "")
             + (owner.MappingFor(mapping, type.Record!) is { Value: "this" } own ? $"{value}.{own.Method}({to})"
@@ -73,12 +74,13 @@ internal sealed class StoredCode(MappingClass owner, Mapping mapping)
         (Kind.Int32, _) => $"{from}.Int32()",
         (Kind.Int64 or Kind.Duration, _) => $"{from}.Int()",
         (Kind.OptionalNumber, _) => $"{from}.OptionalInt()",
-        (Kind.UInt64, _) => $"{from}.UInt()",
+        (Kind.UInt32 or Kind.UInt64, _) => $"({type.Name}){from}.UInt()",
+        (Kind.Span, _) => $"new {type.Name}({from}.Int())",
         (Kind.Byte, _) => $"({type.Name}){from}.Byte()",
         (Kind.Bytes, _) => $"{from}.Bytes().ToArray()",
         (Kind.Index, _) => _asksForIndexes ? $"withIndexes ? {from}.Index() : 0" : $"{from}.Index()",
         (Kind.List or Kind.Map, Kind.Text) => $"{from}.Text{type.Kind}(){OrEmpty(type)}",
-        (Kind.List or Kind.Map, Kind.Record or Kind.List) =>
+        (Kind.List or Kind.Map, Kind.Record or Kind.List) or (Kind.List, Kind.Int32 or Kind.UInt64) =>
             $"{from}.{type.Kind}({MinItemBytes(type)}, static (ref inner) => {Read(field, type.Item!, "inner")}){OrEmpty(type)}",
         (Kind.Record, _) => (type.IsOptional ? $"!{from}.Bool() ? null : " : "") + $"{owner.MethodFor(mapping, type.Record!)}(ref {from})",
         _ => owner.Unsupported(mapping, field),

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 
@@ -45,7 +44,7 @@ public enum Features : uint
 /// Identity of the caller and purpose of the connection: the body of the first frame, after the <see cref="Preface"/>. The version byte
 /// comes first in every version of the protocol, so that a refusal can name both versions.
 /// </summary>
-public sealed record Hello
+public sealed partial record Hello
 {
     /// <summary>The version of the protocol in this build.</summary>
     public const byte CurrentVersion = 1;
@@ -56,34 +55,34 @@ public sealed record Hello
     private const int MaxIdCharacters = 128;
 
     /// <summary>Protocol version.</summary>
-    public byte Version { get; init; } = CurrentVersion;
+    [Field(1)] public byte Version { get; init; } = CurrentVersion;
 
     /// <summary>Purpose of the connection.</summary>
-    public required Lane Lane { get; init; }
+    [Field(2)] public required Lane Lane { get; init; }
 
     /// <summary>Abilities of the caller.</summary>
-    public Features Features { get; init; }
+    [Field(3)] public Features Features { get; init; }
 
     /// <summary>True if the caller is a server.</summary>
-    public required bool IsServer { get; init; }
+    [Field(4)] public required bool IsServer { get; init; }
 
     /// <summary>Id of the calling node.</summary>
-    public required string NodeId { get; init; }
+    [Field(5)] public required string NodeId { get; init; }
 
     /// <summary>Name of the calling node.</summary>
-    public required string NodeName { get; init; }
+    [Field(6)] public required string NodeName { get; init; }
 
     /// <summary>Datacenter of the calling node.</summary>
-    public required string Datacenter { get; init; }
+    [Field(7)] public required string Datacenter { get; init; }
 
     /// <summary>Datacenter the caller wants to reach.</summary>
-    public required string WantedDatacenter { get; init; }
+    [Field(8)] public required string WantedDatacenter { get; init; }
 
     /// <summary>Id of the server the caller wants to reach; empty for any server.</summary>
-    public string WantedServerId { get; init; } = "";
+    [Field(9)] public string WantedServerId { get; init; } = "";
 
     /// <summary>Id of the caller's cluster; empty if it belongs to none. Older builds do not send it.</summary>
-    public string ClusterId { get; init; } = "";
+    [Field(10, FieldStyle.Appended)] public string ClusterId { get; init; } = "";
 
     /// <summary>True if the caller only asks for its certificate. It names no datacenter here: the request does.</summary>
     public bool IsNewcomer => WantedDatacenter.Length == 0 && Lane == Lane.Calls;
@@ -95,22 +94,8 @@ public sealed record Hello
     public static ReadOnlySpan<byte> Preface => "PRAE"u8;
 
     /// <summary>Encodes the body of the frame.</summary>
-    public byte[] Encode()
-    {
-        var body = new ArrayBufferWriter<byte>(256);
-        var writer = new FieldWriter(body);
-        writer.Byte(Version);
-        writer.Byte((byte)Lane);
-        writer.UInt((uint)Features);
-        writer.Bool(IsServer);
-        writer.Text(NodeId);
-        writer.Text(NodeName);
-        writer.Text(Datacenter);
-        writer.Text(WantedDatacenter);
-        writer.Text(WantedServerId);
-        writer.Text(ClusterId);
-        return body.WrittenSpan.ToArray();
-    }
+    [Mapping]
+    public partial byte[] Encode();
 
     /// <summary>Ids are logged unescaped, so they must be printable.</summary>
     private static bool IsId(string text) => text.Length <= MaxIdCharacters && !text.AsSpan().ContainsAnyExceptInRange('!', '~');
@@ -122,24 +107,14 @@ public sealed record Hello
     /// <exception cref="InvalidDataException">The body is malformed.</exception>
     public static Hello Decode(ReadOnlySpan<byte> body)
     {
-        var reader = new FieldReader(body);
-        var hello = new Hello
-        {
-            Version = reader.Byte(),
-            Lane = (Lane)reader.Byte(),
-            Features = (Features)reader.UInt(),
-            IsServer = reader.Bool(),
-            NodeId = reader.Text(),
-            NodeName = reader.Text(),
-            Datacenter = reader.Text(),
-            WantedDatacenter = reader.Text(),
-            WantedServerId = reader.Text(),
-            ClusterId = reader.AtEnd ? "" : reader.Text(),
-        };
+        Hello hello = Read(body);
         if (!IsId(hello.NodeId) || !IsId(hello.ClusterId))
             throw new InvalidDataException($"an id has up to {MaxIdCharacters} printable ASCII characters");
         return Enum.IsDefined(hello.Lane) ? hello : throw new InvalidDataException($"lane {(byte)hello.Lane} is not known");
     }
+
+    [Mapping]
+    private static partial Hello Read(ReadOnlySpan<byte> body);
 }
 
 /// <summary>The answer of a listening side that accepts the connection.</summary>
@@ -147,25 +122,15 @@ public sealed record Hello
 /// <param name="ServerId">Node id of the server.</param>
 /// <param name="ServerName">Node name of the server.</param>
 /// <param name="ClusterId">Id of its cluster; empty if it belongs to none. Older builds do not send it.</param>
-public sealed record Welcome(Features Features, string ServerId, string ServerName, string ClusterId = "")
+public sealed partial record Welcome([Field(1)] Features Features, [Field(2)] string ServerId, [Field(3)] string ServerName,
+    [Field(4, FieldStyle.Appended)] string ClusterId = "")
 {
     /// <summary>Encodes the body of the frame.</summary>
-    public byte[] Encode()
-    {
-        var body = new ArrayBufferWriter<byte>(128);
-        var writer = new FieldWriter(body);
-        writer.UInt((uint)Features);
-        writer.Text(ServerId);
-        writer.Text(ServerName);
-        writer.Text(ClusterId);
-        return body.WrittenSpan.ToArray();
-    }
+    [Mapping]
+    public partial byte[] Encode();
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Ignores fields that a later build appends.</summary>
     /// <exception cref="InvalidDataException">The body is malformed.</exception>
-    public static Welcome Decode(ReadOnlySpan<byte> body)
-    {
-        var reader = new FieldReader(body);
-        return new Welcome((Features)reader.UInt(), reader.Text(), reader.Text(), reader.AtEnd ? "" : reader.Text());
-    }
+    [Mapping]
+    public static partial Welcome Decode(ReadOnlySpan<byte> body);
 }

@@ -9,48 +9,18 @@ namespace Praetor.Api.Dns.Forwarding;
 /// Encodes queries from client agents to servers. First come the agent's DNS settings, which determine the form of the answer, then the
 /// client, then the packet, then the agent's DNS token if it has one, then the token of a person who reads the answer. Pure.
 /// </summary>
-internal static class DnsQueryCodec
+internal static partial class DnsQueryCodec
 {
     private const byte Version = 3;
 
     /// <summary>Encodes the settings. Equal settings give equal bytes.</summary>
-    public static byte[] EncodeSettings(string domain, string altDomain, DnsOptions options)
+    public static byte[] EncodeSettings(string domain, string altDomain, DnsOptions options) => FieldWriter.ToBytes(writer =>
     {
-        var bytes = new ArrayBufferWriter<byte>(128);
-        var writer = new FieldWriter(bytes);
         writer.Byte(Version);
         writer.Text(domain);
         writer.Text(altDomain);
-        writer.Bool(options.Recurses);
-        writer.Bool(options.AllowStale);
-        writer.Int(options.MaxStale.Ticks);
-        writer.Int(options.NodeTtl.Ticks);
-        writer.UInt((ulong)options.ServiceTtl.Count + 1);
-        foreach ((string name, TimeSpan ttl) in options.ServiceTtl.OrderBy(static pair => pair.Key, StringComparer.Ordinal))
-        {
-            writer.Text(name);
-            writer.Int(ttl.Ticks);
-        }
-
-        writer.Bool(options.EnableTruncate);
-        writer.Bool(options.OnlyPassing);
-        writer.Bool(options.DisableCompression);
-        writer.Int(options.UdpAnswerLimit);
-        writer.Int(options.ARecordLimit);
-        writer.Bool(options.EnableAdditionalNodeMetaTxt);
-        writer.UInt(options.Soa.RefreshS);
-        writer.UInt(options.Soa.RetryS);
-        writer.UInt(options.Soa.ExpireS);
-        writer.UInt(options.Soa.MinTtlS);
-        // Older releases neither write nor read the rest.
-        writer.Int(options.FailoverNearest);
-        writer.TextList(options.FailoverDatacenters);
-        writer.Text(options.WanAddressesOutside);
-        writer.Int(options.LastKnownMaxAge.Ticks);
-        writer.Int(options.LastKnownTtl.Ticks);
-        writer.Bool(options.HasIPv6);
-        return bytes.WrittenSpan.ToArray();
-    }
+        WriteOptions(writer, options);
+    });
 
     /// <exception cref="InvalidDataException">The settings are malformed.</exception>
     public static (string Domain, string AltDomain, DnsOptions Options) DecodeSettings(ReadOnlySpan<byte> settings)
@@ -58,41 +28,7 @@ internal static class DnsQueryCodec
         var reader = new FieldReader(settings);
         if (reader.Byte() != Version)
             throw new InvalidDataException("DNS settings of another version");
-        string domain = reader.Text();
-        string altDomain = reader.Text();
-        bool recurses = reader.Bool();
-        bool allowStale = reader.Bool();
-        var maxStale = new TimeSpan(reader.Int());
-        var nodeTtl = new TimeSpan(reader.Int());
-        int count = Math.Max(0, reader.OptionalCount(2));
-        var serviceTtl = new Dictionary<string, TimeSpan>(count, StringComparer.Ordinal);
-        for (int i = 0; i < count; i++)
-        {
-            string name = reader.Text();
-            serviceTtl[name] = new TimeSpan(reader.Int());
-        }
-
-        return (domain, altDomain, new DnsOptions
-        {
-            Recurses = recurses,
-            AllowStale = allowStale,
-            MaxStale = maxStale,
-            NodeTtl = nodeTtl,
-            ServiceTtl = serviceTtl,
-            EnableTruncate = reader.Bool(),
-            OnlyPassing = reader.Bool(),
-            DisableCompression = reader.Bool(),
-            UdpAnswerLimit = reader.Int32(),
-            ARecordLimit = reader.Int32(),
-            EnableAdditionalNodeMetaTxt = reader.Bool(),
-            Soa = new SoaOptions { RefreshS = (uint)reader.UInt(), RetryS = (uint)reader.UInt(), ExpireS = (uint)reader.UInt(), MinTtlS = (uint)reader.UInt() },
-            FailoverNearest = reader.AtEnd ? 0 : reader.Int32(),
-            FailoverDatacenters = !reader.AtEnd && reader.TextList() is { Length: > 0 } datacenters ? datacenters : [],
-            WanAddressesOutside = reader.AtEnd ? "" : reader.Text(),
-            LastKnownMaxAge = new TimeSpan(reader.AtEnd ? 0 : reader.Int()),
-            LastKnownTtl = new TimeSpan(reader.AtEnd ? 0 : reader.Int()),
-            HasIPv6 = !reader.AtEnd && reader.Bool(),
-        });
+        return (reader.Text(), reader.Text(), ReadOptions(ref reader));
     }
 
     /// <summary>Encodes a complete request.</summary>
@@ -175,7 +111,7 @@ internal static class DnsQueryCodec
         if (length >= 0)
         {
             writer.Byte((byte)AnswerKind.Noted);
-            EncodeNotes(ref writer, notes!);
+            WriteNotes(writer, notes!);
             writer.Bytes(reply[..length]);
             return bytes.WrittenSpan.ToArray();
         }
@@ -201,7 +137,7 @@ internal static class DnsQueryCodec
             case AnswerKind.Reply:
                 return Keep(answer[1..], offset, null);
             case AnswerKind.Noted:
-                AnswerNotes notes = DecodeNotes(ref reader);
+                AnswerNotes notes = ReadNotes(ref reader);
                 return Keep(reader.Bytes(), offset, notes);
             case AnswerKind.Recurse:
                 return new PooledReply(null, Responder.Recurse, []);
@@ -224,28 +160,31 @@ internal static class DnsQueryCodec
         return new PooledReply(reply, message.Length, [], notes);
     }
 
-    private static void EncodeNotes(ref FieldWriter writer, AnswerNotes notes)
-    {
-        writer.Bool(notes.HasHidden);
-        writer.Int(notes.OmittedCount);
-        writer.UInt((ulong)notes.Omitted.Count + 1);
-        foreach (Omission each in notes.Omitted)
-        {
-            writer.Text(each.Node);
-            writer.Text(each.Id);
-            writer.Byte((byte)each.Reason);
-            writer.Text(each.Check);
-        }
-    }
+    [Mapping]
+    private static partial void WriteNotes(FieldWriter writer, AnswerNotes notes);
 
-    private static AnswerNotes DecodeNotes(ref FieldReader reader)
+    [Mapping]
+    private static partial AnswerNotes ReadNotes(ref FieldReader reader);
+
+    [Mapping]
+    private static partial void WriteOptions(FieldWriter writer, DnsOptions options);
+
+    [Mapping]
+    private static partial DnsOptions ReadOptions(ref FieldReader reader);
+
+    private static void ServiceTtlOfOptions(FieldWriter writer, DnsOptions options) =>
+        writer.List([.. options.ServiceTtl.Keys.Order(StringComparer.Ordinal)], (to, name) =>
+        {
+            to.Text(name);
+            to.Int(options.ServiceTtl[name].Ticks);
+        });
+
+    private static Dictionary<string, TimeSpan> ServiceTtlOfOptions(ref FieldReader reader)
     {
-        bool hasHidden = reader.Bool();
-        int total = reader.Int32();
-        var omitted = new List<Omission>();
-        for (int count = reader.OptionalCount(4); count > 0; count--)
-            omitted.Add(new Omission(reader.Text(), reader.Text(), (OmissionReason)reader.Byte(), reader.Text()));
-        return new AnswerNotes(omitted, total, hasHidden);
+        Dictionary<string, TimeSpan> ttls = [];
+        for (int count = reader.OptionalCount(2); count > 0; count--)
+            ttls[reader.Text()] = new TimeSpan(reader.Int());
+        return ttls;
     }
 
     private static void EncodeHosts(ref FieldWriter writer, ResolvedHosts? resolved)

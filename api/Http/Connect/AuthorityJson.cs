@@ -8,7 +8,7 @@ using Praetor.Runtime.Mesh.Local;
 namespace Praetor.Api.Http.Connect;
 
 /// <summary>The certificate authority in JSON (mesh 1.3, 1.5). No secret is written.</summary>
-internal static class AuthorityJson
+internal static partial class AuthorityJson
 {
     /// <summary>Answer to all reads until a leader has set the authority up.</summary>
     public const string NotReady = TrustedRoots.NotReady;
@@ -72,24 +72,6 @@ internal static class AuthorityJson
         json.EndObject();
     }
 
-    private static void Write(GoJsonWriter json, AuthorityRoot root)
-    {
-        json.BeginObject();
-        json.Member("ID"u8, root.Id);
-        json.Member("Name"u8, root.Name);
-        json.Member("SerialNumber"u8, root.SerialNumber);
-        json.Member("SigningKeyID"u8, root.SigningKeyId);
-        json.Member("ExternalTrustDomain"u8, root.ExternalTrustDomain);
-        json.Member("NotBefore"u8, GoTime.Format(root.NotBefore));
-        json.Member("NotAfter"u8, GoTime.Format(root.NotAfter));
-        json.Member("RootCert"u8, root.Certificate);
-        json.Name("IntermediateCerts"u8);
-        json.StringList(root.Intermediates.Count == 0 ? null : root.Intermediates);
-        json.Member("Active"u8, root.IsActive);
-        json.Member("PrivateKeyType"u8, root.PrivateKeyType);
-        json.Member("PrivateKeyBits"u8, root.PrivateKeyBits);
-        json.Member("CreateIndex"u8, root.CreateIndex);
-        json.Member("ModifyIndex"u8, root.ModifyIndex);
-        json.EndObject();
-    }
+    [Mapping(Except = "RotatedOutAt")]
+    private static partial void Write(GoJsonWriter json, AuthorityRoot root);
 }

@@ -9,7 +9,7 @@ namespace Praetor.Core.Consensus;
 /// <param name="Id">Node id.</param>
 /// <param name="Address">host:port of its RPC listener; may change between restarts.</param>
 /// <param name="IsVoter">True if it counts for majorities.</param>
-public sealed record ServerMember(string Id, string Address, bool IsVoter);
+public sealed record ServerMember([Field(1)] string Id, [Field(2)] string Address, [Field(3)] bool IsVoter);
 
 /// <summary>A Raft configuration: the servers of a datacenter. Immutable.</summary>
 public sealed record ClusterConfiguration(IReadOnlyList<ServerMember> Servers)

@@ -1,3 +1,5 @@
+using Praetor.Core.Codec;
+
 namespace Praetor.Core.Consensus;
 
 /// <summary>Why a server that answers is not healthy. Wire format: existing values never change.</summary>
@@ -21,7 +23,7 @@ public enum ServerFaults : byte
 }
 
 /// <summary>The faults of the server with this id.</summary>
-public sealed record FaultReport(string Id, ServerFaults Faults);
+public sealed record FaultReport([Field(1)] string Id, [Field(2)] ServerFaults Faults);
 
 /// <summary>What a leader tells a follower about its disk. Wire format: existing values never change.</summary>
 public enum DiskVerdict : byte

@@ -9,50 +9,31 @@ namespace Praetor.Core.Doctor;
 /// <param name="LastIndex">End of its log.</param>
 /// <param name="Peers">Its Raft configuration.</param>
 /// <param name="Unheard">Ids of the peers that have sent it nothing lately. Only a leader hears from all.</param>
-public sealed record ServerReport(
-    string LeaderId, long Term, long LastIndex, IReadOnlyList<ServerMember> Peers, IReadOnlyList<string> Unheard)
+public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)] long Term, [Field(3)] long LastIndex,
+    [Field(4)] IReadOnlyList<ServerMember> Peers, [Field(5)] IReadOnlyList<string> Unheard)
 {
     /// <summary>Why it refuses the token; empty if it accepts it, or cannot tell.</summary>
-    public string Refusal { get; init; } = "";
+    [Field(6)] public string Refusal { get; init; } = "";
 
     /// <summary>Null unless it has accepted the token.</summary>
-    public AgentFacts? Facts { get; init; }
+    [Field(7)] public AgentFacts? Facts { get; init; }
 
     /// <summary>Its faults, and on a leader those of the followers. Older releases report none.</summary>
-    public IReadOnlyList<FaultReport> Faults { get; init; } = [];
+    [Field(8, FieldStyle.Appended)] public IReadOnlyList<FaultReport> Faults { get; init; } = [];
 
     /// <summary>What it has lately found on its disk. None unless it has accepted the token.</summary>
-    public DiskDamage Damage { get; init; }
+    [Field(9, FieldStyle.Appended)] public DiskDamage Damage { get; init; }
 
     /// <summary>A move from Consul has switched, and is not finished. False unless it has accepted the token.</summary>
-    public bool AwaitsFinish { get; init; }
+    [Field(10, FieldStyle.Appended)] public bool AwaitsFinish { get; init; }
 
     /// <summary>Autopilot's MinQuorum; 0 if it is not set, or the token was not accepted.</summary>
-    public int MinQuorum { get; init; }
+    [Field(FieldStyle.Unstored)] public int MinQuorum { get; init; }
 
     /// <summary>Encodes it for another agent.</summary>
     public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
-        writer.Text(LeaderId);
-        writer.Int(Term);
-        writer.Int(LastIndex);
-        writer.List(Peers, static (to, peer) =>
-        {
-            to.Text(peer.Id);
-            to.Text(peer.Address);
-            to.Bool(peer.IsVoter);
-        });
-        writer.TextList(Unheard);
-        writer.Text(Refusal);
-        writer.Bool(Facts is not null);
-        Facts?.Write(writer);
-        writer.List(Faults, static (to, report) =>
-        {
-            to.Text(report.Id);
-            to.Byte((byte)report.Faults);
-        });
-        writer.Byte((byte)Damage);
-        writer.Bool(AwaitsFinish);
+        Write(writer);
         writer.TextList(Facts?.Notes ?? []);
         writer.List(Facts?.Symptoms ?? [], static (to, symptom) =>
         {
@@ -70,14 +51,7 @@ public sealed record ServerReport(
     public static ServerReport Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new FieldReader(bytes);
-        ServerReport report = new(reader.Text(), reader.Int(), reader.Int(), reader.List(3, ReadPeer) ?? [], reader.TextList() ?? [])
-        {
-            Refusal = reader.Text(),
-            Facts = reader.Bool() ? AgentFacts.Read(ref reader) : null,
-            Faults = reader.AtEnd ? [] : reader.List(2, ReadFaults) ?? [],
-            Damage = reader.AtEnd ? DiskDamage.None : (DiskDamage)reader.Byte(),
-            AwaitsFinish = !reader.AtEnd && reader.Bool(),
-        };
+        ServerReport report = Read(ref reader);
         if (reader.AtEnd || report.Facts is null)
             return report;
         report = report with
@@ -91,7 +65,9 @@ public sealed record ServerReport(
 
     private static Symptom ReadSymptom(ref FieldReader reader) => new((SymptomKind)reader.Byte(), reader.Text(), reader.Text());
 
-    private static FaultReport ReadFaults(ref FieldReader reader) => new(reader.Text(), (ServerFaults)reader.Byte());
+    [Mapping]
+    private partial void Write(FieldWriter writer);
 
-    private static ServerMember ReadPeer(ref FieldReader reader) => new(reader.Text(), reader.Text(), reader.Bool());
+    [Mapping]
+    private static partial ServerReport Read(ref FieldReader reader);
 }

@@ -21,7 +21,8 @@ public enum BarrierKind : byte
 /// <param name="Token">Whose rights count. Secret.</param>
 /// <param name="RightsHash">Hash of the rights that the agent knows for the token; 0 for none.</param>
 /// <param name="Digest">Digest of the rows that the agent has; empty for none.</param>
-public sealed record FollowRequest(int Id, ViewTopic Topic, string Token, ulong RightsHash, IReadOnlyList<ulong> Digest)
+public sealed record FollowRequest([Field(1)] int Id, [Field(2)] ViewTopic Topic, [Field(3)] string Token, [Field(4)] ulong RightsHash,
+    [Field(5)] IReadOnlyList<ulong> Digest)
 {
     /// <summary>Longer tokens have no views. No real one is as long.</summary>
     public const int MaxTokenLength = 128;
@@ -35,7 +36,8 @@ public sealed record FollowRequest(int Id, ViewTopic Topic, string Token, ulong 
 /// for changes, and one for everything else. Immutable.
 /// </summary>
 /// <param name="Stream">A random number that names the stream.</param>
-public sealed record ViewCall(ulong Stream)
+[Record(Version = 1)]
+public sealed partial record ViewCall([Field(1)] ulong Stream)
 {
     /// <summary>Most requests to follow in one call.</summary>
     public const int MaxFollows = 128;
@@ -43,83 +45,59 @@ public sealed record ViewCall(ulong Stream)
     /// <summary>Longer names of datacenters have no views.</summary>
     public const int MaxDatacenterLength = 128;
 
-    private const byte Version = 1;
-
     /// <summary>The datacenter whose views the server relays; empty for its own.</summary>
-    public string Datacenter { get; init; } = "";
+    [Field(2)] public string Datacenter { get; init; } = "";
 
     /// <summary>For the first call of a stream, the index that the agent has reached, at any server; otherwise null.</summary>
-    public long? ResumeIndex { get; init; }
+    [Field(3)] public long? ResumeIndex { get; init; }
 
     /// <summary>The server answers with the next change or pulse, or pushes these against <see cref="Credit"/>.</summary>
-    public bool Waits { get; init; }
+    [Field(4)] public bool Waits { get; init; }
 
     /// <summary>What the server confirms before it answers.</summary>
-    public BarrierKind Barrier { get; init; }
+    [Field(5)] public BarrierKind Barrier { get; init; }
 
     /// <summary>Most encoded bytes of one view that the agent takes.</summary>
-    public int MaxViewBytes { get; init; }
+    [Field(6)] public int MaxViewBytes { get; init; }
 
     /// <summary>Views that begin.</summary>
-    public IReadOnlyList<FollowRequest> Follows { get; init; } = [];
+    [Field(7)] public IReadOnlyList<FollowRequest> Follows { get; init; } = [];
 
     /// <summary>Numbers of views that the agent has ended.</summary>
-    public IReadOnlyList<int> Drops { get; init; } = [];
+    [Field(8)] public IReadOnlyList<int> Drops { get; init; } = [];
 
     /// <summary>Encodes the call.</summary>
-    public byte[] Encode() => FieldWriter.ToBytes(writer =>
-    {
-        writer.Byte(Version);
-        writer.UInt(Stream);
-        writer.Text(Datacenter);
-        writer.OptionalInt(ResumeIndex);
-        writer.Bool(Waits);
-        writer.Byte((byte)Barrier);
-        writer.Int(MaxViewBytes);
-        writer.List(Follows, Write);
-        writer.List(Drops, static (to, id) => to.Int(id));
-    });
+    [Mapping]
+    public partial byte[] Encode();
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
     /// <exception cref="InvalidDataException">Malformed, or beyond a limit.</exception>
     public static ViewCall Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new FieldReader(bytes);
-        reader.Version(Version);
-        var call = new ViewCall(reader.UInt())
-        {
-            Datacenter = reader.Text(),
-            ResumeIndex = reader.OptionalInt(),
-            Waits = reader.Bool(),
-            Barrier = (BarrierKind)reader.Byte(),
-            MaxViewBytes = reader.Int32(),
-            Follows = reader.List(6, ReadFollow) ?? [],
-            Drops = reader.List(1, static (ref from) => from.Int32()) ?? [],
-        };
+        ViewCall call = Read(ref reader);
         reader.End();
         return call is { Barrier: <= BarrierKind.Consistent, Follows.Count: <= MaxFollows, Datacenter.Length: <= MaxDatacenterLength }
-            ? call
-            : throw BeyondLimits();
+            && call.Follows.All(Fits) ? call : throw new InvalidDataException("a call for views is beyond its limits");
     }
 
-    private static void Write(FieldWriter writer, FollowRequest follow)
+    private static bool Fits(FollowRequest follow) => follow.Topic.Name.Length <= ViewTopic.MaxNameLength
+        && follow.Token.Length <= FollowRequest.MaxTokenLength && follow.Digest.Count <= Digest.MaxBuckets;
+
+    [Mapping]
+    private static partial ViewCall Read(ref FieldReader reader);
+
+    [Mapping]
+    private static partial void WriteFollow(FieldWriter writer, FollowRequest follow);
+
+    [Mapping]
+    private static partial FollowRequest ReadFollow(ref FieldReader reader);
+
+    private static void TopicOfFollow(FieldWriter writer, FollowRequest follow)
     {
-        writer.Int(follow.Id);
         writer.Byte((byte)follow.Topic.Kind);
         writer.Text(follow.Topic.Name);
-        writer.Text(follow.Token);
-        writer.UInt(follow.RightsHash);
-        writer.List(follow.Digest, static (to, sum) => to.UInt(sum));
     }
 
-    private static FollowRequest ReadFollow(ref FieldReader reader)
-    {
-        int id = reader.Int32();
-        var topic = new ViewTopic((ViewKind)reader.Byte(), reader.Text());
-        var follow = new FollowRequest(id, topic, reader.Text(), reader.UInt(), reader.List(1, static (ref from) => from.UInt()) ?? []);
-        bool fits = topic.Name.Length <= ViewTopic.MaxNameLength && follow.Token.Length <= FollowRequest.MaxTokenLength;
-        return fits && follow.Digest.Count <= Digest.MaxBuckets ? follow : throw BeyondLimits();
-    }
-
-    private static InvalidDataException BeyondLimits() => new("a call for views is beyond its limits");
+    private static ViewTopic TopicOfFollow(ref FieldReader reader) => new((ViewKind)reader.Byte(), reader.Text());
 }

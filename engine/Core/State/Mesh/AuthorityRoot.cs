@@ -3,6 +3,7 @@ using Praetor.Core.Codec;
 namespace Praetor.Core.State.Mesh;
 
 /// <summary>A root certificate of the mesh, as clients see it (mesh 1.3). Immutable.</summary>
+[Field(FieldStyle.Shown)]
 public sealed partial record AuthorityRoot
 {
     /// <summary>Minimum length of an encoded root.</summary>
@@ -33,7 +34,7 @@ public sealed partial record AuthorityRoot
     [Field(8, "RootCert")] public string Certificate { get; init; } = "";
 
     /// <summary>Certificates in PEM that follow every leaf certificate: the cross-signed root of a rotation first, the one that signs last.</summary>
-    [Field(9, "IntermediateCerts")] public IReadOnlyList<string> Intermediates { get; init; } = [];
+    [Field(9, "IntermediateCerts", FieldStyle.ShownAsNull)] public IReadOnlyList<string> Intermediates { get; init; } = [];
 
     /// <summary>True if it signs new certificates.</summary>
     [Field(10, "Active")] public bool IsActive { get; init; }

@@ -99,7 +99,7 @@ public sealed partial record PeeringRecord
     }
 
     /// <summary>Reads an optional time. One that is out of range becomes the nearest valid one.</summary>
-    public static DateTimeOffset? ReadTime(ref FieldReader from) =>
+    private static DateTimeOffset? ReadTime(ref FieldReader from) =>
         from.OptionalInt() is { } ticks ? new DateTimeOffset(Math.Clamp(ticks, 0, DateTime.MaxValue.Ticks), TimeSpan.Zero) : null;
 
     [Mapping]

@@ -10,30 +10,18 @@ namespace Praetor.Runtime.Datacenters.Replication;
 /// <param name="Wait">How long to wait for that.</param>
 /// <param name="Keys">The records to send; null for the list.</param>
 /// <param name="ClusterId">The cluster that sent the last list. The same index in a rebuilt primary stands for other records.</param>
-internal sealed record ReplicaRequest(string Table, string Token, long After, TimeSpan Wait, IReadOnlyList<string>? Keys, string? ClusterId = null)
+[Record(Version = 1)]
+internal sealed partial record ReplicaRequest([Field(1)] string Table, [Field(2)] string Token, [Field(3)] long After,
+    [Field(4)] TimeSpan Wait, [Field(5)] IReadOnlyList<string>? Keys, [Field(6, FieldStyle.Appended)] string? ClusterId = null)
 {
-    private const byte Version = 1;
-
     /// <summary>Encodes the request.</summary>
-    public byte[] Encode() => FieldWriter.ToBytes(writer =>
-    {
-        writer.Byte(Version);
-        writer.Text(Table);
-        writer.Text(Token);
-        writer.Int(After);
-        writer.Int(Wait.Ticks);
-        writer.TextList(Keys);
-        writer.OptionalText(ClusterId);
-    });
+    [Mapping]
+    public partial byte[] Encode();
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
-    public static ReplicaRequest Decode(ReadOnlySpan<byte> request)
-    {
-        var reader = new FieldReader(request);
-        reader.Version(Version);
-        return new ReplicaRequest(reader.Text(), reader.Text(), reader.Int(), new TimeSpan(reader.Int()), reader.TextList(), reader.AtEnd ? null : reader.OptionalText());
-    }
+    [Mapping]
+    public static partial ReplicaRequest Decode(ReadOnlySpan<byte> request);
 }
 
 /// <summary>All records of a table as digests.</summary>
