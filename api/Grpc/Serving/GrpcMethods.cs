@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Grpc.AspNetCore.Server;
+using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -27,7 +28,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
     private readonly AddressLimit _calls;
 
     /// <summary>Creates the services, and maps their methods.</summary>
-    public GrpcMethods(IEnumerable<Func<ServerServiceDefinition>> services, GrpcOptions options, AddressLimit calls, GrpcLog log)
+    public GrpcMethods(List<Action<ServiceBinderBase>> services, GrpcOptions options, AddressLimit calls, GrpcLog log)
     {
         (_arriving, _calls) = (new ArrivingMessages(options), calls);
         var parts = new ServiceCollection();
@@ -36,15 +37,12 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
         {
             library.MaxReceiveMessageSize = options.MaxMessageBytes;
             library.IgnoreUnknownServices = true;
-            library.SuppressCreatingService = true;
             // A short compressed message could expand beyond the bound on arriving ones.
             library.CompressionProviders.Clear();
-        });
+        }).AddServiceOptions<GuardedMethods>(static library => library.SuppressCreatingService = true);
+        parts.AddSingleton<IServiceMethodProvider<GuardedMethods>>(new GuardedMethods(services, log));
         ServiceProvider = parts.BuildServiceProvider();
-        var guarded = new GuardedMethods(log);
-        foreach (Func<ServerServiceDefinition> create in services)
-            create().BindService(guarded);
-        this.MapGrpcService(guarded.Build());
+        this.MapGrpcService<GuardedMethods>();
         foreach (RouteEndpoint method in DataSources.SelectMany(static source => source.Endpoints).Cast<RouteEndpoint>())
             _byPath.Add(method.RoutePattern.RawText!, method);
     }

@@ -27,7 +27,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     private readonly GrpcLog _log;
     private readonly KestrelHost _kestrel;
     private readonly Lazy<GrpcMethods> _methods;
-    private readonly List<Func<ServerServiceDefinition>> _services = [];
+    private readonly List<Action<ServiceBinderBase>> _services = [];
     private readonly List<(SocketListener Socket, GrpcTls? Tls)> _listeners = [];
     private readonly AddressLimit _connections = new(0);
     private readonly AddressLimit _calls = new(0);
@@ -57,7 +57,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     /// <summary>Adds a service. It is created at the first call of any service.</summary>
-    public void Add(Func<ServerServiceDefinition> create) => _services.Add(create);
+    public void Add(Action<ServiceBinderBase> bind) => _services.Add(bind);
 
     /// <summary>Binds an address, and returns it with the actual port. Clients wait until <see cref="Start"/>.</summary>
     /// <exception cref="IOException">It is in use or cannot be bound.</exception>

@@ -1,19 +1,24 @@
 using Google.Protobuf;
+using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 
 namespace Praetor.Api.Grpc.Serving;
 
 /// <summary>Collects the methods of services, and gives each failure its status. The library would answer all with Unknown.</summary>
-internal sealed class GuardedMethods(GrpcLog log) : ServiceBinderBase
+internal sealed class GuardedMethods(List<Action<ServiceBinderBase>> services, GrpcLog log)
+    : ServiceBinderBase, IServiceMethodProvider<GuardedMethods>
 {
-    private readonly ServerServiceDefinition.Builder _all = ServerServiceDefinition.CreateBuilder();
+    private ServiceMethodProviderContext<GuardedMethods> _all = null!;
 
-    /// <summary>Returns all methods as one service.</summary>
-    public ServerServiceDefinition Build() => _all.Build();
+    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<GuardedMethods> context)
+    {
+        _all = context;
+        services.ForEach(bind => bind(this));
+    }
 
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
-        _all.AddMethod(Guard(method), async (request, call) =>
+        _all.AddUnaryMethod(Guard(method), [], async (_, request, call) =>
         {
             TResponse? response = null;
             await RunAsync(call, async () => response = await handler!(request, call).ConfigureAwait(false)).ConfigureAwait(false);
@@ -22,13 +27,11 @@ internal sealed class GuardedMethods(GrpcLog log) : ServiceBinderBase
 
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
-        _all.AddMethod(Guard(method), (TRequest request, IServerStreamWriter<TResponse> responses, ServerCallContext call) =>
-            RunAsync(call, () => handler!(request, responses, call)));
+        _all.AddServerStreamingMethod(Guard(method), [], (_, request, sent, call) => RunAsync(call, () => handler!(request, sent, call)));
 
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
-        _all.AddMethod(Guard(method), (IAsyncStreamReader<TRequest> got, IServerStreamWriter<TResponse> sent, ServerCallContext call) =>
-            RunAsync(call, () => handler!(got, sent, call)));
+        _all.AddDuplexStreamingMethod(Guard(method), [], (_, got, sent, call) => RunAsync(call, () => handler!(got, sent, call)));
 
     private static Method<TRequest, TResponse> Guard<TRequest, TResponse>(Method<TRequest, TResponse> method)
     {

@@ -14,7 +14,7 @@ internal static class GrpcServiceList
     {
         server.Add(XdsServing.Start(parts).Bind);
         if (parts.Agent.Dns is { } dns)
-            server.Add(() => DNSService.BindService(new DnsQueries(dns, parts.Caller)));
+            server.Add(binder => DNSService.BindService(binder, new DnsQueries(dns, parts.Caller)));
         if (!parts.Context.Config.Server)
             return;
 
@@ -23,9 +23,9 @@ internal static class GrpcServiceList
         var streams = new WatchStreams(api, parts.Caller, runtime.Watches);
         var ready = new ReadyServers(runtime, parts.Http.Autopilot, parts.Context.Time);
         parts.Context.RunInBackground("ready servers", ready.RunAsync);
-        server.Add(() => ServerDiscoveryService.BindService(new ServerList(streams, ready)));
-        server.Add(() => DataplaneService.BindService(new BootstrapParams(api, parts.Caller)));
-        server.Add(() => ACLService.BindService(new Logins(api, runtime)));
-        server.Add(() => ConnectCAService.BindService(new Certificates(api, streams, runtime)));
+        server.Add(binder => ServerDiscoveryService.BindService(binder, new ServerList(streams, ready)));
+        server.Add(binder => DataplaneService.BindService(binder, new BootstrapParams(api, parts.Caller)));
+        server.Add(binder => ACLService.BindService(binder, new Logins(api, runtime)));
+        server.Add(binder => ConnectCAService.BindService(binder, new Certificates(api, streams, runtime)));
     }
 }

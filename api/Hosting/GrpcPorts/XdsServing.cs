@@ -38,7 +38,7 @@ internal sealed class XdsServing : IAsyncDisposable
     }
 
     /// <summary>Makes the service. Call it once.</summary>
-    public ServerServiceDefinition Bind()
+    public void Bind(ServiceBinderBase binder)
     {
         (AgentContext context, AgentConfig config) = (_parts.Context, _parts.Context.Config);
         ServerRuntime? server = config.Server ? _parts.Http.Runtime : null;
@@ -72,7 +72,7 @@ internal sealed class XdsServing : IAsyncDisposable
             StreamStart = context.Meter.CreateHistogram<double>("xds.server.streamStart", "ms"),
         };
         var services = new FollowedServices(envoys.Followers, context.Time, context.LogOf("agent.grpc.xds"));
-        return AggregatedDiscoveryService.BindService(new AdsService(_parts.Caller, envoys.Log, context.Time, context.Meter)
+        AggregatedDiscoveryService.BindService(binder, new AdsService(_parts.Caller, envoys.Log, context.Time, context.Meter)
         {
             DeltaFeeds = client => new EnvoyFeed(client, envoys),
             WorldFeeds = client => new ProxylessFeed(client, services),

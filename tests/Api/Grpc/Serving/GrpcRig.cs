@@ -26,7 +26,7 @@ internal sealed class GrpcRig(GrpcServer server, IPEndPoint endPoint) : IAsyncDi
         Func<ServerServiceDefinition> service, GrpcOptions? options = null, TimeProvider? time = null, ILogger? log = null)
     {
         var server = new GrpcServer(options ?? Defaults, time ?? TimeProvider.System, log ?? NullLogger.Instance);
-        server.Add(service);
+        server.Add(binder => service().BindService(binder));
         var bound = (IPEndPoint)server.Listen(new IPEndPoint(IPAddress.Loopback, 0));
         server.Start();
         return new GrpcRig(server, bound);
