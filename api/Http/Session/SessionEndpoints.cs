@@ -45,9 +45,12 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
             body => SessionBody.Read(body, newId().ToString(), request.AgentNode), MaxBodyBytes).ConfigureAwait(false);
         if (!isRead)
             return;
-        if (given.Accept(_ttlMinNs, s_ttlMaxNs, out string? invalid) is not { } wanted)
+        SessionRecord? wanted = given.Accept(_ttlMinNs, s_ttlMaxNs, out string? refusal);
+        if (wanted is not null && SessionRecord.LevelOf(FieldWriter.ToBytes(wanted.Write)) is > 0 and var level)
+            refusal = await request.Services.Runtime.LevelRefusalAsync(level).ConfigureAwait(false);
+        if (wanted is null || refusal is not null)
         {
-            await request.RespondErrorAsync(500, invalid!).ConfigureAwait(false);
+            await request.RespondErrorAsync(500, refusal!).ConfigureAwait(false);
             return;
         }
 

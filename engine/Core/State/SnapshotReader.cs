@@ -152,6 +152,7 @@ internal static class SnapshotReader
     {
         SnapshotTag.Service => CatalogCodec.LevelOfService(record[1..]),
         SnapshotTag.ConfigEntry => ConfigEntries.EntrySnapshot.LevelOf(record[1..]),
+        SnapshotTag.Session => Sessions.SessionRecord.LevelOf(record[1..]),
         _ => s_byTag[record[0]]?.Level ?? 0,
     };
 
