@@ -15,11 +15,12 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
     /// <summary>An election takes less. After this time without a leader, the last known state answers (dns 10.1).</summary>
     public static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentBag<LentResponder> _idle = [];
+    /// <summary>No bag: its items lie with their threads, which would keep a replaced pool alive.</summary>
+    private readonly ConcurrentQueue<LentResponder> _idle = [];
     private int _created;
 
     /// <summary>Rents a responder; dispose it to return it.</summary>
-    public LentResponder Take() => _idle.TryTake(out LentResponder? lent)
+    public LentResponder Take() => _idle.TryDequeue(out LentResponder? lent)
         ? lent
         : new LentResponder(new Responder(backend, seed + (ulong)Interlocked.Increment(ref _created)), _idle);
 
@@ -108,7 +109,7 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
 }
 
 /// <summary>A rented responder with its buffer. Not thread-safe.</summary>
-internal sealed class LentResponder(Responder responder, ConcurrentBag<LentResponder> owner) : IDisposable
+internal sealed class LentResponder(Responder responder, ConcurrentQueue<LentResponder> owner) : IDisposable
 {
     /// <summary>The responder.</summary>
     public Responder Responder { get; } = responder;
@@ -137,7 +138,7 @@ internal sealed class LentResponder(Responder responder, ConcurrentBag<LentRespo
     }
 
     /// <inheritdoc/>
-    public void Dispose() => owner.Add(this);
+    public void Dispose() => owner.Enqueue(this);
 }
 
 /// <summary>A reply in an array of the shared pool, which the receiver must return; or the inputs that are missing.</summary>
