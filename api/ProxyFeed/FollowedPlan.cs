@@ -41,7 +41,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
     /// <summary>The last endpoints of each cluster, which outlast its view. Null while the sets have them all.</summary>
     private Dictionary<string, IReadOnlyList<PlanEndpoint>>? _kept;
 
-    /// <summary>The <see cref="PlanLayout.AccessHash"/> of the last plan with all its endpoints; null before the first.</summary>
+    /// <summary>The <see cref="PlanLayout.AccessHash"/> of the last complete plan that the proxy took; null before the first.</summary>
     private string? _access;
 
     /// <summary>Cancelled when other intentions have waited long enough for endpoints.</summary>
@@ -74,30 +74,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
     public Followed<ProxyPlan> Whole()
     {
         lock (_gate)
-        {
-            Interlocked.Exchange(ref _isWoken, false);
-            if (_isFromSets)
-                _kept = EndpointsOfSets();
-            ProxyPlan? asked = _seen.Value?.Asked;
-            Edition? edition = (_seen = _layouts.Latest).Value;
-            if (asked is not null && edition?.Watch is not null)
-                NoteAccess(new PlanLayout(null, asked, []));
-            PlanLayout? layout = edition?.Read(isKept: !_source.IsForEnvoy);
-            Join(layout, edition?.Watch?.Caller.Authorizer);
-            if (LacksView)
-                _asking ??= new(_ask, _wake, _time);
-            else if (!AwaitsSet)
-                Interlocked.Exchange(ref _asking, null)?.DisposeAsync().AsTask().Detach("end of a proxy input");
-            _isFromSets = false;
-            Followed<ProxyPlan> result = layout is null ? new(edition?.Asked, _seen.Failure)
-                : layout.Plan is not null ? Complete(layout)
-                : new(null, RefusalOf(layout, edition!.Watch!.Caller));
-            if (!_isFromSets && result.Value is not null && _source.Agent!.Shared.Topics is { } topics)
-                result = new(result.Value, result.Failure) { Obstacle = ObstacleOf(topics, layout) };
-            _last = _isFromSets ? Followed<ProxyPlan>.Pending : result;
-            _kept = _isFromSets ? null : EndpointsOf(result.Value) ?? _kept;
-            return result;
-        }
+            return Read(isTaken: true);
     }
 
     /// <summary>Returns the clusters with other endpoints than at the last call of either method. Null if more has changed.</summary>
@@ -109,16 +86,12 @@ internal sealed class FollowedPlan : IAsyncDisposable
             bool isSame = _asking is null && ReferenceEquals(_layouts.Latest, _seen) && _seen.Value is { Watch.IsOpen: true };
             if (isSame && !LacksView && (_isFromSets || (AwaitsSet && _patience is not { IsCancellationRequested: true })))
                 return _isFromSets ? ChangedSets() : [];
-            (string? access, Followed<ProxyPlan> before, Followed<ProxyPlan> after) = (_access, _last, Whole());
-            List<(string Cluster, EndpointSet Set)>? changes = after.IsPending || before.IsSameAs(after) ? []
+            (Followed<ProxyPlan> before, Followed<ProxyPlan> after) = (_last, Read(isTaken: false));
+            return after.IsPending || before.IsSameAs(after) ? []
                 : before.Value is { } old && after.Value is { } plan && before.Failure?.Text == after.Failure?.Text
                     && before.Obstacle == after.Obstacle
                 ? SetupDifference.EndpointsOnly(old, plan)?.ConvertAll(static each => (each.Name, EndpointSet.Of(each.Endpoints)))
                 : null;
-            // The caller has not got these intentions yet, so they must still limit a wait for endpoints.
-            if (changes is null && after.Value is not null)
-                _access = access ?? _access;
-            return changes;
         }
     }
 
@@ -142,6 +115,32 @@ internal sealed class FollowedPlan : IAsyncDisposable
                 publish(new(last = null, s_noView));
                 return Task.CompletedTask;
             });
+    }
+
+    /// <param name="isTaken">False if the proxy does not get the result, whose intentions must then still limit a later wait.</param>
+    private Followed<ProxyPlan> Read(bool isTaken)
+    {
+        Interlocked.Exchange(ref _isWoken, false);
+        if (_isFromSets)
+            _kept = EndpointsOfSets();
+        Edition? edition = (_seen = _layouts.Latest).Value;
+        if (isTaken && edition?.Asked is { } asked)
+            NoteAccess(new PlanLayout(null, asked, []));
+        PlanLayout? layout = edition?.Read(isKept: !_source.IsForEnvoy);
+        Join(layout, edition?.Watch?.Caller.Authorizer);
+        if (LacksView)
+            _asking ??= new(_ask, _wake, _time);
+        else if (!AwaitsSet)
+            Interlocked.Exchange(ref _asking, null)?.DisposeAsync().AsTask().Detach("end of a proxy input");
+        _isFromSets = false;
+        Followed<ProxyPlan> result = layout is null ? new(edition?.Asked, _seen.Failure)
+            : layout.Plan is not null ? Complete(layout, isTaken)
+            : new(null, RefusalOf(layout, edition!.Watch!.Caller));
+        if (!_isFromSets && result.Value is not null && _source.Agent!.Shared.Topics is { } topics)
+            result = new(result.Value, result.Failure) { Obstacle = ObstacleOf(topics, layout) };
+        _last = _isFromSets ? Followed<ProxyPlan>.Pending : result;
+        _kept = _isFromSets ? null : EndpointsOf(result.Value) ?? _kept;
+        return result;
     }
 
     private ProxyProblem? ObstacleOf(ITopicSource topics, PlanLayout? layout) => layout is null ? topics.ObstacleOf(Topic)
@@ -171,7 +170,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
     }
 
     /// <summary>Calls to a cluster without its endpoints fail. Only a change of access, which may be a deny, is worth that.</summary>
-    private Followed<ProxyPlan> Complete(PlanLayout layout)
+    private Followed<ProxyPlan> Complete(PlanLayout layout, bool isTaken)
     {
         (Followed<ProxyPlan>? asked, bool isComplete) = (_asking?.Latest, true);
         Dictionary<string, IReadOnlyList<PlanEndpoint>>? answered = EndpointsOf(asked is { Failure: null } ? asked.Value : null);
@@ -190,9 +189,9 @@ internal sealed class FollowedPlan : IAsyncDisposable
 
         // After a layout was used without its endpoints, a return to the earlier intentions is a change, too.
         bool isLate = _patience is { IsCancellationRequested: true };
-        if (isComplete || (!isLate && _access == layout.AccessHash))
+        if ((isComplete && isTaken) || (!isLate && _access == layout.AccessHash))
             NoteAccess(layout);
-        else if (_access is not null && _patience is null)
+        else if (!isComplete && _access is not null && _patience is null)
             (_patience = new(FollowedInputs.Patience, _time)).Token.Register(_wake);
         _isFromSets = isComplete && asked is null;
         return isComplete ? new(layout.Plan with { Clusters = clusters }, asked?.Failure ?? _seen.Failure)

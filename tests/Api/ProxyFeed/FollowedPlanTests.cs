@@ -187,6 +187,26 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_deny_that_the_HTTP_API_only_announced_still_limits_the_wait_when_the_view_returns()
+    {
+        _refusesLayout = true;
+        _writes.Writer.TryWrite(false);
+        Intend("deny");
+        Answer(Planned);
+        while (_plan!.Changes() is not null)
+            await PassAsync();
+
+        TaskCompletionSource shown = _shown = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _refusesLayout = false;
+        _writes.Writer.TryWrite(true);
+        while (!shown.Task.IsCompleted)
+            await PassAsync();
+        Followed<ProxyPlan> late = await UntilAsync(static state => state.Value is not null);
+
+        Assert.Equal(MeshState.Json(Planned), MeshState.Json(late.Value!));
+    }
+
+    [Fact]
     public async Task An_answer_with_other_endpoints_changes_only_their_cluster()
     {
         await RefuseSetAsync();
