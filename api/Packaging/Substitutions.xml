@@ -23,6 +23,33 @@
       <method signature="System.String ToString()" body="remove" />
     </type>
   </assembly>
+  <!-- An attribute keeps all public methods of the generated gRPC services. Nothing calls these, which would bring the descriptors
+       back, and with List<T>.AsReadOnly some types for every list of the program. -->
+  <assembly fullname="praetor">
+    <type fullname="Praetor.Api.Grpc.Protos.ACLService">
+      <method signature="Google.Protobuf.Reflection.ServiceDescriptor get_Descriptor()" body="remove" />
+    </type>
+    <type fullname="Praetor.Api.Grpc.Protos.ConnectCAService">
+      <method signature="Google.Protobuf.Reflection.ServiceDescriptor get_Descriptor()" body="remove" />
+    </type>
+    <type fullname="Praetor.Api.Grpc.Protos.DNSService">
+      <method signature="Google.Protobuf.Reflection.ServiceDescriptor get_Descriptor()" body="remove" />
+    </type>
+    <type fullname="Praetor.Api.Grpc.Protos.DataplaneService">
+      <method signature="Google.Protobuf.Reflection.ServiceDescriptor get_Descriptor()" body="remove" />
+    </type>
+    <type fullname="Praetor.Api.Grpc.Protos.ServerDiscoveryService">
+      <method signature="Google.Protobuf.Reflection.ServiceDescriptor get_Descriptor()" body="remove" />
+    </type>
+    <type fullname="Praetor.Api.Grpc.Protos.Discovery.AggregatedDiscoveryService">
+      <method signature="Google.Protobuf.Reflection.ServiceDescriptor get_Descriptor()" body="remove" />
+    </type>
+  </assembly>
+  <assembly fullname="Grpc.Core.Api">
+    <type fullname="Grpc.Core.ServerServiceDefinition/Builder">
+      <method signature="Grpc.Core.ServerServiceDefinition Build()" body="remove" />
+    </type>
+  </assembly>
   <!-- HTTP checks accept gzip only, but the handler that unpacks it also refers to Brotli, whose code and dictionaries take 0.7 MB. -->
   <assembly fullname="System.Net.Http">
     <type fullname="System.Net.Http.DecompressionHandler/BrotliDecompressedContent">
