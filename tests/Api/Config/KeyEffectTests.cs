@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Reflection.Emit;
 using Praetor.Api.Cli.Agent;
@@ -43,6 +44,8 @@ public class KeyEffectTests
     ];
 
     private static readonly Lazy<HashSet<MethodBase>> s_called = new(() => [.. CalledMethods()]);
+    private static readonly ConcurrentDictionary<string, bool> s_effects = new();
+    private static readonly ConcurrentDictionary<Type, PropertyInfo[]> s_read = new();
 
     [Fact]
     public void Every_key_has_an_effect_or_is_reported_or_refused()
@@ -129,7 +132,8 @@ public class KeyEffectTests
         path.StartsWith("raft_boltdb.", StringComparison.Ordinal) ? AsksForMore(config, "raft_logstore")
         : !config.Keys.IsSet(path) || FixedValues.AsksForMore(config.Keys.Root, path);
 
-    private static bool HasEffect(string path) => Loads(path).Select(Seen).Distinct().Skip(1).Any();
+    private static bool HasEffect(string path) =>
+        s_effects.GetOrAdd(path, static path => Loads(path).Select(Seen).Distinct().Skip(1).Any());
 
     private static bool IsReportedOrRefused(AgentConfig? config) => config is not null && (IdleKeys.Notes(config).Any()
         || config.Keys.Warnings.Exists(each => each.Kind != WarningKind.Advice) || ConfigRules.CheckKeys(config.Keys) is not null);
@@ -161,13 +165,14 @@ public class KeyEffectTests
         Core.Mesh.Entries.ConfigEntry entry => Convert.ToHexString(entry.Kind.Encode(entry, hasStatus: false)),
         IDictionary map => Seen(map.Keys) + Seen(map.Values),
         IEnumerable items => $"[{string.Join(',', items.Cast<object>().Select(Seen))}]",
-        _ when value.GetType().Namespace!.StartsWith("Praetor", StringComparison.Ordinal) => Seen(
-            value.GetType().GetProperties(Declared & ~BindingFlags.Static)
-                .Where(each => s_called.Value.Contains(each.GetMethod!) && (each.CanWrite || each.PropertyType != value.GetType()))
-                .Where(each => !each.PropertyType.IsByRefLike && each.GetIndexParameters().Length == 0)
-                .Select(each => each.GetValue(value))),
+        _ when value.GetType().Namespace!.StartsWith("Praetor", StringComparison.Ordinal) =>
+            Seen(s_read.GetOrAdd(value.GetType(), ReadProperties).Select(each => each.GetValue(value))),
         _ => $"{value}",
     };
+
+    private static PropertyInfo[] ReadProperties(Type type) => [.. type.GetProperties(Declared & ~BindingFlags.Static)
+        .Where(each => s_called.Value.Contains(each.GetMethod!) && (each.CanWrite || each.PropertyType != type))
+        .Where(each => !each.PropertyType.IsByRefLike && each.GetIndexParameters().Length == 0)];
 
     private static IEnumerable<MethodBase> CalledMethods() =>
         from part in (Type[])[typeof(AgentConfig), typeof(Praetor.Runtime.NoLeaderException), typeof(Core.Backoff)]
