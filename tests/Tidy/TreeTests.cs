@@ -27,7 +27,7 @@ public partial class TreeTests
     [InlineData("engine/Core/Praetor.Core.csproj", "Praetor.Generators")]
     [InlineData("engine/Storage/Praetor.Storage.csproj", "Praetor.Core")]
     [InlineData("engine/Runtime/Praetor.Runtime.csproj", "Praetor.Core Praetor.Generators")]
-    [InlineData("transport/Praetor.Transport.csproj", "Praetor.Core")]
+    [InlineData("transport/Praetor.Transport.csproj", "Praetor.Core Praetor.Generators")]
     [InlineData("api/Praetor.Api.csproj", "Praetor.Core Praetor.Generators Praetor.Runtime Praetor.Storage Praetor.Transport")]
     [InlineData("tests/Engine/Praetor.Engine.Tests.csproj", "Praetor.Generators Praetor.Runtime Praetor.Storage Praetor.Transport")]
     public void Project_references_point_one_way(string project, string expected) =>

@@ -78,7 +78,9 @@ public sealed partial record ViewCall([Field(1)] ulong Stream)
         ViewCall call = Read(ref reader);
         reader.End();
         return call is { Barrier: <= BarrierKind.Consistent, Follows.Count: <= MaxFollows, Datacenter.Length: <= MaxDatacenterLength }
-            && call.Follows.All(Fits) ? call : throw new InvalidDataException("a call for views is beyond its limits");
+            && call.Follows.All(Fits)
+            ? call
+            : throw new InvalidDataException("a call for views is beyond its limits");
     }
 
     private static bool Fits(FollowRequest follow) => follow.Topic.Name.Length <= ViewTopic.MaxNameLength

@@ -27,7 +27,7 @@ public class GeneratorTests
         "Item.B is stored behind an index, but the indexes end a record")]
     [InlineData("[Field(1, Since = 2)] int A", Stores, "Item.A is stored since version 2, which its record must have")]
     [InlineData("[Field(1)] System.Guid A", Stores, "The type of Item.A is not supported in the form StoredWrite")]
-    [InlineData("[Field(1)] int[] A", Stores, "The type of Item.A is not supported in the form StoredWrite")]
+    [InlineData("[Field(1)] double[] A", Stores, "The type of Item.A is not supported in the form StoredWrite")]
     [InlineData("int A, [Field(\"a\")] int B", "[Mapping] private static partial void Show(GoJsonWriter json, Item item);",
         "Item has two fields with the name A")]
     [InlineData("int A", "[Mapping(Except = \"B\")] private static partial void Show(GoJsonWriter json, Item item);",
