@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Concurrent;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
@@ -15,14 +14,18 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
     /// <summary>An election takes less. After this time without a leader, the last known state answers (dns 10.1).</summary>
     public static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(1);
 
-    /// <summary>No bag: its items lie with their threads, which would keep a replaced pool alive.</summary>
-    private readonly ConcurrentQueue<LentResponder> _idle = [];
+    /// <summary>Its own lock. The items of a concurrent bag lie with their threads, which would keep a replaced pool alive.</summary>
+    private readonly Stack<LentResponder> _idle = [];
     private int _created;
 
     /// <summary>Rents a responder; dispose it to return it.</summary>
-    public LentResponder Take() => _idle.TryDequeue(out LentResponder? lent)
-        ? lent
-        : new LentResponder(new Responder(backend, seed + (ulong)Interlocked.Increment(ref _created)), _idle);
+    public LentResponder Take()
+    {
+        LentResponder? lent;
+        lock (_idle)
+            _idle.TryPop(out lent);
+        return lent ?? new LentResponder(new Responder(backend, seed + (ulong)Interlocked.Increment(ref _created)), _idle);
+    }
 
     /// <summary>Answers from the local state or, if necessary, from the leader's (dns 10) or that of another datacenter.</summary>
     /// <param name="packet">The request; any bytes.</param>
@@ -109,7 +112,7 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
 }
 
 /// <summary>A rented responder with its buffer. Not thread-safe.</summary>
-internal sealed class LentResponder(Responder responder, ConcurrentQueue<LentResponder> owner) : IDisposable
+internal sealed class LentResponder(Responder responder, Stack<LentResponder> owner) : IDisposable
 {
     /// <summary>The responder.</summary>
     public Responder Responder { get; } = responder;
@@ -138,7 +141,11 @@ internal sealed class LentResponder(Responder responder, ConcurrentQueue<LentRes
     }
 
     /// <inheritdoc/>
-    public void Dispose() => owner.Enqueue(this);
+    public void Dispose()
+    {
+        lock (owner)
+            owner.Push(this);
+    }
 }
 
 /// <summary>A reply in an array of the shared pool, which the receiver must return; or the inputs that are missing.</summary>
