@@ -89,7 +89,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
             (Followed<ProxyPlan> before, Followed<ProxyPlan> after) = (_last, Read(isTaken: false));
             return after.IsPending || before.IsSameAs(after) ? []
                 : before.Value is { } old && after.Value is { } plan && before.Failure?.Text == after.Failure?.Text
-                    && before.Obstacle == after.Obstacle
+                    && before.Obstacle == after.Obstacle && _patience is null
                 ? SetupDifference.EndpointsOnly(old, plan)?.ConvertAll(static each => (each.Name, EndpointSet.Of(each.Endpoints)))
                 : null;
         }

@@ -21,6 +21,9 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     private volatile Action _planChanged;
     private volatile Action? _othersChanged;
 
+    /// <summary>A changed plan that waits for other inputs. It may have a deny, so a later plan that waits must not hide it.</summary>
+    private ProxyPlan? _unsent;
+
     /// <param name="parts">Of the agent.</param>
     /// <param name="request">The proxy.</param>
     /// <param name="token">Reads all inputs.</param>
@@ -85,11 +88,13 @@ internal sealed class EnvoyInputs : IAsyncDisposable
         Followed<ProxyPlan> plan = Plan.Whole();
         // The catalog gets a new registration a moment after the agent. That is no failure.
         _planFailure = inUse is null && plan.Failure?.Rejection is Rejection.NotFound ? null : plan.ProblemOf("plan", ProblemKind.Plan);
+        ProxyPlan? newest = PlanOf(plan) ?? (plan.IsRefused ? null : _unsent);
         // A round without a plan would drop the certificates.
-        if (PlanOf(plan) is null && inUse is not null)
+        if (newest is null && inUse is not null)
             return null;
         _inputs.BeginRound();
-        ProxySetup? setup = _composer.Complete(PlanOf(plan), inUse);
+        ProxySetup? setup = _composer.Complete(newest, inUse);
+        _unsent = setup is null && inUse is not null ? newest : null;
         await _inputs.EndRoundAsync().ConfigureAwait(false);
         return setup;
     }

@@ -1,5 +1,7 @@
 using System.Text;
 using System.Threading.Channels;
+using Praetor.Api.Grpc.Ads;
+using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
@@ -207,6 +209,30 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_Envoy_gets_a_deny_that_waited_for_the_roots_although_a_new_upstream_waits_now()
+    {
+        await Interlocked.Exchange(ref _plan, null)!.DisposeAsync();
+        _mesh.RegisterSidecar("web", 21000);
+        var inUse = new ProxySetup(Planned, [], new Dictionary<string, ProxyCertificate>());
+        var request = new PlanRequest("node-web-21000", "web-21000", "dc1", true);
+        await using var envoy = new EnvoyInputs(PartsFor(request), request, "", Caller.Unrestricted, static () => { }, static () => { });
+        Intend("deny");
+        await ShowAsync();
+        ProxyPlan denied = envoy.Plan.Whole().Value!;
+        Assert.Null(await envoy.ComposeAsync(inUse));
+
+        _mesh.RegisterSidecar("web", 21000, proxy: new() { Upstreams = [new() { DestinationName = "db", LocalBindPort = 9001 }] });
+        await ShowAsync();
+        _answers.Writer.TryWrite(new(200, 1, Encoding.UTF8.GetBytes(
+            $$"""{"TrustDomain":"{{denied.TrustDomain}}","Roots":[{"Active":true,"SigningKeyID":"k"}]}""")));
+        ProxySetup? setup;
+        while ((setup = await envoy.ComposeAsync(inUse)) is null)
+            await PassAsync();
+
+        Assert.Equal(MeshState.Json(denied), MeshState.Json(setup.Plan));
+    }
+
+    [Fact]
     public async Task An_answer_with_other_endpoints_changes_only_their_cluster()
     {
         await RefuseSetAsync();
@@ -232,6 +258,8 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     {
         if (topic.Kind == ViewKind.Plan)
             return _refusesLayout ? null : new Watch(this, StateTopic.Open(topic, Caller.Unrestricted, new("", "", "dc1", true))!);
+        if (topic.Kind == ViewKind.Roots)
+            return null;
         await _setRefused.Task.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (cancellation.IsCancellationRequested)
             _setLeft.TrySetResult();
@@ -241,6 +269,28 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
 
     private static ProxyPlan WithoutSet(ProxyPlan plan) =>
         plan with { Clusters = [.. plan.Clusters.SkipLast(1), plan.Clusters[^1] with { Endpoints = [] }] };
+
+    private EnvoyParts PartsFor(PlanRequest request) => new()
+    {
+        Request = request,
+        Followers = _shared,
+        Time = _time,
+        Domains = [],
+        RootChangeSpread = TimeSpan.Zero,
+        Agent = null!,
+        Tokens = null!,
+        Callers = null!,
+        Server = null!,
+        Slots = null!,
+        OwnProxies = null!,
+        Kept = null!,
+        Pacing = null!,
+        Wakes = null!,
+        Resources = null!,
+        Connected = null!,
+        Log = null!,
+        StreamStart = null!,
+    };
 
     private void Intend(string action) =>
         _mesh.Write($$"""{"Kind":"service-intentions","Name":"web","Sources":[{"Name":"job","Action":"{{action}}"}]}""");
