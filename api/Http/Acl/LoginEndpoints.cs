@@ -14,7 +14,7 @@ namespace Praetor.Api.Http.Acl;
 /// <summary>Exchanges a credential of another system for a token, and gives that token back (acl 5.7). Thread-safe.</summary>
 /// <param name="logins">Verifies credentials.</param>
 /// <param name="newId">Creates a UUID.</param>
-internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
+internal sealed partial class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
 {
     /// <summary>Marks the answer to a credential that was refused (RFC 6750 3). Its status is that of any failure of a server.</summary>
     public const string RefusalHeader = "WWW-Authenticate";
@@ -95,25 +95,14 @@ internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
         await AclRequests.DeleteAsync(request, new DeleteTokens([token.AccessorId]).EncodeFor(token.AccessorId), "token").ConfigureAwait(false);
     }
 
-    private static LoginBody Read(ref GoJsonReader json)
-    {
-        var body = new LoginBody("", "", []);
-        if (!json.BeginObject("structs.ACLLoginParams"))
-            return body;
-        while (json.NextField(out string name))
-        {
-            switch (name)
-            {
-                case "authmethod": body = body with { AuthMethod = json.ReadString(body.AuthMethod) }; break;
-                case "bearertoken": body = body with { BearerToken = json.ReadString(body.BearerToken) }; break;
-                case "meta": body = body with { Meta = json.ReadStringMap() ?? [] }; break;
-                default: json.UnknownField(); break;
-            }
-        }
+    private static LoginBody Read(ref GoJsonReader json) => ReadLogin(ref json, new LoginBody("", "", []));
 
-        return body;
-    }
+    [Mapping(GoType = "ACLLoginParams")]
+    private static partial LoginBody ReadLogin(ref GoJsonReader json, LoginBody given);
 
+    private static SortedList<string, string> MetaOfLogin(ref GoJsonReader json) => json.ReadStringMap() ?? [];
+
+    [Field(FieldStyle.OneWord)]
     internal sealed record LoginBody(string AuthMethod, string BearerToken, SortedList<string, string> Meta);
 
     /// <summary>The login of a gRPC client.</summary>

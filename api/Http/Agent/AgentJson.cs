@@ -51,23 +51,10 @@ internal static partial class AgentJson
     }
 
     /// <summary>A member of a pool.</summary>
-    public static void Member(GoJsonWriter json, Member member)
-    {
-        json.BeginObject();
-        json.Member("Name"u8, member.Name);
-        json.Member("Addr"u8, member.Addr);
-        json.Member("Port"u8, member.Port);
-        json.Name("Tags"u8);
-        json.StringMapOrEmpty(member.Tags);
-        json.Member("Status"u8, (int)member.Status);
-        json.Member("ProtocolMin"u8, member.ProtocolMin);
-        json.Member("ProtocolMax"u8, member.ProtocolMax);
-        json.Member("ProtocolCur"u8, member.ProtocolCur);
-        json.Member("DelegateMin"u8, member.DelegateMin);
-        json.Member("DelegateMax"u8, member.DelegateMax);
-        json.Member("DelegateCur"u8, member.DelegateCur);
-        json.EndObject();
-    }
+    [Mapping(Shown = "Name Addr Port Tags ProtocolMin ProtocolMax ProtocolCur DelegateMin DelegateMax DelegateCur")]
+    public static partial void Member(GoJsonWriter json, Member member);
+
+    private static void StatusOfMember(GoJsonWriter json, Member member) => json.Member("Status"u8, (int)member.Status);
 
     private static ReadOnlySpan<byte> ZeroDefinition =>
         """{"Interval":"0s","Timeout":"0s","DeregisterCriticalServiceAfter":"0s","HTTP":"","Header":null,"Method":"","Body":"","TLSServerName":"","TLSSkipVerify":false,"TCP":"","TCPUseTLS":false,"UDP":"","GRPC":"","OSService":"","GRPCUseTLS":false}"""u8;

@@ -48,29 +48,17 @@ public static partial class CatalogBodies
     public static DeregisterBody ReadDeregister(ReadOnlySpan<byte> body)
     {
         var json = new GoJsonReader(body);
-        string datacenter = "";
-        string node = "";
-        string serviceId = "";
-        string checkId = "";
-        string peer = "";
-        if (json.BeginObject("structs.DeregisterRequest"))
-        {
-            while (json.NextField(out string name))
-            {
-                switch (name)
-                {
-                    case "datacenter": datacenter = json.ReadString(datacenter); break;
-                    case "node": node = json.ReadString(node); break;
-                    case "serviceid": serviceId = json.ReadString(serviceId); break;
-                    case "checkid": checkId = json.ReadString(checkId); break;
-                    case "peername": peer = json.ReadString(peer); break;
-                    case "token" or "address": json.ReadString(); break;
-                    default: json.UnknownField(); break;
-                }
-            }
-        }
+        return ReadRemoval(ref json, new DeregisterBody("", "", "", "", ""));
+    }
 
-        return new DeregisterBody(datacenter, peer, new DeregisterRequest(node, serviceId, checkId));
+    [Mapping(GoType = "DeregisterRequest")]
+    private static partial DeregisterBody ReadRemoval(ref GoJsonReader json, DeregisterBody given);
+
+    private static void OtherOfRemoval(ref GoJsonReader json, string name)
+    {
+        if (name is not ("token" or "address"))
+            json.UnknownField();
+        json.ReadString();
     }
 
     /// <summary>A service as the catalog holds it.</summary>

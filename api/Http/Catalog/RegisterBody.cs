@@ -1,3 +1,4 @@
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Leases;
 
@@ -132,12 +133,13 @@ public sealed class RegisterBody
     private static string IdOf(ServiceRecord service) => service.Id.Length == 0 ? service.Name : service.Id;
 }
 
-/// <summary>What the body of catalog/deregister said (http-agent 5.3).</summary>
-/// <param name="Datacenter">Datacenter; empty = own.</param>
-/// <param name="PeerName">Peer the thing was imported from; empty = none.</param>
-/// <param name="Request">What is to go.</param>
-public sealed record DeregisterBody(string Datacenter, string PeerName, DeregisterRequest Request)
+/// <summary>What the body of catalog/deregister said (http-agent 5.3). An empty datacenter is the own one, an empty peer none.</summary>
+[Field(FieldStyle.OneWord)]
+public sealed record DeregisterBody(string Datacenter, string PeerName, string Node, string ServiceId, string CheckId)
 {
+    /// <summary>What is to go.</summary>
+    public DeregisterRequest Request => new(Node, ServiceId, CheckId);
+
     /// <summary>Text of what is wrong; null if nothing is.</summary>
-    public string? Refusal() => Request.Node.Length == 0 ? "Must provide node" : null;
+    public string? Refusal() => Node.Length == 0 ? "Must provide node" : null;
 }

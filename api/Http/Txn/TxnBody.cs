@@ -9,7 +9,7 @@ using Praetor.Core.State.Uploads;
 namespace Praetor.Api.Http.Txn;
 
 /// <summary>The body of a transaction (http-core 6), decoded. What is wrong with single operations is told by operation.</summary>
-internal sealed class TxnBody
+internal sealed partial class TxnBody
 {
     private readonly List<TxnOp> _ops = [];
     private readonly List<(int OpIndex, string What)> _errors = [];
@@ -136,27 +136,10 @@ internal sealed class TxnBody
         verb == "get" && node.Id.Length > 0 ? null
         : node.Name.Length == 0 ? "Must provide node" : node.Id.Length > 0 && NodeIds.Error(node.Id) is { } error ? $"Bad node ID: {error}" : null;
 
-    private static KvGiven? ReadKv(ref GoJsonReader json)
-    {
-        if (!json.BeginObject("structs.TxnKVOp"))
-            return null;
-        var given = new KvGiven();
-        while (json.NextField(out string name))
-        {
-            switch (name)
-            {
-                case "verb": given.Verb = json.ReadString(given.Verb); break;
-                case "key": given.Key = json.ReadString(given.Key); break;
-                case "value": given.Value = json.ReadBytesBase64() ?? []; break;
-                case "flags": given.Flags = json.ReadULong(given.Flags); break;
-                case "index": given.Index = (long)Math.Min(json.ReadULong(), long.MaxValue); break;
-                case "session": given.Session = json.ReadString(given.Session); break;
-                default: json.UnknownField(); break;
-            }
-        }
+    [Mapping(GoType = "TxnKVOp")]
+    private static partial KvGiven? ReadKv(ref GoJsonReader json);
 
-        return given;
-    }
+    private static byte[] ValueOfKv(ref GoJsonReader json) => json.ReadBytesBase64() ?? [];
 
     private static (string, NodeRecord)? ReadNode(ref GoJsonReader json)
     {
@@ -216,18 +199,8 @@ internal sealed class TxnBody
         return (verb, check);
     }
 
-    private sealed class KvGiven
+    private sealed record KvGiven(string Verb, string Key, ulong Flags, [Field(FieldStyle.Index)] long Index, string Session)
     {
-        public string Verb { get; set; } = "";
-
-        public string Key { get; set; } = "";
-
-        public byte[] Value { get; set; } = [];
-
-        public ulong Flags { get; set; }
-
-        public long Index { get; set; }
-
-        public string Session { get; set; } = "";
+        public byte[] Value { get; init; } = [];
     }
 }
