@@ -55,10 +55,7 @@ internal static class AuthorizeEndpoint
             if (json.BeginObject("structs.ACLAuthorizationRequest"))
             {
                 while (json.NextField(out string name))
-                {
-                    if (!question.TryRead(name, ref json))
-                        json.UnknownField();
-                }
+                    question.Read(name, ref json);
             }
 
             questions.Add(question);

@@ -77,10 +77,7 @@ internal static class ExplainEndpoint
                 case "who": body = body with { IsWho = json.ReadBool(body.IsWho) }; break;
                 case "after": body = body with { After = json.ReadString(body.After) }; break;
                 case "policy": body = body with { Draft = PolicyEndpoints.Read(ref json).Policy }; break;
-                default:
-                    if (!body.Question.TryRead(name, ref json))
-                        json.UnknownField();
-                    break;
+                default: body.Question.Read(name, ref json); break;
             }
         }
 

@@ -16,16 +16,16 @@ internal sealed class Question
     /// <summary><c>read</c>, <c>list</c>, <c>write</c> or <c>write-prefix</c>.</summary>
     public string Access { get; private set; } = "";
 
-    /// <summary>Reads a field of a request body. False if the question has no such field.</summary>
-    /// <exception cref="GoJsonException">The body is malformed.</exception>
-    public bool TryRead(string field, ref GoJsonReader json)
+    /// <summary>Reads a field of a request body.</summary>
+    /// <exception cref="GoJsonException">The body is malformed, or a question has no such field.</exception>
+    public void Read(string field, ref GoJsonReader json)
     {
         switch (field)
         {
-            case "resource": Resource = json.ReadString(Resource); return true;
-            case "segment": Segment = json.ReadString(Segment); return true;
-            case "access": Access = json.ReadString(Access); return true;
-            default: return false;
+            case "resource": Resource = json.ReadString(Resource); break;
+            case "segment": Segment = json.ReadString(Segment); break;
+            case "access": Access = json.ReadString(Access); break;
+            default: json.UnknownField(); break;
         }
     }
 
