@@ -89,8 +89,7 @@ internal static class HostEndpoints
             json.Member("total"u8, Of("MemTotal"));
             json.Member("available"u8, Of("MemAvailable"));
             json.Member("used"u8, used);
-            json.Name("usedPercent"u8);
-            json.Number(Percent(used, Of("MemTotal")));
+            json.Member("usedPercent"u8, Percent(used, Of("MemTotal")));
             foreach ((string name, string inProc) in s_memory)
             {
                 json.Name(name);
@@ -117,13 +116,7 @@ internal static class HostEndpoints
                 processors[^1][pair[0]] = pair[1];
         }
 
-        return json =>
-        {
-            json.BeginArray();
-            foreach (Dictionary<string, string> processor in processors)
-                WriteProcessor(json, processor);
-            json.EndArray();
-        };
+        return json => json.List(processors, WriteProcessor);
     }
 
     private static void WriteProcessor(GoJsonWriter json, Dictionary<string, string> processor)
@@ -140,8 +133,7 @@ internal static class HostEndpoints
         json.Member("coreId"u8, Of("core id"));
         json.Member("cores"u8, 1);
         json.Member("modelName"u8, Of("model name"));
-        json.Name("mhz"u8);
-        json.Number(double.TryParse(Of("cpu MHz"), NumberStyles.Float, CultureInfo.InvariantCulture, out double mhz) ? mhz : 0);
+        json.Member("mhz"u8, double.TryParse(Of("cpu MHz"), NumberStyles.Float, CultureInfo.InvariantCulture, out double mhz) ? mhz : 0);
         json.Member("cacheSize"u8, Number("cache size"));
         json.Name("flags"u8);
         json.StringListOrEmpty(Of("flags").Split(' ', StringSplitOptions.RemoveEmptyEntries));
@@ -199,8 +191,7 @@ internal static class HostEndpoints
         json.Member("total"u8, root.TotalSize);
         json.Member("free"u8, root.AvailableFreeSpace);
         json.Member("used"u8, used);
-        json.Name("usedPercent"u8);
-        json.Number(Percent(used, used + root.AvailableFreeSpace));
+        json.Member("usedPercent"u8, Percent(used, used + root.AvailableFreeSpace));
         json.EndObject();
     }
 

@@ -27,17 +27,7 @@ internal sealed class MemberEndpoints(AgentDependencies parts)
         if (wan && !IsServer)
             return request.RespondJsonAsync(static json => json.Null());
         IReadOnlyList<Member> members = request.Visible(wan ? parts.WanMembers() : parts.LanMembers(), static (rights, member) => rights.NodeRead(member.Name));
-        return request.RespondFilteredAsync(json =>
-        {
-            json.BeginArray();
-            foreach (Member member in members)
-            {
-                if (filter.Matches(member))
-                    AgentJson.Member(json, member);
-            }
-
-            json.EndArray();
-        });
+        return request.RespondFilteredAsync(json => json.List(members.Where(filter.Matches), AgentJson.Member));
     }
 
     public async ValueTask JoinAsync(ApiRequest request)

@@ -102,20 +102,13 @@ internal static class MetricsJson
         json.BeginObject();
         json.Member("Timestamp"u8, interval.Start.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss +0000 'UTC'", CultureInfo.InvariantCulture));
         json.Name("Gauges"u8);
-        json.BeginArray();
-        foreach ((MetricSeries series, MetricSummary summary) in Of(interval, MetricKind.Gauge))
+        // JSON has no word for what is not a number.
+        json.ObjectList(Of(interval, MetricKind.Gauge).Where(static gauge => double.IsFinite(gauge.Summary.Sum)), gauge =>
         {
-            // JSON has no word for what is not a number.
-            if (!double.IsFinite(summary.Sum))
-                continue;
-            json.BeginObject();
-            json.Member("Name"u8, store.NameOf(series));
-            json.Member("Value"u8, summary.Sum);
-            WriteLabels(json, series);
-            json.EndObject();
-        }
-
-        json.EndArray();
+            json.Member("Name"u8, store.NameOf(gauge.Series));
+            json.Member("Value"u8, gauge.Summary.Sum);
+            WriteLabels(json, gauge.Series);
+        });
         json.Name("Points"u8);
         json.BeginArray();
         json.EndArray();

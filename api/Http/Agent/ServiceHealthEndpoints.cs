@@ -73,8 +73,7 @@ internal sealed class ServiceHealthEndpoints(LocalAgent agent)
         request.SetHeader(ReasonHeader, reason);
         if (WantsText(request))
             return request.SendAsync(code, PlainText, Encoding.UTF8.GetBytes(reason));
-        write(request.BeginJson());
-        return request.RespondJsonAsync(code);
+        return request.RespondJsonAsync(write, code);
     }
 
     private static bool WantsText(ApiRequest request) =>

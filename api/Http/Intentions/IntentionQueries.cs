@@ -88,22 +88,13 @@ internal sealed class IntentionMatchQuery(SortedList<string, string> services, b
         {
             json.Name(given);
             IReadOnlyList<Intention> matches = isByDestination ? IntentionMatches.OfDestination(root.ConfigEntries, service) : IntentionMatches.OfSource(root.ConfigEntries, service);
-            if (matches.Count == 0)
-            {
-                json.Null();
-                continue;
-            }
-
-            json.BeginArray();
-            foreach (Intention intention in matches)
+            json.List(matches.Count == 0 ? null : matches, (json, intention) =>
             {
                 if (hasIndexes)
                     Write(json, intention, root);
                 else
                     intention.Write(json);
-            }
-
-            json.EndArray();
+            });
         }
 
         json.EndObject();

@@ -57,10 +57,8 @@ public static class AutopilotEndpoints
             return;
         }
 
-        json.BeginArray();
-        foreach (JudgedServer server in state.Servers)
+        json.ObjectList(state.Servers, server =>
         {
-            json.BeginObject();
             json.Member("ID"u8, server.Id);
             json.Member("Name"u8, server.Name);
             json.Member("Address"u8, server.Address);
@@ -72,10 +70,7 @@ public static class AutopilotEndpoints
             json.Member("Voter"u8, server.IsVoter);
             json.Member("StableSince"u8, server.StableSince.ToUniversalTime().ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture));
             json.Member("PraetorVersion"u8, OwnMember.ReleaseOf(server.Tags));
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
         json.EndObject();
     }
 

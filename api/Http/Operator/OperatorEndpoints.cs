@@ -103,11 +103,9 @@ public sealed class OperatorEndpoints(Func<IReadOnlyList<Member>> lanMembers)
             members[member.Tags.GetValueOrDefault("id", "")] = member;
         json.BeginObject();
         json.Name("Servers"u8);
-        json.BeginArray();
-        foreach (RaftServer server in configuration.Servers)
+        json.ObjectList(configuration.Servers, server =>
         {
             members.TryGetValue(server.Server.Id, out Member? member);
-            json.BeginObject();
             json.Member("ID"u8, server.Server.Id);
             json.Member("Node"u8, member?.Name ?? "(unknown)");
             json.Member("Address"u8, server.Server.Address);
@@ -115,10 +113,7 @@ public sealed class OperatorEndpoints(Func<IReadOnlyList<Member>> lanMembers)
             json.Member("ProtocolVersion"u8, member?.Tags.GetValueOrDefault("raft_vsn") ?? "unknown");
             json.Member("Voter"u8, server.Server.IsVoter);
             json.Member("LastIndex"u8, server.LastIndex);
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
         json.Member("Index"u8, configuration.Index);
         json.EndObject();
     }

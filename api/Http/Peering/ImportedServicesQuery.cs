@@ -32,17 +32,12 @@ internal sealed class ImportedServicesQuery(Filter<ImportedServicesQuery.Row> fi
         List<Row> rows = [];
         foreach (PeeringRecord peering in root.Viewer?.SeesImports() == false ? [] : root.Peerings.All())
             rows.AddRange(peering.Remote.Services.Select(service => new Row(service, peering.Name)).Where(filter.Matches));
-        json.BeginArray();
         // The sort is stable, so the peers of one service stay in order.
-        foreach (Row row in rows.OrderBy(static row => row.Service, StringComparer.Ordinal))
+        json.ObjectList(rows.OrderBy(static row => row.Service, StringComparer.Ordinal), row =>
         {
-            json.BeginObject();
             json.Member("Service"u8, row.Service);
             json.Member("SourcePeer"u8, row.Peer);
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
         return ReadOutcome.Found;
     }
 

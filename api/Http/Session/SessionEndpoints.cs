@@ -1,7 +1,6 @@
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Shapes;
 using Praetor.Core.Codec;
-using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Sessions;
 
@@ -77,10 +76,7 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
             return;
         }
 
-        GoJsonWriter json = request.BeginJson();
-        json.BeginArray();
-        SessionJson.Write(json, session);
-        json.EndArray();
+        request.BeginJson().List<SessionRecord>([session], SessionJson.Write);
         await request.RespondJsonAsync().ConfigureAwait(false);
     }
 }

@@ -11,10 +11,7 @@ internal static class TxnJson
     {
         json.BeginObject();
         json.Name("Results"u8);
-        if (outcome.Errors.Count > 0)
-            json.Null();
-        else
-            WriteResults(json, outcome.Results);
+        json.List(outcome.Errors.Count > 0 ? null : outcome.Results, WriteResult);
         json.Name("Errors"u8);
         if (outcome.Errors.Count == 0)
             json.Null();
@@ -25,37 +22,31 @@ internal static class TxnJson
         json.EndObject();
     }
 
-    private static void WriteResults(GoJsonWriter json, IReadOnlyList<TxnResult> results)
+    private static void WriteResult(GoJsonWriter json, TxnResult result)
     {
-        json.BeginArray();
-        foreach (TxnResult result in results)
+        json.BeginObject();
+        if (result is { Key: { } key, Entry: { } entry })
         {
-            json.BeginObject();
-            if (result is { Key: { } key, Entry: { } entry })
-            {
-                json.Name("KV"u8);
-                KvJson.Write(json, key, entry, result.Value);
-            }
-            else if (result.Node is { } node)
-            {
-                json.Name("Node"u8);
-                CatalogJson.Node(json, node);
-            }
-            else if (result.Service is { } service)
-            {
-                json.Name("Service"u8);
-                CatalogJson.NodeService(json, service, service.Tags, service.GivenPort);
-            }
-            else
-            {
-                json.Name("Check"u8);
-                CatalogJson.HealthCheck(json, result.Check!, result.Check!.ServiceTags);
-            }
-
-            json.EndObject();
+            json.Name("KV"u8);
+            KvJson.Write(json, key, entry, result.Value);
+        }
+        else if (result.Node is { } node)
+        {
+            json.Name("Node"u8);
+            CatalogJson.Node(json, node);
+        }
+        else if (result.Service is { } service)
+        {
+            json.Name("Service"u8);
+            CatalogJson.NodeService(json, service, service.Tags, service.GivenPort);
+        }
+        else
+        {
+            json.Name("Check"u8);
+            CatalogJson.HealthCheck(json, result.Check!, result.Check!.ServiceTags);
         }
 
-        json.EndArray();
+        json.EndObject();
     }
 
     private static void WriteErrors(GoJsonWriter json, IReadOnlyList<(int OpIndex, string What)> errors)

@@ -51,18 +51,13 @@ internal sealed class ResolveEndpoint(IDnsListener? dns)
         json.Name("hosts"u8);
         json.StringListOrEmpty(answer.Hosts);
         json.Name("omitted"u8);
-        json.BeginArray();
-        foreach (Omission omitted in answer.Notes.Omitted)
+        json.ObjectList(answer.Notes.Omitted, omitted =>
         {
-            json.BeginObject();
             json.Member("node"u8, omitted.Node);
             json.Member("id"u8, omitted.Id);
             json.Member("reason"u8, NameOf(omitted.Reason));
             json.Member("check"u8, omitted.Check);
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
         json.Member("omittedCount"u8, answer.Notes.OmittedCount);
         json.EndObject();
     }

@@ -50,13 +50,8 @@ internal sealed class UiOverviewQuery : UiRead
         return ReadOutcome.Found;
     }
 
-    private static void Write(GoJsonWriter json, IEnumerable<HealthCounts> all)
-    {
-        json.BeginArray();
-        foreach (HealthCounts counts in all.OrderBy(static each => each.Name, StringComparer.Ordinal))
-            counts.Write(json);
-        json.EndArray();
-    }
+    private static void Write(GoJsonWriter json, IEnumerable<HealthCounts> all) =>
+        json.List(all.OrderBy(static each => each.Name, StringComparer.Ordinal), static (json, counts) => counts.Write(json));
 
     /// <summary>Things by the worst of their checks. What is not counted passes.</summary>
     private sealed class HealthCounts(string name, int total)
