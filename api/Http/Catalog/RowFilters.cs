@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Praetor.Api.Http.Reads;
 using Praetor.Core.Filtering;
 
 namespace Praetor.Api.Http.Catalog;
@@ -13,4 +14,10 @@ public static class RowFilters
         refusal = compiles ? default : new Refusal(500, why!.Text);
         return compiles;
     }
+
+    /// <summary>Answers with the query for the request's filter, or refuses the filter.</summary>
+    internal static ValueTask AnswerAsync<T>(ApiRequest request, SelectorSchema<T> selectors, Func<Filter<T>, BlockingQuery> make) =>
+        TryRead(request.Query, selectors, out Filter<T>? filter, out Refusal refusal)
+            ? make(filter).AnswerAsync(request)
+            : request.RefuseAsync(refusal);
 }

@@ -75,9 +75,7 @@ public static class ConfigEntryEndpoints
     }
 
     private static ValueTask GetExportedAsync(ApiRequest request) =>
-        RowFilters.TryRead(request.Query, ExportedServicesQuery.Selectors, out Filter<ExportedName>? filter, out Refusal refusal)
-            ? new ExportedServicesQuery(filter).AnswerAsync(request)
-            : request.RefuseAsync(refusal);
+        RowFilters.AnswerAsync(request, ExportedServicesQuery.Selectors, static filter => new ExportedServicesQuery(filter));
 
     /// <summary>Exports are not copied, and a former primary still has its entry. So they are deleted in the datacenter that is asked (datacenters 11.3).</summary>
     private static ValueTask DeleteAtOwnerAsync(ApiRequest request)

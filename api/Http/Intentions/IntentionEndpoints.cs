@@ -2,7 +2,6 @@ using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
-using Praetor.Core.Filtering;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
@@ -45,9 +44,8 @@ internal sealed class IntentionEndpoints(IntentionDecision otherwise, Func<Guid>
             : request.RefuseAsync(new Refusal(403, IntentionWrites.Denied, new AclRight(AclResource.Intention, AclLevel.Read, found.DestinationName)));
     }
 
-    private static ValueTask ListAsync(ApiRequest request) => RowFilters.TryRead(request.Query, Intention.Selectors, out Filter<Intention>? filter, out Refusal refusal)
-        ? new IntentionListQuery(filter, request.Caller.Authorizer).AnswerAsync(request)
-        : request.RefuseAsync(refusal);
+    private static ValueTask ListAsync(ApiRequest request) =>
+        RowFilters.AnswerAsync(request, Intention.Selectors, filter => new IntentionListQuery(filter, request.Caller.Authorizer));
 
     private static async ValueTask GetAsync(ApiRequest request)
     {

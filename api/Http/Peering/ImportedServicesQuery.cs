@@ -18,9 +18,7 @@ internal sealed class ImportedServicesQuery(Filter<ImportedServicesQuery.Row> fi
     public override WatchTopic Topic => WatchTopic.Table(WatchTable.Peerings);
 
     public static ValueTask ReadAsync(ApiRequest request) =>
-        RowFilters.TryRead(request.Query, s_selectors, out Filter<Row>? filter, out Refusal refusal)
-            ? new ImportedServicesQuery(filter) { Guard = RequireRight }.AnswerAsync(request)
-            : request.RefuseAsync(refusal);
+        RowFilters.AnswerAsync(request, s_selectors, static filter => new ImportedServicesQuery(filter) { Guard = RequireRight });
 
     public override long IndexOf(StateRoot root) => root.Peerings.Index;
 

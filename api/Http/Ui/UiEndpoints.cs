@@ -1,9 +1,7 @@
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
 using Praetor.Api.Http.Ui.Live;
 using Praetor.Core.Codec;
-using Praetor.Core.Filtering;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State.Catalog;
 
@@ -21,22 +19,22 @@ public static class UiEndpoints
     public static void Map(RouteTable routes, IntentionDecision otherwise, IReadOnlyList<string> domains)
     {
         // GET /v1/internal/ui/nodes: Lists the nodes with their services and checks.
-        MapRead(routes, "/v1/internal/ui/nodes", MakeNodes);
+        MapRead(routes, "/v1/internal/ui/nodes", NodesAsync);
         // GET /v1/internal/ui/node/: Reads a node with its services and checks.
-        MapRead(routes, "/v1/internal/ui/node/", MakeNode);
+        MapRead(routes, "/v1/internal/ui/node/", PathName.Required("Missing node name", NodeAsync));
         // GET /v1/internal/ui/services: Lists a summary of each service.
-        MapRead(routes, "/v1/internal/ui/services", MakeServices);
+        MapRead(routes, "/v1/internal/ui/services", ServicesAsync);
         // GET /v1/internal/ui/catalog-overview: Counts nodes, services and checks by their health.
-        routes.Map("GET", "/v1/internal/ui/catalog-overview", static request => new UiOverviewQuery().AnswerAsync(request), RouteRules.Read);
+        MapRead(routes, "/v1/internal/ui/catalog-overview", static request => new UiOverviewQuery().AnswerAsync(request));
         // GET /v1/internal/ui/gateway-services-nodes/: Lists a summary of each service to which a gateway leads.
         MapRead(routes, "/v1/internal/ui/gateway-services-nodes/", OfGateway((gateway, request) => new UiGatewayServicesQuery(gateway, request.Options.Datacenter, domains) { Guard = CatalogEndpoints.ReaderOf(gateway) }));
         // GET /v1/internal/ui/gateway-intentions/: Lists the intentions of the services to which a gateway leads.
         MapRead(routes, "/v1/internal/ui/gateway-intentions/", OfGateway(static (gateway, _) => new UiGatewayIntentionsQuery(gateway) { Guard = CatalogEndpoints.ReaderOf(gateway) }));
         // GET /v1/internal/ui/exported-services: Lists the services that are exported to one peer.
-        MapRead(routes, "/v1/internal/ui/exported-services", MakeExported);
+        MapRead(routes, "/v1/internal/ui/exported-services", ExportedAsync);
         // GET /v1/internal/ui/service-topology/: Lists the upstreams and downstreams of a service.
         MapRead(routes, "/v1/internal/ui/service-topology/",
-            (ApiRequest request, out Refusal refusal) => MakeTopology(request, otherwise, out refusal));
+            PathName.Required("Missing service name", request => TopologyAsync(request, otherwise)));
         new LiveEndpoint().Map(routes);
         KvLevelEndpoint.Map(routes);
         SearchEndpoint.Map(routes);
@@ -44,43 +42,30 @@ public static class UiEndpoints
         CheckEndpoint.Map(routes);
     }
 
-    private static void MapRead(RouteTable routes, string path, QueryMaker make) =>
-        routes.Map("GET", path, request =>
-            make(request, out Refusal refusal) is { } query ? query.AnswerAsync(request) : request.RefuseAsync(refusal), RouteRules.Read);
+    private static void MapRead(RouteTable routes, string path, ApiHandler answer) => routes.Map("GET", path, answer, RouteRules.Read);
 
-    private static BlockingQuery? MakeNodes(ApiRequest request, out Refusal refusal) =>
-        RowFilters.TryRead(request.Query, CatalogSelectors.NodeInfo, out Filter<NodeView>? filter, out refusal)
-            ? new UiNodesQuery(filter) { Peer = request.Query.Get("peer") }
-            : null;
+    private static ValueTask NodesAsync(ApiRequest request) =>
+        RowFilters.AnswerAsync(request, CatalogSelectors.NodeInfo, filter => new UiNodesQuery(filter) { Peer = request.Query.Get("peer") });
 
-    private static BlockingQuery? MakeNode(ApiRequest request, out Refusal refusal) =>
-        CatalogEndpoints.TryReadName(request, "Missing node name", out string node, out refusal)
-            ? new UiNodeQuery(node) { Peer = request.Query.Get("peer") }
-            : null;
+    private static ValueTask NodeAsync(ApiRequest request) =>
+        new UiNodeQuery(request.Tail) { Peer = request.Query.Get("peer") }.AnswerAsync(request);
 
-    private static BlockingQuery? MakeServices(ApiRequest request, out Refusal refusal) =>
-        RowFilters.TryRead(request.Query, CatalogSelectors.CheckServiceNode, out Filter<ServiceInstance>? filter, out refusal)
-            ? new UiServicesQuery(filter) { Peer = request.Query.Get("peer") }
-            : null;
+    private static ValueTask ServicesAsync(ApiRequest request) => RowFilters.AnswerAsync(
+        request, CatalogSelectors.CheckServiceNode, filter => new UiServicesQuery(filter) { Peer = request.Query.Get("peer") });
 
-    private static QueryMaker OfGateway(Func<string, ApiRequest, UiMeshRead> make) => (ApiRequest request, out Refusal refusal) =>
-        CatalogEndpoints.TryReadName(request, "Missing gateway name", out string gateway, out refusal) ? make(gateway, request) : null;
+    private static ApiHandler OfGateway(Func<string, ApiRequest, UiMeshRead> make) =>
+        PathName.Required("Missing gateway name", request => make(request.Tail, request).AnswerAsync(request));
 
-    private static UiTopologyQuery? MakeTopology(ApiRequest request, IntentionDecision otherwise, out Refusal refusal)
+    private static ValueTask TopologyAsync(ApiRequest request, IntentionDecision otherwise)
     {
-        if (!CatalogEndpoints.TryReadName(request, "Missing service name", out string service, out refusal))
-            return null;
-        string kind = request.Query.Get("kind");
-        refusal = !request.Query.Has("kind") ? new Refusal(400, "Missing service kind")
-            : kind is not ("" or ServiceKinds.IngressGateway or ServiceKinds.ApiGateway) ? new Refusal(400, $"Unsupported service kind {GoQuote.Quote(kind)}")
-            : default;
-        return refusal.Text is null ? new UiTopologyQuery(service, kind, otherwise) { Guard = CatalogEndpoints.ReaderOf(service) } : null;
+        if (!request.Query.TryGet("kind", out string? kind))
+            return request.RespondErrorAsync(400, "Missing service kind");
+        if (kind is not ("" or ServiceKinds.IngressGateway or ServiceKinds.ApiGateway))
+            return request.RespondErrorAsync(400, $"Unsupported service kind {GoQuote.Quote(kind)}");
+        return new UiTopologyQuery(request.Tail, kind, otherwise) { Guard = CatalogEndpoints.ReaderOf(request.Tail) }.AnswerAsync(request);
     }
 
-    private static BlockingQuery? MakeExported(ApiRequest request, out Refusal refusal)
-    {
-        bool hasPeer = request.Query.HasValue("peer");
-        refusal = hasPeer ? default : new Refusal(500, "must provide PeerName");
-        return hasPeer ? new UiExportedQuery(request.Options.Datacenter) { Peer = request.Query.Get("peer") } : null;
-    }
+    private static ValueTask ExportedAsync(ApiRequest request) => request.Query.Get("peer") is { Length: > 0 } peer
+        ? new UiExportedQuery(request.Options.Datacenter) { Peer = peer }.AnswerAsync(request)
+        : request.RespondErrorAsync(500, "must provide PeerName");
 }
