@@ -6,8 +6,6 @@ namespace Praetor.Api.Integrations.CloudJoin;
 /// <summary>Instances of Amazon EC2 that run and have a tag (DescribeInstances, version 2016-11-15), or such tasks of ECS.</summary>
 internal sealed class AwsProvider : ICloudProvider
 {
-    private const int MaxPages = 100;
-
     /// <inheritdoc/>
     public string[] Keys { get; } =
     [
@@ -53,20 +51,14 @@ internal sealed class AwsProvider : ICloudProvider
 
         if (service == "ecs")
             return await new EcsTasks(SendAsync).FindAsync(line).ConfigureAwait(false);
-        var found = new List<string>();
-        var next = "";
-        for (var page = 0; page < MaxPages; page++)
+        return await CloudProviders.ReadPagesAsync<string>(async (next, found) =>
         {
             var form = $"Action=DescribeInstances&Version=2016-11-15&Filter.1.Name={Encode($"tag:{tagKey}")}&Filter.1.Value.1={Encode(tagValue)}"
                 + $"&Filter.2.Name=instance-state-name&Filter.2.Value.1=running{(next.Length > 0 ? $"&NextToken={Encode(next)}" : "")}";
             var answer = XmlTree.Parse(await SendAsync(form, []).ConfigureAwait(false));
             found.AddRange(answer.All("reservationSet", "item", "instancesSet", "item").Select(addressOf).OfType<string>().Where(static address => address.Length > 0));
-            next = answer.Text("nextToken") ?? "";
-            if (next.Length == 0)
-                break;
-        }
-
-        return found;
+            return answer.Text("nextToken") ?? "";
+        }).ConfigureAwait(false);
     }
 
     /// <summary>Members run where this machine runs. The default region of the user's tools counts only outside of AWS.</summary>

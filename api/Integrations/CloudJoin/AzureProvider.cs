@@ -8,8 +8,6 @@ namespace Praetor.Api.Integrations.CloudJoin;
 /// <summary>Network interfaces of Microsoft Azure that have a tag, or belong to a scale set (Azure Resource Manager).</summary>
 internal sealed class AzureProvider : ICloudProvider
 {
-    private const int MaxPages = 100;
-
     /// <inheritdoc/>
     public string[] Keys { get; } =
         ["tag_name", "tag_value", "resource_group", "vm_scale_set", "subscription_id", "tenant_id", "client_id", "secret_access_key"];
@@ -38,12 +36,11 @@ internal sealed class AzureProvider : ICloudProvider
             Secret = Setting("secret_access_key", "ARM_CLIENT_SECRET"),
         }.FindAsync($"{manager}/", cancellation).ConfigureAwait(false);
 
-        var found = new List<string>();
-        var next = $"{manager}/subscriptions/{Uri.EscapeDataString(subscription)}/{path}";
-        for (var page = 0; page < MaxPages && next.Length > 0; page++)
+        var first = $"{manager}/subscriptions/{Uri.EscapeDataString(subscription)}/{path}";
+        return await CloudProviders.ReadPagesAsync<string>(async (next, found) =>
         {
             // The token must not follow a link elsewhere. A link may spell out the default port.
-            var url = new Uri(next);
+            var url = new Uri(Texts.FirstOf(next, first));
             if (url.GetLeftPart(UriPartial.Authority) != new Uri(manager).GetLeftPart(UriPartial.Authority))
                 throw new IOException("the answer's next page is at another host");
             var answer = await client.GetJsonAsync(url, token, tls: null, cancellation).ConfigureAwait(false);
@@ -53,10 +50,8 @@ internal sealed class AzureProvider : ICloudProvider
                     found.Add(address);
             }
 
-            next = answer.Text("nextLink");
-        }
-
-        return found;
+            return answer.Text("nextLink");
+        }).ConfigureAwait(false);
     }
 
     /// <summary>Azure's tag names know no case; their values do.</summary>

@@ -20,6 +20,8 @@ internal interface ICloudProvider
 /// <summary>The clouds that retry_join can ask.</summary>
 internal static class CloudProviders
 {
+    private const int MaxPages = 100;
+
     private static readonly SortedList<string, ICloudProvider> s_all = new(StringComparer.Ordinal)
     {
         ["aws"] = new AwsProvider(),
@@ -34,6 +36,17 @@ internal static class CloudProviders
 
     /// <summary>The provider of a name, or null.</summary>
     public static ICloudProvider? Find(string name) => s_all.GetValueOrDefault(name);
+
+    /// <summary>Collects a list that comes in pages.</summary>
+    /// <param name="addPage">Adds the page of a token, which is empty at first. Returns the next token; empty at the end.</param>
+    public static async Task<List<T>> ReadPagesAsync<T>(Func<string, List<T>, Task<string>> addPage)
+    {
+        var found = new List<T>();
+        var next = await addPage("", found).ConfigureAwait(false);
+        for (var pages = 1; pages < MaxPages && next.Length > 0; pages++)
+            next = await addPage(next, found).ConfigureAwait(false);
+        return found;
+    }
 }
 
 /// <summary>One line of retry_join as a source of addresses.</summary>

@@ -9,8 +9,6 @@ namespace Praetor.Api.Integrations.CloudJoin;
 /// <param name="send">Signs and sends a body with these headers.</param>
 internal sealed class EcsTasks(Func<string, (string, string)[], Task<string>> send)
 {
-    private const int MaxPages = 100;
-
     /// <summary>The most tasks that DescribeTasks takes.</summary>
     private const int MaxDescribed = 100;
 
@@ -67,11 +65,8 @@ internal sealed class EcsTasks(Func<string, (string, string)[], Task<string>> se
         return null;
     }
 
-    private async Task<List<string>> ListAsync(string action, string list, Action<GoJsonWriter> writeMembers)
-    {
-        var all = new List<string>();
-        var next = "";
-        for (var page = 0; page < MaxPages; page++)
+    private Task<List<string>> ListAsync(string action, string list, Action<GoJsonWriter> writeMembers) =>
+        CloudProviders.ReadPagesAsync<string>(async (next, all) =>
         {
             var answer = await CallAsync(action, json =>
             {
@@ -80,13 +75,8 @@ internal sealed class EcsTasks(Func<string, (string, string)[], Task<string>> se
             }).ConfigureAwait(false);
             foreach (var arn in answer.Field(list).Elements())
                 all.Add(arn.AsText());
-            next = answer.Text("nextToken");
-            if (next.Length == 0)
-                break;
-        }
-
-        return all;
-    }
+            return answer.Text("nextToken");
+        });
 
     private async Task<JsonElement> CallAsync(string action, Action<GoJsonWriter> writeMembers)
     {

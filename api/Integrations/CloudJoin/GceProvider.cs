@@ -12,7 +12,6 @@ namespace Praetor.Api.Integrations.CloudJoin;
 /// <summary>Instances of Google Compute Engine that run and have a network tag, a label, or both (instances.aggregatedList, v1).</summary>
 internal sealed class GceProvider : ICloudProvider
 {
-    private const int MaxPages = 100;
     private const string Scope = "https://www.googleapis.com/auth/compute.readonly";
 
     /// <inheritdoc/>
@@ -48,32 +47,23 @@ internal sealed class GceProvider : ICloudProvider
             return await ListAsync(filter).ConfigureAwait(false);
         }
 
-        async Task<List<string>> ListAsync(string wanted)
+        Task<List<string>> ListAsync(string wanted) => CloudProviders.ReadPagesAsync<string>(async (next, found) =>
         {
-            var found = new List<string>();
             var first = $"{api}/projects/{Uri.EscapeDataString(project)}/aggregated/instances?filter={Uri.EscapeDataString(wanted)}";
-            var next = "";
-            for (var page = 0; page < MaxPages; page++)
+            var url = new Uri(next.Length > 0 ? $"{first}&pageToken={Uri.EscapeDataString(next)}" : first);
+            var answer = await client.GetJsonAsync(url, token, tls: null, cancellation).ConfigureAwait(false);
+            foreach (var zone in answer.Field("items").Members().Where(zone => zones?.IsMatch(zone.Name.Split('/')[^1]) != false))
             {
-                var url = new Uri(next.Length > 0 ? $"{first}&pageToken={Uri.EscapeDataString(next)}" : first);
-                var answer = await client.GetJsonAsync(url, token, tls: null, cancellation).ConfigureAwait(false);
-                foreach (var zone in answer.Field("items").Members().Where(zone => zones?.IsMatch(zone.Name.Split('/')[^1]) != false))
+                foreach (var instance in zone.Value.Field("instances").Elements())
                 {
-                    foreach (var instance in zone.Value.Field("instances").Elements())
-                    {
-                        var address = instance.Field("networkInterfaces").Elements().FirstOrDefault().Text("networkIP");
-                        if (address.Length > 0 && HasTag(instance, tag) && instance.Field("labels").Text(label) == labelValue)
-                            found.Add(address);
-                    }
+                    var address = instance.Field("networkInterfaces").Elements().FirstOrDefault().Text("networkIP");
+                    if (address.Length > 0 && HasTag(instance, tag) && instance.Field("labels").Text(label) == labelValue)
+                        found.Add(address);
                 }
-
-                next = answer.Text("nextPageToken");
-                if (next.Length == 0)
-                    break;
             }
 
-            return found;
-        }
+            return answer.Text("nextPageToken");
+        });
     }
 
     private static bool HasTag(JsonElement instance, string tag) =>

@@ -10,8 +10,6 @@ namespace Praetor.Api.Integrations.CloudJoin;
 /// <summary>Pods that run and match a selector (list of pods, Kubernetes API v1).</summary>
 internal sealed class KubernetesProvider : ICloudProvider
 {
-    private const int MaxPages = 100;
-
     /// <summary>A pod's own word for the port to join at: a number, or the name of one of its ports.</summary>
     private const string PortAnnotation = "consul.hashicorp.com/auto-join-port";
 
@@ -35,27 +33,18 @@ internal sealed class KubernetesProvider : ICloudProvider
         var isAnyReady = usable.Exists(static pod => pod.IsReady);
         return [.. usable.Where(pod => pod.IsReady || !isAnyReady).Select(static pod => pod.Address!)];
 
-        async Task<List<Pod>> ListAsync(string path)
+        Task<List<Pod>> ListAsync(string path) => CloudProviders.ReadPagesAsync<Pod>(async (next, found) =>
         {
-            var found = new List<Pod>();
-            var next = "";
-            for (var page = 0; page < MaxPages; page++)
+            var url = $"{cluster.Server}/api/v1/{path}?{query}{(next.Length > 0 ? $"&continue={Uri.EscapeDataString(next)}" : "")}";
+            var answer = await client.GetJsonAsync(new Uri(url), cluster.Token, cluster.Tls, cancellation).ConfigureAwait(false);
+            foreach (var item in answer.GetProperty("items").Elements())
             {
-                var url = $"{cluster.Server}/api/v1/{path}?{query}{(next.Length > 0 ? $"&continue={Uri.EscapeDataString(next)}" : "")}";
-                var answer = await client.GetJsonAsync(new Uri(url), cluster.Token, cluster.Tls, cancellation).ConfigureAwait(false);
-                foreach (var item in answer.GetProperty("items").Elements())
-                {
-                    if (item.Field("status").Text("phase") is not ("Succeeded" or "Failed"))
-                        found.Add(Read(item, onHost));
-                }
-
-                next = answer.Field("metadata").Text("continue");
-                if (next.Length == 0)
-                    break;
+                if (item.Field("status").Text("phase") is not ("Succeeded" or "Failed"))
+                    found.Add(Read(item, onHost));
             }
 
-            return found;
-        }
+            return answer.Field("metadata").Text("continue");
+        });
     }
 
     /// <summary>A pod in <c>default</c> that is still starting counts, because pods elsewhere may belong to another installation.</summary>
