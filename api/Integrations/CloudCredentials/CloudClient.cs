@@ -145,8 +145,13 @@ internal sealed partial class CloudClient(
     }
 
     /// <summary>Asks a service that only this machine can reach, such as the cloud's metadata; it answers at once or not at all.</summary>
-    public Task<string> AskLocallyAsync(HttpMethod method, string url, string header, string value, CancellationToken cancellation) =>
-        AskLocallyAsync(method, new Uri(url), header, value, cancellation);
+    public async Task<string> AskLocallyAsync(HttpMethod method, string url, string header, string value, CancellationToken cancellation)
+    {
+        using var request = new HttpRequestMessage(method, new Uri(url));
+        if (header.Length > 0)
+            request.Headers.TryAddWithoutValidation(header, value);
+        return await SendAsync(request, s_metadataLimit, useProxy: false, tls: null, cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>Sends a request; the body of a good answer.</summary>
     /// <exception cref="IOException">There is none. The message names the host and the error's code, nothing else of request and answer.</exception>
@@ -156,14 +161,6 @@ internal sealed partial class CloudClient(
     /// <summary>Sends a request past any proxy, to a service beside this machine that may take its time.</summary>
     public Task<string> SendDirectlyAsync(HttpRequestMessage request, CancellationToken cancellation) =>
         SendAsync(request, Limit, useProxy: false, tls: null, cancellation);
-
-    private async Task<string> AskLocallyAsync(HttpMethod method, Uri uri, string header, string value, CancellationToken cancellation)
-    {
-        using var request = new HttpRequestMessage(method, uri);
-        if (header.Length > 0)
-            request.Headers.TryAddWithoutValidation(header, value);
-        return await SendAsync(request, s_metadataLimit, useProxy: false, tls: null, cancellation).ConfigureAwait(false);
-    }
 
     private async Task<string> SendAsync(HttpRequestMessage request, TimeSpan limit, bool useProxy, SslClientAuthenticationOptions? tls, CancellationToken cancellation)
     {
