@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Praetor.Core.Codec;
@@ -40,20 +39,15 @@ internal static class LogText
         members["@message"] = record.Message;
         members["@module"] = record.Logger;
         members["@timestamp"] = record.Time.ToString(JsonTime, CultureInfo.InvariantCulture) + Zone(record.Time, "hh\\:mm");
-        var line = new ArrayBufferWriter<byte>(256);
-        var json = new GoJsonWriter();
-        json.Reset(line, pretty: false);
-        json.BeginObject();
-        foreach (var (key, value) in members)
+        byte[] line = CompactJson.ObjectBytesOf(json =>
         {
-            json.Name(key);
-            WriteValue(json, value);
-        }
-
-        json.EndObject();
-        json.Flush();
-        line.Write("\n"u8);
-        return line.WrittenSpan.ToArray();
+            foreach (var (key, value) in members)
+            {
+                json.Name(key);
+                WriteValue(json, value);
+            }
+        });
+        return [.. line, (byte)'\n'];
     }
 
     private static void AppendBare(StringBuilder line, in LogRecord record)

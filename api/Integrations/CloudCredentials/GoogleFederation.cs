@@ -114,19 +114,11 @@ internal sealed class GoogleFederation(JsonElement file, CloudClient client)
             json.Member("url"u8, url.OriginalString);
             json.Member("method"u8, "POST");
             json.Name("headers"u8);
-            json.BeginArray();
-            WriteHeader(json, "host", url.Authority);
-            foreach (var (name, value) in signed.Headers)
-                WriteHeader(json, name == "authorization" ? "Authorization" : name, value);
-            json.EndArray();
+            json.ObjectList<(string Name, string Value)>([("host", url.Authority), .. signed.Headers], header =>
+            {
+                json.Member("key"u8, header.Name == "authorization" ? "Authorization" : header.Name);
+                json.Member("value"u8, header.Value);
+            });
         }));
-    }
-
-    private static void WriteHeader(GoJsonWriter json, string name, string value)
-    {
-        json.BeginObject();
-        json.Member("key"u8, name);
-        json.Member("value"u8, value);
-        json.EndObject();
     }
 }
