@@ -16,7 +16,7 @@ internal sealed class PkiEngine(VaultSession vault, string space, string path)
     public string Path => path;
 
     /// <summary>The certificates in a text, each in PEM as the state has them.</summary>
-    public static List<string> CertificatesOf(string pem)
+    private static List<string> CertificatesOf(string pem)
     {
         var certificates = new X509Certificate2Collection();
         try
@@ -75,6 +75,11 @@ internal sealed class PkiEngine(VaultSession vault, string space, string path)
     public async Task<VaultAnswer> WriteAsync(string below, Action<GoJsonWriter> write, CancellationToken cancellation) =>
         await vault.SendAsync(new VaultRequest(HttpMethod.Post, $"{path}/{below}", write, space), cancellation).ConfigureAwait(false)
         ?? throw new AuthorityRefusedException($"Vault has no {path}/{below}");
+
+    /// <summary>Posts to a path that answers with a certificate, and returns that in PEM.</summary>
+    public async Task<string> IssueAsync(string below, Action<GoJsonWriter> write, CancellationToken cancellation) =>
+        CertificatesOf((await WriteAsync(below, write, cancellation).ConfigureAwait(false)).Text("data", "certificate")).FirstOrDefault()
+        ?? throw new AuthorityRefusedException("Vault gave no certificate");
 
     private async Task<List<string>?> ReadAsync(string below, CancellationToken cancellation) =>
         await vault.SendAsync(new VaultRequest(HttpMethod.Get, $"{path}/{below}", null, space), cancellation).ConfigureAwait(false)

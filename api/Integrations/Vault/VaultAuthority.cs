@@ -48,7 +48,8 @@ internal sealed class VaultAuthority(
             await vault.LogInAgainAsync(cancellation).ConfigureAwait(false);
         (PkiEngine root, PkiEngine signer) = EnginesOf(settings, vault);
         string rootPem = await root.MountAsync(settings.RootTtlNs, cancellation).ConfigureAwait(false)
-            ?? await MakeRootAsync(root, settings, current, cancellation).ConfigureAwait(false);
+            ?? await root.IssueAsync("root/generate/internal", json => WriteSubject(json, settings, current, settings.RootTtlNs),
+                cancellation).ConfigureAwait(false);
         string chain = await root.ChainAsync(rootPem, cancellation).ConfigureAwait(false);
         string? signerPem = await signer.MountAsync(settings.IntermediateTtlNs, cancellation).ConfigureAwait(false);
         await signer.WriteAsync($"roles/{Role}", json =>
@@ -75,8 +76,8 @@ internal sealed class VaultAuthority(
         try
         {
             string pem = SelfIssued(next);
-            Task<VaultAnswer> signing = root.WriteAsync("root/sign-self-issued", json => json.Member("certificate"u8, pem), cancellation);
-            return PemOf(await signing.ConfigureAwait(false), "certificate");
+            return await root.IssueAsync("root/sign-self-issued", json => json.Member("certificate"u8, pem), cancellation)
+                .ConfigureAwait(false);
         }
         catch (AuthorityRefusedException)
         {
@@ -134,12 +135,12 @@ internal sealed class VaultAuthority(
         AuthoritySettings settings = current.Configuration!.Values;
         try
         {
-            VaultAnswer answer = await EnginesOf(settings, SessionOf(settings)).Signer.WriteAsync($"sign/{Role}", json =>
+            string pem = await EnginesOf(settings, SessionOf(settings)).Signer.IssueAsync($"sign/{Role}", json =>
             {
                 json.Member("csr"u8, PemEncoding.WriteString("CERTIFICATE REQUEST", request.Csr));
                 json.Member("ttl"u8, GoDuration.Format(GoDuration.FromTimeSpan(request.Lifetime)));
             }, cancellation).ConfigureAwait(false);
-            return X509Certificate2.CreateFromPem(PemOf(answer, "certificate"));
+            return X509Certificate2.CreateFromPem(pem);
         }
         catch (AuthorityRefusedException refused)
         {
@@ -242,10 +243,6 @@ internal sealed class VaultAuthority(
         (new PkiEngine(vault, settings.RootNamespace, settings.RootPath.Trim('/')),
             new PkiEngine(vault, settings.IntermediateNamespace, settings.IntermediatePath.Trim('/')));
 
-    private static async Task<string> MakeRootAsync(
-        PkiEngine root, AuthoritySettings settings, CertificateAuthority current, CancellationToken cancellation) =>
-        PemOf(await root.WriteAsync("root/generate/internal", json => WriteSubject(json, settings, current, settings.RootTtlNs), cancellation).ConfigureAwait(false), "certificate");
-
     private static async Task<string> MakeSignerAsync(
         PkiEngine root, PkiEngine signer, AuthoritySettings settings, CertificateAuthority current, CancellationToken cancellation)
     {
@@ -256,15 +253,15 @@ internal sealed class VaultAuthority(
         return signed;
     }
 
-    private static async Task<string> SignAuthorityAsync(
+    private static Task<string> SignAuthorityAsync(
         PkiEngine root, AuthoritySettings settings, string csr, CancellationToken cancellation) =>
-        PemOf(await root.WriteAsync("root/sign-intermediate", json =>
+        root.IssueAsync("root/sign-intermediate", json =>
         {
             json.Member("csr"u8, csr);
             json.Member("use_csr_values"u8, true);
             json.Member("format"u8, "pem");
             json.Member("ttl"u8, GoDuration.Format(settings.IntermediateTtlNs));
-        }, cancellation).ConfigureAwait(false), "certificate");
+        }, cancellation);
 
     private static void WriteSubject(GoJsonWriter json, AuthoritySettings settings, CertificateAuthority current, long ttlNs)
     {
@@ -289,8 +286,4 @@ internal sealed class VaultAuthority(
             && signer.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier is { } key && key.Span.SequenceEqual(CertificateForm.KeyId(root))
             && time.GetUtcNow().UtcDateTime < begin + ((end - begin) / 2);
     }
-
-    private static string PemOf(VaultAnswer answer, string name) =>
-        PkiEngine.CertificatesOf(answer.Text("data", name)).FirstOrDefault()
-        ?? throw new AuthorityRefusedException("Vault gave no certificate");
 }
