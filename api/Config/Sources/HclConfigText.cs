@@ -22,35 +22,24 @@ internal static class HclConfigText
         }
     }
 
+    private static ConfigValue Of(HclObject node) => ConfigValue.OfMembers(
+        node.Items.GroupBy(static item => item.Keys[0].Value, ValueOf)
+            .Select(static values => KeyValuePair.Create(values.Key, Combine([.. values]))));
+
     /// <summary>
     /// An object within an object is a list of one: a block may be repeated, and then it is a list of more.
     /// </summary>
-    private static ConfigValue Of(HclObject node)
+    private static ConfigValue ValueOf(HclItem item)
     {
-        var names = new List<string>();
-        // The values of each name.
-        var found = new Dictionary<string, List<ConfigValue>>(StringComparer.Ordinal);
-        foreach (HclItem item in node.Items)
+        ConfigValue value = item.Value is HclObject block ? ConfigValue.OfBlocks([Of(block)]) : Of(item.Value);
+        for (int i = item.Keys.Count - 1; i > 0; i--)
         {
-            ConfigValue value = item.Value is HclObject block ? ConfigValue.OfBlocks([Of(block)]) : Of(item.Value);
-            for (int i = item.Keys.Count - 1; i > 0; i--)
-            {
-                ConfigValue labelled = ConfigValue.NewObject();
-                labelled.Set(item.Keys[i].Value, value);
-                value = ConfigValue.OfBlocks([labelled]);
-            }
-
-            string name = item.Keys[0].Value;
-            if (!found.TryGetValue(name, out List<ConfigValue>? values))
-            {
-                names.Add(name);
-                found.Add(name, values = []);
-            }
-
-            values.Add(value);
+            ConfigValue labelled = ConfigValue.NewObject();
+            labelled.Set(item.Keys[i].Value, value);
+            value = ConfigValue.OfBlocks([labelled]);
         }
 
-        return ConfigValue.OfMembers(names.Select(name => KeyValuePair.Create(name, Combine(found[name]))));
+        return value;
     }
 
     /// <summary>Lists and blocks under one key add up. Of scalars alone, the last one counts.</summary>
@@ -65,7 +54,7 @@ internal static class HclConfigText
         HclBool truth => ConfigValue.Of(truth.Value),
         HclNumber { IsInteger: true } number => ConfigValue.Of((long)number.Value),
         HclNumber number => ConfigValue.Of(number.Value),
-        HclList list => ConfigValue.OfList(list.Items.Select(static item => item is HclObject inner ? Of(inner) : Of(item))),
+        HclList list => ConfigValue.OfList(list.Items.Select(static item => Of(item))),
         HclObject inner => Of(inner),
         _ => throw new InvalidOperationException($"{node.GetType().Name} is no value"),
     };
