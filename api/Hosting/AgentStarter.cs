@@ -119,7 +119,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
     public ValueTask DisposeAsync() => _isServing ? default : new(AgentHost.StopAsync(context, _http));
 
     /// <summary>Locks the data directory, after the last process has passed on its sockets.</summary>
-    private async Task<DataLock> LockAsync(SocketHandover? handover, List<Socket> inherited, CancellationToken cancellation)
+    private async Task<IDisposable> LockAsync(SocketHandover? handover, List<Socket> inherited, CancellationToken cancellation)
     {
         // Also for an agent with a folder of its own in there: every release locks this one. But a front locks that of the move.
         string data = OwnDirectory.IsOfMove(context.Config) ? context.Config.DataDirectory : context.Config.Keys.Text("data_dir");

@@ -7,17 +7,13 @@ namespace Praetor.Api.Hosting.Data;
 /// <summary>
 /// Locks the data directory while an agent runs. Two agents with the same files would have the same node id, and overwrite each other's registrations.
 /// </summary>
-internal sealed class DataLock : IDisposable
+internal static class DataLock
 {
     public const string Name = "agent.lock";
 
-    private readonly SafeFileHandle _file;
-
-    private DataLock(SafeFileHandle file) => _file = file;
-
-    /// <summary>Locks a directory.</summary>
+    /// <summary>Locks a directory until the result is disposed.</summary>
     /// <exception cref="AgentStartException">Another agent uses it, or the file cannot be created.</exception>
-    public static DataLock Take(string dataDirectory)
+    public static IDisposable Take(string dataDirectory)
     {
         string path = Path.GetFullPath(Path.Join(dataDirectory, Name));
         try
@@ -25,7 +21,7 @@ internal sealed class DataLock : IDisposable
             DurableFile.CreateDirectory(dataDirectory);
             SafeFileHandle file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             DurableFile.MakePrivate(file);
-            return new DataLock(file);
+            return file;
         }
         catch (IOException) when (HolderOf(path) is { } process)
         {
@@ -37,8 +33,6 @@ internal sealed class DataLock : IDisposable
             throw new AgentStartException($"cannot lock the data directory {dataDirectory}, which another agent may use: {cause.Message}", cause);
         }
     }
-
-    public void Dispose() => _file.Dispose();
 
     /// <summary>Returns the process that has a file open. Null if there is none, it belongs to another user, or the system has no <c>/proc</c>.</summary>
     private static int? HolderOf(string path)
