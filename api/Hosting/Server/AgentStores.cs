@@ -11,27 +11,25 @@ using Praetor.Transport.Compression;
 namespace Praetor.Api.Hosting.Server;
 
 /// <summary>The stores of a server: files in the data directory, or only memory with -dev.</summary>
-internal sealed class AgentStores : IAsyncDisposable
+internal static class AgentStores
 {
-    private AgentStores(ServerStores stores) =>
-        Stores = stores with { Rows = FasterRowHeap.SettingsFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) };
-
-    /// <summary>Log, heap and snapshots.</summary>
-    public ServerStores Stores { get; }
-
-    /// <summary>Opens the configured stores. If a broken disk blocks the state, <paramref name="onStuck"/> receives the cause.</summary>
+    /// <summary>Opens the configured stores until the agent stops. If a broken disk blocks the state, the agent fails.</summary>
     /// <exception cref="AgentStartException">The directory is unusable or its content is damaged. The message names the file.</exception>
-    public static AgentStores Open(AgentConfig config, ILoggerFactory loggers, Action<IOException> onStuck, StartProgress progress)
+    public static ServerStores Open(AgentContext context, StartProgress progress)
     {
-        if (DirectoryOf(config) is not { } directory)
-            return new AgentStores(new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore()));
+        string? directory = DirectoryOf(context.Config);
         try
         {
-            return OpenFiles(directory, loggers.CreateLogger("agent.server.storage"), onStuck, progress);
+            ServerStores stores = directory is null
+                ? new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore())
+                : OpenFiles(directory, context.LogOf("agent.server.storage"), context.Fail, progress);
+            context.Keep(stores.Heap);
+            context.Keep(stores.Log);
+            return stores with { Rows = FasterRowHeap.SettingsFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) };
         }
         catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
         {
-            throw new AgentStartException(WithRemedy(cause, config), cause);
+            throw new AgentStartException(WithRemedy(cause, context.Config), cause);
         }
     }
 
@@ -48,7 +46,7 @@ internal sealed class AgentStores : IAsyncDisposable
         : OwnDirectory.IsOfMove(config) ? Path.Join(config.DataDirectory, "raft")
         : OwnDirectory.OfRaft(config.Keys.Text("data_dir"));
 
-    private static AgentStores OpenFiles(string directory, ILogger logger, Action<IOException> onStuck, StartProgress progress)
+    private static ServerStores OpenFiles(string directory, ILogger logger, Action<IOException> onStuck, StartProgress progress)
     {
         var snapshots = new FileSnapshotStore(Path.Combine(directory, "snapshots"), new Lz4StreamCompression(), logger);
         WriteAheadLog log = WriteAheadLog.Open(Path.Combine(directory, "wal"), new WriteAheadLogOptions(), logger, progress.VerifiedLog);
@@ -56,19 +54,12 @@ internal sealed class AgentStores : IAsyncDisposable
         {
             // The log is locked, so no other process uses the directory, and the scratch file may be replaced.
             var options = RecordHeapOptions.For(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
-            return new AgentStores(new ServerStores(log, FasterRecordHeap.Open(Path.Combine(directory, "heap"), options, logger, onStuck), snapshots));
+            return new ServerStores(log, FasterRecordHeap.Open(Path.Combine(directory, "heap"), options, logger, onStuck), snapshots);
         }
         catch
         {
             log.Dispose();
             throw;
         }
-    }
-
-    public ValueTask DisposeAsync()
-    {
-        Stores.Log.Dispose();
-        Stores.Heap.Dispose();
-        return ValueTask.CompletedTask;
     }
 }

@@ -25,10 +25,10 @@ internal static class ServerStart
             ? null
             : new ServerAgeFile(config.DataDirectory, context.Time, context.LogOf("agent.server"));
         var progress = new StartProgress(context.Time, context.LogOf("agent.server"), context.Setup.StartAdvanced);
-        AgentStores stores = context.Keep(AgentStores.Open(context.Config, context.Loggers, context.Fail, progress));
+        ServerStores stores = AgentStores.Open(context, progress);
         string? raft = AgentStores.DirectoryOf(context.Config);
         ClusterConfiguration? survivors = ReadPeersFile(raft);
-        ServerRuntime server = context.Keep(Start(context, stores.Stores, calls, OptionsOf(context, directory, survivors) with
+        ServerRuntime server = context.Keep(Start(context, stores, calls, OptionsOf(context, directory, survivors) with
         {
             Syncs = syncs,
             Commits = commits,
