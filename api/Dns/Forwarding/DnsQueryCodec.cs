@@ -63,29 +63,7 @@ internal static partial class DnsQueryCodec
             return null;
         var hosts = new ResolvedHosts();
         for (; count > 0; count--)
-        {
-            byte[] host = Name(ref reader);
-            var records = new List<HostRecord>();
-            for (int rest = Math.Max(0, reader.OptionalCount(4)); rest > 0; rest--)
-            {
-                byte[] owner = Name(ref reader);
-                var type = (RecordType)reader.UInt();
-                ReadOnlySpan<byte> data = reader.Bytes();
-                bool isSound = type switch
-                {
-                    RecordType.A => data.Length == 4,
-                    RecordType.Aaaa => data.Length == 16,
-                    RecordType.Cname => IsName(data),
-                    _ => false,
-                };
-                if (!isSound)
-                    throw new InvalidDataException("no address and no alias");
-                records.Add(new HostRecord(owner, type, data.ToArray(), (uint)reader.UInt()));
-            }
-
-            hosts.Add(host, records);
-        }
-
+            hosts.Add(Name(ref reader), reader.List(4, ReadRecord) ?? []);
         return hosts;
     }
 
@@ -117,9 +95,7 @@ internal static partial class DnsQueryCodec
         }
 
         writer.Byte((byte)AnswerKind.Wanted);
-        writer.UInt((ulong)wanted.Count + 1);
-        foreach (byte[] host in wanted)
-            writer.Bytes(host);
+        writer.List(wanted, static (to, host) => to.Bytes(host));
         return bytes.WrittenSpan.ToArray();
     }
 
@@ -142,10 +118,7 @@ internal static partial class DnsQueryCodec
             case AnswerKind.Recurse:
                 return new PooledReply(null, Responder.Recurse, []);
             case AnswerKind.Wanted:
-                var wanted = new List<byte[]>();
-                for (int count = reader.OptionalCount(1); count > 0; count--)
-                    wanted.Add(Name(ref reader));
-                return new PooledReply(null, Responder.NeedsHosts, wanted);
+                return new PooledReply(null, Responder.NeedsHosts, reader.List(1, Name) ?? []);
             default:
                 throw new InvalidDataException("no answer to a DNS query");
         }
@@ -193,15 +166,24 @@ internal static partial class DnsQueryCodec
         foreach ((byte[] host, IReadOnlyList<HostRecord> records) in resolved?.All ?? [])
         {
             writer.Bytes(host);
-            writer.UInt((ulong)records.Count + 1);
-            foreach (HostRecord record in records)
+            writer.List(records, static (to, record) =>
             {
-                writer.Bytes(record.Owner);
-                writer.UInt((ulong)record.Type);
-                writer.Bytes(record.Data);
-                writer.UInt(record.TtlS);
-            }
+                to.Bytes(record.Owner);
+                to.UInt((ulong)record.Type);
+                to.Bytes(record.Data);
+                to.UInt(record.TtlS);
+            });
         }
+    }
+
+    private static HostRecord ReadRecord(ref FieldReader reader)
+    {
+        byte[] owner = Name(ref reader);
+        var type = (RecordType)reader.UInt();
+        ReadOnlySpan<byte> data = reader.Bytes();
+        return (type, data.Length) is (RecordType.A, 4) or (RecordType.Aaaa, 16) || (type == RecordType.Cname && IsName(data))
+            ? new HostRecord(owner, type, data.ToArray(), (uint)reader.UInt())
+            : throw new InvalidDataException("no address and no alias");
     }
 
     private static byte[] Name(ref FieldReader reader)
