@@ -35,10 +35,10 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
     /// <summary>Forwards a request unchanged. Returns the reply of the first recursor that knows the answer, or null.</summary>
     public async ValueTask<byte[]?> ForwardAsync(ReadOnlyMemory<byte> request, DnsTransport transport, CancellationToken cancellation)
     {
-        if (!TryEnter())
-            return null;
         try
         {
+            if (Interlocked.Increment(ref _underWay) > MaxUnderWay)
+                return null;
             foreach (string recursor in InOrder())
             {
                 byte[]? reply = await AskAsync(recursor, request, transport, cancellation).ConfigureAwait(false);
@@ -68,14 +68,6 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
         if (reply is not null && IsTruncated(reply))
             reply = await ForwardAsync(request, DnsTransport.Tcp, cancellation).ConfigureAwait(false) ?? reply;
         return reply is null ? [] : HostRecord.Read(reply, MaxHostRecords);
-    }
-
-    private bool TryEnter()
-    {
-        if (Interlocked.Increment(ref _underWay) <= MaxUnderWay)
-            return true;
-        Interlocked.Decrement(ref _underWay);
-        return false;
     }
 
     private string[] InOrder()
