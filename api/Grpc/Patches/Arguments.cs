@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Schema;
 using Praetor.Api.Grpc.Xds.Accepted;
 using Praetor.Core.Codec;
 
@@ -34,16 +35,12 @@ internal sealed class Arguments
     {
         try
         {
-            var strict = new JsonDocumentOptions { AllowDuplicateProperties = false, MaxDepth = MaxDepth };
-            JsonNode all = JsonNode.Parse(json ?? "{}", documentOptions: strict) ?? new JsonObject();
-            // Strings are unescaped, and found to be broken, only when they are used.
-            all.ToJsonString();
-            if (AsObject(all) is { } members)
+            if (AsObject(ProtoJson.Read(json ?? "{}", MaxDepth) ?? new JsonObject()) is { } members)
                 return new Arguments(members, "", new Findings(envoy));
         }
-        catch (Exception error) when (error is JsonException or InvalidOperationException or ArgumentException)
+        catch (FormatException)
         {
-            // Its message would quote a part of the text.
+            // All causes get the message below.
         }
 
         throw new FormatException($"Arguments must be a JSON object, at most {MaxDepth} levels deep");

@@ -11,8 +11,6 @@ internal static class ProtoJson
     /// <summary>Protobuf's parsers refuse messages that are nested more deeply.</summary>
     public const int MaxDepth = 100;
 
-    private static readonly JsonDocumentOptions s_strict = new() { AllowDuplicateProperties = false, MaxDepth = MaxDepth };
-
     /// <summary>The bytes of a message. They do not depend on the order of its members.</summary>
     public static byte[] Encode(string typeName, JsonObject message) => ProtoEncoder.Encode(TypeNamed(typeName), message);
 
@@ -57,11 +55,11 @@ internal static class ProtoJson
         EnvoySchema.Find(typeName) ?? throw new ArgumentException($"our schema lacks {typeName}", nameof(typeName));
 
     /// <summary>Reads a user's text as any JSON. No error quotes it.</summary>
-    public static JsonNode? Read(string json)
+    public static JsonNode? Read(string json, int maxDepth = MaxDepth)
     {
         try
         {
-            var node = JsonNode.Parse(json, documentOptions: s_strict);
+            var node = JsonNode.Parse(json, documentOptions: new() { AllowDuplicateProperties = false, MaxDepth = maxDepth });
             // Strings are unescaped only when they are used.
             node?.ToJsonString();
             return node;
