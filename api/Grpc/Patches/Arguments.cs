@@ -124,10 +124,6 @@ internal sealed class Arguments
         return nanoseconds == 0 ? null : nanoseconds;
     }
 
-    /// <summary>A duration in the JSON form of protobuf.</summary>
-    public static string? Seconds(long? nanoseconds) =>
-        nanoseconds is { } known ? ((decimal)known / GoDuration.Second).ToString("0.#########", CultureInfo.InvariantCulture) + "s" : null;
-
     /// <summary>A list of texts; a single one is a list of one.</summary>
     public List<string> Texts(string name) => [.. Items(name).Select(item => TextOf(item, name))];
 

@@ -16,7 +16,7 @@ internal sealed class CallTarget
     {
         Arguments target = service.NeedPart("Target");
         Upstream = target.Part("Service") is { } named ? ExtensionParts.ServiceName(named) : null;
-        Timeout = Arguments.Seconds(target.Duration("Timeout"));
+        Timeout = Messages.Seconds(target.Duration("Timeout"));
         string uri = target.Text("URI");
         if (Upstream is null == (uri.Length == 0))
             throw service.Error("Target", "needs either Service or URI");

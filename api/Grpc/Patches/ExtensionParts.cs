@@ -57,6 +57,6 @@ internal static class ExtensionParts
             throw backOff.Error("BaseInterval", "must be at least 1ms");
         if (most < first)
             throw backOff.Error("MaxInterval", "must not be less than BaseInterval");
-        return Message(("baseInterval", Arguments.Seconds(first)), ("maxInterval", Arguments.Seconds(most)));
+        return Message(("baseInterval", Messages.Seconds(first)), ("maxInterval", Messages.Seconds(most)));
     }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Praetor.Api.Grpc.Schema;
+using Praetor.Api.Grpc.Xds;
 using Praetor.Core.Codec;
 
 namespace Praetor.Api.Grpc.Patches;
@@ -107,7 +108,7 @@ internal sealed class FieldPatch
             nanoseconds += count * (unit == "seconds" ? GoDuration.Second : 1);
         }
 
-        return Arguments.Seconds(nanoseconds);
+        return Messages.Seconds(nanoseconds);
     }
 
     private static IReadOnlyList<ProtoField> FieldsAt(Arguments patch, string type, string[] path, bool debug)

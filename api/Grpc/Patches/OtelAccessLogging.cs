@@ -25,7 +25,7 @@ internal sealed class OtelAccessLogging : Extension
         JsonObject common = Message(
             ("logName", config.Text("LogName", _isInbound ? "inbound" : "outbound")),
             ("transportApiVersion", "V3"),
-            ("bufferFlushInterval", Arguments.Seconds(config.Duration("BufferFlushInterval"))),
+            ("bufferFlushInterval", Messages.Seconds(config.Duration("BufferFlushInterval"))),
             ("bufferSizeBytes", config.Number("BufferSizeBytes")),
             ("filterStateObjectsToLog", Messages.Strings(config.Texts("FilterStateObjectsToLog"))),
             ("grpcStreamRetryPolicy", ExtensionParts.RetryPolicy(config)));

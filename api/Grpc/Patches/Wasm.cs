@@ -74,7 +74,7 @@ internal sealed class Wasm : Extension
         if (hash.Length != 64 || !Array.TrueForAll(hash.ToCharArray(), char.IsAsciiHexDigit))
             throw remote.Error("SHA256", "must be 64 hexadecimal digits");
         return Message(("remote", Message(
-            ("httpUri", Message(("uri", uri), ("timeout", Arguments.Seconds(location.Duration("Timeout")) ?? "1s"))),
+            ("httpUri", Message(("uri", uri), ("timeout", Messages.Seconds(location.Duration("Timeout")) ?? "1s"))),
             ("sha256", hash.ToLowerInvariant()),
             ("retryPolicy", ExtensionParts.RetryPolicy(remote)))));
     }

@@ -58,11 +58,9 @@ internal static class Messages
     public static JsonNode? Limit(long nanoseconds) => nanoseconds < 0 ? "0s" : Duration(nanoseconds);
 
     /// <summary>Returns a duration; null unless it is positive.</summary>
-    public static JsonNode? Duration(long? nanoseconds)
-    {
-        if (nanoseconds is not > 0)
-            return null;
-        (long seconds, long rest) = Math.DivRem(Math.Min(nanoseconds.Value, LongestNs), NanosecondsPerSecond);
-        return string.Create(CultureInfo.InvariantCulture, $"{seconds}.{rest:D9}").TrimEnd('0').TrimEnd('.') + "s";
-    }
+    public static JsonNode? Duration(long? nanoseconds) => nanoseconds is > 0 and long given ? Seconds(Math.Min(given, LongestNs)) : null;
+
+    /// <summary>Returns a duration as it is given, also one of 0.</summary>
+    public static string? Seconds(long? nanoseconds) =>
+        nanoseconds is { } ns ? ((decimal)ns / NanosecondsPerSecond).ToString("0.#########", CultureInfo.InvariantCulture) + "s" : null;
 }
