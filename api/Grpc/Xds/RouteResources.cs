@@ -201,14 +201,8 @@ internal sealed class RouteResources(Translation work)
         var codes = new JsonArray();
         foreach (long code in settings.RetryOnStatusCodes ?? [])
             codes.Add(Count(code));
-        string[] conditions =
-        [
-            .. settings.RetryOn ?? [],
-            settings.RetryOnConnectFailure ? "connect-failure" : "",
-            codes.Count > 0 ? "retriable-status-codes" : "",
-        ];
         return IfFilled(Message(
-            ("retryOn", Text(string.Join(',', conditions.Where(static each => each.Length > 0).Distinct()))),
+            ("retryOn", Text(string.Join(',', RetryPolicy.ConditionsOf(settings).Where(static each => each.Length > 0).Distinct()))),
             ("numRetries", Positive(settings.NumRetries)),
             ("retriableStatusCodes", codes.Count > 0 ? codes : null)));
     }

@@ -10,15 +10,17 @@ internal sealed class RetryPolicy(RouteDestination? settings)
 {
     private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(250)) { Jitter = (0, 1) };
 
-    private readonly string[] _conditions =
+    private readonly string[] _conditions = ConditionsOf(settings);
+
+    /// <summary>A number of retries without a condition retries nothing.</summary>
+    public bool IsOn => _conditions.Length > 0;
+
+    public static string[] ConditionsOf(RouteDestination? settings) =>
     [
         .. settings?.RetryOn ?? [],
         .. settings?.RetryOnConnectFailure == true ? ["connect-failure"] : Array.Empty<string>(),
         .. settings?.RetryOnStatusCodes is { Count: > 0 } ? ["retriable-status-codes"] : Array.Empty<string>(),
     ];
-
-    /// <summary>A number of retries without a condition retries nothing.</summary>
-    public bool IsOn => _conditions.Length > 0;
 
     public static TimeSpan PauseAfter(int retries) => s_backoff.After(retries + 1, Random.Shared.NextDouble());
 
