@@ -141,10 +141,7 @@ internal sealed class ExtAuthz : Extension
         string text = matcher.Text(kind);
         bool ignoresCase = matcher.Flag("IgnoreCase");
         matcher.Refuse(kind, kind == "SafeRegex" ? Expressions.FaultOf(text, matcher.Findings.Envoy) : null);
-        // Envoy's flag has no effect on a regular expression.
-        return kind == "SafeRegex"
-            ? Message(("safeRegex", Message(("regex", ignoresCase ? "(?i)" + text : text))))
-            : Message((FieldOf(kind), text), ("ignoreCase", ignoresCase));
+        return kind == "SafeRegex" ? Matchers.Pattern(text, ignoresCase) : Message((FieldOf(kind), text), ("ignoreCase", ignoresCase));
     }
 
     /// <summary>Envoy accepts only the codes that it has a name for.</summary>
