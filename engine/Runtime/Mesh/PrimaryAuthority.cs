@@ -14,37 +14,24 @@ namespace Praetor.Runtime.Mesh;
 /// <summary>A request of another datacenter: for the root once it has changed, or for a signature.</summary>
 /// <param name="Token">The replication token, for a signature. Secret.</param>
 /// <param name="After">Index of the root that the datacenter knows; 0 for none.</param>
+/// <param name="Wait">How long to wait for another root.</param>
 /// <param name="Csr">The request for its intermediate certificate, in DER; empty for the root.</param>
 /// <param name="KnownRoot">The root that the datacenter knows, in PEM. A rebuilt primary often makes its new root at the index of the old one.</param>
-internal sealed record AuthorityRequest(string Token, long After, byte[] Csr, string? KnownRoot = null)
+[Record(Version = 1)]
+internal sealed partial record AuthorityRequest([Field(1)] string Token, [Field(2)] long After, [Field(3)] TimeSpan Wait,
+    [Field(4)] byte[] Csr, [Field(5, FieldStyle.Appended)] string? KnownRoot = null)
 {
-    private const byte Version = 1;
-
     /// <summary>True if an authority has nothing new for the datacenter.</summary>
     public bool Knows(CertificateAuthority authority) => authority.RootsIndex == After && (KnownRoot is null || KnownRoot == authority.ActiveRoot?.Certificate);
 
     /// <summary>Encodes the request.</summary>
-    public byte[] Encode(TimeSpan wait) => FieldWriter.ToBytes(writer =>
-    {
-        writer.Byte(Version);
-        writer.Text(Token);
-        writer.Int(After);
-        writer.Int(wait.Ticks);
-        writer.Bytes(Csr);
-        writer.OptionalText(KnownRoot);
-    });
+    [Mapping]
+    public partial byte[] Encode();
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
-    public static (AuthorityRequest Request, TimeSpan Wait) Decode(ReadOnlySpan<byte> request)
-    {
-        var reader = new FieldReader(request);
-        reader.Version(Version);
-        string token = reader.Text();
-        long after = reader.Int();
-        var wait = new TimeSpan(reader.Int());
-        return (new AuthorityRequest(token, after, reader.Bytes().ToArray(), reader.AtEnd ? null : reader.OptionalText()), wait);
-    }
+    [Mapping]
+    public static partial AuthorityRequest Decode(ReadOnlySpan<byte> request);
 }
 
 /// <summary>The active root of the primary datacenter.</summary>
@@ -77,14 +64,14 @@ public sealed class PrimaryAuthority(ServerRuntime server, IReadOnlyDictionary<s
     /// <exception cref="ServerErrorException">It is refused.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
-        (AuthorityRequest asked, TimeSpan wait) = AuthorityRequest.Decode(request.Span);
+        AuthorityRequest asked = AuthorityRequest.Decode(request.Span);
         if (asked.Csr.Length > 0)
             return await SignAsync(asked, cancellation).ConfigureAwait(false);
-        if (asked.After > 0 && wait > TimeSpan.Zero)
+        if (asked.After > 0 && asked.Wait > TimeSpan.Zero)
         {
             using WatchTicket ticket = server.Watches.Register(WatchTopic.Table(WatchTable.CertificateAuthority));
             if (asked.Knows(server.Root.CertificateAuthority))
-                await ticket.WaitAsync(wait < s_longestWait ? wait : s_longestWait, cancellation).ConfigureAwait(false);
+                await ticket.WaitAsync(asked.Wait < s_longestWait ? asked.Wait : s_longestWait, cancellation).ConfigureAwait(false);
         }
 
         CertificateAuthority authority = (await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false)).CertificateAuthority;

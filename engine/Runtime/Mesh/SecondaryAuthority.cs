@@ -40,7 +40,8 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
         if (current.ClusterId == root.ClusterId && Signer.IsOfSecondary(current) && current.ActiveRoot is { } active && active.Certificate == root.Certificate && HasLongToLive(active.Intermediates[^1]))
             return new AuthorityKeys(root.Certificate, [active.Intermediates[^1]], current.SigningKey) { ClusterId = root.ClusterId };
         using var key = SigningKey.Create(settings.KeyType, settings.KeyBits);
-        string signed = PemOf(await SendAsync(new AuthorityRequest(token(), 0, RequestFor(key, root.ClusterId)), TimeSpan.Zero, cancellation).ConfigureAwait(false));
+        var request = new AuthorityRequest(token(), 0, TimeSpan.Zero, RequestFor(key, root.ClusterId));
+        string signed = PemOf(await SendAsync(request, cancellation).ConfigureAwait(false));
         return new AuthorityKeys(root.Certificate, [signed], key.Export()) { ClusterId = root.ClusterId };
     }
 
@@ -103,7 +104,8 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
     {
         try
         {
-            return PrimaryRoot.Decode((await SendAsync(new AuthorityRequest("", known?.Index ?? 0, [], known?.Certificate), wait, cancellation).ConfigureAwait(false)).Span);
+            var request = new AuthorityRequest("", known?.Index ?? 0, wait, [], known?.Certificate);
+            return PrimaryRoot.Decode((await SendAsync(request, cancellation).ConfigureAwait(false)).Span);
         }
         catch (InvalidDataException malformed)
         {
@@ -111,11 +113,11 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>> SendAsync(AuthorityRequest request, TimeSpan wait, CancellationToken cancellation)
+    private async Task<ReadOnlyMemory<byte>> SendAsync(AuthorityRequest request, CancellationToken cancellation)
     {
         try
         {
-            return await ask(request.Encode(wait), wait, cancellation).ConfigureAwait(false);
+            return await ask(request.Encode(), request.Wait, cancellation).ConfigureAwait(false);
         }
         catch (IOException lost)
         {

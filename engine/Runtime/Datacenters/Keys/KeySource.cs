@@ -20,31 +20,20 @@ namespace Praetor.Runtime.Datacenters.Keys;
 /// <param name="Position">What the copy has.</param>
 /// <param name="MayWait">True if the source may wait for a change.</param>
 /// <param name="MayStream">True if the copy can take a long value as a stream. Older releases neither send nor read this field.</param>
-internal sealed record KeyRequest(string Prefix, string Token, KeyPosition Position, bool MayWait, bool MayStream = false)
+[Record(Version = 1)]
+internal sealed partial record KeyRequest([Field(1)] string Prefix, [Field(2)] string Token, [Field(3)] KeyPosition Position,
+    [Field(4)] bool MayWait, [Field(5, FieldStyle.Appended)] bool MayStream = false)
 {
     /// <summary>Longest wait for a change. It is short, because a silent cut is only noticed behind it.</summary>
     public static readonly TimeSpan Wait = TimeSpan.FromSeconds(30);
 
-    private const byte Version = 1;
-
     /// <summary>Encodes the request.</summary>
-    public byte[] Encode() => FieldWriter.ToBytes(writer =>
-    {
-        writer.Byte(Version);
-        writer.Text(Prefix);
-        writer.Text(Token);
-        Position.Write(writer);
-        writer.Bool(MayWait);
-        writer.Bool(MayStream);
-    });
+    [Mapping]
+    public partial byte[] Encode();
 
     /// <exception cref="InvalidDataException">Malformed.</exception>
-    public static KeyRequest Decode(ReadOnlySpan<byte> request)
-    {
-        var reader = new FieldReader(request);
-        reader.Version(Version);
-        return new KeyRequest(reader.Text(), reader.Text(), KeyPosition.Read(ref reader), reader.Bool(), !reader.AtEnd && reader.Bool());
-    }
+    [Mapping]
+    public static partial KeyRequest Decode(ReadOnlySpan<byte> request);
 }
 
 /// <summary>Any server sends the changes of a prefix to callers that may read all of it (datacenters 11.1). Thread-safe.</summary>
