@@ -77,7 +77,8 @@ public sealed class PrimaryAuthority(ServerRuntime server, IReadOnlyDictionary<s
         CertificateAuthority authority = (await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false)).CertificateAuthority;
         if (authority.ActiveRoot is not { } root)
             throw new ServerErrorException("CA has not finished initializing");
-        return new PrimaryRoot(authority.RootsIndex, authority.ClusterId, root.Certificate, root.Intermediates.FirstOrDefault(each => IsFor(each, root)) ?? "").Encode();
+        return new PrimaryRoot(authority.RootsIndex, authority.ClusterId, root.Certificate,
+            root.Intermediates.FirstOrDefault(each => Signer.HasKeyOf(each, root)) ?? "").Encode();
     }
 
     private async Task<byte[]> SignAsync(AuthorityRequest asked, CancellationToken cancellation)
@@ -101,11 +102,5 @@ public sealed class PrimaryAuthority(ServerRuntime server, IReadOnlyDictionary<s
         {
             throw new ServerErrorException(refused.Message);
         }
-    }
-
-    private static bool IsFor(string pem, AuthorityRoot root)
-    {
-        using X509Certificate2 certificate = X509Certificate2.CreateFromPem(pem), other = X509Certificate2.CreateFromPem(root.Certificate);
-        return Signer.HaveSameKey(certificate, other);
     }
 }

@@ -49,12 +49,14 @@ internal sealed class Signer(X509Certificate2 certificate, SigningKey key) : IDi
     }
 
     /// <summary>True if the key in the state is that of an intermediate, which the primary datacenter has signed. It can only sign leaf certificates.</summary>
-    public static bool IsOfSecondary(CertificateAuthority authority)
+    public static bool IsOfSecondary(CertificateAuthority authority) =>
+        authority is { SigningKey.IsEmpty: false, ActiveRoot: { Intermediates: [.., var last] } active } && !HasKeyOf(last, active);
+
+    /// <summary>True if a certificate in PEM is for the key of a root.</summary>
+    public static bool HasKeyOf(string pem, AuthorityRoot root)
     {
-        if (authority is not { SigningKey.IsEmpty: false, ActiveRoot: { Intermediates.Count: > 0 } active })
-            return false;
-        using X509Certificate2 root = X509Certificate2.CreateFromPem(active.Certificate), last = X509Certificate2.CreateFromPem(active.Intermediates[^1]);
-        return !HaveSameKey(root, last);
+        using X509Certificate2 certificate = X509Certificate2.CreateFromPem(pem), other = X509Certificate2.CreateFromPem(root.Certificate);
+        return HaveSameKey(certificate, other);
     }
 
     /// <summary>True if both certificates are for the same key.</summary>

@@ -21,8 +21,6 @@ public sealed class LeafRequests(DatacenterCall ask)
     /// <summary>The endpoint that signs.</summary>
     public const string Target = "/v1/internal/connect/sign";
 
-    private static readonly X500DistinguishedName s_noName = new([0x30, 0x00]);
-
     /// <summary>Makes a new key and gets a certificate for it. Failures are results.</summary>
     /// <param name="identity">A service or a mesh gateway.</param>
     /// <param name="hosts">DNS names that a gateway serves.</param>
@@ -35,8 +33,7 @@ public sealed class LeafRequests(DatacenterCall ask)
         try
         {
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var csr = new CertificateRequest(s_noName, key, HashAlgorithmName.SHA256);
-            csr.CertificateExtensions.Add(CertificateForm.Identity(identity.ToString(), hosts));
+            CertificateRequest csr = CertificateForm.RequestFor(key, identity, hosts);
             var request = new WantedCertificate(csr.CreateSigningRequest()) { Token = token };
             DatacenterAnswer answer = await ask(request, cancellation).ConfigureAwait(false);
             return answer.As(body => Read(body, identity)).Value is { } issued
