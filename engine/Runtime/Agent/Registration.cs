@@ -60,17 +60,13 @@ public static class Registration
             string number = specs.Count > 1 ? ":" + (i + 1).ToString(CultureInfo.InvariantCulture) : "";
             string id = spec.CheckId.Length > 0 ? spec.CheckId : $"service:{service.Id}{number}";
             checks.RemoveAll(earlier => earlier.Record.CheckId == id);
-            checks.Add((new CheckRecord
+            checks.Add((Check(spec, service.Node) with
             {
-                Node = service.Node,
                 CheckId = id,
                 Name = spec.Name.Length > 0 ? spec.Name : $"Service '{service.Name}' check",
-                Status = spec.Status.Length > 0 ? spec.Status : CheckStatus.Critical,
-                Notes = spec.Notes,
                 ServiceId = service.Id,
                 ServiceName = service.Name,
                 ServiceTags = service.Tags,
-                Type = CheckRules.ShownType(spec),
                 Interval = spec.Interval == TimeSpan.Zero ? "" : Text(spec.Interval),
                 Timeout = spec.Timeout == TimeSpan.Zero ? "" : Text(spec.Timeout),
             }, spec));

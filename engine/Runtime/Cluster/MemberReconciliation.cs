@@ -52,17 +52,7 @@ public static class MemberReconciliation
             // The agent may register itself at the same time; its meta and addresses must not be overwritten.
             SkipNodeUpdate = held is null || isSameNode,
             Service = service,
-            Checks =
-            [
-                new CheckRecord
-                {
-                    Node = member.Name,
-                    CheckId = SerfCheckId,
-                    Name = SerfCheckName,
-                    Status = CheckStatus.Passing,
-                    Output = "Agent alive and reachable",
-                },
-            ],
+            Checks = [SerfCheck(member, CheckStatus.Passing, "Agent alive and reachable")],
         };
     }
 
@@ -95,10 +85,7 @@ public static class MemberReconciliation
             // If the node has been renamed meanwhile, its id would bring the old name back and remove the new one.
             Node = held.Node with { Id = "" },
             SkipNodeUpdate = true,
-            Checks =
-            [
-                new CheckRecord { Node = member.Name, CheckId = SerfCheckId, Name = SerfCheckName, Status = CheckStatus.Critical, Output = "Agent not live or unreachable" },
-            ],
+            Checks = [SerfCheck(member, CheckStatus.Critical, "Agent not live or unreachable")],
         };
     }
 
@@ -158,6 +145,9 @@ public static class MemberReconciliation
     }
 
     private static string Version(Member member) => member.Tags.GetValueOrDefault("build", ProductVersion.ConsulLevel).Split(':')[0];
+
+    private static CheckRecord SerfCheck(Member member, string status, string output) =>
+        new() { Node = member.Name, CheckId = SerfCheckId, Name = SerfCheckName, Status = status, Output = output };
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }
