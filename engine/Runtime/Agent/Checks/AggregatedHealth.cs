@@ -13,7 +13,7 @@ public static class AggregatedHealth
     /// <summary>maintenance over critical over warning over passing; no checks pass.</summary>
     public static string Of(IReadOnlyList<CheckRecord> checks)
     {
-        if (checks.Any(static check => MaintenanceChecks.Is(check.CheckId)))
+        if (checks.Any(static check => check.IsMaintenance))
             return CheckStatus.Maintenance;
         if (checks.Any(static check => check.Status == CheckStatus.Critical))
             return CheckStatus.Critical;

@@ -6,9 +6,6 @@ namespace Praetor.Runtime.Agent.Checks;
 /// <summary>Names of the checks that mean maintenance (http-agent 2.4, 2.10).</summary>
 public static class MaintenanceChecks
 {
-    /// <summary>A check of this id means maintenance.</summary>
-    public static bool Is(string checkId) => checkId == CheckRecord.NodeMaintenance || checkId.StartsWith(CheckRecord.ServiceMaintenance, StringComparison.Ordinal);
-
     /// <summary>The check that means maintenance of a service; without an id, that of the node.</summary>
     internal static CheckRecord Of(string serviceId, string reason)
     {
