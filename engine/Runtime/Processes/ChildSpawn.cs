@@ -1,6 +1,6 @@
 using System.Collections;
 using System.Runtime.InteropServices;
-using System.Text;
+using System.Runtime.InteropServices.Marshalling;
 
 namespace Praetor.Runtime.Processes;
 
@@ -81,7 +81,7 @@ internal static unsafe class ChildSpawn
             _count = texts.Count;
             Pointer = (byte**)NativeMemory.AllocZeroed((nuint)(_count + 1), (nuint)sizeof(byte*));
             for (var i = 0; i < _count; i++)
-                Pointer[i] = Copy(texts[i]);
+                Pointer[i] = Utf8StringMarshaller.ConvertToUnmanaged(texts[i]);
         }
 
         public byte** Pointer { get; }
@@ -89,17 +89,8 @@ internal static unsafe class ChildSpawn
         public void Dispose()
         {
             for (var i = 0; i < _count; i++)
-                NativeMemory.Free(Pointer[i]);
+                Utf8StringMarshaller.Free(Pointer[i]);
             NativeMemory.Free(Pointer);
-        }
-
-        private static byte* Copy(string text)
-        {
-            var length = Encoding.UTF8.GetByteCount(text);
-            var copy = (byte*)NativeMemory.Alloc((nuint)length + 1);
-            Encoding.UTF8.GetBytes(text, new Span<byte>(copy, length));
-            copy[length] = 0;
-            return copy;
         }
     }
 }
