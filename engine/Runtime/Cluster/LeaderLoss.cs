@@ -1,4 +1,3 @@
-using System.Buffers;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
@@ -48,9 +47,7 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
             server.Writes.EndHolds();
         }
 
-        var answer = new ArrayBufferWriter<byte>(16);
-        Contact.Write(new FieldWriter(answer));
-        return answer.WrittenMemory;
+        return FieldWriter.ToBytes(writer => Contact.Write(writer));
     }
 
     /// <summary>Runs until cancelled.</summary>

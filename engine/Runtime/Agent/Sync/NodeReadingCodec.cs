@@ -1,4 +1,3 @@
-using System.Buffers;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 
@@ -13,17 +12,14 @@ internal static class NodeReadingCodec
     private static readonly TimeSpan s_maxLimit = TimeSpan.FromMinutes(11);
 
     /// <summary>Servers of 0.1.0 refuse a request with a service id.</summary>
-    public static byte[] EncodeRequest(string node, long afterIndex, TimeSpan limit, string? serviceId = null)
+    public static byte[] EncodeRequest(string node, long afterIndex, TimeSpan limit, string? serviceId = null) => FieldWriter.ToBytes(writer =>
     {
-        var bytes = new ArrayBufferWriter<byte>(64);
-        var writer = new FieldWriter(bytes);
         writer.Text(node);
         writer.Int(afterIndex);
         writer.Int((long)limit.TotalMilliseconds);
         if (serviceId is not null)
             writer.Text(serviceId);
-        return bytes.WrittenSpan.ToArray();
-    }
+    });
 
     public static (string Node, long AfterIndex, TimeSpan Limit, string? ServiceId) DecodeRequest(ReadOnlySpan<byte> request)
     {
@@ -35,19 +31,16 @@ internal static class NodeReadingCodec
         return (node, afterIndex, limit, serviceId);
     }
 
-    public static byte[] Encode(in NodeReading reading)
+    public static byte[] Encode(NodeReading reading) => FieldWriter.ToBytes(writer =>
     {
-        var bytes = new ArrayBufferWriter<byte>(1024);
-        var writer = new FieldWriter(bytes);
         writer.Int(reading.Index);
         writer.Bool(reading.View is not null);
         if (reading.View is not { } view)
-            return bytes.WrittenSpan.ToArray();
+            return;
         CatalogCodec.Write(writer, view.Node, withIndexes: true);
         writer.List(view.Services, static (to, service) => CatalogCodec.Write(to, service, withIndexes: true));
         writer.List(view.Checks, static (to, check) => CatalogCodec.Write(to, check, withIndexes: true));
-        return bytes.WrittenSpan.ToArray();
-    }
+    });
 
     /// <exception cref="InvalidDataException">Malformed.</exception>
     public static NodeReading Decode(ReadOnlySpan<byte> answer)
