@@ -125,15 +125,12 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.Dns when HasNoState => throw LeaderLoss.Refusal(),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
         ServerMethod.Views => Views?.AnswerAsync(from, request, cancellation) ?? ForwardAsync(null, request, cancellation),
-        ServerMethod.Doctor => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
-        ServerMethod.MoveReport or ServerMethod.MoveServerReport or ServerMethod.MoveControl =>
-            ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
+        ServerMethod.Doctor or ServerMethod.MoveReport or ServerMethod.MoveServerReport or ServerMethod.MoveControl
+            or ServerMethod.Replicate or ServerMethod.CopyKeys => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs, Commits, server.IsCandidate)),
-        ServerMethod.Backups or ServerMethod.Leader or ServerMethod.Identify or ServerMethod.ConfirmKeyChange or ServerMethod.ReportClock =>
-            ForwardAsync(_served[(byte)method], request, cancellation),
-        ServerMethod.Replicate or ServerMethod.CopyKeys => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
-        ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.PeeringStreams or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig =>
-            ForwardAsync(_served[(byte)method], request, cancellation),
+        ServerMethod.Backups or ServerMethod.Leader or ServerMethod.Identify or ServerMethod.ConfirmKeyChange or ServerMethod.ReportClock
+            or ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.PeeringStreams
+            or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig => ForwardAsync(_served[(byte)method], request, cancellation),
         _ => server.AnswerAsync(from, method, request, cancellation),
     };
 
