@@ -66,7 +66,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     private long _lastId;
     private long _bytes;
     private (string? Id, long Since) _leader;
-    private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _added = new();
 
     /// <summary>Id of the newest change; 0 if there is none.</summary>
     public long LastId => Volatile.Read(ref _lastId);
@@ -82,7 +82,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     }
 
     /// <summary>Completes with the next change.</summary>
-    public Task Next => Volatile.Read(ref _next).Task;
+    public Task Next => _added.Next;
 
     /// <summary>
     /// Returns since when a check has its status, in milliseconds since 1970. Negative for "at least since": the status is older than this server's memory.
@@ -294,7 +294,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         }
 
         if (any)
-            Interlocked.Exchange(ref _next, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+            _added.Raise();
     }
 
     private void Add(StateChange change, Moment now)
