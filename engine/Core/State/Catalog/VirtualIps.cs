@@ -81,14 +81,7 @@ public sealed class VirtualIps
         && entryKind is ("service-defaults" or "service-router" or "service-splitter" or "service-resolver" or "service-intentions");
 
     /// <summary>Returns the addresses of all local services, sorted by lower-case name.</summary>
-    public IEnumerable<VirtualIp> All()
-    {
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, VirtualIp> pair in ByService.Scan([]))
-        {
-            if (!PeeringTable.IsQualified(pair.Value.Service))
-                yield return pair.Value;
-        }
-    }
+    public IEnumerable<VirtualIp> All() => ByService.Scan([]).Values().Where(static ip => !PeeringTable.IsQualified(ip.Service));
 
     /// <summary>Returns the addresses of all imported services, which have qualified names.</summary>
     internal IEnumerable<VirtualIp> Imported() => ByService.Scan([0]).Values();

@@ -14,12 +14,7 @@ internal sealed record IntentionSources(OrderedIndex<string> Destinations, Order
     public static readonly IntentionSources Empty = new(OrderedIndex<string>.Empty, OrderedIndex<IntentionEnds>.Empty);
 
     /// <summary>Finds the intention with an id, or null.</summary>
-    public IntentionEnds? EndsOf(string id)
-    {
-        foreach ((_, IntentionEnds ends) in Ids.Scan(KeyOfId(id, "")))
-            return ends;
-        return null;
-    }
+    public IntentionEnds? EndsOf(string id) => Ids.Scan(KeyOfId(id, "")).Values().FirstOrDefault();
 
     /// <summary>Returns the destinations that a source may call, or may not. Rules for single requests let calls pass.</summary>
     public IEnumerable<string> Of(string source, bool passes) => Destinations.Scan(KeyOf(source, passes, "")).Values();

@@ -42,14 +42,7 @@ public sealed class NodeCoordinates(OrderedIndex<NodeCoordinate> byNode, long in
     public long Index { get; } = index;
 
     /// <summary>All coordinates that a caller may read, by lower-case name of the node.</summary>
-    public IEnumerable<NodeCoordinate> All()
-    {
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, NodeCoordinate> pair in ByNode.Scan([]))
-        {
-            if (_viewer?.Sees(pair.Value) != false)
-                yield return pair.Value;
-        }
-    }
+    public IEnumerable<NodeCoordinate> All() => ByNode.Scan([]).Values().Where(coordinate => _viewer?.Sees(coordinate) != false);
 
     /// <summary>The same table; <see cref="All"/> gives only what a caller may read. Distances are no secret.</summary>
     internal NodeCoordinates VisibleTo(Visibility viewer) => new(ByNode, Index) { _viewer = viewer };

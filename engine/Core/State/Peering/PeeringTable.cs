@@ -24,11 +24,7 @@ public sealed class PeeringTable
     public PeeringRecord? FindById(string id) => All().FirstOrDefault(peering => peering.Id == id);
 
     /// <summary>All peerings, sorted by name.</summary>
-    public IEnumerable<PeeringRecord> All()
-    {
-        foreach ((_, Peer peer) in ByName.Scan([]))
-            yield return peer.Record;
-    }
+    public IEnumerable<PeeringRecord> All() => ByName.Scan([]).Values().Select(static peer => peer.Record);
 
     /// <summary>The name of a peer's service or node among local ones, for watches and virtual addresses.</summary>
     public static string Qualified(string peer, string name) => $"\0{peer}\0{name}";

@@ -38,14 +38,8 @@ public sealed class QueryTable
     public PreparedQuery? Find(string id) => ById.TryGet(KeyOf(id), out StoredQuery? found) ? found.Query : null;
 
     /// <summary>All queries, sorted by id.</summary>
-    public IEnumerable<PreparedQuery> All()
-    {
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, StoredQuery> pair in ById.Scan([]))
-        {
-            if (_viewer?.Sees(pair.Value.Query) != false)
-                yield return pair.Value.Query;
-        }
-    }
+    public IEnumerable<PreparedQuery> All() =>
+        ById.Scan([]).Values().Select(static stored => stored.Query).Where(query => _viewer?.Sees(query) != false);
 
     /// <summary>
     /// Returns the query to execute for an id or a name (http-core 9.2). Tries the id, the name, and then the template with the longest

@@ -55,12 +55,6 @@ public sealed class SessionTable
 
     internal static byte[] KeyOf(string id) => Encoding.UTF8.GetBytes(id.ToLowerInvariant());
 
-    private IEnumerable<SessionRecord> Values(OrderedIndexScan<SessionRecord> scan)
-    {
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, SessionRecord> pair in scan)
-        {
-            if (_viewer?.Sees(pair.Value) != false)
-                yield return pair.Value;
-        }
-    }
+    private IEnumerable<SessionRecord> Values(OrderedIndexScan<SessionRecord> scan) =>
+        scan.Values().Where(session => _viewer?.Sees(session) != false);
 }
