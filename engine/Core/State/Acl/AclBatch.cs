@@ -258,10 +258,6 @@ internal sealed class AclBatch(AclTables tables, ChangeSet changes)
     private static CommandResult Refused(long index, string text) => new(index, CommandOutcome.Refused, text);
 
     /// <summary>Returns the stored record as payload, because the requesting server may not have applied this entry yet.</summary>
-    private static CommandResult Applied<T>(long index, T stored) where T : class, IAclRecord<T>
-    {
-        using var encoded = new CommandBuffer();
-        stored.Write(new FieldWriter(encoded));
-        return new CommandResult(index, CommandOutcome.Applied, Payload: encoded.Span.ToArray());
-    }
+    private static CommandResult Applied<T>(long index, T stored) where T : class, IAclRecord<T> =>
+        new(index, CommandOutcome.Applied, Payload: FieldWriter.ToBytes(stored.Write));
 }

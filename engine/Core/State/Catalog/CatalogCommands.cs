@@ -35,9 +35,7 @@ public sealed record RegisterRequest : IClientCommand<RegisterRequest>
         to.Bool(Service is not null);
         if (Service is not null)
             CatalogCodec.Write(to, Service, withIndexes: false);
-        to.UInt((ulong)Checks.Count + 1);
-        foreach (CheckRecord check in Checks)
-            CatalogCodec.Write(to, check, withIndexes: false);
+        to.List(Checks, static (to, check) => CatalogCodec.Write(to, check, withIndexes: false));
     }
 
     public static RegisterRequest Read(ref FieldReader from)
@@ -45,9 +43,7 @@ public sealed record RegisterRequest : IClientCommand<RegisterRequest>
         NodeRecord node = CatalogCodec.ReadNode(ref from, withIndexes: false);
         bool skipNodeUpdate = from.Bool();
         ServiceRecord? service = from.Bool() ? CatalogCodec.ReadService(ref from, withIndexes: false) : null;
-        var checks = new CheckRecord[Math.Max(0, from.OptionalCount(10))];
-        for (int i = 0; i < checks.Length; i++)
-            checks[i] = CatalogCodec.ReadCheck(ref from, withIndexes: false);
+        CheckRecord[] checks = from.List(10, static (ref from) => CatalogCodec.ReadCheck(ref from, withIndexes: false)) ?? [];
         return new RegisterRequest { Node = node, SkipNodeUpdate = skipNodeUpdate, Service = service, Checks = checks };
     }
 

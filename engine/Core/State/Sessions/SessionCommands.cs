@@ -86,13 +86,8 @@ public sealed record EndLockDelays(IReadOnlyList<(byte[] Key, long Since)> Ended
         }
     }
 
-    public static EndLockDelays Read(ref FieldReader from)
-    {
-        var ended = new (byte[], long)[Math.Max(0, from.OptionalCount(2))];
-        for (int i = 0; i < ended.Length; i++)
-            ended[i] = (from.Bytes().ToArray(), from.Int());
-        return new EndLockDelays(ended);
-    }
+    public static EndLockDelays Read(ref FieldReader from) =>
+        new(from.List(2, static (ref from) => (from.Bytes().ToArray(), from.Int())) ?? []);
 
     public CommandResult Apply(long index, StateBatch state) => state.Sessions.EndDelays(index, Ended);
 }

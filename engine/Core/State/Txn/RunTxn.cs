@@ -27,10 +27,7 @@ public readonly ref struct RunTxn(IReadOnlyList<TxnOp> ops) : IClientCommand<Run
     public static RunTxn Read(ref FieldReader from)
     {
         ReadOnlySpan<byte> encoded = from.Rest;
-        var ops = new TxnOp[Math.Max(0, from.OptionalCount(2))];
-        for (int i = 0; i < ops.Length; i++)
-            ops[i] = TxnOp.Read(ref from);
-        return new RunTxn(ops) { Encoded = encoded };
+        return new RunTxn(from.List(2, TxnOp.Read) ?? []) { Encoded = encoded };
     }
 
     public AclRight? MissingRight(Authorizer rights, StateRoot root) => ops.Select(op => TxnRights.Missing(rights, root, op)).FirstOrDefault(static right => right is not null);

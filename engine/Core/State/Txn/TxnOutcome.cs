@@ -55,10 +55,7 @@ public sealed record TxnOutcome(IReadOnlyList<TxnResult> Results, IReadOnlyList<
         var errors = new (int, string)[Math.Max(0, reader.OptionalCount(2))];
         for (int i = 0; i < errors.Length; i++)
             errors[i] = (reader.Int32(), reader.Text());
-        var results = new TxnResult[Math.Max(0, reader.OptionalCount(2))];
-        for (int i = 0; i < results.Length; i++)
-            results[i] = Read(ref reader);
-        return new TxnOutcome(results, errors);
+        return new TxnOutcome(reader.List(2, Read) ?? [], errors);
     }
 
     internal static void Write(FieldWriter writer, TxnResult result)
