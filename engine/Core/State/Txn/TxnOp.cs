@@ -1,5 +1,6 @@
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.State.Txn;
 
@@ -151,25 +152,17 @@ public sealed record TxnOp
     internal void Write(FieldWriter writer, ReadOnlySpan<byte> command)
     {
         writer.Byte((byte)Verb);
-        switch (Verb)
+        if (Verb >= TxnVerb.NodeGet)
         {
-            case < TxnVerb.NodeGet:
-                writer.Bytes(Key);
-                writer.Bytes(ValueIn(command));
-                writer.UInt(Flags);
-                writer.Int(Index);
-                writer.Text(Session);
-                break;
-            case < TxnVerb.ServiceGet:
-                CatalogCodec.Write(writer, Node!, withIndexes: true);
-                break;
-            case < TxnVerb.CheckGet:
-                CatalogCodec.Write(writer, Service!, withIndexes: true);
-                break;
-            default:
-                CatalogCodec.Write(writer, Check!, withIndexes: true);
-                break;
+            RowCodec.WriteRecord(writer, Verb < TxnVerb.ServiceGet ? Node! : Verb < TxnVerb.CheckGet ? Service! : (object)Check!);
+            return;
         }
+
+        writer.Bytes(Key);
+        writer.Bytes(ValueIn(command));
+        writer.UInt(Flags);
+        writer.Int(Index);
+        writer.Text(Session);
     }
 
     /// <exception cref="InvalidDataException">The operation is malformed.</exception>
