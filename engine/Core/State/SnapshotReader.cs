@@ -41,10 +41,6 @@ internal static class SnapshotReader
 
             return header.Index;
         }
-        catch (EndOfStreamException)
-        {
-            throw new InvalidDataException("snapshot ends in the middle of a record");
-        }
         finally
         {
             ArrayPool<byte>.Shared.Return(buffer);
@@ -65,19 +61,25 @@ internal static class SnapshotReader
     }
 
     /// <summary>Reads the next record; valid until the next call.</summary>
-    /// <exception cref="InvalidDataException">The record is malformed.</exception>
-    /// <exception cref="EndOfStreamException">The snapshot is truncated.</exception>
+    /// <exception cref="InvalidDataException">The record is malformed, or the snapshot is truncated.</exception>
     internal static ReadOnlySpan<byte> ReadRecord(Stream input, scoped ref byte[] buffer)
     {
-        int length = ReadLength(input);
-        if (length > buffer.Length)
+        try
         {
-            ArrayPool<byte>.Shared.Return(buffer);
-            buffer = ArrayPool<byte>.Shared.Rent(length);
-        }
+            int length = ReadLength(input);
+            if (length > buffer.Length)
+            {
+                ArrayPool<byte>.Shared.Return(buffer);
+                buffer = ArrayPool<byte>.Shared.Rent(length);
+            }
 
-        input.ReadExactly(buffer, 0, length);
-        return buffer.AsSpan(0, length);
+            input.ReadExactly(buffer, 0, length);
+            return buffer.AsSpan(0, length);
+        }
+        catch (EndOfStreamException)
+        {
+            throw new InvalidDataException("snapshot ends in the middle of a record");
+        }
     }
 
     /// <inheritdoc cref="StateMachine.MeasureValues"/>

@@ -29,7 +29,7 @@ public sealed class SnapshotPieces : IDisposable
     {
         _state = state;
         _pieceBytes = pieceBytes;
-        SnapshotHeader header = SnapshotReader.ReadHeader(Record());
+        SnapshotHeader header = SnapshotReader.ReadHeader(SnapshotReader.ReadRecord(_state, ref _record));
         if (header.Index is < 0 or > FieldReader.LastClientIndex || header.IndexOffset < 0 || header.IndexOffset > FieldReader.LastClientIndex - header.Index)
             throw new InvalidDataException($"index {header.Index} + {header.IndexOffset} is out of range");
         HighestIndex = header.Index + header.IndexOffset;
@@ -48,7 +48,7 @@ public sealed class SnapshotPieces : IDisposable
         _piece.ResetWrittenCount();
         while (!_ended && _piece.WrittenCount < _pieceBytes)
         {
-            ReadOnlySpan<byte> record = Record();
+            ReadOnlySpan<byte> record = SnapshotReader.ReadRecord(_state, ref _record);
             if (SnapshotReader.IsEnd(record))
             {
                 _ended = true;
@@ -99,18 +99,6 @@ public sealed class SnapshotPieces : IDisposable
         _record = [];
         if (record.Length > 0)
             ArrayPool<byte>.Shared.Return(record);
-    }
-
-    private ReadOnlySpan<byte> Record()
-    {
-        try
-        {
-            return SnapshotReader.ReadRecord(_state, ref _record);
-        }
-        catch (EndOfStreamException)
-        {
-            throw new InvalidDataException("snapshot ends in the middle of a record");
-        }
     }
 
     /// <summary>Discards all records.</summary>
