@@ -153,8 +153,8 @@ internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
         string? destination = given.MeshDestination;
         bool isSame = before is not null && destination is not null && CatalogKey.Lower(before) == CatalogKey.Lower(destination);
         if (before is not null && !isSame)
-            GiveBack(index, before);
-        VirtualIp? ip = destination is null ? null : isSame ? Find(destination) : Count(index, destination);
+            Release(index, before);
+        VirtualIp? ip = destination is null ? null : isSame ? Find(destination) : Hold(index, destination);
         return WithTags(given, ip);
     }
 
@@ -162,21 +162,15 @@ internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
     public void Leave(long index, ServiceRecord service)
     {
         if (CountedFor(service) is { } destination)
-            GiveBack(index, destination);
+            Release(index, destination);
     }
 
-    /// <summary>Counts a config entry that needs the address.</summary>
-    public void Hold(long index, string service) => Count(index, service);
-
     /// <summary>Counts an imported instance, and returns it with its address. Peers have no range of their own; <see cref="Release"/> is the reverse.</summary>
-    public ServiceRecord Lend(long index, string qualifiedName, ServiceRecord imported) => WithTags(imported, Count(index, qualifiedName));
+    public ServiceRecord Lend(long index, string qualifiedName, ServiceRecord imported) => WithTags(imported, Hold(index, qualifiedName));
 
     /// <summary>Returns a service without any virtual address.</summary>
     public static ServiceRecord WithoutAny(ServiceRecord service) => service.TaggedAddresses is not { } all ? service
         : WithAddresses(service, all.Where(static tagged => tagged.Key != VirtualIps.Tag && !IsLink(tagged.Key)));
-
-    /// <summary>Counts a config entry less.</summary>
-    public void Release(long index, string service) => GiveBack(index, service);
 
     /// <summary>Replaces the services that a terminating gateway leads to.</summary>
     public void Link(long index, string gateway, IReadOnlyList<string> services)
@@ -274,7 +268,8 @@ internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
     private static string? CountedFor(ServiceRecord service) =>
         service.TaggedAddresses?.ContainsKey(VirtualIps.Tag) == true && service.MeshDestination is { } destination ? destination : null;
 
-    private VirtualIp? Count(long index, string destination)
+    /// <summary>Counts an instance or a config entry that needs the address. Returns null if none is free.</summary>
+    public VirtualIp? Hold(long index, string destination)
     {
         if (Find(destination) is { } known)
             return Put(known with { Uses = known.Uses + 1 });
@@ -284,7 +279,8 @@ internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
         return Put(new VirtualIp(destination, number, 1, []));
     }
 
-    private void GiveBack(long index, string destination)
+    /// <summary>Counts one use less, and frees the address with the last.</summary>
+    public void Release(long index, string destination)
     {
         if (Find(destination) is not { } ip)
             return;
