@@ -44,7 +44,7 @@ public sealed partial class ConsulImport
     {
         ImportContext context = _context = new ImportContext(options);
         (_catalog, _virtualIps, _sessions, _acl) = (new(context), new(context), new(context), new(context));
-        (_keys, _entries, _authority, _peerings) = (new(context, _sessions, keys), new(context), new(context), new(context));
+        (_keys, _entries, _authority, _peerings) = (new(context, _sessions.Fates, keys), new(context), new(context), new(context));
         context.Seen(PackMap.IndexOf((ulong)index));
         ReadAll(new RecordScanner(state));
         CheckDatacenter();

@@ -70,14 +70,14 @@ public sealed class DelayImport
             _present.Set(key.ToArray(), entry);
     }
 
-    internal void Finish(SessionImport sessions)
+    internal void Finish(SessionFates sessions)
     {
         // The rest of such a delay is unknown. It may last longer than it would have, but never shorter.
         foreach (byte[] key in _context.Options.DelayedKeys)
             Delay(key, SessionRecord.MaxLockDelayNs);
         foreach (SessionRecord session in _earlier.Sessions.All())
         {
-            if (session.LockDelayNs <= 0 || sessions.Has(session.Id))
+            if (session.LockDelayNs <= 0 || sessions.Kept.Contains(session.Id))
                 continue;
             foreach (byte[] key in _earlier.Kv.HeldBy(session.Id))
             {

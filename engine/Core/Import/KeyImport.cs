@@ -8,7 +8,7 @@ using Praetor.Core.State.Uploads;
 namespace Praetor.Core.Import;
 
 /// <summary>Keys and tombstones (consul-snapshot 4.2). There may be millions of keys, so they are read in place and never kept.</summary>
-internal sealed class KeyImport(ImportContext context, SessionImport sessions, KeyDifference? difference)
+internal sealed class KeyImport(ImportContext context, SessionFates sessions, KeyDifference? difference)
 {
     /// <summary>Room for what accompanies a value in a part of a restore.</summary>
     private const int MarginBytes = 1024 * 1024;
@@ -68,14 +68,14 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions, K
     {
         foreach (HeldKey key in _held)
         {
-            if (difference is not null && new ConsulKey(key.Record) is var whole && whole.EntryAfter(sessions.Fates) is { } entry)
+            if (difference is not null && new ConsulKey(key.Record) is var whole && whole.EntryAfter(sessions) is { } entry)
                 difference.Send(whole.Name, entry, whole.Value);
-            if (sessions.DeletesKeysOf(key.Session))
+            if (sessions.Deleting.Contains(key.Session))
             {
                 context.Report.LeftOut.Add("keys that end with a session that is left out", key.Name);
                 _count--;
             }
-            else if (!sessions.Has(key.Session))
+            else if (!sessions.Kept.Contains(key.Session))
             {
                 context.Report.Changed.Add("locks that are released, because their session is missing", key.Name);
             }

@@ -14,12 +14,6 @@ internal sealed partial class SessionImport(ImportContext context)
     /// <summary>Valid after <see cref="Finish"/>.</summary>
     public SessionFates Fates { get; } = new();
 
-    /// <summary>True if a session is imported. Valid after <see cref="Finish"/>.</summary>
-    public bool Has(string session) => Fates.Kept.Contains(session);
-
-    /// <summary>True if a session is left out, and its keys end with it.</summary>
-    public bool DeletesKeysOf(string session) => Fates.Deleting.Contains(session);
-
     public void Add(PackMap from)
     {
         long ttlNs = 0;
@@ -68,7 +62,7 @@ internal sealed partial class SessionImport(ImportContext context)
 
         foreach (PreparedQuery query in _queries)
         {
-            if (query.Session.Length == 0 || Has(query.Session))
+            if (query.Session.Length == 0 || Fates.Kept.Contains(query.Session))
                 context.State.Queries.Restore(query);
             else
                 context.Report.LeftOut.Add("prepared queries without their session", query.Name);
