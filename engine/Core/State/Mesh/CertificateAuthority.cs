@@ -98,7 +98,7 @@ public sealed partial record CertificateAuthority
 /// <param name="ForceWithoutCrossSigning">True if a new root may replace one whose provider cannot cross-sign.</param>
 /// <param name="CreateIndex">Index of the first write.</param>
 /// <param name="ModifyIndex">Index of the last change.</param>
-public sealed partial record AuthorityConfiguration(
+public sealed record AuthorityConfiguration(
     [Field(1)] string Provider, [Field(2)] ReadOnlyMemory<byte> Settings, [Field(3)] bool ForceWithoutCrossSigning = false,
     [Field(4, FieldStyle.Index)] long CreateIndex = 0, [Field(5, FieldStyle.Index)] long ModifyIndex = 0)
 {
@@ -106,10 +106,4 @@ public sealed partial record AuthorityConfiguration(
 
     /// <summary>The meaning of the settings. They are read on first use.</summary>
     public AuthoritySettings Values => _values ??= AuthoritySettings.Read(Settings.Span, out _);
-
-    [Mapping]
-    internal partial void Write(FieldWriter to);
-
-    [Mapping]
-    internal static partial AuthorityConfiguration Read(ref FieldReader from);
 }
