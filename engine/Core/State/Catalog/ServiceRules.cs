@@ -1,5 +1,6 @@
 using System.Globalization;
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Fields;
 using Praetor.Core.State.Catalog.NamedPorts;
 
 namespace Praetor.Core.State.Catalog;
@@ -38,13 +39,7 @@ public static class ServiceRules
     }
 
     /// <summary>Combines several errors into one text: <c>2 errors occurred:</c>, one line each, and an empty line.</summary>
-    public static string Combine(IReadOnlyList<string> errors)
-    {
-        string header = errors.Count == 1
-            ? "1 error occurred:\n"
-            : errors.Count.ToString(CultureInfo.InvariantCulture) + " errors occurred:\n";
-        return header + string.Concat(errors.Select(static error => $"\t* {error}\n")) + "\n";
-    }
+    public static string Combine(IReadOnlyList<string> errors) => MultiError.Of(errors);
 
     /// <summary>Returns an agent's error for weights out of range, or null. The catalog uses 1/1 instead.</summary>
     public static string? WeightsError(ServiceWeights weights)
