@@ -109,13 +109,23 @@ internal static class Documents
             case List<object?> { Count: 1 } list:
                 return list[0] as SortedList<string, object?>;
             case List<object?> list when list.TrueForAll(static item => item is SortedList<string, object?>):
-                var merged = new SortedList<string, object?>(StringComparer.Ordinal);
-                foreach (KeyValuePair<string, object?> member in list.SelectMany(static item => (SortedList<string, object?>)item!))
-                    merged[member.Key] = member.Value;
-                return merged;
+                return Join([.. list.Cast<SortedList<string, object?>>()]);
             default:
                 return null;
         }
+    }
+
+    /// <summary>Joins free-form settings. The last ones win.</summary>
+    public static SortedList<string, object?> Join(params ReadOnlySpan<SortedList<string, object?>?> weakestFirst)
+    {
+        var joined = new SortedList<string, object?>(StringComparer.Ordinal);
+        foreach (SortedList<string, object?>? settings in weakestFirst)
+        {
+            foreach ((string key, object? value) in settings ?? [])
+                joined[key] = value;
+        }
+
+        return joined;
     }
 
     /// <summary>The type of a value as Go names it.</summary>

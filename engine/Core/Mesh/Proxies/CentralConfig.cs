@@ -37,7 +37,7 @@ public sealed class CentralConfig
             AccessLogs = _own.AccessLogs ?? (_all?.AccessLogs is { } logs ? new AccessLogs(logs.Enabled, logs.DisableListenerLogs, logs.Type, logs.Path, logs.JsonFormat, logs.TextFormat) : null),
             EnvoyExtensions = _own.EnvoyExtensions is { Length: > 0 } ? _own.EnvoyExtensions : Extensions(),
         };
-        Config = Join(_all?.ProxyConfig, _service?.ProxyConfig, MembersOf(_own.ConfigJson));
+        Config = Documents.Join(_all?.ProxyConfig, _service?.ProxyConfig, MembersOf(_own.ConfigJson));
     }
 
     /// <summary>The kinds of the entries that the result depends on.</summary>
@@ -82,9 +82,9 @@ public sealed class CentralConfig
         if (!IsService(upstream))
         {
             // Its result may be any service, so the protocol and the overrides of Envoy are not for it.
-            SortedList<string, object?> shared = Join(_service?.UpstreamConfig?.Defaults?.ProxyConfig);
+            SortedList<string, object?> shared = Documents.Join(_service?.UpstreamConfig?.Defaults?.ProxyConfig);
             Array.ForEach(["protocol", "envoy_listener_json", "envoy_cluster_json"], key => shared.Remove(key));
-            return new CallSettings(Join(shared, MembersOf(upstream.ConfigJson))) { MeshGatewayMode = upstream.MeshGatewayMode };
+            return new CallSettings(Documents.Join(shared, MembersOf(upstream.ConfigJson))) { MeshGatewayMode = upstream.MeshGatewayMode };
         }
 
         UpstreamSettings? forService = Overrides[upstream.DestinationName].FirstOrDefault(settings => IsFor(settings, upstream));
@@ -100,7 +100,8 @@ public sealed class CentralConfig
     private CallSettings CallsTo(ServiceUpstream upstream, UpstreamSettings? forService, string protocol)
     {
         UpstreamSettings? defaults = _service?.UpstreamConfig?.Defaults;
-        return new CallSettings(Join(Documents.Object(("protocol", protocol)), defaults?.ProxyConfig, forService?.ProxyConfig, MembersOf(upstream.ConfigJson)))
+        return new CallSettings(Documents.Join(
+            Documents.Object(("protocol", protocol)), defaults?.ProxyConfig, forService?.ProxyConfig, MembersOf(upstream.ConfigJson)))
         {
             MeshGatewayMode = Texts.FirstOf(
                 upstream.MeshGatewayMode, forService?.MeshGateway?.Mode, _own.MeshGatewayMode, defaults?.MeshGateway?.Mode, _service?.MeshGateway?.Mode, _all?.MeshGateway?.Mode),
@@ -149,19 +150,6 @@ public sealed class CentralConfig
 
     private static bool IsFor(UpstreamSettings settings, ServiceUpstream upstream) =>
         IsService(upstream) && string.Equals(settings.Name, upstream.DestinationName, StringComparison.OrdinalIgnoreCase) && settings.Peer == upstream.DestinationPeer;
-
-    /// <summary>Joins free-form settings. The last ones win.</summary>
-    private static SortedList<string, object?> Join(params ReadOnlySpan<SortedList<string, object?>?> weakestFirst)
-    {
-        var joined = new SortedList<string, object?>(StringComparer.Ordinal);
-        foreach (SortedList<string, object?>? settings in weakestFirst)
-        {
-            foreach ((string key, object? value) in settings ?? [])
-                joined[key] = value;
-        }
-
-        return joined;
-    }
 
     internal static SortedList<string, object?> MembersOf(string? document) =>
         document is null ? [] : Documents.Members(new GoJsonReader(Encoding.UTF8.GetBytes(document)).ReadAny()) ?? [];
