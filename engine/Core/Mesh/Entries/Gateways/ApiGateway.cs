@@ -78,7 +78,7 @@ public sealed partial class ApiGateway() : JudgedEntry(Description)
 
         foreach (ApiListener listener in Listeners ?? [])
             listener.Validate(Tls?.Sds, problems);
-        Tls?.Validate("", "", problems);
+        Tls?.Validate("", problems);
         Defaults?.Validate("error in defaults: ", problems);
     }
 

@@ -35,7 +35,7 @@ public sealed partial class IngressGateway() : ConfigEntry(Description), IDocume
     internal override void Validate(EntryProblems problems)
     {
         problems.AddIf(Name.Length == 0, "Name is required");
-        Tls?.Validate("", "", problems);
+        Tls?.Validate("", problems);
         problems.CheckCount("Listeners", Listeners);
         var ports = new HashSet<long>();
         foreach (IngressListener listener in Listeners ?? [])
@@ -69,7 +69,7 @@ public sealed partial class IngressListener : IDocument
     {
         string where = $" (listener on port {Port})";
         problems.AddIf(Protocol is not (Tcp or "http" or "http2" or "grpc"), $"protocol must be 'tcp', 'http', 'http2', or 'grpc'. '{Protocol}' is an unsupported protocol");
-        Tls?.Validate("", where, problems);
+        Tls?.Validate(where, problems);
         problems.AddIf(Services is null, $"No service declared for listener with port {Port}");
         problems.AddIf(Protocol == Tcp && Services?.Count > 1, $"Multiple services per listener are only supported for L7 protocols, 'http', 'grpc' and 'http2'{where}");
         var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);

@@ -20,9 +20,9 @@ public sealed partial class IngressTls : IDocument
     /// <summary>Cipher suites up to TLS 1.2; null for the default.</summary>
     public IReadOnlyList<string>? CipherSuites { get; internal set; }
 
-    internal void Validate(string prefix, string where, EntryProblems problems)
+    internal void Validate(string where, EntryProblems problems)
     {
-        TlsSettings.Validate(prefix, MinVersion, MaxVersion, CipherSuites, problems);
+        TlsSettings.Validate("", MinVersion, MaxVersion, CipherSuites, problems);
         Sds?.Validate(where, problems);
     }
 }
