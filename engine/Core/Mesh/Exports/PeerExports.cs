@@ -39,8 +39,8 @@ public sealed class PeerExports
     public static IReadOnlyList<string> NamesFor(StateRoot root, string peer)
     {
         IEnumerable<string> names = ExportedName.All(root).Where(exported => exported.Peers.Contains(peer)).Select(static exported => exported.Service);
-        var entries = root.ConfigEntries.Find(ExportedServices.Description, ExportedServices.Default)?.Services;
-        if (entries?.Any(each => each.Name == ServiceIntentions.Wildcard && each.Consumers?.Any(consumer => consumer.Peer == peer) == true) == true)
+        ExportedServices? exports = root.ConfigEntries.Find(ExportedServices.Description, ExportedServices.Default);
+        if (exports?.PeersOf(ServiceIntentions.Wildcard).Contains(peer) == true)
             names = names.Concat(new[] { ServiceRouter.Description.Name, ServiceSplitter.Description.Name, ServiceResolver.Description.Name }.SelectMany(root.ConfigEntries.All).Select(static entry => entry.Name));
         return [.. names.Where(static name => ImportRules.IsName(name) && CatalogKey.Lower(name) != ServiceRecord.OfServers).Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal)];
     }

@@ -78,7 +78,7 @@ internal sealed class QueryBatch(QueryTable table, ChangeSet changes)
     {
         PreparedQuery query = stored.Query;
         _byId.Set(QueryTable.KeyOf(query.Id), stored);
-        if (query.Name.Length > 0 || query.IsTemplate)
+        if (!query.IsUnnamed)
             _byName.Set(QueryTable.KeyOf(query.Name), stored);
         if (query.Session.Length > 0)
             _bySession.Set(CatalogKey.Of(query.Session, query.Id), stored);
@@ -87,7 +87,7 @@ internal sealed class QueryBatch(QueryTable table, ChangeSet changes)
     private void Take(PreparedQuery query)
     {
         _byId.Remove(QueryTable.KeyOf(query.Id));
-        if (query.Name.Length > 0 || query.IsTemplate)
+        if (!query.IsUnnamed)
             _byName.Remove(QueryTable.KeyOf(query.Name));
         if (query.Session.Length > 0)
             _bySession.Remove(CatalogKey.Of(query.Session, query.Id));
