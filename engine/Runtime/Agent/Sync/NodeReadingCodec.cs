@@ -12,7 +12,8 @@ internal static class NodeReadingCodec
     private static readonly TimeSpan s_maxLimit = TimeSpan.FromMinutes(11);
 
     /// <summary>Servers of 0.1.0 refuse a request with a service id.</summary>
-    public static byte[] EncodeRequest(string node, long afterIndex, TimeSpan limit, string? serviceId = null) => FieldWriter.ToBytes(writer =>
+    public static byte[] EncodeRequest(
+        string node, long afterIndex, TimeSpan limit, string? serviceId = null) => FieldWriter.ToBytes(writer =>
     {
         writer.Text(node);
         writer.Int(afterIndex);
