@@ -22,6 +22,19 @@ public sealed class CommandTree
     /// <summary>Finds a command by its whole path.</summary>
     public CommandEntry? Find(string path) => _entries.GetValueOrDefault(path);
 
+    /// <summary>Finds the longest command that the words begin with, and tells how many of them it takes.</summary>
+    public CommandEntry? FindLongest(IEnumerable<string> words, out int used)
+    {
+        string[] names = [.. words.TakeWhile(static word => word is [not '-', ..] && !word.Contains(' ', StringComparison.Ordinal))];
+        for (used = names.Length; used > 0; used--)
+        {
+            if (Find(string.Join(' ', names, 0, used)) is { } entry)
+                return entry;
+        }
+
+        return null;
+    }
+
     /// <summary>Commands directly below a path (empty = the root), sorted; with their last word.</summary>
     public IEnumerable<(string Name, CommandEntry Entry)> Below(string path)
     {

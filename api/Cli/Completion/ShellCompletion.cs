@@ -18,27 +18,11 @@ internal static class ShellCompletion
         bool isNewWord = line.Length == 0 || char.IsWhiteSpace(line[^1]);
         string started = isNewWord || words.Length == 0 ? "" : words[^1];
         List<string> before = [.. words.Skip(1).SkipLast(isNewWord || words.Length < 2 ? 0 : 1)];
-        string path = PathOf(before, tree, out int used);
+        string path = tree.FindLongest(before, out int used)?.Path ?? "";
         if (started.StartsWith('-'))
             return Flags(path, tree).Where(flag => flag.StartsWith(started.StartsWith("--", StringComparison.Ordinal) ? started[1..] : started, StringComparison.Ordinal)).Order(StringComparer.Ordinal);
         List<string> commands = used == before.Count ? [.. tree.Below(path).Select(static below => below.Name).Where(name => name.StartsWith(started, StringComparison.Ordinal))] : [];
         return commands.Count > 0 || path.Length == 0 ? commands : Files(started, io);
-    }
-
-    /// <summary>The longest command that the words begin with.</summary>
-    private static string PathOf(List<string> words, CommandTree tree, out int used)
-    {
-        used = 0;
-        string path = "";
-        string longer = "";
-        for (int i = 0; i < words.Count && words[i][0] != '-'; i++)
-        {
-            longer = longer.Length == 0 ? words[i] : $"{longer} {words[i]}";
-            if (tree.Find(longer) is not null)
-                (path, used) = (longer, i + 1);
-        }
-
-        return path;
     }
 
     private static IEnumerable<string> Flags(string path, CommandTree tree) => tree.Find(path) is { } entry
