@@ -47,15 +47,13 @@ public sealed record ConfiguredWatch(WatchParameters Parameters, ChildCommand? C
         var parameters = ConfigValue.OfMembers(given.Members.Where(static member => !s_ownKeys.Contains(member.Key)));
         if (WatchParameters.TryRead(parameters, out var read) is { } error)
             return $"Failed to parse watch ({given}): {error}";
-        return ReadCommand(given, http is not null, out var command, out var isDeprecated) is { } commandError
-            ? commandError
-            : Made(new ConfiguredWatch(read, command, http, http is null ? NameOf(given) : http.Path.OriginalString, isDeprecated),
-                given, out watch);
-    }
-
-    private static string? Made(ConfiguredWatch made, ConfigValue given, out ConfiguredWatch watch)
-    {
-        watch = made with { Definition = TextOf(given), EventName = made.Parameters.Type == "event" ? given.Text("name") : null };
+        if (ReadCommand(given, http is not null, out var command, out var isDeprecated) is { } commandError)
+            return commandError;
+        watch = new ConfiguredWatch(read, command, http, http is null ? NameOf(given) : http.Path.OriginalString, isDeprecated)
+        {
+            Definition = TextOf(given),
+            EventName = read.Type == "event" ? given.Text("name") : null,
+        };
         return null;
     }
 

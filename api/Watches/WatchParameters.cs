@@ -7,17 +7,19 @@ namespace Praetor.Api.Watches;
 /// <summary>What a watch looks at (cli 11): its type and what that needs. Immutable.</summary>
 public sealed class WatchParameters
 {
-    private WatchParameters(string type, Func<ApiQuery> query)
+    private readonly string _target;
+
+    private WatchParameters(string type, ApiQuery query)
     {
         Type = type;
-        NewQuery = query;
+        _target = query.ToString();
     }
 
     /// <summary>key, keyprefix, services, nodes, service, checks, event, connect_roots or connect_leaf.</summary>
     public string Type { get; }
 
     /// <summary>The request, without index.</summary>
-    public Func<ApiQuery> NewQuery { get; }
+    public ApiQuery NewQuery() => new(_target);
 
     /// <summary>Token; empty for that of whoever asks.</summary>
     public string Token { get; private init; } = "";
@@ -42,24 +44,22 @@ public sealed class WatchParameters
             return error;
         if (values.Unused is { Count: > 0 } unused)
             return $"Invalid parameters: [{string.Join(' ', unused)}]";
-        read = new WatchParameters(type, () => path().WithOptional("dc", datacenter)) { Token = token };
+        read = new WatchParameters(type, path.WithOptional("dc", datacenter)) { Token = token };
         return null;
     }
 
-    private static string? QueryOf(string type, ParameterReader values, out Func<ApiQuery> query)
+    private static string? QueryOf(string type, ParameterReader values, out ApiQuery query)
     {
         query = null!;
         switch (type)
         {
             case "key":
                 var key = values.Text("key");
-                var stale = values.Flag("stale");
-                query = () => new ApiQuery("/v1/kv/" + ApiQuery.EscapePath(key)).WithFlag("stale", stale);
+                query = new ApiQuery("/v1/kv/" + ApiQuery.EscapePath(key)).WithFlag("stale", values.Flag("stale"));
                 return key.Length == 0 ? "Must specify a single key to watch" : null;
             case "keyprefix":
                 var prefix = values.Text("prefix");
-                var prefixStale = values.Flag("stale");
-                query = () => new ApiQuery("/v1/kv/" + ApiQuery.EscapePath(prefix)).WithFlag("recurse").WithFlag("stale", prefixStale);
+                query = new ApiQuery("/v1/kv/" + ApiQuery.EscapePath(prefix)).WithFlag("recurse").WithFlag("stale", values.Flag("stale"));
                 return prefix.Length == 0 ? "Must specify a single prefix to watch" : null;
             case "services":
                 query = Listing("/v1/catalog/services", values);
@@ -74,42 +74,33 @@ public sealed class WatchParameters
                 query = Listing(service.Length > 0 ? "/v1/health/checks/" + Uri.EscapeDataString(service) : "/v1/health/state/" + (state.Length > 0 ? Uri.EscapeDataString(state) : "any"), values);
                 return service.Length > 0 && state.Length > 0 ? "Cannot specify service and state" : null;
             case "event":
-                var name = values.Text("name");
-                query = () => new ApiQuery("/v1/event/list").WithOptional("name", name);
+                query = new ApiQuery("/v1/event/list").WithOptional("name", values.Text("name"));
                 return null;
             case "connect_roots":
-                query = static () => new ApiQuery("/v1/agent/connect/ca/roots");
+                query = new ApiQuery("/v1/agent/connect/ca/roots");
                 return null;
             case "connect_leaf":
                 var leaf = values.Text("service");
-                query = () => new ApiQuery("/v1/agent/connect/ca/leaf/" + Uri.EscapeDataString(leaf));
+                query = new ApiQuery("/v1/agent/connect/ca/leaf/" + Uri.EscapeDataString(leaf));
                 return leaf.Length == 0 ? "Must specify a single service to watch" : null;
             default:
                 return $"Unsupported watch type: {type}";
         }
     }
 
-    private static string? ServiceQuery(ParameterReader values, out Func<ApiQuery> query)
+    private static string? ServiceQuery(ParameterReader values, out ApiQuery query)
     {
         var service = values.Text("service");
         var tags = values.Texts("tag");
         var passing = values.Flag("passingonly");
-        var listing = Listing("/v1/health/service/" + Uri.EscapeDataString(service), values);
-        query = () =>
-        {
-            var asked = listing().WithFlag("passing", passing);
-            foreach (var tag in tags)
-                asked.With("tag", tag);
-            return asked;
-        };
+        query = Listing("/v1/health/service/" + Uri.EscapeDataString(service), values).WithFlag("passing", passing);
+        foreach (var tag in tags)
+            query.With("tag", tag);
         return service.Length == 0 ? "Must specify a single service to watch" : null;
     }
 
-    private static Func<ApiQuery> Listing(string path, ParameterReader values)
-    {
-        var (stale, filter) = (values.Flag("stale"), values.Text("filter"));
-        return () => new ApiQuery(path).WithFlag("stale", stale).WithOptional("filter", filter);
-    }
+    private static ApiQuery Listing(string path, ParameterReader values) =>
+        new ApiQuery(path).WithFlag("stale", values.Flag("stale")).WithOptional("filter", values.Text("filter"));
 
     /// <summary>Reads members of an object and knows which nobody has asked for.</summary>
     private sealed class ParameterReader(ConfigValue given)
