@@ -80,39 +80,24 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
         var mayBeMissing = Parameters.Type is "key" or "keyprefix";
         if (answer.IsNotFound && mayBeMissing)
             return null;
-        if (answer.Error is { } error)
-            return error;
-        using var document = answer.ReadJson(out var malformed);
+        using var document = answer.ReadJson(out var error);
         if (document is null)
-            return malformed;
+            return error;
         json = Parameters.Type switch
         {
-            "key" => document.RootElement.Elements().ToList() is [var entry, ..] ? CompactJson.Of(writer => WriteEntry(writer, entry)) : "null",
-            "keyprefix" => CompactJson.Of(writer => WriteEntries(writer, document.RootElement)),
-            "event" => CompactJson.Of(writer => WriteEvents(writer, NewEvents(document.RootElement))),
-            _ => Compact(answer.Body),
+            "key" => document.RootElement.Elements().ToList() is [var entry, ..]
+                ? CompactJson.ObjectOf(writer => WriteEntry(writer, entry))
+                : "null",
+            "keyprefix" => CompactJson.Of(writer => writer.ObjectList(document.RootElement.Elements(), each => WriteEntry(writer, each))),
+            "event" => CompactJson.Of(writer => writer.ObjectList(NewEvents(document.RootElement), each => WriteEvent(writer, each))),
+            _ => new GoJsonReader(answer.Body).ReadRawCompact(),
         };
         return null;
-    }
-
-    private static string Compact(byte[] body)
-    {
-        var reader = new GoJsonReader(body);
-        return reader.ReadRawCompact();
-    }
-
-    private static void WriteEntries(GoJsonWriter json, JsonElement entries)
-    {
-        json.BeginArray();
-        foreach (var entry in entries.Elements())
-            WriteEntry(json, entry);
-        json.EndArray();
     }
 
     /// <summary>In the order in which client libraries have the members.</summary>
     private static void WriteEntry(GoJsonWriter json, JsonElement entry)
     {
-        json.BeginObject();
         json.Member("Key"u8, entry.Text("Key"));
         foreach (var name in new[] { "CreateIndex", "ModifyIndex", "LockIndex", "Flags" })
         {
@@ -122,36 +107,24 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
 
         WriteOptional(json, "Value"u8, entry.Field("Value"));
         json.Member("Session"u8, entry.Text("Session"));
-        json.EndObject();
     }
 
-    private static void WriteEvents(GoJsonWriter json, IEnumerable<JsonElement> events)
+    private static void WriteEvent(GoJsonWriter json, JsonElement happened)
     {
-        json.BeginArray();
-        foreach (var happened in events)
-        {
-            json.BeginObject();
-            json.Member("ID"u8, happened.Text("ID"));
-            json.Member("Name"u8, happened.Text("Name"));
-            WriteOptional(json, "Payload"u8, happened.Field("Payload"));
-            json.Member("NodeFilter"u8, happened.Text("NodeFilter"));
-            json.Member("ServiceFilter"u8, happened.Text("ServiceFilter"));
-            json.Member("TagFilter"u8, happened.Text("TagFilter"));
-            json.Member("Version"u8, happened.Number("Version"));
-            json.Member("LTime"u8, happened.Number("LTime"));
-            json.EndObject();
-        }
-
-        json.EndArray();
+        json.Member("ID"u8, happened.Text("ID"));
+        json.Member("Name"u8, happened.Text("Name"));
+        WriteOptional(json, "Payload"u8, happened.Field("Payload"));
+        json.Member("NodeFilter"u8, happened.Text("NodeFilter"));
+        json.Member("ServiceFilter"u8, happened.Text("ServiceFilter"));
+        json.Member("TagFilter"u8, happened.Text("TagFilter"));
+        json.Member("Version"u8, happened.Number("Version"));
+        json.Member("LTime"u8, happened.Number("LTime"));
     }
 
     private static void WriteOptional(GoJsonWriter json, ReadOnlySpan<byte> name, JsonElement text)
     {
         json.Name(name);
-        if (text.ValueKind == JsonValueKind.String)
-            json.String(text.GetString()!);
-        else
-            json.Null();
+        json.NullableString(text.ValueKind == JsonValueKind.String ? text.GetString() : null);
     }
 
     /// <summary>Those behind the last one that was told.</summary>
