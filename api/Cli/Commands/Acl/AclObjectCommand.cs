@@ -44,20 +44,19 @@ internal abstract class AclObjectCommand : AclCommand
         Show(call, kind, await call.SendAsync(HttpMethod.Put, path, body, failure).ConfigureAwait(false));
 
     /// <summary>Prints one object.</summary>
-    protected void Show(AclCall call, AclKind kind, JsonElement item) => Show(call, page => kind.Print(page, item, isEntry: false), json => kind.Write(json, item, isEntry: false));
+    protected void Show(AclCall call, AclKind kind, JsonElement item) => Show(call, page => kind.Print(page, item, isEntry: false), json =>
+    {
+        json.BeginObject();
+        kind.Write(json, item, isEntry: false);
+        json.EndObject();
+    });
 
     /// <summary>Prints a list of objects.</summary>
     protected void ShowList(AclCall call, AclKind kind, JsonElement list) => Show(call, page =>
     {
         foreach (var item in list.Elements())
             kind.Print(page, item, isEntry: true);
-    }, json =>
-    {
-        json.BeginArray();
-        foreach (var item in list.Elements())
-            kind.Write(json, item, isEntry: true);
-        json.EndArray();
-    });
+    }, json => json.ObjectList(list.Elements(), item => kind.Write(json, item, isEntry: true)));
 
     /// <summary>Prints in the format that was asked for; nothing for an empty text.</summary>
     protected void Show(AclCall call, Action<AclPage> print, Action<GoJsonWriter> write)

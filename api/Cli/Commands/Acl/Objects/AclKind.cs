@@ -59,7 +59,7 @@ internal abstract class AclKind(string word, string listWord)
     /// <summary>Where one is, by name.</summary>
     public string PathOfName(string name) => HasId ? $"{CreatePath}/name/{Uri.EscapeDataString(name)}" : PathOf(name);
 
-    /// <summary>Writes one as JSON.</summary>
+    /// <summary>Writes the members of one as JSON, without the braces.</summary>
     /// <param name="json">Where to.</param>
     /// <param name="item">The object as the agent answered it.</param>
     /// <param name="isEntry">Whether it is an entry of a list, which has fewer fields.</param>

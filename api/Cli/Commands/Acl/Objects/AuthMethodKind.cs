@@ -20,7 +20,6 @@ internal sealed class AuthMethodKind() : AclKind("auth-method", "auth-methods")
     /// <inheritdoc/>
     public override void Write(GoJsonWriter json, JsonElement item, bool isEntry)
     {
-        json.BeginObject();
         json.TextsIfSet(item, "MaxTokenTTL");
         json.Texts(item, "Name", "Type");
         json.TextsIfSet(item, "DisplayName", "Description", "TokenLocality", "TokenNameFormat");
@@ -31,7 +30,6 @@ internal sealed class AuthMethodKind() : AclKind("auth-method", "auth-methods")
         }
 
         json.Indexes(item);
-        json.EndObject();
     }
 
     /// <inheritdoc/>

@@ -13,7 +13,6 @@ internal sealed class BindingRuleKind() : AclKind("binding-rule", "binding-rules
     /// <inheritdoc/>
     public override void Write(GoJsonWriter json, JsonElement item, bool isEntry)
     {
-        json.BeginObject();
         json.Texts(item, "ID", "Description", "AuthMethod", "Selector", "BindType", "BindName");
         if (item.Field("BindVars").ValueKind == JsonValueKind.Object)
         {
@@ -24,7 +23,6 @@ internal sealed class BindingRuleKind() : AclKind("binding-rule", "binding-rules
         }
 
         json.Indexes(item);
-        json.EndObject();
     }
 
     /// <inheritdoc/>

@@ -14,7 +14,6 @@ internal sealed class PolicyKind() : AclKind("policy", "policies")
     /// <inheritdoc/>
     public override void Write(GoJsonWriter json, JsonElement item, bool isEntry)
     {
-        json.BeginObject();
         json.Texts(item, "ID", "Name", "Description");
         if (!isEntry)
             json.Texts(item, "Rules");
@@ -22,7 +21,6 @@ internal sealed class PolicyKind() : AclKind("policy", "policies")
         json.StringList(item.Field("Datacenters").ValueKind == JsonValueKind.Array ? item.Strings("Datacenters") : null);
         json.Hash(item);
         json.Indexes(item);
-        json.EndObject();
     }
 
     /// <inheritdoc/>

@@ -13,12 +13,10 @@ internal sealed class RoleKind() : AclKind("role", "roles")
     /// <inheritdoc/>
     public override void Write(GoJsonWriter json, JsonElement item, bool isEntry)
     {
-        json.BeginObject();
         json.Texts(item, "ID", "Name", "Description");
         AclGrants.Read(item).Write(json);
         json.Hash(item);
         json.Indexes(item);
-        json.EndObject();
     }
 
     /// <inheritdoc/>

@@ -16,14 +16,6 @@ internal sealed class TokenKind() : AclKind("token", "tokens")
     /// <inheritdoc/>
     public override void Write(GoJsonWriter json, JsonElement item, bool isEntry)
     {
-        json.BeginObject();
-        WriteFields(json, item);
-        json.EndObject();
-    }
-
-    /// <summary>The fields without the braces.</summary>
-    public static void WriteFields(GoJsonWriter json, JsonElement item)
-    {
         json.Indexes(item);
         json.Texts(item, "AccessorID", "SecretID");
         json.TextsIfSet(item, "Name");

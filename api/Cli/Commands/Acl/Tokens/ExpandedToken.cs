@@ -27,7 +27,7 @@ internal sealed class ExpandedToken(JsonElement token)
         }
 
         json.Texts(token, "AgentACLDefaultPolicy", "AgentACLDownPolicy", "ResolvedByAgent");
-        TokenKind.WriteFields(json, token);
+        AclKind.Token.Write(json, token, isEntry: false);
         json.EndObject();
     }
 
@@ -97,16 +97,10 @@ internal sealed class ExpandedToken(JsonElement token)
     private static void WriteList(GoJsonWriter json, JsonElement token, string name, AclKind kind)
     {
         json.Name(name);
-        if (token.Field(name).ValueKind != JsonValueKind.Array)
-        {
+        if (token.Field(name).ValueKind == JsonValueKind.Array)
+            json.ObjectList(token.Field(name).Elements(), item => kind.Write(json, item, isEntry: false));
+        else
             json.Null();
-            return;
-        }
-
-        json.BeginArray();
-        foreach (JsonElement item in token.Field(name).Elements())
-            kind.Write(json, item, isEntry: false);
-        json.EndArray();
     }
 
     private static Dictionary<string, JsonElement> ById(JsonElement token, string name)
