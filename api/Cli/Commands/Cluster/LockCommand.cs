@@ -146,7 +146,9 @@ internal sealed class LockCommand : ClientCommand
         {
             if (_passInput.Get(call.Flags))
                 Tell(call, "Stdin passed to handler process");
-            using var forwarding = new SignalForwarding(child);
+            using var onInterrupt = ProcessSignals.Take(PosixSignal.SIGINT, Forward);
+            using var onTerminate = ProcessSignals.Take(PosixSignal.SIGTERM, Forward);
+            using var onHangUp = ProcessSignals.TakeUnlessIgnored(PosixSignal.SIGHUP, Forward);
             var exit = child.WaitForExitAsync(CancellationToken.None);
             var interrupted = Task.Delay(Timeout.Infinite, interrupts.Token);
             var first = await Task.WhenAny(exit, held.Lost, interrupted).ConfigureAwait(false);
@@ -162,6 +164,13 @@ internal sealed class LockCommand : ClientCommand
             Tell(call, first == interrupted ? "Shutdown triggered, killing child" : "Lock lost, killing child");
             await StopAsync(call, child, exit).ConfigureAwait(false);
             return false;
+        }
+
+        // Passes signals on to the child for as long as it runs.
+        void Forward(PosixSignalContext context)
+        {
+            context.Cancel = true;
+            child.SignalGroup(ProcessSignals.NumberOf(context.Signal));
         }
     }
 
@@ -185,33 +194,5 @@ internal sealed class LockCommand : ClientCommand
     {
         if (_verbose.Get(call.Flags))
             call.Io.Out.WriteLine(line);
-    }
-
-    /// <summary>Passes signals on to a child for as long as it runs.</summary>
-    private sealed class SignalForwarding : IDisposable
-    {
-        private readonly PosixSignalRegistration[] _registrations;
-
-        public SignalForwarding(ChildProcess child)
-        {
-            void Forward(PosixSignalContext context)
-            {
-                context.Cancel = true;
-                child.SignalGroup(ProcessSignals.NumberOf(context.Signal));
-            }
-
-            _registrations =
-            [
-                ProcessSignals.Take(PosixSignal.SIGINT, Forward),
-                ProcessSignals.Take(PosixSignal.SIGTERM, Forward),
-                ProcessSignals.TakeUnlessIgnored(PosixSignal.SIGHUP, Forward),
-            ];
-        }
-
-        public void Dispose()
-        {
-            foreach (PosixSignalRegistration registration in _registrations)
-                registration.Dispose();
-        }
     }
 }
