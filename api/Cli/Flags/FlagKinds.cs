@@ -63,20 +63,20 @@ public sealed class ListFlag(string name, string help) : CliFlag<string[]>(name,
 
 /// <summary>A repeatable <c>key=value</c>; a later value for a key replaces the earlier one.</summary>
 public class MapFlag(string name, string help, char separator = '=')
-    : CliFlag<IReadOnlyList<KeyValuePair<string, string>>>(name, "value", help, [])
+    : CliFlag<IReadOnlyDictionary<string, string>>(name, "value", help, new SortedList<string, string>(StringComparer.Ordinal))
 {
     internal override string? Check(string value) => value.Contains('=', StringComparison.Ordinal) ? null : $"Missing \"=\" value in argument: {value}";
 
-    private protected override IReadOnlyList<KeyValuePair<string, string>> Combine(string[] values)
+    private protected override IReadOnlyDictionary<string, string> Combine(string[] values)
     {
-        var map = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var map = new SortedList<string, string>(StringComparer.Ordinal);
         foreach (var value in values)
         {
             string[] parts = value.Split(separator, 2);
             map[parts[0]] = parts is [_, var given] ? given : "";
         }
 
-        return [.. map];
+        return map;
     }
 }
 

@@ -112,7 +112,7 @@ internal sealed class IntentionCreateCommand : ClientCommand
         if (_meta.Get(call.Flags) is { Count: > 0 } meta)
         {
             json.Name("Meta"u8);
-            json.StringMap(new SortedList<string, string>(meta.ToDictionary(), StringComparer.Ordinal));
+            json.StringMap(meta);
         }
     });
 

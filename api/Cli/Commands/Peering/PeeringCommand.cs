@@ -64,10 +64,7 @@ internal abstract class PeeringCommand : ClientCommand
     {
         json.Member("PeerName"u8, name);
         json.Name("Meta"u8);
-        json.BeginObject();
-        foreach ((string key, string value) in _meta!.Get(call.Flags))
-            json.TextMember(key, value);
-        json.EndObject();
+        json.StringMap(_meta!.Get(call.Flags));
         further(json);
     });
 }

@@ -58,10 +58,7 @@ internal sealed class LoginCommand : AclCommand
             if (_meta.IsSet(call.Flags))
             {
                 json.Name("Meta"u8);
-                json.BeginObject();
-                foreach (var (key, value) in _meta.Get(call.Flags))
-                    json.TextMember(key, value);
-                json.EndObject();
+                json.StringMap(_meta.Get(call.Flags));
             }
         });
         var token = await call.SendAsync(HttpMethod.Post, "/v1/acl/login", body, "Error logging in").ConfigureAwait(false);
