@@ -5,17 +5,18 @@ namespace Praetor.Api.Cli.Commands;
 /// <summary>An argument that may stand for a file (<c>@path</c>) or for standard input (<c>-</c>).</summary>
 internal static class TextArgument
 {
-    /// <summary>Reads what the argument stands for.</summary>
-    /// <returns>Null, or why it could not be read.</returns>
-    public static string? Read(string argument, CliIo io, out string text)
+    /// <summary>Reads what the argument stands for. If that fails, the command ends with the prefix and the reason.</summary>
+    public static string Read(string argument, CliIo io, string errorPrefix)
     {
-        text = argument;
         if (argument.StartsWith('@'))
-            return GoFile.TryReadText(argument[1..], out text) is { } error ? $"Failed to read file: {error}" : null;
+        {
+            return GoFile.TryReadText(argument[1..], out string text) is not { } error ? text
+                : throw new CliFailure($"{errorPrefix}Failed to read file: {error}");
+        }
+
         if (argument != "-")
-            return null;
+            return argument;
         using var reader = new StreamReader(io.OpenInput(), Encoding.UTF8);
-        text = reader.ReadToEnd();
-        return null;
+        return reader.ReadToEnd();
     }
 }

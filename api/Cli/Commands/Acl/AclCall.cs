@@ -39,8 +39,7 @@ internal sealed class AclCall(CliCall call, ConsulClient client, CancellationTok
         Read(await client.SendAsync(method, new ApiQuery(path), body, cancellation).ConfigureAwait(false), failure);
 
     /// <summary>An argument that may stand for a file or for standard input.</summary>
-    public string ReadText(string argument, string failure) =>
-        TextArgument.Read(argument, Io, out string text) is { } unreadable ? throw new CliFailure($"{failure}: {unreadable}") : text;
+    public string ReadText(string argument, string failure) => TextArgument.Read(argument, Io, $"{failure}: ");
 
     private static JsonElement Read(ApiAnswer answer, string failure)
     {

@@ -44,8 +44,7 @@ internal sealed class CatalogNodesCommand : ClientCommand
         var io = call.Io;
         if (call.TooMany(0) is { } tooMany)
             return io.Fail(tooMany);
-        if (TextArgument.Read(_filter.Get(call.Flags), io, out var filter) is { } filterError)
-            return io.Fail($"Error! Failed to process filter argument: {filterError}");
+        var filter = TextArgument.Read(_filter.Get(call.Flags), io, "Error! Failed to process filter argument: ");
         using var client = Connect(call);
         var service = _service.Get(call.Flags);
         var query = new ApiQuery(service.Length == 0 ? "/v1/catalog/nodes" : "/v1/catalog/service/" + Uri.EscapeDataString(service));

@@ -56,8 +56,7 @@ internal sealed class WatchCommand : ClientCommand
             return call.FailWithHelp(this, "Watch type must be specified");
         if (type.StartsWith("connect_", StringComparison.Ordinal) || type.StartsWith("agent_", StringComparison.Ordinal))
             return call.Io.Fail($"Type {type} is not supported in the CLI tool");
-        if (ReadParameters(call, type, out var parameters) is { } wrong)
-            return call.Io.Fail(wrong);
+        var parameters = ReadParameters(call, type);
         using var client = Connect(call);
         using var interrupts = new Interrupts(cancellation);
         ProcessSignals.SurviveHangUpAsService();
@@ -112,9 +111,8 @@ internal sealed class WatchCommand : ClientCommand
         }
     }
 
-    private string? ReadParameters(CliCall call, string type, out WatchParameters parameters)
+    private WatchParameters ReadParameters(CliCall call, string type)
     {
-        parameters = null!;
         var given = ConfigValue.NewObject();
         given.Set("type", ConfigValue.Of(type));
         foreach (var (name, flag) in new[] { ("key", _key), ("prefix", _prefix), ("service", _service), ("state", _state), ("name", _name), ("filter", _filter) })
@@ -130,10 +128,10 @@ internal sealed class WatchCommand : ClientCommand
         if (_passing.Get(call.Flags) is { Length: > 0 } passing)
         {
             if (!GoStrconv.TryParseBool(passing, out var isPassing, out var error))
-                return $"Failed to parse passingonly flag: {error}";
+                throw new CliFailure($"Failed to parse passingonly flag: {error}");
             given.Set("passingonly", ConfigValue.Of(isPassing));
         }
 
-        return WatchParameters.TryRead(given, out parameters);
+        return WatchParameters.TryRead(given, out var parameters) is { } wrong ? throw new CliFailure(wrong) : parameters;
     }
 }

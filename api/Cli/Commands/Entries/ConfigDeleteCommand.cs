@@ -41,13 +41,11 @@ internal sealed class ConfigDeleteCommand : EntryCommand
             return call.Io.Fail("Must specify the -kind or -filename parameter");
         if (file.Length == 0 && name.Length == 0)
             return call.Io.Fail("Must specify the -name parameter");
-        if (_cas.Read(call, canBeZero: false, out string? expected) is { } wrongFlags)
-            return call.Io.Fail(wrongFlags);
+        string? expected = _cas.Read(call, canBeZero: false);
         if (file.Length > 0)
         {
-            if (Load(file, call.Io, out ConfigEntry? entry) is { } unread)
-                return call.Io.Fail(unread);
-            (kind, name) = (entry!.Kind.Name, entry.Name);
+            ConfigEntry entry = Load(file, call.Io);
+            (kind, name) = (entry.Kind.Name, entry.Name);
         }
 
         using var client = Connect(call);

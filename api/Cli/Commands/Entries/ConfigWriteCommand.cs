@@ -39,11 +39,9 @@ internal sealed class ConfigWriteCommand : EntryCommand
     {
         if (call.Arguments is not [var file])
             return call.Io.Fail("Must provide exactly one positional argument to specify the config entry to write");
-        if (_cas.Read(call, canBeZero: true, out string? expected) is { } wrongFlags)
-            return call.Io.Fail(wrongFlags);
-        if (Load(file, call.Io, out ConfigEntry? entry) is { } unread)
-            return call.Io.Fail(unread);
-        string name = $"{entry!.Kind.Name}/{entry.Name}";
+        string? expected = _cas.Read(call, canBeZero: true);
+        ConfigEntry entry = Load(file, call.Io);
+        string name = $"{entry.Kind.Name}/{entry.Name}";
         using var client = Connect(call);
         var answer = await client.PutAsync(new ApiQuery("/v1/config").WithOptional("cas", expected), entry.Kind.Encode(entry, hasStatus: false), cancellation).ConfigureAwait(false);
         answer.Require($"Error writing config entry {name}");

@@ -20,19 +20,16 @@ internal abstract class EntryCommand() : ClientCommand(ClientFlagGroups.Server |
     /// <summary>Reads an entry from a file, or from standard input.</summary>
     /// <param name="path">The file; <c>-</c> for standard input.</param>
     /// <param name="io">The streams.</param>
-    /// <param name="entry">The entry. The agent checks whether it is valid.</param>
-    /// <returns>Null, or the text to fail with.</returns>
-    protected static string? Load(string path, CliIo io, out ConfigEntry? entry)
+    /// <returns>The entry. The agent checks whether it is valid.</returns>
+    protected static ConfigEntry Load(string path, CliIo io)
     {
-        entry = null;
         if (path.Length == 0)
-            return "Failed to load data: must specify a file path or '-' for stdin";
-        if (TextArgument.Read(path == "-" ? path : $"@{io.PathOf(path)}", io, out string text) is { } unread)
-            return $"Failed to load data: {unread}";
+            throw new CliFailure("Failed to load data: must specify a file path or '-' for stdin");
+        string text = TextArgument.Read(path == "-" ? path : $"@{io.PathOf(path)}", io, "Failed to load data: ");
         string? refusal = new ConfigSource(path, ConfigSource.Hcl, text).Parse(out ConfigValue document);
-        if (refusal is null)
-            entry = EntryKinds.Read(ConfigBlockValues.ToJson(document.Plain()), DocumentSource.File, out refusal);
-        return entry is null ? $"Failed to decode config entry input: {refusal}" : null;
+        ConfigEntry? entry =
+            refusal is null ? EntryKinds.Read(ConfigBlockValues.ToJson(document.Plain()), DocumentSource.File, out refusal) : null;
+        return entry ?? throw new CliFailure($"Failed to decode config entry input: {refusal}");
     }
 }
 
@@ -45,15 +42,13 @@ internal sealed class CasFlags(Func<BoolFlag, BoolFlag> declareFlag, Func<UintFl
     /// <summary>Reads the flags.</summary>
     /// <param name="call">The command line.</param>
     /// <param name="canBeZero">True if 0 stands for an entry that does not exist yet.</param>
-    /// <param name="expected">The index for the request; null without <c>-cas</c>.</param>
-    /// <returns>Null, or the text to fail with.</returns>
-    public string? Read(CliCall call, bool canBeZero, out string? expected)
+    /// <returns>The index for the request; null without <c>-cas</c>.</returns>
+    public string? Read(CliCall call, bool canBeZero)
     {
         ulong index = _modifyIndex.Get(call.Flags);
-        bool cas = _cas.Get(call.Flags);
-        expected = cas ? index.ToString(CultureInfo.InvariantCulture) : null;
-        if (!cas && index != 0)
-            return "Cannot specify -modify-index without -cas";
-        return cas && index == 0 && !canBeZero ? "Must specify a -modify-index greater than 0 with -cas" : null;
+        if (!_cas.Get(call.Flags))
+            return index == 0 ? null : throw new CliFailure("Cannot specify -modify-index without -cas");
+        return index > 0 || canBeZero ? index.ToString(CultureInfo.InvariantCulture)
+            : throw new CliFailure("Must specify a -modify-index greater than 0 with -cas");
     }
 }

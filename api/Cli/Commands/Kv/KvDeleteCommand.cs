@@ -54,13 +54,9 @@ internal sealed class KvDeleteCommand : KvWriteCommand
         var query = QueryOf(call, key).WithFlag("recurse", recurse)
             .WithOptional("cas", cas ? modifyIndex.ToString(CultureInfo.InvariantCulture) : null);
         var answer = await client.DeleteAsync(query, cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-        {
-            return io.Fail(recurse ? $"Error! Did not delete prefix {key}: {error}"
-                : cas ? $"Error! Did not delete key {key}: {error}"
-                : $"Error deleting key {key}: {error}");
-        }
-
+        answer.Require(recurse ? $"Error! Did not delete prefix {key}"
+            : cas ? $"Error! Did not delete key {key}"
+            : $"Error deleting key {key}");
         if (cas && !answer.IsTrue)
             return io.Fail($"Error! Did not delete key {key}: CAS failed");
         io.Out.WriteLine(recurse ? $"Success! Deleted keys with prefix: {key}" : $"Success! Deleted key: {key}");

@@ -35,35 +35,26 @@ internal sealed class KvImportCommand : ClientCommand
             return io.Fail("Error! Missing DATA argument");
         if (call.Arguments[0].Length == 0)
             return io.Fail("Error! Empty DATA argument");
-        if (TextArgument.Read(call.Arguments[0], io, out var data) is { } unreadable)
-            return io.Fail($"Error! {unreadable}");
+        var data = TextArgument.Read(call.Arguments[0], io, "Error! ");
         using var client = Connect(call);
-        if (TryRead(data, out var entries) is { } malformed)
-            return io.Fail($"Cannot unmarshal data: {malformed}");
-        return await WriteAsync(call, client, entries, cancellation).ConfigureAwait(false) is { } error ? io.Fail(error) : ExitCode.Success;
-    }
-
-    private async Task<string?> WriteAsync(
-        CliCall call, ConsulClient client, List<(string Key, ulong Flags, string Value)> entries, CancellationToken cancellation)
-    {
+        var entries = Read(data);
         int done = 0;
         using var progress = new Progress(call.Io, () => $"Importing: {done} of {entries.Count} keys");
         foreach (var (key, flags, value) in entries)
         {
             if (!TryDecode(value, out var bytes))
-                return $"Error base 64 decoding value for key {key}: illegal base64 data";
+                throw new CliFailure($"Error base 64 decoding value for key {key}: illegal base64 data");
             var target = KvCommands.Join(_prefix.Get(call.Flags), key);
             var query = new ApiQuery(KvCommands.PathOf(target));
             if (flags != 0)
                 query.With("flags", flags.ToString(System.Globalization.CultureInfo.InvariantCulture));
             var answer = await client.PutAsync(query, bytes, cancellation).ConfigureAwait(false);
-            if (answer.Error is { } error)
-                return $"Error! Failed writing data for key {target}: {error}";
+            answer.Require($"Error! Failed writing data for key {target}");
             done++;
             progress.WriteLine($"Imported: {target}");
         }
 
-        return null;
+        return ExitCode.Success;
     }
 
     private static bool TryDecode(string text, out byte[] bytes)
@@ -74,14 +65,14 @@ internal sealed class KvImportCommand : ClientCommand
         return isGood;
     }
 
-    private static string? TryRead(string data, out List<(string Key, ulong Flags, string Value)> entries)
+    private static List<(string Key, ulong Flags, string Value)> Read(string data)
     {
-        entries = [];
+        List<(string Key, ulong Flags, string Value)> entries = [];
         try
         {
             var json = new GoJsonReader(Encoding.UTF8.GetBytes(data));
             if (!json.BeginArray("[]*kv.Entry"))
-                return null;
+                return entries;
             while (json.NextElement())
             {
                 (string Key, ulong Flags, string Value) entry = ("", 0, "");
@@ -109,11 +100,11 @@ internal sealed class KvImportCommand : ClientCommand
                 entries.Add(entry);
             }
 
-            return null;
+            return entries;
         }
         catch (GoJsonException malformed)
         {
-            return malformed.FileText;
+            throw new CliFailure($"Cannot unmarshal data: {malformed.FileText}");
         }
     }
 }

@@ -56,8 +56,7 @@ internal sealed class KvPutCommand : KvWriteCommand
             return io.Fail("Error! Missing KEY argument");
         if (call.Arguments.Count > 2)
             return io.Fail($"Error! Too many arguments (expected 1 or 2, got {call.Arguments.Count})");
-        if (ReadData(call, out var data) is { } readError)
-            return io.Fail($"Error! Failed to read file: {readError}");
+        var data = ReadData(call);
         if (_base64.Get(flags))
             data = Base64Prefix.Decode(data, message => io.Fail($"Error! Cannot base 64 decode data: {message}"));
         if ((_acquire.Get(flags) || _release.Get(flags)) && _session.Get(flags).Length == 0)
@@ -66,8 +65,7 @@ internal sealed class KvPutCommand : KvWriteCommand
             return io.Fail($"Error! Failed writing data: {refusal}");
         using var client = Connect(call);
         var answer = await client.PutAsync(BuildQuery(call, key), data, cancellation).ConfigureAwait(false);
-        if (answer.Error is { } error)
-            return io.Fail(_cas.Get(flags) ? $"Error! Did not write to {key}: {error}" : $"Error! Failed writing data: {error}");
+        answer.Require(_cas.Get(flags) ? $"Error! Did not write to {key}" : "Error! Failed writing data");
         return Report(call, key, answer.IsTrue);
     }
 
@@ -115,21 +113,12 @@ internal sealed class KvPutCommand : KvWriteCommand
     }
 
     /// <summary>DATA is literal, <c>@file</c>, or <c>-</c> for standard input; absent means empty.</summary>
-    private static string? ReadData(CliCall call, out byte[] data)
+    private static byte[] ReadData(CliCall call) => call.Arguments switch
     {
-        data = [];
-        switch (call.Arguments)
-        {
-            case [_, ['@', .. var path]]:
-                return GoFile.TryReadBytes(path, out data);
-            case [_, "-"]:
-                data = call.Io.ReadInput();
-                return null;
-            case [_, var literal]:
-                data = Encoding.UTF8.GetBytes(literal);
-                return null;
-            default:
-                return null;
-        }
-    }
+        [_, ['@', .. var path]] => GoFile.TryReadBytes(path, out byte[] data) is not { } error ? data
+            : throw new CliFailure($"Error! Failed to read file: {error}"),
+        [_, "-"] => call.Io.ReadInput(),
+        [_, var literal] => Encoding.UTF8.GetBytes(literal),
+        _ => [],
+    };
 }

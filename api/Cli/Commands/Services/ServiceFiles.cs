@@ -14,36 +14,27 @@ internal sealed record ServiceToRegister(string Id, string Name, byte[] Body);
 internal static class ServiceFiles
 {
     /// <summary>Loads the files; warnings go to standard error.</summary>
-    /// <returns>Null with the services, or the text to fail with.</returns>
-    public static string? Load(IReadOnlyList<string> paths, CliIo io, out IReadOnlyList<ServiceToRegister> services)
+    public static IReadOnlyList<ServiceToRegister> Load(IReadOnlyList<string> paths, CliIo io)
     {
-        services = [];
         var load = ConfigLoader.Load(new ConfigInput { DevMode = true, Paths = paths }, HostFacts.OfThisMachine());
         foreach (var warning in load.Warnings)
             io.Error.WriteLine(warning);
         if (load.Config is not { } config)
-            return $"Error: {load.Error}";
+            throw new CliFailure($"Error: {load.Error}");
         var blocks = config.Keys.Items("services");
         foreach (var block in blocks)
-        {
-            if (CheckAddresses(block) is { } error)
-                return error;
-        }
-
-        services = [.. blocks.Select(block => new ServiceToRegister(block.Text("id"), block.Text("name"), ServiceRegistrationBody.Of(block)))];
-        return null;
+            CheckAddresses(block);
+        return [.. blocks.Select(block => new ServiceToRegister(block.Text("id"), block.Text("name"), ServiceRegistrationBody.Of(block)))];
     }
 
-    private static string? CheckAddresses(ConfigValue block)
+    private static void CheckAddresses(ConfigValue block)
     {
         if (ServiceAddressRules.Error(block.Text("address")) is { } error)
-            return $"Invalid Service address for service '{block.Text("name")}'. Use port field instead: {error}";
+            throw new CliFailure($"Invalid Service address for service '{block.Text("name")}'. Use port field instead: {error}");
         foreach (var (name, tagged) in block.Find("tagged_addresses")?.Members ?? [])
         {
             if (ServiceAddressRules.Error(tagged.Text("address")) is { } taggedError)
-                return $"Invalid Tagged address for tagged address '{name}': {taggedError}";
+                throw new CliFailure($"Invalid Tagged address for tagged address '{name}': {taggedError}");
         }
-
-        return null;
     }
 }

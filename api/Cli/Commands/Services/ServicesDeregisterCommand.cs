@@ -33,17 +33,14 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
             return io.Fail("Service deregistration requires at least one argument or -id.");
         if (files.Count > 0 && id.Length > 0)
             return io.Fail("Service deregistration requires arguments or -id, not both.");
-        IReadOnlyList<ServiceToRegister> services = [new ServiceToRegister(id, "", [])];
-        if (files.Count > 0 && ServiceFiles.Load(files, io, out services) is { } error)
-            return io.Fail(error);
+        IReadOnlyList<ServiceToRegister> services = files.Count > 0 ? ServiceFiles.Load(files, io) : [new ServiceToRegister(id, "", [])];
         using var client = Connect(call);
         foreach (var service in services)
         {
             var target = service.Id.Length > 0 ? service.Id : service.Name;
             var answer = await client.PutAsync(
                 new ApiQuery("/v1/agent/service/deregister/" + Uri.EscapeDataString(target)), null, cancellation).ConfigureAwait(false);
-            if (answer.Error is { } failure)
-                return io.Fail($"Error deregistering service {GoQuote.Quote(service.Name)}: {failure}");
+            answer.Require($"Error deregistering service {GoQuote.Quote(service.Name)}");
             io.Out.WriteLine($"Deregistered service: {target}");
         }
 

@@ -50,43 +50,29 @@ internal sealed class ServicesRegisterCommand : ClientCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         var (io, files) = (call.Io, call.Arguments);
-        IReadOnlyList<ServiceToRegister> services;
-        if (files.Count == 0)
-        {
-            if (FromFlags(call, out var service) is { } flagError)
-                return io.Fail(flagError);
-            services = [service];
-        }
-        else if (_name.Get(call.Flags).Length > 0)
-        {
+        if (files.Count > 0 && _name.Get(call.Flags).Length > 0)
             return io.Fail("Service registration requires arguments or -id, not both.");
-        }
-        else if (ServiceFiles.Load(files, io, out services) is { } fileError)
-        {
-            return io.Fail(fileError);
-        }
+        IReadOnlyList<ServiceToRegister> services = files.Count > 0 ? ServiceFiles.Load(files, io) : [FromFlags(call)];
 
         using var client = Connect(call);
         foreach (var service in services)
         {
             var answer = await client.PutAsync(new ApiQuery("/v1/agent/service/register"), service.Body, cancellation).ConfigureAwait(false);
-            if (answer.Error is { } error)
-                return io.Fail($"Error registering service {GoQuote.Quote(service.Name)}: {error}");
+            answer.Require($"Error registering service {GoQuote.Quote(service.Name)}");
             io.Out.WriteLine($"Registered service: {service.Name}");
         }
 
         return ExitCode.Success;
     }
 
-    private string? FromFlags(CliCall call, out ServiceToRegister service)
+    private ServiceToRegister FromFlags(CliCall call)
     {
         var flags = call.Flags;
-        service = new ServiceToRegister("", "", []);
         var name = _name.Get(flags);
         if (name.Length == 0)
-            return "Service registration requires at least one argument or flags.";
+            throw new CliFailure("Service registration requires at least one argument or flags.");
         if (ServiceAddressRules.Error(_address.Get(flags)) is { } addressError)
-            return $"Invalid Service address when using CLI flags. Use -port flag instead: {addressError}";
+            throw new CliFailure($"Invalid Service address when using CLI flags. Use -port flag instead: {addressError}");
         var block = ConfigValue.NewObject();
         foreach (var (key, flag) in new[] { ("kind", _kind), ("id", _id), ("name", _name), ("address", _address), ("socket_path", _socket) })
         {
@@ -100,22 +86,19 @@ internal sealed class ServicesRegisterCommand : ClientCommand
             block.Set("tags", ConfigValue.OfList(_tag.Get(flags)));
         if (_meta.IsSet(flags))
             block.Set("meta", ConfigValue.OfMembers(_meta.Get(flags).Select(pair => KeyValuePair.Create(pair.Key, ConfigValue.Of(pair.Value)))));
-        if (ReadTaggedAddresses(call, block) is { } taggedError)
-            return taggedError;
-        service = new ServiceToRegister(_id.Get(flags), name, ServiceRegistrationBody.Of(block));
-        return null;
+        if (_taggedAddress.IsSet(flags))
+            block.Set("tagged_addresses", ReadTaggedAddresses(call));
+        return new ServiceToRegister(_id.Get(flags), name, ServiceRegistrationBody.Of(block));
     }
 
-    private string? ReadTaggedAddresses(CliCall call, ConfigValue block)
+    private ConfigValue ReadTaggedAddresses(CliCall call)
     {
-        if (!_taggedAddress.IsSet(call.Flags))
-            return null;
         var tagged = ConfigValue.NewObject();
         foreach (var (name, text) in _taggedAddress.Get(call.Flags))
         {
             var (address, port) = SplitPort(text);
             if (ServiceAddressRules.Error(address) is { } error)
-                return $"Invalid Tagged address: {error}";
+                throw new CliFailure($"Invalid Tagged address: {error}");
             var entry = ConfigValue.NewObject();
             entry.Set("address", ConfigValue.Of(address));
             if (port > 0)
@@ -123,8 +106,7 @@ internal sealed class ServicesRegisterCommand : ClientCommand
             tagged.Set(name, entry);
         }
 
-        block.Set("tagged_addresses", tagged);
-        return null;
+        return tagged;
     }
 
     /// <summary>ADDRESS, ADDRESS:PORT or [V6]:PORT.</summary>
