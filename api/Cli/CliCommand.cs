@@ -73,6 +73,9 @@ public abstract class CliCommand
     /// <summary>Runs the command and returns the exit code.</summary>
     public abstract Task<int> RunAsync(CliCall call, CancellationToken cancellation);
 
+    /// <summary>Declares a group of flags.</summary>
+    protected void DeclareAll(IEnumerable<CliFlag> flags) => _flags.AddRange(flags);
+
     /// <summary>Declares a flag; used by the constructors of commands.</summary>
     protected T Declare<T>(T flag) where T : CliFlag
     {

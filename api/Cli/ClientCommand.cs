@@ -9,8 +9,7 @@ public abstract class ClientCommand : CliCommand
     protected ClientCommand(ClientFlagGroups groups)
     {
         Client = new ClientFlags(groups);
-        foreach (var flag in Client.All)
-            Declare(flag);
+        DeclareAll(Client.All);
     }
 
     /// <summary>The shared flags.</summary>

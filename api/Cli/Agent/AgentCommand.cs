@@ -21,8 +21,7 @@ internal sealed class AgentCommand : CliCommand
     /// <summary>Declares the flags.</summary>
     public AgentCommand()
     {
-        foreach (var flag in _flags.All)
-            Declare(flag);
+        DeclareAll(_flags.All);
     }
 
     /// <inheritdoc/>

@@ -16,8 +16,7 @@ internal sealed class GrpcBootstrapCommand : ClientCommand
     public GrpcBootstrapCommand() : base(ClientFlagGroups.Client)
     {
         _name = Declare(new StringFlag("name", "What the agent's log calls this client.", unset: "grpc-client"));
-        foreach (CliFlag flag in _grpc.All)
-            Declare(flag);
+        DeclareAll(_grpc.All);
     }
 
     /// <inheritdoc/>

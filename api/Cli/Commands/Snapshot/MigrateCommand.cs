@@ -28,8 +28,7 @@ internal sealed class MigrateCommand : ClientCommand
     /// <summary>Declares the flags.</summary>
     public MigrateCommand() : base(ClientFlagGroups.Server)
     {
-        foreach (CliFlag flag in _source.All)
-            Declare(flag);
+        DeclareAll(_source.All);
         _acceptsLosses = Declare(ImportText.AcceptLosses());
         _back = Declare(new BoolFlag("back", "Carries changes back to the old cluster, with requests that Consul understands."));
         _dryRun = Declare(new BoolFlag("dry-run", "Lists all changes and writes nothing."));

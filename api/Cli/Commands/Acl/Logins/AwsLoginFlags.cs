@@ -25,13 +25,8 @@ internal sealed class AwsLoginFlags
     private readonly StringFlag _secret = new("aws-secret-access-key", "Secret of the access key.");
     private readonly StringFlag _session = new("aws-session-token", "Session token of a temporary access key.");
 
-    /// <summary>Declares them.</summary>
-    public AwsLoginFlags(Action<CliFlag> declare)
-    {
-        CliFlag[] all = [_isAsked, _hasEntity, _endpoint, _iamEndpoint, _region, _serverId, _keyId, _secret, _session];
-        foreach (CliFlag flag in all)
-            declare(flag);
-    }
+    /// <summary>All of them, to declare on the command.</summary>
+    public IEnumerable<CliFlag> All => [_isAsked, _hasEntity, _endpoint, _iamEndpoint, _region, _serverId, _keyId, _secret, _session];
 
     /// <summary>Whether the login is with an AWS identity.</summary>
     public bool IsAsked(ParseResult flags) => _isAsked.Get(flags);

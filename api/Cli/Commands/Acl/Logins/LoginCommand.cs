@@ -15,7 +15,7 @@ internal sealed class LoginCommand : AclCommand
     private readonly StringFlag _sink;
     private readonly StringFlag _bearer;
     private readonly MapFlag _meta;
-    private readonly AwsLoginFlags _aws;
+    private readonly AwsLoginFlags _aws = new();
 
     /// <summary>Declares the flags.</summary>
     public LoginCommand()
@@ -25,7 +25,7 @@ internal sealed class LoginCommand : AclCommand
         _bearer = Declare(new StringFlag("bearer-token-file", "File with the credentials that the auth method asks for, such as a JWT."));
         _meta = Declare(new MapFlag("meta", "Metadata key=value that is noted in the description of the token. May be given several times."));
         Declare(new StringFlag("type", "Type of the auth method. It is not needed: the agent knows it."));
-        _aws = new AwsLoginFlags(flag => Declare(flag));
+        DeclareAll(_aws.All);
     }
 
     /// <inheritdoc/>

@@ -47,8 +47,7 @@ internal sealed class EnvoyCommand : ClientCommand
             _proxyId, _sidecarFor, _nodeName, _service, _register, _bootstrap, _binary, _anyVersion, _oldVersion, _noCentral, _omitTags,
             _logs, _readyAddress, _readyPort, _adminBind, _adminLog, .. _gateway.All, .. _grpc.All, .. _prometheus.All,
         ];
-        foreach (CliFlag flag in all)
-            Declare(flag);
+        DeclareAll(all);
     }
 
     /// <inheritdoc/>

@@ -37,9 +37,8 @@ internal sealed class ProxyCommand : ClientCommand
     /// <summary>Declares the flags.</summary>
     public ProxyCommand() : base(ClientFlagGroups.Client | ClientFlagGroups.Server)
     {
-        foreach (CliFlag flag in _gateway.All.Concat([_proxyId, _sidecarFor, _service, _serviceAddress, _listen, _upstreams, _register, _registerId, _logLevel, _logJson, _drainTime]))
-            Declare(flag);
-        Declare(_tcpIdleTimeout);
+        DeclareAll([.. _gateway.All, _proxyId, _sidecarFor, _service, _serviceAddress, _listen, _upstreams, _register, _registerId]);
+        DeclareAll([_logLevel, _logJson, _drainTime, _tcpIdleTimeout]);
         Declare(new StringFlag("pprof-addr", "Accepted for compatibility; there are no Go profiles."));
     }
 
