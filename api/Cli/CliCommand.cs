@@ -32,10 +32,15 @@ public sealed record CliCall(ParseResult Flags, IReadOnlyList<string> Arguments,
         flag.Get(Flags) is { Length: > 0 } value ? value : Io.Environment(variable);
 
     /// <summary>Writes the refusal of surplus words; null if there are at most <paramref name="expected"/>.</summary>
-    /// <param name="expected">How many words the command takes.</param>
-    /// <param name="prefix">Put before the text, such as <c>"Error! "</c>.</param>
-    public string? TooMany(int expected, string prefix = "") =>
-        Arguments.Count > expected ? $"{prefix}Too many arguments (expected {expected}, got {Arguments.Count})" : null;
+    public string? TooMany(int expected) =>
+        Arguments.Count > expected ? $"Too many arguments (expected {expected}, got {Arguments.Count})" : null;
+
+    /// <summary>Ends the command if it has surplus words. The prefix, such as <c>"Error! "</c>, stands before the refusal.</summary>
+    public void RequireAtMost(int expected, string prefix = "")
+    {
+        if (TooMany(expected) is { } refusal)
+            throw new CliFailure(prefix + refusal);
+    }
 }
 
 /// <summary>One command: its flags, its help and what it does. An instance serves one call.</summary>

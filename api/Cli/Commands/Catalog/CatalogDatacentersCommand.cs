@@ -18,8 +18,7 @@ internal sealed class CatalogDatacentersCommand() : ClientCommand(ClientFlagGrou
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
-        if (call.TooMany(0) is { } tooMany)
-            return call.Io.Fail(tooMany);
+        call.RequireAtMost(0);
         using var client = Connect(call);
         var answer = await client.GetAsync(new ApiQuery("/v1/catalog/datacenters"), cancellation).ConfigureAwait(false);
         using var json = answer.RequireJson("Error listing datacenters");

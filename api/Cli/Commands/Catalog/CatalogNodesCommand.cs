@@ -42,8 +42,7 @@ internal sealed class CatalogNodesCommand : ClientCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         var io = call.Io;
-        if (call.TooMany(0) is { } tooMany)
-            return io.Fail(tooMany);
+        call.RequireAtMost(0);
         var filter = TextArgument.Read(_filter.Get(call.Flags), io, "Error! Failed to process filter argument: ");
         using var client = Connect(call);
         var service = _service.Get(call.Flags);

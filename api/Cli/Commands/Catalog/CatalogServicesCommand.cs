@@ -37,8 +37,7 @@ internal sealed class CatalogServicesCommand : ClientCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         var io = call.Io;
-        if (call.TooMany(0) is { } tooMany)
-            return io.Fail(tooMany);
+        call.RequireAtMost(0);
         using var client = Connect(call);
         var node = _node.Get(call.Flags);
         var query = new ApiQuery(node.Length == 0 ? "/v1/catalog/services" : "/v1/catalog/node/" + Uri.EscapeDataString(node));

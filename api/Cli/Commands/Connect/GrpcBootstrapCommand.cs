@@ -36,8 +36,7 @@ internal sealed class GrpcBootstrapCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
-        if (call.TooMany(0) is { } surplus)
-            return call.Io.Fail(surplus);
+        call.RequireAtMost(0);
         string name = _name.Get(call.Flags);
         if (name.Length == 0)
             return call.Io.Fail("-name must not be empty");

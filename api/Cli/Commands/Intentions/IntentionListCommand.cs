@@ -20,8 +20,7 @@ internal sealed class IntentionListCommand() : ClientCommand(ClientFlagGroups.Se
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
-        if (call.TooMany(0) is { } tooMany)
-            return call.Io.Fail(tooMany);
+        call.RequireAtMost(0);
         using ConsulClient client = Connect(call);
         ApiAnswer answer = await client.GetAsync(new ApiQuery(IntentionCommands.Path).WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
         using var json = answer.RequireJson("Failed to retrieve the intentions list");

@@ -37,8 +37,7 @@ internal sealed class KvDeleteCommand : KvWriteCommand
     {
         var (io, cas, recurse) = (call.Io, _cas.Get(call.Flags), _recurse.Get(call.Flags));
         var modifyIndex = _modifyIndex.Get(call.Flags);
-        if (call.TooMany(1, "Error! ") is { } tooMany)
-            return io.Fail(tooMany);
+        call.RequireAtMost(1, "Error! ");
         var key = KvCommands.WithoutLeadingSlash(call.Arguments is [var first, ..] ? first : "");
         if (key.Length == 0 && !recurse)
             return io.Fail("Error! Missing KEY argument");

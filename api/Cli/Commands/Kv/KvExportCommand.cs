@@ -22,8 +22,7 @@ internal sealed class KvExportCommand() : ClientCommand(ClientFlagGroups.Server 
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         var io = call.Io;
-        if (call.TooMany(1) is { } tooMany)
-            return io.Fail($"Error! {tooMany}");
+        call.RequireAtMost(1, "Error! ");
         using var client = Connect(call);
         var prefix = KvCommands.WithoutLeadingSlash(call.Arguments is [var first, ..] ? first : "");
         var answer = await client.GetAsync(new ApiQuery(KvCommands.ReadPathOf(prefix)).WithFlag("recurse").WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);

@@ -45,8 +45,7 @@ internal sealed class KvGetCommand : ClientCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         var (io, keys, recurse) = (call.Io, _keys.Get(call.Flags), _recurse.Get(call.Flags));
-        if (call.TooMany(1, "Error! ") is { } tooMany)
-            return io.Fail(tooMany);
+        call.RequireAtMost(1, "Error! ");
         var key = KvCommands.WithoutLeadingSlash(call.Arguments is [var first, ..] ? first : "");
         if (key.Length == 0 && !keys && !recurse)
             return io.Fail("Error! Missing KEY argument");

@@ -29,8 +29,7 @@ internal sealed class KvImportCommand : ClientCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         var io = call.Io;
-        if (call.TooMany(1) is { } tooMany)
-            return io.Fail($"Error! {tooMany}");
+        call.RequireAtMost(1, "Error! ");
         if (call.Arguments.Count == 0)
             return io.Fail("Error! Missing DATA argument");
         if (call.Arguments[0].Length == 0)

@@ -31,8 +31,7 @@ internal abstract class MoveCommand : ClientCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         string format = _format.Get(call.Flags);
-        if (call.TooMany(0) is { } tooMany)
-            return call.Io.Fail(tooMany);
+        call.RequireAtMost(0);
         if (format is not ("pretty" or "json"))
             return call.Io.Fail($"Invalid format {GoQuote.Quote(format)}: use pretty or json");
         using ConsulClient client = Connect(call);

@@ -44,8 +44,7 @@ internal sealed class DoctorCommand : ClientCommand
     {
         string format = _format.Get(call.Flags);
         string[] skipped = [.. _skip.Get(call.Flags).SelectMany(static list => list.Split(','))];
-        if (call.TooMany(0) is { } tooMany)
-            throw new CliFailure(tooMany);
+        call.RequireAtMost(0);
         if (format is not ("pretty" or "json"))
             throw new CliFailure($"Invalid format {GoQuote.Quote(format)}: use pretty or json");
         if (Array.Find(skipped, static topic => !Topics.All.Contains(topic)) is { } strange)

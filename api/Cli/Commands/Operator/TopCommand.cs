@@ -39,8 +39,7 @@ internal sealed class TopCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
-        if (call.TooMany(0) is { } tooMany)
-            return call.Io.Fail(tooMany);
+        call.RequireAtMost(0);
         using var client = Connect(call);
         var query = new ApiQuery(_local.Get(call.Flags) || _views.Get(call.Flags) ? "/v1/agent/top" : "/v1/operator/top");
         if (_limit.IsSet(call.Flags))

@@ -39,8 +39,7 @@ internal sealed class UsageInstancesCommand : ClientCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         var (io, billable, connect, all) = (call.Io, _billable.Get(call.Flags), _connect.Get(call.Flags), _all.Get(call.Flags));
-        if (call.TooMany(0) is { } tooMany)
-            return io.Fail(tooMany);
+        call.RequireAtMost(0);
         if (billable && connect)
             return io.Fail("Cannot specify both -billable and -connect flags");
         using var client = Connect(call);

@@ -26,8 +26,7 @@ internal sealed class SnapshotDecodeCommand : CliCommand
     {
         if (call.Arguments.Count == 0)
             return call.Io.Fail("Missing FILE argument");
-        if (call.TooMany(1) is { } tooMany)
-            return call.Io.Fail(tooMany);
+        call.RequireAtMost(1);
         if (SnapshotFile.Open(call.Arguments[0], out var file) is { } error)
             return call.Io.Fail($"Error reading snapshot: {error}");
         using (file)

@@ -39,8 +39,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         var io = call.Io;
         if (call.Arguments is [] or [""])
             return io.Fail("Missing FILE argument");
-        if (call.TooMany(1) is { } tooMany)
-            return io.Fail(tooMany);
+        call.RequireAtMost(1);
         using var client = Connect(call);
         var file = call.Arguments[0];
         if (_append.Get(call.Flags) is { Length: > 0 } parts)

@@ -32,8 +32,7 @@ internal sealed class SnapshotSource
     {
         if (call.Arguments.Count == 0)
             return call.Io.Fail("Missing FILE argument");
-        if (call.TooMany(1) is { } tooMany)
-            return call.Io.Fail(tooMany);
+        call.RequireAtMost(1);
         if (!BackupFile.IsInBucket(call.Arguments[0]))
         {
             return _keys.Keys.FirstOrDefault(flag => flag.IsSet(call.Flags)) is { } needless

@@ -23,8 +23,7 @@ internal abstract class EnvoyAdminCommand : ClientCommand
     /// <param name="read">Asks Envoy, and returns the output.</param>
     protected async Task<int> PrintAsync(CliCall call, string errorPrefix, Func<EnvoyAdmin, Task<string>> read)
     {
-        if (call.TooMany(0) is { } surplus)
-            return call.Io.Fail(surplus);
+        call.RequireAtMost(0);
         string address = call.FlagOrVariable(_endpoint, "ENVOY_ADMIN_ENDPOINT") ?? "localhost:19000";
         if (!IsHostAndPort(address) || ConsulClient.Create(new ClientSettings { Address = address }, out ConsulClient client) is not null)
             return call.Io.Fail($"Invalid Envoy Admin endpoint: address {address}: it must be a host and a port");

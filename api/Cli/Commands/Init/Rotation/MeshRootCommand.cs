@@ -21,8 +21,7 @@ internal sealed class MeshRootCommand : ClientCommand
 
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
-        if (call.TooMany(0) is { } surplus)
-            return call.Io.Fail(surplus);
+        call.RequireAtMost(0);
         using ConsulClient client = Connect(call);
         bool keepsActive = _keepsActive.Get(call.Flags);
         string[] before = await RootsAsync(client, cancellation);
