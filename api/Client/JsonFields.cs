@@ -41,6 +41,9 @@ internal static class JsonFields
     public static IEnumerable<JsonElement> Elements(this JsonElement value) =>
         value.ValueKind == JsonValueKind.Array ? value.EnumerateArray() : [];
 
+    /// <summary>Texts of a list; empty if absent.</summary>
+    public static string[] Strings(this JsonElement element, string name) => [.. element.Field(name).Elements().Select(AsText)];
+
     /// <summary>Members of an object; none for null or anything else.</summary>
     public static IReadOnlyList<JsonMember> Members(this JsonElement value)
     {

@@ -22,7 +22,7 @@ internal sealed record RemoteJob(string Command, IReadOnlyList<string> Args, byt
             var root = document.RootElement;
             var script = root.Field("Script") is { ValueKind: JsonValueKind.String } text && text.TryGetBytesFromBase64(out var bytes) ? bytes : [];
             var wait = TimeSpan.FromTicks(root.Number("Wait") / 100);
-            var job = new RemoteJob(root.Text("Command"), [.. root.Field("Args").Elements().Select(static arg => arg.AsText())], script, wait > s_leastWait ? wait : s_leastWait);
+            var job = new RemoteJob(root.Text("Command"), root.Strings("Args"), script, wait > s_leastWait ? wait : s_leastWait);
             return job.Command.Length > 0 || job.Args.Count > 0 || job.Script.Length > 0 ? job : null;
         }
         catch (JsonException)

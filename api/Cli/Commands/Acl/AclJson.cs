@@ -64,7 +64,4 @@ internal static class AclJson
     /// <summary>Compact JSON with sorted keys from text.</summary>
     /// <exception cref="GoJsonException">It is not JSON.</exception>
     public static byte[] Compact(string json) => System.Text.Encoding.UTF8.GetBytes(new GoJsonReader(System.Text.Encoding.UTF8.GetBytes(json)).ReadRawCompact());
-
-    /// <summary>Texts of a list; empty if absent.</summary>
-    public static string[] Strings(this JsonElement item, string name) => [.. item.Field(name).Elements().Select(static each => each.AsText())];
 }

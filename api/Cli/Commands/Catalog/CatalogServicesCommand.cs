@@ -75,7 +75,7 @@ internal sealed class CatalogServicesCommand : ClientCommand
             var name = instance.Value.Text("Service");
             if (!tags.TryGetValue(name, out var all))
                 tags[name] = all = [];
-            all.AddRange(instance.Value.Field("Tags").Elements().Select(tag => tag.AsText()));
+            all.AddRange(instance.Value.Strings("Tags"));
         }
 
         return tags;

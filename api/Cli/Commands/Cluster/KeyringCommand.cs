@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Core.Codec;
@@ -93,7 +92,7 @@ internal sealed class KeyringCommand : ClientCommand
         foreach (var pool in json.RootElement.Elements())
         {
             call.Io.Out.WriteLine();
-            call.Io.Out.WriteLine(pool.Field("WAN").ValueKind == JsonValueKind.True ? "WAN:" : $"{pool.Text("Datacenter")} (LAN):");
+            call.Io.Out.WriteLine(pool.IsSet("WAN") ? "WAN:" : $"{pool.Text("Datacenter")} (LAN):");
             foreach (var message in pool.Field("Messages").Members())
                 call.Io.Out.WriteLine(CliOutput.Plain($"  ===> {message.Name}: {message.Value.AsText()}"));
             foreach (var key in pool.Field(field).Members())

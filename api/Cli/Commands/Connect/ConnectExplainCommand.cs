@@ -152,10 +152,10 @@ internal sealed class ConnectExplainCommand : ClientCommand
         page.Section("Obstacles:", [.. explained.Obstacles.Distinct()], obstacle => page.Line(obstacle));
         page.FieldIfSet("Protocol", call.Text("Protocol"));
         page.FieldIfSet("Route", call.Text("Route"));
-        page.FieldIfSet("Entries", string.Join(", ", call.Field("Entries").Elements().Select(static entry => entry.AsText())));
+        page.FieldIfSet("Entries", string.Join(", ", call.Strings("Entries")));
         foreach (JsonElement part in call.Field("Parts").Elements())
         {
-            string failover = part.Field("Failover").ValueKind == JsonValueKind.True ? ", by failover" : "";
+            string failover = part.IsSet("Failover") ? ", by failover" : "";
             page.Section($"{part.Text("Percent")}% to {part.Text("Target")}{failover}", () =>
             {
                 page.Line(part.Text("Reason"));

@@ -45,7 +45,7 @@ internal static class EnvoyText
         {
             foreach (string state in states)
             {
-                string[] names = [.. details.Field(state).Field(type).Elements().Select(static each => each.AsText())];
+                string[] names = details.Field(state).Strings(type);
                 string more = names.Length < counts.Number(state) ? ", ..." : "";
                 if (names.Length > 0)
                     page.Line(Plain($"{state.ToLowerInvariant()}: {string.Join(", ", names)}{more}"));

@@ -20,9 +20,9 @@ internal sealed class ExplainedCall(JsonElement answer)
 
     public string Summary { get; private set; } = answer.Text("Summary");
 
-    public List<string> Doubts { get; } = [.. answer.Field("Doubts").Elements().Select(JsonFields.AsText)];
+    public List<string> Doubts { get; } = [.. answer.Strings("Doubts")];
 
-    public List<string> Obstacles { get; } = [.. answer.Field("Obstacles").Elements().Select(JsonFields.AsText)];
+    public List<string> Obstacles { get; } = [.. answer.Strings("Obstacles")];
 
     public List<JsonElement> Parts { get; } = [.. answer.Field("Parts").Elements()];
 

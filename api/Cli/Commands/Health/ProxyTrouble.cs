@@ -22,7 +22,7 @@ internal sealed class ProxyTrouble(JsonElement json)
     private static string CallersOf(JsonElement json)
     {
         string service = json.Text("Service");
-        List<string> others = [.. json.Field("Callers").Elements().Select(static name => name.AsText()).Where(name => name != service)];
+        List<string> others = [.. json.Strings("Callers").Where(name => name != service)];
         string more = others.Count > MaxCallers ? $" and {others.Count - MaxCallers} more" : "";
         return others.Count == 0 ? "" : $" (callers: {string.Join(", ", others.Take(MaxCallers))}{more})";
     }

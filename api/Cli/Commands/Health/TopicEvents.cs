@@ -58,7 +58,7 @@ internal sealed class TopicEvents
 
     public List<TopicRow> RowsOf(string topic)
     {
-        List<string> columns = [.. EventOf(topic).Field("cols").Elements().Select(static column => column.AsText())];
+        List<string> columns = [.. EventOf(topic).Strings("cols")];
         var rows = new List<TopicRow>();
         foreach (JsonElement cells in EventOf(topic).Field("rows").Elements())
             rows.Add(new TopicRow(columns, cells));

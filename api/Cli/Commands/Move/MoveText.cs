@@ -18,7 +18,7 @@ internal static class MoveText
         string phase = status.Text("Phase");
         List<Host> hosts = [];
         foreach (JsonElement host in status.Field("Hosts").Elements())
-            hosts.Add(new(host.Text("Node"), host.Text("Address"), IsTrue(host, "Server"), host.Text("State"), host.Text("Version")));
+            hosts.Add(new(host.Text("Node"), host.Text("Address"), host.IsSet("Server"), host.Text("State"), host.Text("Version")));
 
         List<string[]> facts = [["Phase:", phase + MeaningOfPhase(phase)]];
         if (hosts.Count > 0)
@@ -44,8 +44,6 @@ internal static class MoveText
 
     /// <summary>The length of a list; 0 if there is none.</summary>
     public static int Count(JsonElement list) => list.ValueKind == JsonValueKind.Array ? list.GetArrayLength() : 0;
-
-    private static bool IsTrue(JsonElement element, string name) => element.Field(name).ValueKind == JsonValueKind.True;
 
     private static bool NeedsAttention(string state, string phase) => state switch
     {
@@ -104,7 +102,7 @@ internal static class MoveText
             string subject = CliOutput.Plain(obstacle.Text("Subject"));
             text.Append("- ").Append(subject).Append(subject.Length > 0 ? ": " : "").Append(CliOutput.Plain(obstacle.Text("Text")));
             text.Append("\n  Remedy: ").Append(CliOutput.Plain(obstacle.Text("Remedy"))).Append('\n');
-            if (IsTrue(obstacle, "CanGiveUp"))
+            if (obstacle.IsSet("CanGiveUp"))
                 text.Append("  Or go on without it, by naming it in -give-up.\n");
         }
 

@@ -96,7 +96,7 @@ internal sealed class DoctorCommand : ClientCommand
 
     private static string TextOf(JsonElement finding)
     {
-        string nodes = string.Join(", ", finding.Field("Nodes").Elements().Select(static node => node.AsText()));
+        string nodes = string.Join(", ", finding.Strings("Nodes"));
         string title = $"{finding.Text("Severity").ToUpperInvariant()} {finding.Text("Topic")}{(nodes.Length > 0 ? ": " : "")}{nodes}";
         return $"{CliOutput.Plain(title)}\n  {CliOutput.Plain(finding.Text("Text"))}\n  Remedy: {CliOutput.Plain(finding.Text("Remedy"))}";
     }

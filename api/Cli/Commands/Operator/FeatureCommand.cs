@@ -66,7 +66,7 @@ internal sealed class FeatureCommand : OperatorCommand
             : client.GetAsync(query.WithFlag("stale", Client.IsStale(call.Flags)), cancellation)).ConfigureAwait(false);
         using JsonDocument read = answer.RequireJson($"Error {(_cas is null ? "reading" : "updating")} feature gate");
         JsonElement found = _cas is null ? read.RootElement : read.RootElement.Field("Feature");
-        if (_cas is not null && read.RootElement.Field("Applied").ValueKind != JsonValueKind.True)
+        if (_cas is not null && !read.RootElement.IsSet("Applied"))
             return call.Io.Fail($"Feature gate was not updated because policy index {cas} did not match");
         string gates = found.ValueKind == JsonValueKind.Array ? found.GetRawText() : $"[{found.GetRawText()}]";
         call.Io.Out.WriteExact(format == "json" ? IndentedJson.Format(gates, "  ") + "\n" : Table(found));

@@ -44,7 +44,7 @@ internal sealed class RaftListPeersCommand : OperatorCommand
         return rows;
     }
 
-    private static bool IsLeader(JsonElement server) => server.Field("Leader").ValueKind == JsonValueKind.True;
+    private static bool IsLeader(JsonElement server) => server.IsSet("Leader");
 
     /// <summary>The indexes are not of one moment, so a follower may seem to be ahead.</summary>
     private static string Commits(long count) =>

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Praetor.Api.Cli.Commands.Acl;
 using Praetor.Api.Client;
 using Praetor.Core.Json;
 

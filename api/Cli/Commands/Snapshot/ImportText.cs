@@ -24,7 +24,7 @@ internal static class ImportText
     private static ImportNote NoteOf(JsonElement note) => new(note.Text("What"))
     {
         Count = note.Number("Count"),
-        Names = [.. note.Field("Names").Elements().Select(static name => name.AsText())],
+        Names = [.. note.Strings("Names")],
     };
 
     private static void Print(CliOutput output, string version, string datacenter, Func<Part, IReadOnlyList<ImportNote>> read)

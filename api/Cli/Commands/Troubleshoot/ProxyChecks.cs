@@ -77,7 +77,7 @@ internal sealed class ProxyChecks(ConfigDump dump, JsonElement states, string pr
     /// <summary>Envoy leaves out the status UNKNOWN, and sends calls to such hosts.</summary>
     private static bool IsInUse(JsonElement health) =>
         health.Text("eds_health_status") is "" or "UNKNOWN" or "HEALTHY" or "DEGRADED"
-        && !Array.Exists(s_exclusions, flag => health.Field(flag).ValueKind == JsonValueKind.True);
+        && !Array.Exists(s_exclusions, flag => health.IsSet(flag));
 
     private void Follow(string name, List<DumpedListener> listeners, List<DumpedChain> chains)
     {
