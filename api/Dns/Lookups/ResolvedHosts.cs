@@ -1,3 +1,5 @@
+using Praetor.Api.Dns.Names;
+
 namespace Praetor.Api.Dns.Lookups;
 
 /// <summary>Hosts resolved by recursors, by lower-case name. Immutable after it is passed on.</summary>
@@ -12,11 +14,13 @@ public sealed class ResolvedHosts
     public void Add(byte[] host, IReadOnlyList<HostRecord> records) => _hosts.Add((host, records));
 
     /// <summary>Returns the records of a host; empty if it is unknown.</summary>
-    public IReadOnlyList<HostRecord> Of(ReadOnlySpan<byte> lowerName)
+    public IReadOnlyList<HostRecord> Of(ReadOnlySpan<byte> host)
     {
+        Span<byte> lower = stackalloc byte[Wire.DnsLimits.NameBytes];
+        NameText.ToLower(host, lower[..host.Length]);
         foreach ((byte[] known, IReadOnlyList<HostRecord> records) in _hosts)
         {
-            if (lowerName.SequenceEqual(known))
+            if (lower[..host.Length].SequenceEqual(known))
                 return records;
         }
 

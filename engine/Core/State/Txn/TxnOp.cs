@@ -1,6 +1,5 @@
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
-using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.State.Txn;
 
@@ -152,17 +151,25 @@ public sealed record TxnOp
     internal void Write(FieldWriter writer, ReadOnlySpan<byte> command)
     {
         writer.Byte((byte)Verb);
-        if (Verb >= TxnVerb.NodeGet)
+        switch (Verb)
         {
-            RowCodec.WriteRecord(writer, Verb < TxnVerb.ServiceGet ? Node! : Verb < TxnVerb.CheckGet ? Service! : (object)Check!);
-            return;
+            case < TxnVerb.NodeGet:
+                writer.Bytes(Key);
+                writer.Bytes(ValueIn(command));
+                writer.UInt(Flags);
+                writer.Int(Index);
+                writer.Text(Session);
+                break;
+            case < TxnVerb.ServiceGet:
+                CatalogCodec.Write(writer, Node!, withIndexes: true);
+                break;
+            case < TxnVerb.CheckGet:
+                CatalogCodec.Write(writer, Service!, withIndexes: true);
+                break;
+            default:
+                CatalogCodec.Write(writer, Check!, withIndexes: true);
+                break;
         }
-
-        writer.Bytes(Key);
-        writer.Bytes(ValueIn(command));
-        writer.UInt(Flags);
-        writer.Int(Index);
-        writer.Text(Session);
     }
 
     /// <exception cref="InvalidDataException">The operation is malformed.</exception>
