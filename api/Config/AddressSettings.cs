@@ -42,7 +42,7 @@ public sealed class PortSettings(ConfigReader keys)
             return "serf-lan-port must be greater than zero";
         // Both are needed to read the addresses, so their errors cannot wait.
         if (Server < 0 || SerfLan < 0)
-            return ServiceRules.Combine(keys.Errors);
+            return MultiError.Of(keys.Errors);
         return CheckRange("proxy", Range(keys, "proxy", 20000, 20255)) ?? CheckRange("sidecar", Sidecar) ?? CheckRange("expose", Expose);
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Config;
@@ -41,7 +42,7 @@ public static class ConfigLoader
         // A network that is left out could leave the list empty, which allows all.
         if (keys.BadNetwork("http_config.allow_write_http_from") is { } network)
             keys.Report($"allow_write_http_from: invalid cidr: {network}");
-        error ??= keys.Errors.Count > 0 ? ServiceRules.Combine(keys.Errors) : null;
+        error ??= keys.Errors.Count > 0 ? MultiError.Of(keys.Errors) : null;
         return new ConfigLoad(error is null ? config : null, error, []);
     }
 
@@ -81,6 +82,6 @@ public static class ConfigLoader
             return error;
         TlsSettings.ReportValues(keys);
         rules.ReportModes();
-        return keys.Errors.Count > 0 ? ServiceRules.Combine(keys.Errors) : rules.CheckLast();
+        return keys.Errors.Count > 0 ? MultiError.Of(keys.Errors) : rules.CheckLast();
     }
 }

@@ -35,7 +35,7 @@ internal static partial class ServiceBlock
     {
         var errors = ServiceRules.StructureErrors(definition.Service, definition.Sidecar is null ? null : default(SidecarFacts));
         if (errors.Count > 0)
-            return ServiceRules.Combine(errors);
+            return MultiError.Of(errors);
         foreach (var check in definition.Checks)
         {
             if (CheckRules.Validate(check) is { } error)

@@ -1,4 +1,5 @@
 using Praetor.Api.Config.Schema;
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Config.Sources;
@@ -69,7 +70,7 @@ internal static class ConfigSources
         if (keys.Contains(tolerated))
             warnings.NoEffect(tolerated, $"config key \"{tolerated}\" is deprecated and should be removed");
         List<string> errors = [.. keys.Where(key => key != tolerated).Select(key => $"invalid config key {key}")];
-        return errors.Count == 0 ? null : ServiceRules.Combine(errors);
+        return errors.Count == 0 ? null : MultiError.Of(errors);
     }
 
     /// <summary>A single definition is one more element of the list; lists of several sources then add up.</summary>

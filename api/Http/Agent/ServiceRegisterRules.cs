@@ -1,3 +1,4 @@
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Checks;
@@ -22,7 +23,7 @@ internal static class ServiceRegisterRules
         if (MetadataRules.ServiceError(service.Kind, service.Meta) is { } meta)
             return $"Invalid Service Meta: {meta}";
         if (ServiceRules.StructureErrors(service, FactsOf(definition.Sidecar)) is { Count: > 0 } structure)
-            return $"Validation failed: {ServiceRules.Combine(structure)}";
+            return $"Validation failed: {MultiError.Of(structure)}";
         return CheckRefusal(definition.Checks, "Invalid check: ")
             ?? (definition.Sidecar is { } block ? CheckRefusal(block.Checks, "Invalid check in sidecar_service: ") : null)
             ?? SidecarRefusal(definition);
@@ -49,7 +50,9 @@ internal static class ServiceRegisterRules
         ServiceRecord service = Registration.Service(sidecar.Service, "");
         // The agent is about to assign a port.
         ServiceRecord listening = service.Port == 0 && service.SocketPath.Length == 0 ? service with { Port = 1 } : service;
-        return ServiceRules.StructureErrors(listening, null) is { Count: > 0 } structure ? $"Failed Validation: {ServiceRules.Combine(structure)}" : null;
+        return ServiceRules.StructureErrors(listening, null) is { Count: > 0 } structure
+            ? $"Failed Validation: {MultiError.Of(structure)}"
+            : null;
     }
 
     private static SidecarFacts? FactsOf(ServiceDefinition? sidecar) =>

@@ -103,7 +103,7 @@ public sealed class RegisterBody
             return null;
         List<string> structure = ServiceRules.StructureErrors(service, Sidecar);
         if (structure.Count > 0)
-            return ServiceRules.Combine(structure);
+            return MultiError.Of(structure);
         if (service.Name.Length == 0)
         {
             return service.Id.Length == 0

@@ -124,7 +124,7 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
             errors.AddRange(part.Report.Messages.Select(static message => $"{message.Key}: {message.Value}"));
         }
 
-        return errors.Count == 0 ? null : ServiceRules.Combine(errors);
+        return errors.Count == 0 ? null : MultiError.Of(errors);
     }
 
     private static bool TryReadParameters(ApiRequest request, out bool localOnly, [System.Diagnostics.CodeAnalysis.NotNullWhen(false)] out string? error)

@@ -1,3 +1,4 @@
+using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Fields;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Praetor.Core.Codec;
-using Praetor.Core.Mesh.Fields;
 using Praetor.Core.State.Catalog.NamedPorts;
 
 namespace Praetor.Core.State.Catalog;
@@ -37,9 +36,6 @@ public static class ServiceRules
             errors.Add("Port or SocketPath must be set for a Connect native service.");
         return errors;
     }
-
-    /// <summary>Combines several errors into one text: <c>2 errors occurred:</c>, one line each, and an empty line.</summary>
-    public static string Combine(IReadOnlyList<string> errors) => MultiError.Of(errors);
 
     /// <summary>Returns an agent's error for weights out of range, or null. The catalog uses 1/1 instead.</summary>
     public static string? WeightsError(ServiceWeights weights)

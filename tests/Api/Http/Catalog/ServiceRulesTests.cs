@@ -1,3 +1,4 @@
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Tests.Http.Catalog;
@@ -82,8 +83,8 @@ public class ServiceRulesTests
     [Fact]
     public void Faults_are_listed_in_one_text()
     {
-        Assert.Equal("1 error occurred:\n\t* a\n\n", ServiceRules.Combine(["a"]));
-        Assert.Equal("2 errors occurred:\n\t* a\n\t* b\n\n", ServiceRules.Combine(["a", "b"]));
+        Assert.Equal("1 error occurred:\n\t* a\n\n", MultiError.Of(["a"]));
+        Assert.Equal("2 errors occurred:\n\t* a\n\t* b\n\n", MultiError.Of(["a", "b"]));
     }
 
     [Theory]

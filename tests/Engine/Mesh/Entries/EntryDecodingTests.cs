@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Fields;
 

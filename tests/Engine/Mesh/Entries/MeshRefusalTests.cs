@@ -1,3 +1,4 @@
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Fields;
 
 namespace Praetor.Tests.Mesh.Entries;

@@ -1,4 +1,4 @@
-namespace Praetor.Core.Mesh.Fields;
+namespace Praetor.Core.Codec;
 
 /// <summary>Several errors as one text, in the form that clients know.</summary>
 public static class MultiError
