@@ -80,7 +80,7 @@ public class DevAgent : IAsyncLifetime
         answer.EnsureSuccessStatusCode();
     }
 
-    /// <summary>Registers an instance whose only check has this status and output.</summary>
+    /// <summary>Registers an instance whose only check has this status and output. On n1, the agent's sync would remove it.</summary>
     public Task RegisterAsync(string node, string service, string status, string output, params string[] tags) => PutAsync("catalog/register", $$"""
         {
           "Node": "{{node}}", "Address": "10.0.0.1", "SkipNodeUpdate": true,

@@ -30,7 +30,7 @@ public sealed class MetricsTests(Chromium chromium, MetricsTests.Registered regi
 
         protected override string Configuration => $$"""ui_config { metrics_provider = "test", metrics_provider_files = ["{{_file}}"], metrics_provider_options_json = "{\"url\": \"https://metrics.example\"}" }""";
 
-        protected override Task FillAsync() => RegisterAsync("n1", "web", "passing", "");
+        protected override Task FillAsync() => RegisterAsync("m1", "web", "passing", "");
 
         public override async ValueTask InitializeAsync()
         {
@@ -70,7 +70,7 @@ public sealed class MetricsTests(Chromium chromium, MetricsTests.Registered regi
 
         protected override string Configuration => $$"""ui_config { metrics_provider = "prometheus", metrics_proxy { base_url = "{{_prometheus.Urls.First()}}" } }""";
 
-        protected override Task FillAsync() => RegisterAsync("n1", "web", "passing", "");
+        protected override Task FillAsync() => RegisterAsync("m1", "web", "passing", "");
 
         public override async ValueTask InitializeAsync()
         {
