@@ -17,36 +17,42 @@ internal static partial class ReloadableKeys
     public static IReadOnlyList<string> Pending(ConfigValue running, ConfigValue loaded)
     {
         var pending = new SortedSet<string>(StringComparer.Ordinal);
-        Merge("", running, loaded, pending);
+        Compare("", running, loaded, pending);
         return [.. pending];
     }
 
     /// <summary>The keys in effect after a reload: the loaded ones where they may change, else those of the start.</summary>
-    public static ConfigValue InEffect(ConfigValue running, ConfigValue loaded) => Merge("", running, loaded, pending: null);
+    public static ConfigValue InEffect(ConfigValue running, ConfigValue loaded) => Merge("", running, loaded);
 
-    /// <summary>Returns what is in effect, and adds the keys whose change it leaves out to <paramref name="pending"/>.</summary>
-    private static ConfigValue Merge(string path, ConfigValue running, ConfigValue loaded, SortedSet<string>? pending)
+    private static ConfigValue Merge(string path, ConfigValue running, ConfigValue loaded)
     {
         if (running.Kind != ConfigKind.Object && loaded.Kind != ConfigKind.Object)
-        {
-            if (Contains(path))
-                return loaded;
-            if (running.ToString() != loaded.ToString())
-                pending?.Add(path);
-            return running;
-        }
-
+            return Contains(path) ? loaded : running;
         var merged = ConfigValue.NewObject();
         foreach ((string name, _) in running.Members.Concat(loaded.Members))
         {
             string key = path.Length == 0 ? name : $"{path}.{name}";
             if (merged.Find(name) is not null)
                 continue;
-            ConfigValue value = Merge(key, running.Find(name) ?? ConfigValue.Null, loaded.Find(name) ?? ConfigValue.Null, pending);
+            ConfigValue value = Merge(key, running.Find(name) ?? ConfigValue.Null, loaded.Find(name) ?? ConfigValue.Null);
             if (value is not ({ Kind: ConfigKind.Null } or { Kind: ConfigKind.Object, Members.Count: 0 }))
                 merged.Set(name, value);
         }
 
         return merged;
+    }
+
+    private static void Compare(string path, ConfigValue running, ConfigValue loaded, SortedSet<string> pending)
+    {
+        foreach (string name in running.Members.Concat(loaded.Members).Select(static member => member.Key).Distinct(StringComparer.Ordinal))
+        {
+            string key = path.Length == 0 ? name : $"{path}.{name}";
+            ConfigValue one = running.Find(name) ?? ConfigValue.Null;
+            ConfigValue other = loaded.Find(name) ?? ConfigValue.Null;
+            if (one.Kind == ConfigKind.Object || other.Kind == ConfigKind.Object)
+                Compare(key, one, other, pending);
+            else if (!Contains(key) && one.ToString() != other.ToString())
+                pending.Add(key);
+        }
     }
 }

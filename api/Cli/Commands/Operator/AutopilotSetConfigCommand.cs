@@ -8,23 +8,20 @@ namespace Praetor.Api.Cli.Commands.Operator;
 /// <summary>operator autopilot set-config (cli 8.17): reads, lays the given flags over, writes if nobody else has in between.</summary>
 internal sealed class AutopilotSetConfigCommand : OperatorCommand
 {
-    /// <summary>The field that each flag sets.</summary>
-    private readonly Dictionary<CliFlag, string> _fields = [];
+    private readonly (string Field, CliFlag Flag, Func<CliCall, JsonNode?> Value)[] _settings;
 
     /// <summary>Declares the flags.</summary>
-    public AutopilotSetConfigCommand()
-    {
-        Field("CleanupDeadServers", new BoolFlag("cleanup-dead-servers", "Whether servers that failed are removed."));
-        Field("LastContactThreshold",
-            new StringFlag("last-contact-threshold", "Longest time without contact to the leader for a healthy server."));
-        Field("MaxTrailingLogs", new UintFlag("max-trailing-logs", "Most log entries that a healthy server may lag behind."));
-        Field("MinQuorum", new UintFlag("min-quorum", "Minimum number of voters that dead server cleanup leaves."));
-        Field("ServerStabilizationTime",
-            new StringFlag("server-stabilization-time", "How long a new server must be healthy before it votes."));
-        Field("RedundancyZoneTag", new StringFlag("redundancy-zone-tag", "Stored, but has no effect."));
-        Field("DisableUpgradeMigration", new BoolFlag("disable-upgrade-migration", "Stored, but has no effect."));
-        Field("UpgradeVersionTag", new StringFlag("upgrade-version-tag", "Stored, but has no effect."));
-    }
+    public AutopilotSetConfigCommand() => _settings =
+    [
+        Bool("CleanupDeadServers", "cleanup-dead-servers", "Whether servers that failed are removed."),
+        Text("LastContactThreshold", "last-contact-threshold", "Longest time without contact to the leader for a healthy server."),
+        Number("MaxTrailingLogs", "max-trailing-logs", "Most log entries that a healthy server may lag behind."),
+        Number("MinQuorum", "min-quorum", "Minimum number of voters that dead server cleanup leaves."),
+        Text("ServerStabilizationTime", "server-stabilization-time", "How long a new server must be healthy before it votes."),
+        Text("RedundancyZoneTag", "redundancy-zone-tag", "Stored, but has no effect."),
+        Bool("DisableUpgradeMigration", "disable-upgrade-migration", "Stored, but has no effect."),
+        Text("UpgradeVersionTag", "upgrade-version-tag", "Stored, but has no effect."),
+    ];
 
     /// <inheritdoc/>
     public override string Usage => "operator autopilot set-config [options]";
@@ -42,10 +39,10 @@ internal sealed class AutopilotSetConfigCommand : OperatorCommand
         using var json = read.ReadJson(out _);
         if (json is null || JsonNode.Parse(read.Body) is not JsonObject settings)
             return call.Io.Fail($"Error querying Autopilot configuration: {read.Error ?? "the agent's answer is not JSON"}");
-        foreach ((CliFlag flag, string field) in _fields)
+        foreach ((string field, CliFlag flag, Func<CliCall, JsonNode?> value) in _settings)
         {
             if (flag.IsSet(call.Flags))
-                settings[field] = ValueOf(flag, call);
+                settings[field] = value(call);
         }
 
         var query = new ApiQuery("/v1/operator/autopilot/configuration").With("cas", json.RootElement.Text("ModifyIndex"));
@@ -55,12 +52,21 @@ internal sealed class AutopilotSetConfigCommand : OperatorCommand
         return answer.IsTrue ? ExitCode.Success : ExitCode.Failure;
     }
 
-    private void Field(string field, CliFlag flag) => _fields[Declare(flag)] = field;
-
-    private static JsonValue? ValueOf(CliFlag flag, CliCall call) => flag switch
+    private (string, CliFlag, Func<CliCall, JsonNode?>) Bool(string field, string name, string help)
     {
-        BoolFlag truth => JsonValue.Create(truth.Get(call.Flags)),
-        UintFlag number => JsonValue.Create(number.Get(call.Flags)),
-        _ => JsonValue.Create(((StringFlag)flag).Get(call.Flags)),
-    };
+        var flag = Declare(new BoolFlag(name, help));
+        return (field, flag, call => JsonValue.Create(flag.Get(call.Flags)));
+    }
+
+    private (string, CliFlag, Func<CliCall, JsonNode?>) Text(string field, string name, string help)
+    {
+        var flag = Declare(new StringFlag(name, help));
+        return (field, flag, call => JsonValue.Create(flag.Get(call.Flags)));
+    }
+
+    private (string, CliFlag, Func<CliCall, JsonNode?>) Number(string field, string name, string help)
+    {
+        var flag = Declare(new UintFlag(name, help));
+        return (field, flag, call => JsonValue.Create(flag.Get(call.Flags)));
+    }
 }

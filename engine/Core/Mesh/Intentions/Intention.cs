@@ -16,7 +16,21 @@ public sealed partial class Intention : IDocument
     public const string DefaultNamespace = "default";
 
     /// <summary>The fields that filters can select (http-core 4.4).</summary>
-    public static SelectorSchema<Intention> Selectors { get; } = IntentionSelectors.Create();
+    public static SelectorSchema<Intention> Selectors { get; } = new SelectorSchema<Intention>()
+        .String("ID", static i => i.Id)
+        .String("Description", static i => i.Description)
+        .String("SourcePeer", static i => i.SourcePeer)
+        .String("SourceSamenessGroup", static i => i.SourceSamenessGroup)
+        .String("SourcePartition", static i => i.SourcePartition)
+        .String("SourceNS", static i => i.SourceNamespace)
+        .String("SourceName", static i => i.SourceName)
+        .String("DestinationPartition", static i => i.DestinationPartition)
+        .String("DestinationNS", static i => i.DestinationNamespace)
+        .String("DestinationName", static i => i.DestinationName)
+        .String("SourceType", static i => i.SourceType)
+        .String("Action", static i => i.Action)
+        .StringMap("Meta", static i => i.Meta)
+        .Int("Precedence", static i => i.Precedence);
 
     /// <summary>Time from the deprecated endpoints; empty otherwise.</summary>
     public string CreatedAt { get; internal set; } = "";
@@ -160,11 +174,4 @@ public sealed partial class Intention : IDocument
         string effect = Permissions is { } permissions ? $"Permissions: {permissions.Count}" : $"Action: {Action.ToUpperInvariant()}";
         return $"{DefaultNamespace}/{SourceName} => {DefaultNamespace}/{DestinationName} ({id}Precedence: {Precedence}, {effect})";
     }
-}
-
-/// <summary>Stands apart, because a document cannot have mappings of its own.</summary>
-internal static partial class IntentionSelectors
-{
-    [Mapping(Except = "CreatedAt UpdatedAt Permissions JWT Hash CreateIndex ModifyIndex")]
-    public static partial SelectorSchema<Intention> Create();
 }

@@ -54,7 +54,9 @@ internal static class AgentFiles
         json.WriteBoolean("LocallyRegisteredAsSidecar", stored.IsSidecar);
         if (stored.LostChecks.Length > 0)
             json.TextList("LostChecks", stored.LostChecks);
-        json.Object("Service", stored.Record, RecordFiles.WriteService);
+        json.WriteStartObject("Service");
+        RecordFiles.WriteService(json, stored.Record);
+        json.WriteEndObject();
     });
 
     public static StoredService DecodeService(byte[] document)
@@ -73,15 +75,38 @@ internal static class AgentFiles
     public static byte[] Encode(StoredCheck stored) => JsonObjects.Write(json =>
     {
         json.WriteString("Token", stored.Token);
-        json.Object("Check", stored.Record, RecordFiles.WriteCheck);
-        json.Object("ChkType", stored.Spec, RecordFiles.WriteSpec);
+        json.WriteStartObject("Check");
+        json.WriteString("CheckID", stored.Record.CheckId);
+        json.WriteString("Name", stored.Record.Name);
+        json.WriteString("Notes", stored.Record.Notes);
+        json.WriteString("ServiceID", stored.Record.ServiceId);
+        json.WriteString("Type", stored.Record.Type);
+        json.WriteString("Interval", stored.Record.Interval);
+        json.WriteString("Timeout", stored.Record.Timeout);
+        json.WriteEndObject();
+        if (stored.Spec is null)
+            return;
+        json.WriteStartObject("ChkType");
+        RecordFiles.WriteSpec(json, stored.Spec);
+        json.WriteEndObject();
     });
 
     public static StoredCheck DecodeCheck(byte[] document)
     {
         using JsonDocument json = JsonDocument.Parse(document, s_deep);
         JsonElement root = json.RootElement;
-        CheckRecord record = RecordFiles.ReadCheck(root.GetProperty("Check")) with { Status = CheckStatus.Critical };
+        JsonElement check = root.GetProperty("Check");
+        var record = new CheckRecord
+        {
+            CheckId = check.Text("CheckID"),
+            Name = check.Text("Name"),
+            Notes = check.Text("Notes"),
+            ServiceId = check.Text("ServiceID"),
+            Type = check.Text("Type"),
+            Interval = check.Text("Interval"),
+            Timeout = check.Text("Timeout"),
+            Status = CheckStatus.Critical,
+        };
         if (record.CheckId.Length == 0)
             throw new JsonException("check without ID");
         CheckSpec? spec = root.Child("ChkType") is { } type ? RecordFiles.ReadSpec(type) with { CheckId = record.CheckId } : null;
@@ -94,7 +119,8 @@ internal static class AgentFiles
         json.WriteString("Status", stored.Status);
         json.WriteString("Output", stored.Output);
         json.WriteNumber("ExpiresUnixMs", stored.ExpiresUnixMs);
-        json.IntIfAny("ExposedPort", stored.ExposedPort);
+        if (stored.ExposedPort != 0)
+            json.WriteNumber("ExposedPort", stored.ExposedPort);
     });
 
     public static StoredCheckState DecodeState(byte[] document)

@@ -8,8 +8,6 @@ namespace Praetor.Runtime.Agent.Store;
 /// <summary>Services and the definitions of checks on disk. A service has no node there, and durations are ticks of 100 ns.</summary>
 internal static partial class RecordFiles
 {
-    private const string NotKept = "Node Status Output ServiceName ServiceTags ExposedPort PeerName Definition";
-
     /// <summary>It has <c>Port</c> also beside named ports, because an older release reads only that.</summary>
     [Mapping(Except = "Node PeerName", Shown = "ID Service")]
     public static partial void WriteService(Utf8JsonWriter json, ServiceRecord service);
@@ -19,12 +17,6 @@ internal static partial class RecordFiles
         ServiceRecord stored = ReadStored(json);
         return stored.WithPorts(stored.Ports);
     }
-
-    [Mapping(Except = NotKept, Shown = "CheckID Name Notes ServiceID Type Interval Timeout")]
-    public static partial void WriteCheck(Utf8JsonWriter json, CheckRecord check);
-
-    [Mapping(Except = NotKept)]
-    public static partial CheckRecord ReadCheck(JsonElement json);
 
     [Mapping(Shown = "H2PingUseTLS")]
     public static partial void WriteSpec(Utf8JsonWriter json, CheckSpec spec);
