@@ -77,7 +77,10 @@ internal sealed class FollowedPlan : IAsyncDisposable
             return Read(isTaken: true);
     }
 
-    /// <summary>Returns the clusters with other endpoints than at the last call of either method. Null if more has changed.</summary>
+    /// <summary>
+    /// Returns the clusters with other endpoints than at the last call of either method. Null if more has changed, or during a wait
+    /// for endpoints, which only a taken plan ends.
+    /// </summary>
     public List<(string Cluster, EndpointSet Set)>? Changes()
     {
         lock (_gate)

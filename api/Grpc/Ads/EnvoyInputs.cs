@@ -88,7 +88,9 @@ internal sealed class EnvoyInputs : IAsyncDisposable
         Followed<ProxyPlan> plan = Plan.Whole();
         // The catalog gets a new registration a moment after the agent. That is no failure.
         _planFailure = inUse is null && plan.Failure?.Rejection is Rejection.NotFound ? null : plan.ProblemOf("plan", ProblemKind.Plan);
-        ProxyPlan? newest = PlanOf(plan) ?? (plan.IsRefused ? null : _unsent);
+        if (plan.IsRefused)
+            _unsent = null;
+        ProxyPlan? newest = PlanOf(plan) ?? _unsent;
         // A round without a plan would drop the certificates.
         if (newest is null && inUse is not null)
             return null;

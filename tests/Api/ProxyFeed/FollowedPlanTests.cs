@@ -211,25 +211,51 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     [Fact]
     public async Task An_Envoy_gets_a_deny_that_waited_for_the_roots_although_a_new_upstream_waits_now()
     {
-        await Interlocked.Exchange(ref _plan, null)!.DisposeAsync();
-        _mesh.RegisterSidecar("web", 21000);
-        var inUse = new ProxySetup(Planned, [], new Dictionary<string, ProxyCertificate>());
-        var request = new PlanRequest("node-web-21000", "web-21000", "dc1", true);
-        await using var envoy = new EnvoyInputs(PartsFor(request), request, "", Caller.Unrestricted, static () => { }, static () => { });
-        Intend("deny");
-        await ShowAsync();
-        ProxyPlan denied = envoy.Plan.Whole().Value!;
-        Assert.Null(await envoy.ComposeAsync(inUse));
+        (EnvoyInputs envoy, ProxySetup inUse, ProxyPlan denied) = await DenyWithoutRootsAsync();
+        await using EnvoyInputs owned = envoy;
 
-        _mesh.RegisterSidecar("web", 21000, proxy: new() { Upstreams = [new() { DestinationName = "db", LocalBindPort = 9001 }] });
-        await ShowAsync();
-        _answers.Writer.TryWrite(new(200, 1, Encoding.UTF8.GetBytes(
-            $$"""{"TrustDomain":"{{denied.TrustDomain}}","Roots":[{"Active":true,"SigningKeyID":"k"}]}""")));
+        await AddUpstreamAndRootsAsync();
         ProxySetup? setup;
         while ((setup = await envoy.ComposeAsync(inUse)) is null)
             await PassAsync();
 
         Assert.Equal(MeshState.Json(denied), MeshState.Json(setup.Plan));
+    }
+
+    [Fact]
+    public async Task An_Envoy_that_is_registered_again_does_not_get_the_plan_that_waited_before()
+    {
+        (EnvoyInputs envoy, ProxySetup inUse, _) = await DenyWithoutRootsAsync();
+        await using EnvoyInputs owned = envoy;
+        _mesh.Apply(new DeregisterRequest("node-web-21000", "web-21000", "").Encode());
+        await ShowAsync();
+        Assert.Null(await envoy.ComposeAsync(inUse));
+
+        await AddUpstreamAndRootsAsync();
+
+        for (TimeSpan passed = default; passed < 4 * FollowedInputs.Patience; passed += s_pause)
+        {
+            await PassAsync();
+            Assert.Null(await envoy.ComposeAsync(inUse));
+        }
+    }
+
+    [Fact]
+    public async Task Other_endpoints_ask_for_the_whole_plan_until_a_deny_that_waited_is_taken()
+    {
+        await ChangeAsync("deny");
+        _setRefused.SetResult();
+        Answer(Planned);
+        while (_plan!.Changes() is not null)
+            await PassAsync();
+
+        _mesh.RegisterSidecar("pay", 22001);
+        Answer(Planned);
+        List<(string Cluster, EndpointSet Set)>? changes;
+        while ((changes = _plan.Changes()) is [])
+            await PassAsync();
+
+        Assert.Null(changes);
     }
 
     [Fact]
@@ -269,6 +295,28 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
 
     private static ProxyPlan WithoutSet(ProxyPlan plan) =>
         plan with { Clusters = [.. plan.Clusters.SkipLast(1), plan.Clusters[^1] with { Endpoints = [] }] };
+
+    private async Task<(EnvoyInputs Envoy, ProxySetup InUse, ProxyPlan Denied)> DenyWithoutRootsAsync()
+    {
+        await Interlocked.Exchange(ref _plan, null)!.DisposeAsync();
+        _mesh.RegisterSidecar("web", 21000);
+        var inUse = new ProxySetup(Planned, [], new Dictionary<string, ProxyCertificate>());
+        var request = new PlanRequest("node-web-21000", "web-21000", "dc1", true);
+        var envoy = new EnvoyInputs(PartsFor(request), request, "", Caller.Unrestricted, static () => { }, static () => { });
+        Intend("deny");
+        await ShowAsync();
+        ProxyPlan denied = envoy.Plan.Whole().Value!;
+        Assert.Null(await envoy.ComposeAsync(inUse));
+        return (envoy, inUse, denied);
+    }
+
+    private async Task AddUpstreamAndRootsAsync()
+    {
+        _mesh.RegisterSidecar("web", 21000, proxy: new() { Upstreams = [new() { DestinationName = "db", LocalBindPort = 9001 }] });
+        await ShowAsync();
+        _answers.Writer.TryWrite(new(200, 1, Encoding.UTF8.GetBytes(
+            $$"""{"TrustDomain":"{{Planned.TrustDomain}}","Roots":[{"Active":true,"SigningKeyID":"k"}]}""")));
+    }
 
     private EnvoyParts PartsFor(PlanRequest request) => new()
     {
