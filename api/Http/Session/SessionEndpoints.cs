@@ -76,6 +76,8 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
             return;
         }
 
+        // A follower may not have had the session. It does not wait for it above, because a late renewal costs locks.
+        request.Caller.RefuseIfMissing(SessionRight.Missing(request.Caller.Authorizer, session));
         request.BeginJson().List<SessionRecord>([session], SessionJson.Write);
         await request.RespondJsonAsync().ConfigureAwait(false);
     }
