@@ -15,6 +15,14 @@ public class KvCommandTests
     }
 
     [Fact]
+    public async Task Export_of_an_answer_that_is_not_JSON_fails_and_prints_no_list()
+    {
+        var (code, console, _) = await RunAsync(agent => agent.Answer("GET /v1/kv/a", "<html>"), "kv", "export", "a");
+
+        Assert.Equal((1, ""), (code, console.Output));
+    }
+
+    [Fact]
     public async Task Get_prints_the_value_and_a_newline()
     {
         var (code, console, agent) = await RunAsync(agent => agent.Answer("GET /v1/kv/a/b", Entry), "kv", "get", "/a/b");

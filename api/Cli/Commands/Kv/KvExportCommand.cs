@@ -26,9 +26,7 @@ internal sealed class KvExportCommand() : ClientCommand(ClientFlagGroups.Server 
         using var client = Connect(call);
         var prefix = KvCommands.WithoutLeadingSlash(call.Arguments is [var first, ..] ? first : "");
         var answer = await client.GetAsync(new ApiQuery(KvCommands.ReadPathOf(prefix)).WithFlag("recurse").WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
-        if (!answer.IsNotFound && answer.Error is { } error)
-            return io.Fail($"Error querying Consul agent: {error}");
-        using var json = answer.IsNotFound ? null : answer.ReadJson(out _);
+        using var json = answer.IsNotFound ? null : answer.RequireJson("Error querying Consul agent");
         var pairs = json is null ? [] : KvPair.ReadList(json.RootElement);
         io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(writer => writer.ObjectList(pairs, pair =>
         {
