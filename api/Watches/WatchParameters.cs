@@ -37,14 +37,14 @@ public sealed class WatchParameters
             return wrong;
         if (type.Length == 0)
             return "Watch type must be specified";
-        var error = QueryOf(type, values, out var path);
+        var error = QueryOf(type, values, out var query);
         if (values.Error is { } badValue)
             return badValue;
         if (error is not null)
             return error;
         if (values.Unused is { Count: > 0 } unused)
             return $"Invalid parameters: [{string.Join(' ', unused)}]";
-        read = new WatchParameters(type, path.WithOptional("dc", datacenter)) { Token = token };
+        read = new WatchParameters(type, query.WithOptional("dc", datacenter)) { Token = token };
         return null;
     }
 

@@ -14,7 +14,7 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
     /// <summary>An election takes less. After this time without a leader, the last known state answers (dns 10.1).</summary>
     public static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(1);
 
-    /// <summary>Its own lock. The items of a concurrent bag lie with their threads, which would keep a replaced pool alive.</summary>
+    /// <summary>Lock it to use it. A concurrent bag keeps its items with their threads, so a replaced pool would stay alive.</summary>
     private readonly Stack<LentResponder> _idle = [];
     private int _created;
 
