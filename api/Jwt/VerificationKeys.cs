@@ -59,7 +59,7 @@ internal sealed class VerificationKeys
         {
             return new VerificationKeys(new JsonWebKeySet(json.GetRawText()).Keys);
         }
-        catch (Exception malformed) when (malformed is ArgumentException or FormatException or JsonException)
+        catch (Exception malformed) when (malformed is ArgumentException or FormatException or JsonException or InvalidOperationException)
         {
             throw new AuthRefusedException("the answer is not a JSON Web Key Set");
         }

@@ -171,7 +171,8 @@ internal sealed class PlanParts(ProxyServices services)
         {
             return make();
         }
-        catch (Exception error) when (error is FormatException or JsonException || Security.Credential.IsUnreadable(error))
+        catch (Exception error) when (error is FormatException or JsonException or InvalidOperationException
+            || Security.Credential.IsUnreadable(error))
         {
             ProxyLog.Unusable(services.Log, part, error.Message);
             return null;

@@ -63,7 +63,7 @@ internal static class AccessLoggers
             JsonNode? parsed = JsonNode.Parse(format, null, new JsonDocumentOptions { AllowDuplicateProperties = false });
             return Escaped(parsed, formats) as JsonObject;
         }
-        catch (JsonException)
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
         {
             return null;
         }

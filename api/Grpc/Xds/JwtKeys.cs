@@ -39,7 +39,7 @@ internal static class JwtKeys
                 ? Encoding.UTF8.GetString(bytes)
                 : null;
         }
-        catch (Exception error) when (error is FormatException or JsonException)
+        catch (Exception error) when (error is FormatException or JsonException or InvalidOperationException)
         {
             return null;
         }
