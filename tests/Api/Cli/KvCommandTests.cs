@@ -14,10 +14,13 @@ public class KvCommandTests
         return (await console.RunAsync(words), console, agent);
     }
 
-    [Fact]
-    public async Task Export_of_an_answer_that_is_not_JSON_fails_and_prints_no_list()
+    [Theory]
+    [InlineData("<html>")]
+    [InlineData("")]
+    [InlineData("{}")]
+    public async Task Export_of_an_answer_that_is_no_list_fails_and_prints_nothing(string body)
     {
-        var (code, console, _) = await RunAsync(agent => agent.Answer("GET /v1/kv/a", "<html>"), "kv", "export", "a");
+        var (code, console, _) = await RunAsync(agent => agent.Answer("GET /v1/kv/a", body), "kv", "export", "a");
 
         Assert.Equal((1, ""), (code, console.Output));
     }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Core.Json;
 
@@ -27,6 +28,8 @@ internal sealed class KvExportCommand() : ClientCommand(ClientFlagGroups.Server 
         var prefix = KvCommands.WithoutLeadingSlash(call.Arguments is [var first, ..] ? first : "");
         var answer = await client.GetAsync(new ApiQuery(KvCommands.ReadPathOf(prefix)).WithFlag("recurse").WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
         using var json = answer.IsNotFound ? null : answer.RequireJson("Error querying Consul agent");
+        if (json is { RootElement.ValueKind: not JsonValueKind.Array })
+            return io.Fail("Error querying Consul agent: the answer is no list of keys");
         var pairs = json is null ? [] : KvPair.ReadList(json.RootElement);
         io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(writer => writer.ObjectList(pairs, pair =>
         {
