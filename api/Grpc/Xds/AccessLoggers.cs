@@ -12,6 +12,9 @@ internal static class AccessLoggers
 {
     public const string FilterLog = "Consul Listener Filter Log";
 
+    /// <summary>Each level of a format takes three of the 100 that protobuf allows its listener.</summary>
+    private const int MaxDepth = 28;
+
     /// <summary>For each request or connection that a filter handles.</summary>
     public static JsonArray? OfFilter(Translation work, Formats formats) => Repeated(Logger(work, FilterLog, formats));
 
@@ -46,6 +49,8 @@ internal static class AccessLoggers
 
     private static JsonNode? Escaped(JsonNode? format, Formats formats)
     {
+        if (format?.GetValueKind() == JsonValueKind.Number && !double.IsFinite((double)format))
+            throw new JsonException("a number is too large");
         if (format is JsonArray items)
             return new JsonArray([.. items.Select(item => Escaped(item, formats))]);
         if (format is not JsonObject members)
@@ -60,7 +65,7 @@ internal static class AccessLoggers
     {
         try
         {
-            JsonNode? parsed = JsonNode.Parse(format, null, new JsonDocumentOptions { AllowDuplicateProperties = false });
+            JsonNode? parsed = JsonNode.Parse(format, null, new() { AllowDuplicateProperties = false, MaxDepth = MaxDepth });
             return Escaped(parsed, formats) as JsonObject;
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)

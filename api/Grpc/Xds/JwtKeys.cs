@@ -68,7 +68,9 @@ internal static class JwtKeys
         // Envoy has no roots of its own, and would take the keys of anyone on the way.
         if (url.Scheme == "https" && roots is null)
             return "Envoy needs JWKSCluster.TLSCertificates.TrustedCA to verify the server of its keys";
-        string host = url.IdnHost, type = remote.JwksCluster?.DiscoveryType ?? "";
+        if (HostOf(url) is not { } host)
+            return "its URI has an invalid host";
+        string type = remote.JwksCluster?.DiscoveryType ?? "";
         resources.Clusters.Add(Message(
             ("name", cluster),
             ("connectTimeout", Duration(remote.JwksCluster?.ConnectTimeoutNs) ?? Duration(ClusterResources.DefaultTimeoutNs)),
@@ -90,6 +92,18 @@ internal static class JwtKeys
         return null;
     }
 
+    private static string? HostOf(Uri url)
+    {
+        try
+        {
+            return url.IdnHost;
+        }
+        catch (UriFormatException)
+        {
+            return null;
+        }
+    }
+
     private static JsonObject Retries(JwksRetryPolicy policy) => Message(
         ("numRetries", Count(policy.NumRetries)),
         ("retryBackOff", policy.RetryPolicyBackOff is { BaseIntervalNs: >= NanosecondsPerMillisecond } wait
@@ -101,7 +115,8 @@ internal static class JwtKeys
         { Filename.Length: > 0 } => Message(("filename", roots.Filename)),
         { EnvironmentVariable.Length: > 0 } => Message(("environmentVariable", roots.EnvironmentVariable)),
         { InlineString.Length: > 0 } => Message(("inlineString", roots.InlineString)),
-        { InlineBytes.Length: > 0 } => Message(("inlineBytes", roots.InlineBytes)),
+        { InlineBytes.Length: > 0 } when Base64Url.IsValid(roots.InlineBytes.Replace('+', '-').Replace('/', '_')) =>
+            Message(("inlineBytes", roots.InlineBytes)),
         _ => null,
     };
 }

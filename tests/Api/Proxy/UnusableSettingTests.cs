@@ -7,8 +7,8 @@ using Praetor.Tests.Mesh.Plans;
 
 namespace Praetor.Tests.Proxy;
 
-/// <summary>JSON inside a setting may parse, and fail only when a string is read. That must cost no more than this setting.</summary>
-public sealed class BrokenUnicodeTests : ProxyTest
+/// <summary>The servers accept these settings, and a proxy cannot use them. That must not stop its updates.</summary>
+public sealed class UnusableSettingTests : ProxyTest
 {
     [Theory]
     [InlineData(@"{\'a\':\'\\ud800\'}")]
@@ -27,6 +27,8 @@ public sealed class BrokenUnicodeTests : ProxyTest
     [Theory]
     [InlineData("""{"a":"\ud800"}""")]
     [InlineData("""{"\ud800":1}""")]
+    [InlineData("""{"a":1e999}""")]
+    [InlineData("""{"a":[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]}""")]
     public void A_log_format_for_Envoy_is_reported(string format)
     {
         List<string> reports = [];
@@ -36,14 +38,19 @@ public sealed class BrokenUnicodeTests : ProxyTest
     }
 
     [Fact]
-    public void A_key_set_for_Envoy_is_reported()
+    public void A_log_format_for_Envoy_may_have_usual_numbers() =>
+        Assert.NotNull(AccessLoggers.Of(new(true, false, "", "", JsonFormat: """{"a":[1,-2.5e9]}""", ""), "log", Assert.Fail));
+
+    [Theory]
+    // This is {"keys":[{"kty":"\ud800"}]}.
+    [InlineData("'Local':{'JWKS':'eyJrZXlzIjpbeyJrdHkiOiJcdWQ4MDAifV19'}", "no keys")]
+    [InlineData("'Remote':{'URI':'https://idp.example','JWKSCluster':{'TLSCertificates':{'TrustedCA':{'InlineBytes':'!'}}}}", "TrustedCA")]
+    [InlineData("'Remote':{'URI':'http://a\u05d0.example'}", "its URI")]
+    public void A_key_set_for_Envoy_is_reported(string keys, string problem)
     {
-        string keys = Convert.ToBase64String("""{"keys":[{"kty":"\ud800"}]}"""u8);
-        var mesh = new MeshState($$"""{"Kind":"jwt-provider","Name":"p","JSONWebKeySet":{"Local":{"JWKS":"{{keys}}"} } }""");
+        var mesh = new MeshState($"{{'Kind':'jwt-provider','Name':'p','JSONWebKeySet':{{{keys}}}}}".Replace('\'', '"'));
 
-        string? problem = JwtKeys.Add(mesh.Root.ConfigEntries.Find(JwtProvider.Description, "p")!, [], null!);
-
-        Assert.Equal("its JWKS has no keys that Envoy can use", problem);
+        Assert.Contains(problem, JwtKeys.Add(mesh.Root.ConfigEntries.Find(JwtProvider.Description, "p")!, [], new()));
     }
 
     [Theory]
