@@ -27,6 +27,26 @@ public sealed class DemotionTests
         Assert.Equal(stays ? SymptomKind.LeftHealthy : SymptomKind.RefusedRegistration, Assert.Single(agent.Agent.Troubles()).Kind);
     }
 
+    [Fact]
+    public async Task An_update_waits_for_a_demotion_that_is_under_way()
+    {
+        await using AgentHarness agent = await RefusedAsync();
+        TaskCompletionSource arrived = new(TaskCreationOptions.RunContinuationsAsynchronously), released = new();
+        agent.Catalog.BeforeDeregistration = () =>
+        {
+            arrived.SetResult();
+            return released.Task;
+        };
+        Task first = agent.TtlAsync("service:web", "critical");
+        await arrived.Task;
+
+        Task second = agent.TtlAsync("service:web", "critical");
+
+        Assert.False(second.IsCompleted);
+        released.SetResult();
+        await Task.WhenAll(first, second);
+    }
+
     [Theory]
     [InlineData(81, false)]
     [InlineData(80, true)]

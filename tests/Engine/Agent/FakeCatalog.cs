@@ -40,6 +40,9 @@ internal sealed class FakeCatalog : ICatalogAccess
     /// <summary>What the catalog answers to registrations; null accepts.</summary>
     public string? Refusal { get; set; }
 
+    /// <summary>Runs when a deregistration arrives, before it has an effect.</summary>
+    public Func<Task> BeforeDeregistration { get; set; } = () => Task.CompletedTask;
+
     public CatalogTables Tables => _state.Catalog;
 
     /// <summary>Register requests as they came.</summary>
@@ -111,6 +114,7 @@ internal sealed class FakeCatalog : ICatalogAccess
 
     public async ValueTask<RequestFailure?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation)
     {
+        await BeforeDeregistration().WaitAsync(cancellation);
         await PassAsync(cancellation);
         lock (_gate)
         {

@@ -43,6 +43,8 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
             && !handled.Contains(check.Record.CheckId)),
             check => PushCheckAsync(node, nodeInSync, check, refused, cancellation)).ConfigureAwait(false);
         await _demotion.RunAsync(node, refused.Services, refused.Checks, cancellation).ConfigureAwait(false);
+        // Not before the demotion: the update of a TTL waits only for a check that is out of sync.
+        refused.Checks.ForEach(state.CheckPushed);
         return nodeInSync;
     }
 
@@ -85,6 +87,7 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
         {
             AgentLog.ServiceSynced(_logger, service.Record.Id);
             checks.ForEach(check => refusals.Forget(SyncSubject.Of(check)));
+            checks.ForEach(state.CheckPushed);
         }
         else
         {
@@ -92,8 +95,6 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
         }
 
         state.ServicePushed(service);
-        foreach (LocalCheck check in checks)
-            state.CheckPushed(check);
     }
 
     private async Task PushCheckAsync(NodeRecord node, bool skipNode, LocalCheck check, Refused refused, CancellationToken cancellation)
@@ -101,10 +102,14 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
         var request = new RegisterRequest { Node = node, SkipNodeUpdate = skipNode, Checks = [check.Record] };
         var refusal = await parts.Catalog.RegisterAsync(request, TokenOf(check), cancellation).ConfigureAwait(false);
         if (IsAccepted(SyncSubject.Of(check), "registration", refusal))
+        {
             AgentLog.CheckSynced(_logger, check.Record.CheckId);
+            state.CheckPushed(check);
+        }
         else
+        {
             refused.Add(null, [check]);
-        state.CheckPushed(check);
+        }
     }
 
     private async Task DropServiceAsync(string node, string id, LocalSnapshot local, CancellationToken cancellation)
