@@ -4,10 +4,11 @@ namespace Praetor.Api.Logging;
 /// Takes finished lines from any thread and writes them on a thread of its own, so that a slow reader of standard output never stalls the agent.
 /// Bounded: when it is full, new lines are dropped and counted. Lines queued before <see cref="Start"/> wait for it. Thread-safe.
 /// </summary>
-/// <param name="sinks">Get every line.</param>
+/// <param name="sinks">Get every line. The writer enumerates them for each batch.</param>
 /// <param name="describeLoss">Renders the line that tells how many were dropped.</param>
 /// <param name="onFailure">Called when a sink cannot be written; null for the agent's own log, which has nowhere to tell it.</param>
-internal sealed class LogQueue(IReadOnlyList<Stream> sinks, Func<int, byte[]> describeLoss, Action<IOException>? onFailure = null) : IDisposable
+internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> describeLoss, Action<IOException>? onFailure = null)
+    : IDisposable
 {
     /// <summary>Lines held at most: about a second of a very talkative agent.</summary>
     private const int Capacity = 8192;

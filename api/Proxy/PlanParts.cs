@@ -59,6 +59,7 @@ internal sealed class PlanParts(ProxyServices services)
         _local = BundleOf("", Plan.TrustDomain, setup.Roots);
         _credentialsByName = setup.Certificates.Keys.ToDictionary(static name => name, name => CredentialOf(name, setup.Certificates[name]));
         Log = Plan.AccessLogs is { } logs ? _logs.Get(logs.ToString(), () => Try("access logs", () => new AccessLog(logs, NoteLogFailure))) : null;
+        Log?.Open();
         (_clustersByName, _byServerName) = ([], new(StringComparer.OrdinalIgnoreCase));
         foreach (PlanCluster cluster in Plan.Clusters.OrderBy(static cluster => cluster.Members.Count))
             Add(cluster);
@@ -159,7 +160,7 @@ internal sealed class PlanParts(ProxyServices services)
         return new ListenerRules(listener, [new Entrance(entrance, listener, this) { Log = null, Page = page.Page }], null);
     }
 
-    private void NoteLogFailure(IOException error)
+    private void NoteLogFailure(Exception error)
     {
         if (_logFailures.IsDue())
             ProxyLog.Unusable(services.Log, "access logs", error.Message);

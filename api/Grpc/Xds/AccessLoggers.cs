@@ -26,7 +26,18 @@ internal static class AccessLoggers
     /// <summary>Returns one logger; null, after a report, if the settings are wrong.</summary>
     public static JsonObject? Of(AccessLogs logs, string name, Action<string> report, Formats? formats = null)
     {
-        if (Format(logs, formats ?? new Formats(is140: false, report)) is not { } format || logs is { Type: "file", Path: "" })
+        JsonObject? format;
+        try
+        {
+            format = Format(logs, formats ?? new Formats(is140: false, report));
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            report($"there are no access logs: JSONFormat must be a JSON object that Envoy can read: {error.Message}");
+            return null;
+        }
+
+        if (format is null || logs is { Type: "file", Path: "" })
         {
             report("there are no access logs: JSONFormat must be a JSON object, and a file must have a path");
             return null;
@@ -61,16 +72,6 @@ internal static class AccessLoggers
         return escaped;
     }
 
-    private static JsonObject? Parse(string format, Formats formats)
-    {
-        try
-        {
-            JsonNode? parsed = JsonNode.Parse(format, null, new() { AllowDuplicateProperties = false, MaxDepth = MaxDepth });
-            return Escaped(parsed, formats) as JsonObject;
-        }
-        catch (Exception error) when (error is JsonException or InvalidOperationException)
-        {
-            return null;
-        }
-    }
+    private static JsonObject? Parse(string format, Formats formats) =>
+        Escaped(JsonNode.Parse(format, null, new() { AllowDuplicateProperties = false, MaxDepth = MaxDepth }), formats) as JsonObject;
 }

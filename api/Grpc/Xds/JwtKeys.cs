@@ -64,10 +64,12 @@ internal static class JwtKeys
     {
         if (!Uri.TryCreate(remote.Uri, UriKind.Absolute, out Uri? url) || url is not { Scheme: "http" or "https", Port: > 0 })
             return "its URI does not begin with https:// or http://";
-        JsonObject? roots = url.Scheme == "https" ? Roots(remote.JwksCluster?.TlsCertificates?.TrustedCa) : null;
+        JwksTrustedCa? trusted = remote.JwksCluster?.TlsCertificates?.TrustedCa;
+        JsonObject? roots = url.Scheme == "https" ? Roots(trusted) : null;
         // Envoy has no roots of its own, and would take the keys of anyone on the way.
         if (url.Scheme == "https" && roots is null)
-            return "Envoy needs JWKSCluster.TLSCertificates.TrustedCA to verify the server of its keys";
+            return "Envoy needs JWKSCluster.TLSCertificates.TrustedCA to verify the server of its keys"
+                + (trusted is { InlineBytes.Length: > 0 } ? ", and its InlineBytes is not base64" : "");
         if (HostOf(url) is not { } host)
             return "its URI has an invalid host";
         string type = remote.JwksCluster?.DiscoveryType ?? "";

@@ -133,7 +133,9 @@ public sealed class RegisterBody
     private static string IdOf(ServiceRecord service) => service.Id.Length == 0 ? service.Name : service.Id;
 }
 
-/// <summary>What the body of catalog/deregister said (http-agent 5.3). An empty datacenter is the own one, an empty peer none.</summary>
+/// <summary>
+/// The body of catalog/deregister (http-agent 5.3). An empty Datacenter means the local one. An empty PeerName means no peer.
+/// </summary>
 [Field(FieldStyle.OneWord)]
 public sealed record DeregisterBody(string Datacenter, string PeerName, string Node, string ServiceId, string CheckId)
 {

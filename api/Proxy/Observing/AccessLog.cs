@@ -27,11 +27,12 @@ internal sealed partial class AccessLog : IDisposable
     private const int Append = 0x400;
 
     private readonly Func<CallRecord, byte[]> _render;
-    private readonly Stream _sink;
     private readonly LogQueue _queue;
+    private volatile Stream? _sink;
+    private bool _mayOpen;
 
-    /// <summary>Opens the destination. It throws if the format or the file is unusable.</summary>
-    public AccessLog(AccessLogs settings, Action<IOException> onFailure)
+    /// <summary>Throws if the format is unusable.</summary>
+    public AccessLog(AccessLogs settings, Action<Exception> onFailure)
     {
         Settings = settings;
         if (settings.TextFormat.Length > 0)
@@ -46,12 +47,18 @@ internal sealed partial class AccessLog : IDisposable
             _render = record => [.. CompactJson.BytesOf(json => write(json, record)), (byte)'\n'];
         }
 
-        _sink = settings.Type switch { "file" => OpenFile(settings.Path), "stderr" => Console.OpenStandardError(), _ => Console.OpenStandardOutput() };
-        _queue = new LogQueue([_sink], static lost => Encoding.UTF8.GetBytes($"{{\"lost_lines\":{lost}}}\n"), onFailure);
+        _queue = new LogQueue(Sinks(onFailure), static lost => Encoding.UTF8.GetBytes($"{{\"lost_lines\":{lost}}}\n"), onFailure);
         _queue.Start();
     }
 
     public AccessLogs Settings { get; }
+
+    /// <summary>Has the writer's thread try once to open the destination. For a named pipe, that blocks until a reader comes.</summary>
+    public void Open()
+    {
+        if (_sink is null && !Interlocked.Exchange(ref _mayOpen, true))
+            _queue.Add([]);
+    }
 
     public void Write(CallRecord record) => _queue.Add(_render(record));
 
@@ -60,7 +67,24 @@ internal sealed partial class AccessLog : IDisposable
         _queue.Dispose();
         // A writer that is stuck still needs the stream; the collector closes it then.
         if (_queue.HasEnded)
-            _sink.Dispose();
+            _sink?.Dispose();
+    }
+
+    private IEnumerable<Stream> Sinks(Action<Exception> onFailure)
+    {
+        try
+        {
+            if (_sink is null && Interlocked.Exchange(ref _mayOpen, false))
+                _sink = Settings.Type == "file" ? OpenFile(Settings.Path)
+                    : Settings.Type == "stderr" ? Console.OpenStandardError() : Console.OpenStandardOutput();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
+        {
+            onFailure(error);
+        }
+
+        if (_sink is { } sink)
+            yield return sink;
     }
 
     private static Action<GoJsonWriter, CallRecord> WriterOf(JsonElement template)

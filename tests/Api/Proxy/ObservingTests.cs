@@ -22,7 +22,7 @@ public sealed class ObservingTests : ProxyTest
         await WriteAsync($"'Kind':'proxy-defaults','Name':'global','Config':{{'protocol':'{protocol}','envoy_prometheus_bind_addr':'127.0.0.1:0'}},'AccessLogs':{{'Enabled':true,'Type':'file','Path':'{LogFile}'{logs}}}");
         using (Wire client = await ConnectAsync(Web.Db, Get + "GET /\"b HTTP/1.1\r\nHost: db\r\nx-envoy-original-path: /forged\r\nConnection: close\r\n\r\n"))
             await client.ReadToEndAsync();
-        await UntilAsync(() => File.ReadAllText(LogFile).Count('\n') == (protocol == "tcp" ? 2 : 4));
+        await UntilAsync(() => File.Exists(LogFile) && File.ReadAllText(LogFile).Count('\n') == (protocol == "tcp" ? 2 : 4));
     }
 
     [Fact]
@@ -84,7 +84,8 @@ public sealed class ObservingTests : ProxyTest
     [Fact]
     public async Task A_registration_cannot_make_the_proxy_write_a_file()
     {
-        await AddAsync("db", 1, new ServiceProxy { AccessLogs = new AccessLogs(true, false, "file", LogFile, "", "evil") });
+        var db = await AddAsync("db", 1, new ServiceProxy { AccessLogs = new AccessLogs(true, false, "file", LogFile, "", "evil") });
+        await db.Proxy.DisposeAsync();
         Assert.False(File.Exists(LogFile));
     }
 }

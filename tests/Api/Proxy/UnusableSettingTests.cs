@@ -1,7 +1,9 @@
+using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Grpc.Xds;
 using Praetor.Api.Jwt;
+using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Tests.Mesh.Plans;
 
@@ -24,17 +26,48 @@ public sealed class UnusableSettingTests : ProxyTest
         Assert.Equal(403, (await CallAsync()).Status);
     }
 
+    [Fact]
+    public async Task A_log_pipe_without_a_reader_holds_back_no_deny_and_later_gets_its_line()
+    {
+        string pipe = Path.Combine(Folder, "pipe");
+        using (var mkfifo = Process.Start("mkfifo", pipe))
+            mkfifo.WaitForExit();
+        await StartAsync("http", await ServeAsync("db"));
+
+        await WriteAsync("'Kind':'proxy-defaults','Name':'global','Config':{'protocol':'http'},"
+            + $"'AccessLogs':{{'Enabled':true,'Type':'file','Path':'{pipe}','TextFormat':'%RESPONSE_CODE%'}}");
+        await IntendAsync("{'Name':'web','Action':'deny'}");
+
+        Assert.Equal(403, (await CallAsync()).Status);
+        Assert.Equal("403", File.ReadLines(pipe).First());
+    }
+
+    [Fact]
+    public async Task A_log_file_that_cannot_be_opened_is_tried_again_with_the_next_plan()
+    {
+        string path = Path.Combine(Folder, "later", "log");
+        var failed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var log = new AccessLog(new(true, false, "file", path, "", ""), _ => failed.TrySetResult());
+        log.Open();
+        await failed.Task;
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+
+        log.Open();
+
+        await UntilAsync(() => File.Exists(path));
+    }
+
     [Theory]
-    [InlineData("""{"a":"\ud800"}""")]
-    [InlineData("""{"\ud800":1}""")]
-    [InlineData("""{"a":1e999}""")]
-    [InlineData("""{"a":[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]}""")]
-    public void A_log_format_for_Envoy_is_reported(string format)
+    [InlineData("""{"a":"\ud800"}""", "surrogate")]
+    [InlineData("""{"\ud800":1}""", "surrogate")]
+    [InlineData("""{"a":1e999}""", "too large")]
+    [InlineData("""{"a":[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]}""", "28")]
+    public void A_log_format_for_Envoy_is_reported(string format, string reason)
     {
         List<string> reports = [];
 
         Assert.Null(AccessLoggers.Of(new(true, false, "", "", JsonFormat: format, ""), "log", reports.Add));
-        Assert.Single(reports);
+        Assert.Contains(reason, Assert.Single(reports));
     }
 
     [Fact]
@@ -44,7 +77,7 @@ public sealed class UnusableSettingTests : ProxyTest
     [Theory]
     // This is {"keys":[{"kty":"\ud800"}]}.
     [InlineData("'Local':{'JWKS':'eyJrZXlzIjpbeyJrdHkiOiJcdWQ4MDAifV19'}", "no keys")]
-    [InlineData("'Remote':{'URI':'https://idp.example','JWKSCluster':{'TLSCertificates':{'TrustedCA':{'InlineBytes':'!'}}}}", "TrustedCA")]
+    [InlineData("'Remote':{'URI':'https://idp.example','JWKSCluster':{'TLSCertificates':{'TrustedCA':{'InlineBytes':'!'}}}}", "base64")]
     [InlineData("'Remote':{'URI':'http://a\u05d0.example'}", "its URI")]
     public void A_key_set_for_Envoy_is_reported(string keys, string problem)
     {
