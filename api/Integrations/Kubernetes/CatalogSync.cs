@@ -142,7 +142,7 @@ internal sealed class CatalogSync(
             foreach (SyncChange[] together in changes.Chunk(ChangesTogether))
                 await WriteAsync(together, refused, cancellation);
             if (changes.Count == 0)
-                await Task.WhenAny(changed, repair).WaitAsync(cancellation);
+                await Task.WhenAny(changed, repair).Unwrap().WaitAsync(cancellation);
         }
     }
 

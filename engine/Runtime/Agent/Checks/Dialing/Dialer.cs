@@ -106,7 +106,8 @@ internal sealed class Dialer(TimeProvider time)
                 attempts.Add(ConnectOneAsync(new IPEndPoint(addresses[started++], port), losers.Token));
 
             var stagger = started < addresses.Length ? TimeSpan.FromMilliseconds(StaggerMs) : Timeout.InfiniteTimeSpan;
-            using var staggerEnd = CancellationTokenSource.CreateLinkedTokenSource(losers.Token);
+            // The deadline ends the attempts. If it ended this delay too, the loop would spin until they have ended.
+            using var staggerEnd = new CancellationTokenSource();
             var ended = await Task.WhenAny([.. attempts, Task.Delay(stagger, time, staggerEnd.Token)]).ConfigureAwait(false);
             await staggerEnd.CancelAsync().ConfigureAwait(false);
             if (ended is not Task<Socket> attempt)
