@@ -61,6 +61,27 @@ public class SyncTokenTests
     }
 
     [Fact]
+    public async Task A_trigger_during_a_full_sync_causes_another_within_seconds()
+    {
+        await using AgentHarness harness = await AgentHarness.StartAsync();
+        Task running;
+        using (harness.Catalog.Hold())
+        {
+            harness.Time.Advance(TimeSpan.FromMinutes(2));
+            running = harness.SettleAsync();
+            await harness.UntilAsync(() => harness.Catalog.HasHeld);
+            harness.Agent.TriggerFullSync();
+        }
+
+        await running;
+        int reads = harness.Catalog.Reads;
+        harness.Time.Advance(TimeSpan.FromSeconds(3));
+        await harness.SettleAsync();
+
+        Assert.Equal(reads + 1, harness.Catalog.Reads);
+    }
+
+    [Fact]
     public async Task An_agent_token_that_does_not_exist_is_logged_with_what_to_do()
     {
         var log = new RecordedLog();

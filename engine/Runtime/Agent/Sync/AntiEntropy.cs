@@ -86,7 +86,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
     public void TriggerFull()
     {
         lock (_gate)
-            SetFullDue(_schedule.Soon(), onlyEarlier: true);
+            PlanFullWithin(_schedule.Soon());
         _wake.Writer.TryWrite(true);
     }
 
@@ -152,6 +152,9 @@ internal sealed class AntiEntropy : IAsyncDisposable
 
             // A caller needs a comparison if its registration may be among the undecided ones.
             full |= _state.HasChangedTwins || (!_hasAnswer && _waiters.Count > 0 && HasUndecided);
+            // A trigger from now on needs another full sync, because this one may use the old token or servers.
+            if (full)
+                _fullDue = long.MaxValue;
             _changesWanted = false;
             waiters = _waiters;
             _waiters = [];
@@ -174,10 +177,8 @@ internal sealed class AntiEntropy : IAsyncDisposable
 
     private void PlanNext(bool full, bool done)
     {
-        if (full)
-            SetFullDue(done ? _schedule.Next() : _schedule.Retry(), onlyEarlier: false);
-        else if (!done)
-            SetFullDue(_schedule.Retry(), onlyEarlier: true);
+        if (full || !done)
+            PlanFullWithin(done ? _schedule.Next() : _schedule.Retry());
         else
             ArmAlarm();
     }
@@ -238,10 +239,10 @@ internal sealed class AntiEntropy : IAsyncDisposable
     private bool IsEarly(Exception failure) =>
         !_hasAnswer && (_fullSyncs == 1 || IsStarting) && failure is NoServersException or UnknownTokenException;
 
-    private void SetFullDue(TimeSpan delay, bool onlyEarlier)
+    private void PlanFullWithin(TimeSpan delay)
     {
         long due = _time.GetTimestamp() + (long)(delay.TotalSeconds * _time.TimestampFrequency);
-        _fullDue = onlyEarlier ? Math.Min(_fullDue, due) : due;
+        _fullDue = Math.Min(_fullDue, due);
         ArmAlarm();
     }
 
