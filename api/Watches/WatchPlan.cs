@@ -46,8 +46,8 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
         while (true)
         {
             var query = Parameters.NewQuery();
-            // After a failure, other servers with lower indexes may answer.
-            if (_index > 0 && failures == 0)
+            // After a failure, other servers with lower indexes may answer. The index of events is a hash, and can be negative.
+            if (_index != 0 && failures == 0)
                 query.With("index", ((ulong)_index).ToString(System.Globalization.CultureInfo.InvariantCulture));
             var answer = await ask(query, cancellation).ConfigureAwait(false);
             if (Read(answer, out var json) is { } error)
