@@ -69,7 +69,7 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     public void OnApplied(in AppliedBatch applied, ClusterConfiguration servers)
     {
         _schedule.Add(applied.Entries, applied.Bytes);
-        _isNextWaiting = _isDueAgain || _schedule.LogBytes >= _options.MinLogBytes;
+        _isNextWaiting = _isDueAgain || _schedule.LogBytes >= _options.MinLogBytes || (_running && IsDue(applied.Root));
         if (_running)
             return;
         if (_isDueAgain || (_hasFailed ? NowMs - _schedule.BegunMs >= RetryMs : IsDue(applied.Root)))

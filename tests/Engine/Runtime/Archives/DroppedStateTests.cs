@@ -49,7 +49,7 @@ public sealed class DroppedStateTests
         Assert.InRange(ReachableBytes.Of(wakes), 0, 50_000);
     }
 
-    private sealed class LateStore(ManualResetEventSlim mayWrite) : ISnapshotStore
+    internal sealed class LateStore(ManualResetEventSlim mayWrite) : ISnapshotStore
     {
         private readonly MemorySnapshotStore _store = new();
 
