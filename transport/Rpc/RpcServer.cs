@@ -76,12 +76,16 @@ public sealed class RpcServer(
         if (options.UseEventLoops)
             socket = EpollLoop.Aside?.TryAdd(new LoopSocket(socket.Socket!) { Client = socket.Client, IsLoad = true }) ?? socket;
         var connection = new RpcServerConnection(socket, identity, callee, options, tls, _held, time, Drops, log);
-        Task served = _connections[connection] = connection.ServeAsync();
+        // Listed first, because other threads may answer its calls before ServeAsync returns.
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _connections[connection] = ended.Task;
+        Task served = connection.ServeAsync();
         if (Volatile.Read(ref _isStopped))
             connection.Close(null, "the server stops");
         await served.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Limit.Leave(source);
         _connections.TryRemove(connection, out _);
+        ended.SetResult();
     }
 
     private void Sweep()
