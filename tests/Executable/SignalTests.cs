@@ -8,10 +8,23 @@ using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable;
 
-/// <summary>Commands that scripts start in the background, or that run as services.</summary>
+/// <summary>Signals to a starting agent, and to commands that run in the background or as services.</summary>
 public sealed partial class SignalTests
 {
     private const int SigInt = 2;
+
+    [Fact]
+    public async Task An_agent_that_is_terminated_as_its_port_opens_ends()
+    {
+        string address = Loopback.FreshAddress();
+        using var agent = AgentProcess.LaunchAgent(address, ["-dev", $"-bind={address}", $"-client={address}"]);
+        await agent.WaitAsync(() => Task.FromResult(Enumerable.Range(0, 1000).Any(_ => Listens())), "an open port");
+
+        Assert.Equal(1, await agent.TerminateAsync());
+
+        // Without pauses, because the start ends a few milliseconds later.
+        bool Listens() => Record.Exception(() => new TcpClient(address, 8500).Dispose()) is null;
+    }
 
     [Fact]
     public async Task An_interrupted_background_script_releases_its_lock()

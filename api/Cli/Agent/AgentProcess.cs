@@ -148,6 +148,8 @@ internal sealed class AgentProcess
                 await abandoned.CancelAsync().ConfigureAwait(false);
                 if (!await EndsInTimeAsync(starting).ConfigureAwait(false))
                     return null;
+                // The last steps of a start cannot be cancelled, so the agent may be running now.
+                _signals.Repeat(signal);
             }
         }
 

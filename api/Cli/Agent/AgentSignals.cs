@@ -49,6 +49,9 @@ internal sealed class AgentSignals : IDisposable
     /// <summary>Operators ask for the metrics.</summary>
     public static bool AsksForMetrics(PosixSignal signal) => (int)signal == SigUsr1;
 
+    /// <summary>Queues a signal again that was read but not obeyed.</summary>
+    public void Repeat(PosixSignal signal) => _arrived.Writer.TryWrite(signal);
+
     /// <inheritdoc/>
     public void Dispose()
     {
