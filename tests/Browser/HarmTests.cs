@@ -119,8 +119,7 @@ public sealed class HarmTests(Chromium chromium, HarmTests.Outage agent) : IClas
     public Task Registrations_take_one_line_that_leads_to_each() => chromium.WalkAsync(agent.Ui, static async person =>
     {
         await person.OpenAsync("dc1");
-        await person.ReadAsync(".changes [href*='kind=service'][href*='filter=registered']");
-        await person.Page.ClickAsync(".changes [href*='kind=service'][href*='filter=registered']");
+        await person.ClickAsync(await person.ReadAsync(".changes [href*='kind=service'][href*='filter=registered']"));
         await person.SeeRowAsync("kafka registered (m2)");
     });
 

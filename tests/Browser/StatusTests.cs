@@ -139,6 +139,7 @@ public sealed class StatusTests(Chromium chromium, StatusTests.Shop agent) : ICl
         await person.Page.Keyboard.TypeAsync("db");
         await person.FindAsync("button", "service");
         await person.PressAsync("Enter");
+        await person.FindAsync("button", "Copy output");
         await person.SeeAsync("connection refused");
         for (int i = 0; i < 60 && await person.Page.EvaluateExpressionAsync<string>("document.activeElement.textContent") != "Copy output"; i++)
             await person.PressAsync("Tab");

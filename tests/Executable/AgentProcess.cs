@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Text;
 using Praetor.Tests.Support;
@@ -108,7 +109,7 @@ public sealed partial class AgentProcess : IDisposable
                 if (await condition())
                     return;
             }
-            catch (HttpRequestException)
+            catch (Exception gone) when (gone is HttpRequestException or SocketException)
             {
                 // Not listening yet.
             }

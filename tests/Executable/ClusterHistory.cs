@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Praetor.Tests.Support;
 
@@ -114,7 +115,7 @@ internal sealed class ClusterHistory(ClusterOfProcesses cluster) : IAsyncDisposa
             Record(key, new RegisterOperation(start, Stopwatch.GetTimestamp(), RegisterKind.Read, value));
             return (value, index);
         }
-        catch (Exception gone) when (gone is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception gone) when (gone is HttpRequestException or SocketException or IOException or OperationCanceledException)
         {
             return null;
         }
@@ -139,7 +140,7 @@ internal sealed class ClusterHistory(ClusterOfProcesses cluster) : IAsyncDisposa
                 Interlocked.Increment(ref _acknowledged);
             }
         }
-        catch (Exception gone) when (gone is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception gone) when (gone is HttpRequestException or SocketException or IOException or OperationCanceledException)
         {
             // Killed, paused or cut off: it may be written, now or later.
         }

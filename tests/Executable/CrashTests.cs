@@ -44,7 +44,7 @@ public sealed class CrashTests : IDisposable
                     }
                 }
             }
-            catch (Exception gone) when (gone is HttpRequestException or IOException or TaskCanceledException)
+            catch (Exception gone) when (gone is HttpRequestException or SocketException or IOException or TaskCanceledException)
             {
                 // The server was killed: whatever was under way has an unknown fate.
             }

@@ -20,6 +20,8 @@ public sealed class HealthCheckTests : IDisposable
     public async Task A_failing_service_disappears_from_healthy_answers_and_wakes_blocking_queries()
     {
         using AgentProcess agent = await AgentProcess.StartAsync(_data.Path);
+        await agent.UntilAsync("GET health/node/n1", "serfHealth");
+        await agent.UntilAsync("GET catalog/node/n1", "consul-network-segment");
         var service = new CannedServer(CannedServer.Answer("200 OK", "fine"));
         await using (service)
         {

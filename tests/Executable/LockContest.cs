@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 
 namespace Praetor.Tests.Executable;
@@ -150,7 +151,7 @@ internal sealed class LockContest(ClusterOfProcesses cluster) : IAsyncDisposable
                 (held.Fence, held.FenceOf) = (fence, session);
             }
         }
-        catch (HttpRequestException)
+        catch (Exception gone) when (gone is HttpRequestException or SocketException)
         {
             // The agent is dead just now.
         }
@@ -165,7 +166,7 @@ internal sealed class LockContest(ClusterOfProcesses cluster) : IAsyncDisposable
             if (answer.IsSuccessStatusCode)
                 return JsonDocument.Parse(await answer.Content.ReadAsByteArrayAsync()).RootElement.GetProperty("ID").GetString();
         }
-        catch (Exception gone) when (gone is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception gone) when (gone is HttpRequestException or SocketException or IOException or OperationCanceledException)
         {
             // Another one then.
         }
@@ -182,7 +183,7 @@ internal sealed class LockContest(ClusterOfProcesses cluster) : IAsyncDisposable
             using HttpResponseMessage answer = await AgentOf(random).Http.PutAsync(path, new StringContent("held"));
             return answer.IsSuccessStatusCode ? await answer.Content.ReadAsStringAsync() : null;
         }
-        catch (Exception gone) when (gone is HttpRequestException or IOException)
+        catch (Exception gone) when (gone is HttpRequestException or SocketException or IOException)
         {
             return null;
         }

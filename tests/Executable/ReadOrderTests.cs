@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 
 namespace Praetor.Tests.Executable;
 
@@ -81,7 +82,7 @@ public sealed class ReadOrderTests
                 return 0;
             return answer.IsSuccessStatusCode && answer.Headers.TryGetValues("X-Consul-Index", out IEnumerable<string>? index) ? long.Parse(index.Single(), CultureInfo.InvariantCulture) : null;
         }
-        catch (Exception gone) when (gone is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception gone) when (gone is HttpRequestException or SocketException or IOException or OperationCanceledException)
         {
             return null;
         }

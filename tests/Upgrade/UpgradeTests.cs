@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Praetor.Tests.Cli;
@@ -113,7 +114,7 @@ public sealed class UpgradeTests
                 if (await PutAsWriterAsync(cluster.Agents[agent], key, $"{number}") == HttpStatusCode.OK)
                     _acknowledged[key] = $"{number}";
             }
-            catch (Exception gone) when (gone is HttpRequestException or IOException or OperationCanceledException)
+            catch (Exception gone) when (gone is HttpRequestException or SocketException or IOException or OperationCanceledException)
             {
                 // Its agent is being upgraded: the write may be there or not.
             }

@@ -9,7 +9,9 @@ public sealed class CheckLogTests
 {
     private readonly LogLines _log = new();
 
-    private static CheckSpec Every(CheckSpec spec) => spec with { CheckId = "db", Name = "db", Interval = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(20) };
+    /// <summary>The probes are real, and the clock runs much faster than they do. It must not reach their time-out.</summary>
+    private static CheckSpec Every(CheckSpec spec) =>
+        spec with { CheckId = "db", Name = "db", Interval = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromDays(2) };
 
     public static TheoryData<string, CheckSpec> Failing => new()
     {

@@ -40,6 +40,8 @@ public sealed class SyslogSocketTests : IDisposable
         Socket first = Listen();
         (SyslogSocket? socket, _) = await SyslogSocket.OpenAsync("LOCAL0", [DaemonPath], _time, static _ => { }, TestContext.Current.CancellationToken);
         using var log = new AgentLog([], LogLevel.Trace, json: false, _time, socket);
+        // A process that another test starts may still have the descriptor.
+        first.Shutdown(SocketShutdown.Both);
         first.Dispose();
         File.Delete(DaemonPath);
         log.CreateLogger("agent").LogInformation("lost");

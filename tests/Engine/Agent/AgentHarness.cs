@@ -79,8 +79,8 @@ internal sealed class AgentHarness : IAsyncDisposable
         await SettleAsync();
         int before = Catalog.Reads;
         Time.Advance(TimeSpan.FromMinutes(2));
-        await UntilAsync(() => Catalog.Reads > before);
         await SettleAsync();
+        Assert.True(Catalog.Reads > before, "no full sync was due");
     }
 
     /// <summary>Whatever concerned the catalog before has reached it afterwards.</summary>

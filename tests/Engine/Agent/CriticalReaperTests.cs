@@ -30,8 +30,9 @@ public sealed class CriticalReaperTests
         await agent.TtlAsync("service:web", "critical");
         agent.Time.Advance(TimeSpan.FromSeconds(60));
         Assert.Empty(CriticalReaper.Due(agent.Agent.Snapshot, agent.Time));
+        LocalSnapshot unreaped = agent.Agent.Snapshot;
         agent.Time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Equal("web", Assert.Single(CriticalReaper.Due(agent.Agent.Snapshot, agent.Time)).Key);
+        Assert.Equal("web", Assert.Single(CriticalReaper.Due(unreaped, agent.Time)).Key);
     }
 
     [Fact]
@@ -63,11 +64,13 @@ public sealed class CriticalReaperTests
         await agent.RegisterAsync(AgentHarness.Service("web", Reaping(60)));
         for (int i = 0; i < 7; i++)
         {
-            await agent.TtlAsync("service:web", "critical", $"{i}");
             agent.Time.Advance(TimeSpan.FromSeconds(9));
+            await agent.TtlAsync("service:web", "critical", $"{i}");
         }
 
-        Assert.Single(CriticalReaper.Due(agent.Agent.Snapshot, agent.Time));
+        LocalSnapshot unreaped = agent.Agent.Snapshot;
+        agent.Time.Advance(TimeSpan.FromSeconds(9));
+        Assert.Single(CriticalReaper.Due(unreaped, agent.Time));
     }
 
     [Fact]

@@ -198,6 +198,7 @@ public class StreamTests
         using var stop = new CancellationTokenSource();
         var endless = new EndlessStream();
         Task sending = SendAsync(pair, endless, stop.Token);
+        await Wire.UntilAsync(() => endless.ReadBytes > 0);
         // The server still answers other callers.
         for (int i = 0; i < 200; i++)
             await pair.CallAsync([1]);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Praetor.Tests.Support;
@@ -171,7 +172,7 @@ internal sealed class DiskServer(FailingDisk disk) : IDisposable
             if (answer.StatusCode != HttpStatusCode.OK)
                 return false;
         }
-        catch (HttpRequestException)
+        catch (Exception gone) when (gone is HttpRequestException or SocketException)
         {
             // The server does not listen yet, or has stopped.
             return false;

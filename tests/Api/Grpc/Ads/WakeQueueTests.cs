@@ -17,26 +17,27 @@ public sealed class WakeQueueTests : IDisposable
     [Fact]
     public async Task More_than_a_batch_are_woken_in_the_order_of_their_times()
     {
+        // All are due at the first firing, so no timer is set while the clock moves.
         int[] times = [.. Enumerable.Range(1, 5 * WakeQueue.BatchSize)];
-        foreach (int afterMs in Enumerable.Reverse(times))
-            Add(afterMs);
+        foreach (int afterUs in Enumerable.Reverse(times))
+            Add(afterUs);
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        foreach (int afterMs in times)
-            Assert.Equal(afterMs, await NextAsync());
+        foreach (int afterUs in times)
+            Assert.Equal(afterUs, await NextAsync());
     }
 
     [Fact]
     public async Task What_is_due_is_woken_while_a_later_one_waits()
     {
-        Add(afterMs: 100);
-        Add(afterMs: 0);
+        Add(afterUs: 100_000);
+        Add(afterUs: 0);
 
         Assert.Equal(0, await NextAsync());
         Assert.False(_woken.Reader.TryPeek(out _));
     }
 
-    private void Add(int afterMs) => _queue.Add(() => _woken.Writer.TryWrite(afterMs), AdsClient.MicrosecondsOf(_time) + (1000 * afterMs));
+    private void Add(int afterUs) => _queue.Add(() => _woken.Writer.TryWrite(afterUs), AdsClient.MicrosecondsOf(_time) + afterUs);
 
     private ValueTask<int> NextAsync() => _woken.Reader.ReadAsync(TestContext.Current.CancellationToken);
 }

@@ -85,6 +85,8 @@ public sealed class PortCallTests(ProxyDatacenters mesh) : IDisposable
         await mesh.Client.UntilAnswerAsync(toDefault, "main");
         int before = _main.Connections;
 
-        Assert.Equal(("closed", before), (await mesh.Client.CallAsync(toAdmin), _main.Connections));
+        await mesh.Client.UntilAnswerAsync(toAdmin, "closed");
+
+        Assert.Equal(before, _main.Connections);
     }
 }

@@ -100,8 +100,8 @@ public class ScriptProbeTests
     [Fact]
     public async Task No_run_leaves_a_zombie()
     {
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => RunAsync("exit 0")));
-        Assert.DoesNotContain(ChildrenOfThisProcess(), static child => child.State == 'Z');
+        CheckResult[] runs = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => RunAsync("echo $$")));
+        Assert.All(runs, static run => Assert.False(Directory.Exists($"/proc/{int.Parse(run.Output, CultureInfo.InvariantCulture)}")));
     }
 
     private static Task<CheckResult> RunAsync(string script) => Probe.RunAsync(new CheckSpec { Args = ["/bin/sh", "-c", script] });
@@ -117,28 +117,6 @@ public class ScriptProbeTests
         {
             return true;
         }
-    }
-
-    private static List<(int Pid, char State)> ChildrenOfThisProcess()
-    {
-        var children = new List<(int, char)>();
-        foreach (var folder in Directory.GetDirectories("/proc"))
-        {
-            if (!int.TryParse(Path.GetFileName(folder), out var pid))
-                continue;
-            try
-            {
-                var stat = File.ReadAllText(folder + "/stat");
-                if (stat[(stat.LastIndexOf(')') + 4)..].StartsWith($"{Environment.ProcessId} ", StringComparison.Ordinal))
-                    children.Add((pid, State(stat)));
-            }
-            catch (IOException)
-            {
-                // Ended while we looked.
-            }
-        }
-
-        return children;
     }
 
     private static char State(string stat) => stat[stat.LastIndexOf(')') + 2];

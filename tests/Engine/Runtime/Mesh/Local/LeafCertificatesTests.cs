@@ -196,11 +196,13 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     {
         await ReadAsync("web");
         // A renewal on the way is no read.
-        _time.Advance(TimeSpan.FromHours(70));
-        await UntilAsync(() => _datacenter.Signed.Length == 2 && _time.TimesLeft.Contains(TimeSpan.FromHours(2)));
+        await UntilAsync(() => _time.TimesLeft.Any(left => left.TotalHours is > 24 and < 70));
+        TimeSpan renewal = _time.TimesLeft.Single(left => left.TotalHours is > 24 and < 70), rest = TimeSpan.FromHours(72) - renewal;
+        _time.Advance(renewal);
+        await UntilAsync(() => _datacenter.Signed.Length == 2 && _time.TimesLeft.Contains(rest));
         Assert.Equal(1, _mesh.Leaves.Count);
 
-        _time.Advance(TimeSpan.FromHours(2));
+        _time.Advance(rest);
 
         Assert.Equal(0, _mesh.Leaves.Count);
     }
