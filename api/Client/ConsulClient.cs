@@ -71,7 +71,7 @@ public sealed class ConsulClient : IDisposable
             using (response)
                 return new StreamedAnswer(null, new ApiAnswer((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false)).Error);
         }
-        catch (Exception e) when (e is HttpRequestException or SocketException)
+        catch (HttpRequestException e)
         {
             return new StreamedAnswer(null, Explain(HttpMethod.Get, target, e));
         }
@@ -93,7 +93,7 @@ public sealed class ConsulClient : IDisposable
             var content = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
             return new ApiAnswer((int)response.StatusCode, content) { Index = IndexOf(response) };
         }
-        catch (Exception e) when (e is HttpRequestException or SocketException)
+        catch (HttpRequestException e)
         {
             return new ApiAnswer(0, [], Explain(method, target, e));
         }
@@ -149,18 +149,17 @@ public sealed class ConsulClient : IDisposable
     }
 
     /// <summary>The text of a transport failure, such as <c>Get "http://a:1/v1/x": dial tcp a:1: connect: connection refused</c> (cli 6).</summary>
-    private string Explain(HttpMethod method, string target, Exception error)
+    private string Explain(HttpMethod method, string target, HttpRequestException error)
     {
         var name = method.Method[0] + method.Method[1..].ToLowerInvariant();
         var host = _endpoint.SocketPath is { } path ? "http://" + Uri.EscapeDataString(path) : _endpoint.BaseUri.GetLeftPart(UriPartial.Authority);
         return $"{name} \"{host}{target}\": {ExplainCause(error)}";
     }
 
-    private string ExplainCause(Exception error)
+    private string ExplainCause(HttpRequestException error)
     {
         var network = _endpoint.SocketPath is { } path ? $"dial unix {path}" : $"dial tcp {_endpoint.BaseUri.Authority}";
-        // HttpClient does not wrap a reset that directly follows the connect.
-        return (error as SocketException ?? error.InnerException) switch
+        return error.InnerException switch
         {
             SocketException { SocketErrorCode: SocketError.ConnectionRefused } => $"{network}: connect: connection refused",
             SocketException { SocketErrorCode: SocketError.HostNotFound } => $"dial tcp: lookup {_endpoint.BaseUri.Host}: no such host",

@@ -38,8 +38,9 @@ public partial class TreeTests
     {
         string[] offenders = [.. Sources("engine/Runtime")
             .Where(path => !path.Contains("/Agent/Checks/", StringComparison.Ordinal))
-            // It opens no socket, but fails with their exception.
+            // These use only the exception of sockets.
             .Where(path => !path.EndsWith("/Outbound/SystemResolver.cs", StringComparison.Ordinal))
+            .Where(path => !path.EndsWith("/Outbound/HttpClientFactory.cs", StringComparison.Ordinal))
             .Where(path => File.ReadAllText(path).Contains("System.Net.Sockets", StringComparison.Ordinal))];
         Assert.Empty(offenders);
     }

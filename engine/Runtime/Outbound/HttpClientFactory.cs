@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using Praetor.Core;
 using Praetor.Core.Codec;
 
@@ -71,9 +72,19 @@ public sealed class HttpClientFactory(ProxyUse proxyUse)
     /// <summary><see cref="Uri"/> reads a leading zero as octal, so the host is checked as it was written.</summary>
     private sealed class AddressGuard(HttpMessageHandler inner) : DelegatingHandler(inner)
     {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-            GoAddress.Ambiguity(request.RequestUri?.OriginalString) is { } reason
-                ? Task.FromException<HttpResponseMessage>(new HttpRequestException(HttpRequestError.NameResolutionError, reason))
-                : base.SendAsync(request, cancellationToken);
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            try
+            {
+                return GoAddress.Ambiguity(request.RequestUri?.OriginalString) is { } reason
+                    ? throw new HttpRequestException(HttpRequestError.NameResolutionError, reason)
+                    : await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            }
+            catch (SocketException reset)
+            {
+                // The handler does not wrap a reset that directly follows the connect.
+                throw new HttpRequestException(HttpRequestError.ConnectionError, reset.Message, reset);
+            }
+        }
     }
 }

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Praetor.Runtime.Outbound;
 
 namespace Praetor.Tests.Runtime;
@@ -26,6 +28,23 @@ public class HttpClientFactoryTests
         var refusal = await Assert.ThrowsAsync<HttpRequestException>(
             () => client.GetAsync(new Uri("http://127.0.0.010:1/"), TestContext.Current.CancellationToken));
         Assert.Contains("127.0.0.010 has a number with a leading zero", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_reset_right_after_the_connect_fails_like_any_other_request()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var caller = new TcpClient();
+        caller.Connect((IPEndPoint)listener.LocalEndpoint);
+        Stream stream = caller.GetStream();
+        listener.AcceptSocket().Close(timeout: 0);
+        Assert.True(caller.Client.Poll(TimeSpan.FromMinutes(1), SelectMode.SelectRead));
+        var factory = new HttpClientFactory(ProxyUse.Never) { Tune = handler => handler.ConnectCallback = (_, _) => new(stream) };
+        using HttpClient client = factory.CreateClient(Timeout.InfiniteTimeSpan);
+
+        await Assert.ThrowsAsync<HttpRequestException>(
+            () => client.GetAsync(new Uri($"http://{listener.LocalEndpoint}/"), TestContext.Current.CancellationToken));
     }
 
     [Theory]
