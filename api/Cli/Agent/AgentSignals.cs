@@ -49,7 +49,7 @@ internal sealed class AgentSignals : IDisposable
     /// <summary>Operators ask for the metrics.</summary>
     public static bool AsksForMetrics(PosixSignal signal) => (int)signal == SigUsr1;
 
-    /// <summary>Queues a signal again that was read but not obeyed.</summary>
+    /// <summary>Puts back a signal that was read but not obeyed.</summary>
     public void Repeat(PosixSignal signal) => _arrived.Writer.TryWrite(signal);
 
     /// <inheritdoc/>

@@ -53,7 +53,7 @@ internal sealed partial class AccessLog : IDisposable
 
     public AccessLogs Settings { get; }
 
-    /// <summary>Has the writer's thread try once to open the destination. For a named pipe, that blocks until a reader comes.</summary>
+    /// <summary>Asks the writer's thread to open the destination. A named pipe blocks that thread until it has a reader.</summary>
     public void Open()
     {
         if (_sink is null && !Interlocked.Exchange(ref _mayOpen, true))

@@ -34,12 +34,12 @@ public sealed class UnusableSettingTests : ProxyTest
             mkfifo.WaitForExit();
         await StartAsync("http", await ServeAsync("db"));
 
-        await WriteAsync("'Kind':'proxy-defaults','Name':'global','Config':{'protocol':'http'},"
-            + $"'AccessLogs':{{'Enabled':true,'Type':'file','Path':'{pipe}','TextFormat':'%RESPONSE_CODE%'}}");
+        await Task.Run(() => WriteAsync("'Kind':'proxy-defaults','Name':'global','Config':{'protocol':'http'},"
+            + $"'AccessLogs':{{'Enabled':true,'Type':'file','Path':'{pipe}','TextFormat':'%RESPONSE_CODE%'}}")).WaitAsync(Wire.Patience);
         await IntendAsync("{'Name':'web','Action':'deny'}");
 
         Assert.Equal(403, (await CallAsync()).Status);
-        Assert.Equal("403", File.ReadLines(pipe).First());
+        Assert.Equal("403", await Task.Run(() => File.ReadLines(pipe).First()).WaitAsync(Wire.Patience));
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class UnusableSettingTests : ProxyTest
         var failed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var log = new AccessLog(new(true, false, "file", path, "", ""), _ => failed.TrySetResult());
         log.Open();
-        await failed.Task;
+        await failed.Task.WaitAsync(Wire.Patience);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
 
         log.Open();
