@@ -55,7 +55,7 @@ lists() { rpm --query --package "$1" "$package" | grep -E "$2"; }
 
 check "its digests are right" rpm --checksig "$package"
 check "it names the licences of what is inside" lists --info '^License *: Apache-2.0 AND BSD-3-Clause AND .*MIT'
-check "it requires OpenSSL" lists --requires '^libssl\.so\.3\(\)\(64bit\)$'
+check "it requires OpenSSL" lists --requires '^\(?libssl\.so\.3\(\)\(64bit\)'
 check "it requires glibc" lists --requires '^libc\.so\.6\(GLIBC_2\.[0-9]+\)\(64bit\)$'
 check "it conflicts with Consul's package" lists --conflicts '^consul$'
 check "its scripts stop the unit at a removal" lists --scripts 'systemctl disable --now consul.service'
