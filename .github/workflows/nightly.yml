@@ -13,7 +13,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        script: [neighbours, move, upgrade, long, kubernetes]
+        script: [neighbours, move, upgrade, long]
     uses: ./.github/workflows/script.yml
     with:
       script: ${{ matrix.script }}
+  kubernetes:
+    # It needs version 1 of cgroups, which GitHub's own runners lack.
+    if: vars.KUBERNETES_RUNNER != ''
+    uses: ./.github/workflows/script.yml
+    with:
+      script: kubernetes
+      runner: ${{ vars.KUBERNETES_RUNNER }}

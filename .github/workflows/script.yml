@@ -8,6 +8,10 @@ on:
         description: A file name in .ci
         type: string
         required: true
+      runner:
+        description: The label of the runner
+        type: string
+        default: ubuntu-24.04
 
 permissions:
   contents: read
@@ -15,7 +19,7 @@ permissions:
 jobs:
   script:
     name: .ci/${{ inputs.script }}
-    runs-on: ubuntu-24.04
+    runs-on: ${{ inputs.runner }}
     timeout-minutes: 240
     container:
       # Debian 12, with git and npm. The tests make namespaces and mounts, leave orphans for init, and use Chromium and ::1.
