@@ -32,6 +32,9 @@ internal static partial class AgentLog
     [LoggerMessage(328, LogLevel.Warning, "wrote the worse status of a refused check with the agent token: check={Check} status={Status}")]
     public static partial void CheckDemoted(ILogger logger, string check, string status);
 
+    [LoggerMessage(335, LogLevel.Information, "restored the status of a refused check with the agent token: check={Check} status={Status}")]
+    public static partial void CheckRestored(ILogger logger, string check, string status);
+
     [LoggerMessage(329, LogLevel.Warning,
         "took a failing or moved service out of the catalog, which refuses its update: service={Service}")]
     public static partial void ServiceWithdrawn(ILogger logger, string service);

@@ -65,7 +65,8 @@ public sealed class LocalAgent : IAsyncDisposable
         _state = new LocalState(options, parts.CheckOptions, parts.Time, Split(parts.Random), parts.Logger);
         _running = new RunningChecks(_state, parts, Split(parts.Random));
         _registry = new LocalRegistry(_state, _running, options, parts);
-        _antiEntropy = new AntiEntropy(_state, parts, new SyncSchedule(options.SyncInterval, parts.LanMembers, Split(parts.Random)));
+        var schedule = new SyncSchedule(options.SyncInterval, parts.LanMembers, Split(parts.Random));
+        _antiEntropy = new AntiEntropy(_state, parts, schedule, _registry.Ceilings);
         _reaper = new CriticalReaper(this, parts.Time, parts.Logger, parts.Meter);
     }
 
@@ -87,6 +88,9 @@ public sealed class LocalAgent : IAsyncDisposable
 
     /// <summary>Completes when <see cref="Troubles"/> may have a new entry.</summary>
     public Task NextTrouble => _state.TroubleNews.Next;
+
+    /// <summary>Completes at the next <see cref="TriggerFullSync"/>, after which a request that has failed may succeed.</summary>
+    public Task NextAccessChange => _running.TokenNews.Next;
 
     /// <summary>True once a full sync has succeeded, and the catalog has accepted this node.</summary>
     public bool IsSynced => _antiEntropy.IsSynced;

@@ -23,6 +23,9 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
     /// <summary>What is kept on disk. Results may be put there at any time.</summary>
     public RegistrationFiles Files { get; } = new(parts.Store, parts.Logger);
 
+    /// <summary>The best status that the agent token may write for each check.</summary>
+    public StatusCeilings Ceilings => field ??= new(Files);
+
     /// <summary>The warnings of <see cref="RepeatedIds"/> about the files that were last applied. Thread-safe.</summary>
     public IReadOnlyList<string> RepeatedInFiles { get; private set; } = [];
 
@@ -48,6 +51,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         foreach (StoredCheck stored in storedChecks)
             await RestoreAsync(stored).ConfigureAwait(false);
         List<StoredCheckState> results = Files.Results(parts.BootId, out bool isRebooted);
+        Ceilings.TakeFrom(results, state.Snapshot);
         RestorePorts(results);
         _touchedChecks.UnionWith(state.Snapshot.Checks.Keys);
         AgentRefusal? notExposed = await ExposeAsync().ConfigureAwait(false);

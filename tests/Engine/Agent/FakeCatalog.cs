@@ -40,6 +40,9 @@ internal sealed class FakeCatalog : ICatalogAccess
     /// <summary>What the catalog answers to registrations; null accepts.</summary>
     public string? Refusal { get; set; }
 
+    /// <summary>A token whose registrations are accepted in spite of <see cref="Refusal"/>. Optional.</summary>
+    public string? AcceptedToken { get; set; }
+
     /// <summary>Runs when a deregistration arrives, before it has an effect.</summary>
     public Func<Task> BeforeDeregistration { get; set; } = () => Task.CompletedTask;
 
@@ -100,7 +103,7 @@ internal sealed class FakeCatalog : ICatalogAccess
             Requests++;
             Registrations.Add(request);
             Tokens.Add($"register {request.Service?.Id}: {token}");
-            if (Refusal is not null)
+            if (Refusal is not null && token != AcceptedToken)
                 return RequestFailure.OfWire(Refusal);
             if (Tables.IsUnchangedBy(request))
                 return null;

@@ -93,6 +93,20 @@ public class SyncTokenTests
     }
 
     [Fact]
+    public async Task An_agent_is_not_synced_until_the_catalog_accepts_its_node()
+    {
+        var catalog = new FakeCatalog { Refusal = "Permission denied" };
+        await using AgentHarness harness = await AgentHarness.StartAsync(catalog: catalog, tokens: Tokens());
+        await harness.FullSyncAsync();
+        Assert.False(harness.Agent.IsSynced);
+
+        catalog.Refusal = null;
+        await harness.FullSyncAsync();
+
+        Assert.True(harness.Agent.IsSynced);
+    }
+
+    [Fact]
     public async Task A_blocked_node_update_does_not_prevent_the_registration_of_services()
     {
         var log = new RecordedLog();

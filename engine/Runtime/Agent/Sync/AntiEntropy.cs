@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
+using Praetor.Runtime.Agent.Store;
 using Praetor.Runtime.Routing;
 
 namespace Praetor.Runtime.Agent.Sync;
@@ -40,12 +41,12 @@ internal sealed class AntiEntropy : IAsyncDisposable
     private bool _hasAnswer;
     private Task _loop = Task.CompletedTask;
 
-    public AntiEntropy(LocalState state, AgentParts parts, SyncSchedule schedule)
+    public AntiEntropy(LocalState state, AgentParts parts, SyncSchedule schedule, StatusCeilings ceilings)
     {
         _state = state;
         _parts = parts;
         Refusals = new SyncRefusals(parts.Logger, parts.Meter, state.TroubleNews);
-        _push = new CatalogPush(state, parts, Refusals);
+        _push = new CatalogPush(state, parts, Refusals, ceilings);
         _schedule = schedule;
         _time = parts.Time;
         _logger = parts.Logger;
@@ -164,7 +165,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
         {
             bool done = await TrySyncAsync(full).ConfigureAwait(false);
             _hasFailed = !done;
-            IsSynced |= done && _hasAnswer && !Refusals.Lasting.Any(static each => each.Subject.Kind == SyncSubject.Node);
+            IsSynced |= done && _hasAnswer && !Refusals.IsNodeRefused;
             lock (_gate)
                 PlanNext(full, done);
         }
@@ -220,6 +221,8 @@ internal sealed class AntiEntropy : IAsyncDisposable
                 _state.Decide(await HeldNode.OfAsync(reading.View, _parts, _stopping.Token).ConfigureAwait(false));
             _hasAnswer = true;
             _state.Compare(reading.View);
+            // If the node still differs, the push that follows is refused again.
+            Refusals.Forget(new(SyncSubject.Node, node));
             _state.Repeat(Refusals.Lasting);
             return true;
         }

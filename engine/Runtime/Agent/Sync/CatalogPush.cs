@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Agent.Store;
 using static Praetor.Runtime.Agent.Sync.ParallelRequests;
 
 namespace Praetor.Runtime.Agent.Sync;
@@ -9,10 +10,10 @@ namespace Praetor.Runtime.Agent.Sync;
 /// Writes to the catalog what it lacks, in this order (http-agent 4.1): the node, deregistrations, services with their checks, other checks. The requests of a step
 /// run in parallel, so that they share a disk write. A refusal does not stop the others, and is not retried before the next full sync.
 /// </summary>
-internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusals refusals)
+internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusals refusals, StatusCeilings ceilings)
 {
     private readonly ILogger _logger = parts.Logger;
-    private readonly Demotion _demotion = new(parts, refusals);
+    private readonly Demotion _demotion = new(parts, refusals, ceilings);
 
     /// <summary>False if a request failed in a way that may pass. Throws if there is no use in going on.</summary>
     public async Task<bool> PushAsync(CancellationToken cancellation)
@@ -87,7 +88,7 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
         {
             AgentLog.ServiceSynced(_logger, service.Record.Id);
             checks.ForEach(check => refusals.Forget(SyncSubject.Of(check)));
-            checks.ForEach(state.CheckPushed);
+            checks.ForEach(NoteWritten);
         }
         else
         {
@@ -104,12 +105,18 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
         if (IsAccepted(SyncSubject.Of(check), "registration", refusal))
         {
             AgentLog.CheckSynced(_logger, check.Record.CheckId);
-            state.CheckPushed(check);
+            NoteWritten(check);
         }
         else
         {
             refused.Add(null, [check]);
         }
+    }
+
+    private void NoteWritten(LocalCheck check)
+    {
+        _demotion.NoteWrittenByOwner(check.Record);
+        state.CheckPushed(check);
     }
 
     private async Task DropServiceAsync(string node, string id, LocalSnapshot local, CancellationToken cancellation)
@@ -125,6 +132,7 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
         var request = new DeregisterRequest(node, "", id);
         if (await DropAsync(new(SyncSubject.Check, id), request, local.ShownCheck(id) is not null, cancellation).ConfigureAwait(false))
             AgentLog.CheckDeregistered(_logger, id);
+        ceilings.Remove(id);
         state.CheckGone(id);
     }
 

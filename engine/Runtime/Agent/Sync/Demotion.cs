@@ -1,14 +1,27 @@
 using Praetor.Core;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Agent.Store;
 
 namespace Praetor.Runtime.Agent.Sync;
 
 /// <summary>
-/// Takes back the good news that a refused update would leave in the catalog (http-agent 4.2). It uses the agent token, and only to make
-/// a status worse or to deregister, so the owner of a token that has ended gains nothing. Thread-safe.
+/// Takes back the good news that a refused update would leave in the catalog, and restores it when the check recovers (http-agent 4.2).
+/// It uses the agent token, within the <see cref="StatusCeilings"/>, so the owner of a token that has ended gains nothing. Thread-safe.
 /// </summary>
-internal sealed class Demotion(AgentParts parts, SyncRefusals refusals)
+internal sealed class Demotion(AgentParts parts, SyncRefusals refusals, StatusCeilings ceilings)
 {
+    /// <summary>Without ACLs no token ends, so no ceiling is stored and no status is restored.</summary>
+    private bool HasAcls => parts.Callers is not null;
+
+    /// <summary>Notes that the catalog has accepted a check with its own token.</summary>
+    public void NoteWrittenByOwner(CheckRecord check)
+    {
+        if (HasAcls)
+            ceilings.Set(check);
+        else
+            ceilings.Remove(check.CheckId);
+    }
+
     /// <summary>Handles what one push was refused.</summary>
     /// <param name="node">This node.</param>
     /// <param name="services">Services whose token was refused.</param>
@@ -18,7 +31,7 @@ internal sealed class Demotion(AgentParts parts, SyncRefusals refusals)
     {
         foreach (LocalCheck check in checks.Where(static check => !IsFailing(check)))
             refusals.NoteLeftHealthy(SyncSubject.Of(check), null);
-        if (services.Count == 0 && !checks.Exists(IsFailing))
+        if (services.Count == 0 && !checks.Exists(IsFailing) && !checks.Exists(MayHaveRecovered))
             return;
         HeldNode held = await ReadAsync(node.Name, cancellation).ConfigureAwait(false);
 
@@ -30,7 +43,11 @@ internal sealed class Demotion(AgentParts parts, SyncRefusals refusals)
         await ParallelRequests.ForEachAsync(checks.Where(check => IsFailing(check) && !moved.Contains(check.Record.ServiceId)),
             async check => refusals.NoteLeftHealthy(SyncSubject.Of(check),
                 await DemoteAsync(node, check.Record, held, cancellation).ConfigureAwait(false))).ConfigureAwait(false);
+        await ParallelRequests.ForEachAsync(checks.Where(check => MayHaveRecovered(check) && !moved.Contains(check.Record.ServiceId)),
+            check => RestoreAsync(node, check.Record, held, cancellation)).ConfigureAwait(false);
     }
+
+    private bool MayHaveRecovered(LocalCheck check) => HasAcls && check.HasResult && ceilings.Limit(check.Record) != CheckStatus.Critical;
 
     /// <summary>True if a check does not pass by a result, or means maintenance. An initial status says nothing of a service.</summary>
     private static bool IsFailing(LocalCheck check) =>
@@ -62,6 +79,9 @@ internal sealed class Demotion(AgentParts parts, SyncRefusals refusals)
         {
             if (!CheckStatus.IsWorse(check.Status, before.Status))
                 return null;
+            // The catalog is above the ceiling if the answer to the owner's last write was lost.
+            if (ceilings.Limit(before) != before.Status)
+                ceilings.Set(before);
             check = before with { Status = check.Status, Output = check.Output };
         }
         else if (held.WouldShow(check))
@@ -73,18 +93,41 @@ internal sealed class Demotion(AgentParts parts, SyncRefusals refusals)
         }
         else if (!takesServiceOut && CatalogRights.OfCheck(held.Rights, check) is null)
         {
-            // Unseen, this could improve a status. A token without that right leaves the comparison to the server.
+            // This token would add the check if the catalog lacks it. Any other token leaves the comparison to the server.
             return null;
         }
 
-        // Without the name of the service, the server takes it for a demotion.
-        var request = new RegisterRequest { Node = node, SkipNodeUpdate = true, Checks = [check with { ServiceName = "" }] };
-        var refusal = await parts.Catalog.RegisterAsync(request, parts.Tokens.OfAgent, cancellation).ConfigureAwait(false);
+        var refusal = await WriteStatusAsync(node, check, cancellation).ConfigureAwait(false);
         if (refusal is null)
             AgentLog.CheckDemoted(parts.Logger, check.CheckId, check.Status);
         // Servers of earlier releases demand service:write for the status, but not for this.
         return refusal is not null && takesServiceOut
             ? await WithdrawAsync(node, check.ServiceId, cancellation).ConfigureAwait(false) : refusal;
+    }
+
+    /// <summary>Takes a demotion back. Servers of release 0.4.0 refuse that; each full sync tries again.</summary>
+    private async Task RestoreAsync(NodeRecord node, CheckRecord check, HeldNode held, CancellationToken cancellation)
+    {
+        if (held.Find(check) is { } before)
+        {
+            CheckRecord restored = before with { Status = ceilings.Limit(check), Output = check.Output };
+            if (CheckStatus.IsWorse(before.Status, restored.Status)
+                && await WriteStatusAsync(node, restored, cancellation).ConfigureAwait(false) is null)
+                AgentLog.CheckRestored(parts.Logger, check.CheckId, restored.Status);
+        }
+        else if (check.Status == CheckStatus.Passing && !held.WouldShow(check) && CatalogRights.OfCheck(held.Rights, check) is not null)
+        {
+            // The check is hidden, so the server compares. A warning has already gone there as a demotion.
+            await WriteStatusAsync(node, check, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private ValueTask<RequestFailure?> WriteStatusAsync(NodeRecord node, CheckRecord check, CancellationToken cancellation)
+    {
+        // Without the name of the service, the server asks only for node:write.
+        CheckRecord written = check with { ServiceName = "", Status = ceilings.Limit(check) };
+        var request = new RegisterRequest { Node = node, SkipNodeUpdate = true, Checks = [written] };
+        return parts.Catalog.RegisterAsync(request, parts.Tokens.OfAgent, cancellation);
     }
 
     private async Task<RequestFailure?> WithdrawAsync(NodeRecord node, string serviceId, CancellationToken cancellation)

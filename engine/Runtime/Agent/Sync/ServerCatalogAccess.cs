@@ -64,7 +64,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     {
         var refusal = await WriteAsync(request, catalog => catalog.IsUnchangedBy(request), token, cancellation).ConfigureAwait(false);
         if (refusal is { Kind: FailureKind.Denied } && request.Service is null)
-            return await TryDemoteAsync(request, token, cancellation).ConfigureAwait(false) ? null : refusal;
+            return await TrySetStatusAsync(request, token, cancellation).ConfigureAwait(false) ? null : refusal;
         if (refusal is not { IsOfToken: true } || request.Service is not { } service
             || ProxyPatch.WithoutAdded(service, server.Root.Catalog.FindService(request.Node.Name, service.Id)) is not { } permitted)
             return refusal;
@@ -121,28 +121,29 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     }
 
     /// <summary>
-    /// Lets an agent with node:write report that a check of a service has become worse (acl 9). That right could deregister the service.
+    /// Lets an agent with node:write set the status of a service's check (acl 9). That right could deregister the service or the check.
     /// Returns what is written for such a request, which changes only status and output; null for all others. An agent asks for it by
-    /// leaving out the name of the service. Its ordinary update stays refused, or it would not learn that the check cannot pass again.
+    /// leaving out the name of the service. Its ordinary update stays refused, or it would not learn that the check's token has ended.
     /// </summary>
-    internal static RegisterRequest? Demoted(CatalogTables catalog, Authorizer rights, RegisterRequest request)
+    internal static RegisterRequest? StatusUpdateOf(CatalogTables catalog, Authorizer rights, RegisterRequest request)
     {
-        if (request is not { Service: null, Checks: [{ ServiceId.Length: > 0, ServiceName: "", Status: not CheckStatus.Passing } check] }
+        if (request is not { Service: null, Checks: [{ ServiceId.Length: > 0, ServiceName: "" } check] }
+            || check.Status is not (CheckStatus.Passing or CheckStatus.Warning or CheckStatus.Critical)
             || catalog.FindNode(request.Node.Name) is not { } node || CatalogRights.OfNode(rights, node.Name) is not null
             || catalog.FindCheck(node.Name, check.CheckId) is not { } held || held.ServiceId != check.ServiceId)
             return null;
-        if (CheckStatus.IsWorse(check.Status, held.Status))
+        if (check.Status != held.Status)
             held = held with { Status = check.Status, Output = check.Output };
-        return held.Status == check.Status ? new RegisterRequest { Node = node, SkipNodeUpdate = true, Checks = [held] } : null;
+        return new RegisterRequest { Node = node, SkipNodeUpdate = true, Checks = [held] };
     }
 
     /// <summary>True if the catalog has the status of the request afterwards.</summary>
-    private async ValueTask<bool> TryDemoteAsync(RegisterRequest request, string token, CancellationToken cancellation)
+    private async ValueTask<bool> TrySetStatusAsync(RegisterRequest request, string token, CancellationToken cancellation)
     {
         Caller caller = await callers.CallerAsync(token, cancellation).ConfigureAwait(false);
         StateRoot root = server.Root;
-        return Demoted(root.Catalog, caller.Authorizer, request) is { } demoted && (root.Catalog.IsUnchangedBy(demoted)
-            || (await server.ProposeAsync(root.Encode(demoted, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal is null);
+        return StatusUpdateOf(root.Catalog, caller.Authorizer, request) is { } update && (root.Catalog.IsUnchangedBy(update)
+            || (await server.ProposeAsync(root.Encode(update, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal is null);
     }
 
     private static RequestFailure? FailureOf(string? refusal) => refusal is null ? null : new(refusal);

@@ -13,12 +13,12 @@ public sealed class EndedTokenTests(GuardedCluster cluster) : IClassFixture<Guar
     [InlineData("narrow", Node)]
     [InlineData("usual", Node + Reading)]
     [InlineData("broad", Node + """ service_prefix \"\" { policy = \"write\" }""")]
-    public async Task The_agent_token_makes_its_status_worse_and_never_better(string service, string agentRules)
+    public async Task The_agent_token_writes_its_failure_and_its_recovery(string service, string agentRules)
     {
         await RegisterWithEndedTokenAsync(service, agentRules);
 
         foreach ((string verb, string held) in
-            new[] { ("warn", "warning"), ("fail", "critical"), ("warn", "critical"), ("pass", "critical") })
+            new[] { ("warn", "warning"), ("fail", "critical"), ("warn", "warning"), ("pass", "passing") })
         {
             await cluster.PutAsync("c1", $"/v1/agent/check/{verb}/service:{service}", "");
             await UntilStatusAsync(service, held);

@@ -31,7 +31,7 @@ internal sealed class SimulatedCatalog : ICatalogAccess
 
     public StateRoot Root => _state.Root;
 
-    /// <summary>False for servers of the last release, at which an agent token can only deregister a service.</summary>
+    /// <summary>False for servers before 0.4.0, at which an agent token can only deregister a service.</summary>
     public bool Demotes { get; init; }
 
     /// <summary>Calls are late, and answers get lost.</summary>
@@ -72,8 +72,8 @@ internal sealed class SimulatedCatalog : ICatalogAccess
     {
         RequestFailure? refusal = await WriteAsync(request, token, cancellation);
         return Demotes && refusal is { Kind: FailureKind.Denied } && Callers.CallerOf(token) is { } caller
-            && ServerCatalogAccess.Demoted(Root.Catalog, caller.Authorizer, request) is { } demoted
-            ? Write(demoted)
+            && ServerCatalogAccess.StatusUpdateOf(Root.Catalog, caller.Authorizer, request) is { } update
+            ? Write(update)
             : refusal;
     }
 
