@@ -31,6 +31,9 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
     /// <summary>Id of the last event that was told; null if there was none.</summary>
     public string? LastEvent { get; set; }
 
+    /// <summary>Returns a task that completes at a new server, leader or token. That ends the pause after a failure. Optional.</summary>
+    public Func<Task>? NextAccessChange { get; init; }
+
     /// <summary>
     /// Tells <paramref name="handle"/> of what is there and of every change; the next question is asked when it has ended. Goes on until it
     /// returns false or is cancelled. A further run looks anew, but repeats nothing that was told.
@@ -43,22 +46,30 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
         if (Parameters.Type != "event")
             _index = 0;
         var failures = 0;
+        var hasFailed = false;
         while (true)
         {
             var query = Parameters.NewQuery();
             // After a failure, other servers with lower indexes may answer. The index of events is a hash, and can be negative.
-            if (_index != 0 && failures == 0)
+            if (_index != 0 && !hasFailed)
                 query.With("index", ((ulong)_index).ToString(System.Globalization.CultureInfo.InvariantCulture));
+            Task change = NextAccessChange?.Invoke() ?? new TaskCompletionSource().Task;
             var answer = await ask(query, cancellation).ConfigureAwait(false);
             if (Read(answer, out var json) is { } error)
             {
                 var pause = s_backoff.After(++failures);
                 failed(error, pause);
-                await Task.Delay(pause, time, cancellation).ConfigureAwait(false);
+                hasFailed = true;
+                await change.WaitAsync(pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                cancellation.ThrowIfCancellationRequested();
+                // A new server may not answer at once, so the pauses start short again.
+                if (change.IsCompleted)
+                    failures = 0;
                 continue;
             }
 
             failures = 0;
+            hasFailed = false;
             var before = _index;
             _index = answer.Index;
             if (before != 0 && _index == before)

@@ -7,19 +7,18 @@ using Praetor.Api.Client;
 using Praetor.Core.Codec;
 using Praetor.Runtime;
 using Praetor.Runtime.Outbound;
-using Praetor.Runtime.Processes;
 
 namespace Praetor.Api.Watches;
 
 /// <summary>Runs the watches of a configuration against the agent's own HTTP API until it is disposed of (cli 11). A handler that fails is told of in the log; the watch goes on.</summary>
 public sealed class WatchRunner : IAsyncDisposable
 {
-    private const int OutputBytes = 4096;
-
     private readonly Func<ClientSettings> _agent;
     private readonly ILogger _log;
     private readonly ILogger _watchLog;
     private readonly TimeProvider _time;
+    private readonly Func<Task>? _nextAccessChange;
+    private readonly CommandHandlers _commands;
     private List<Running> _running = [];
 
     /// <summary>
@@ -27,18 +26,26 @@ public sealed class WatchRunner : IAsyncDisposable
     /// </summary>
     private CancellationTokenSource _reloaded = new();
 
-    private WatchRunner(Func<ClientSettings> agent, ILoggerFactory loggers, TimeProvider time) =>
-        (_agent, _log, _watchLog, _time) = (agent, loggers.CreateLogger("agent"), loggers.CreateLogger("agent.watch.watch"), time);
+    private WatchRunner(Func<ClientSettings> agent, ILoggerFactory loggers, TimeProvider time, Func<Task>? nextAccessChange)
+    {
+        _agent = agent;
+        _log = loggers.CreateLogger("agent");
+        _watchLog = loggers.CreateLogger("agent.watch.watch");
+        _time = time;
+        _nextAccessChange = nextAccessChange;
+        _commands = new CommandHandlers(_log, time);
+    }
 
     /// <summary>Starts all.</summary>
     /// <param name="watches">The watches.</param>
     /// <param name="agent">Returns how the agent's own HTTP API is reached. A reload may change the certificate for it.</param>
     /// <param name="loggers">Logs.</param>
     /// <param name="time">Clock.</param>
-    public static WatchRunner Start(
-        IReadOnlyList<ConfiguredWatch> watches, Func<ClientSettings> agent, ILoggerFactory loggers, TimeProvider time)
+    /// <param name="nextAccessChange">See <see cref="WatchPlan.NextAccessChange"/>.</param>
+    public static WatchRunner Start(IReadOnlyList<ConfiguredWatch> watches, Func<ClientSettings> agent, ILoggerFactory loggers,
+        TimeProvider time, Func<Task>? nextAccessChange = null)
     {
-        var runner = new WatchRunner(agent, loggers, time);
+        var runner = new WatchRunner(agent, loggers, time, nextAccessChange);
         runner._running.AddRange(watches.Select(watch => runner.Begin(watch, lastEvent: null)));
         return runner;
     }
@@ -68,10 +75,14 @@ public sealed class WatchRunner : IAsyncDisposable
         _running.AddRange(added.Select(watch => Begin(watch, ended.Find(each => each.Watch.EventName == watch.EventName)?.Plan.LastEvent)));
     }
 
+    /// <inheritdoc cref="CommandHandlers.Stuck"/>
+    public List<StuckHandler> StuckHandlers() => _commands.Stuck();
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await ReplaceAsync([]).ConfigureAwait(false);
+        await _commands.DisposeAsync().ConfigureAwait(false);
         _reloaded.Dispose();
     }
 
@@ -80,7 +91,11 @@ public sealed class WatchRunner : IAsyncDisposable
         if (watch.IsDeprecated)
             WatchLog.OldHandler(_log);
         var client = new StrongBox<ConsulClient>();
-        var plan = new WatchPlan(watch.Parameters, (query, round) => client.Value!.GetAsync(query, round), _time) { LastEvent = lastEvent };
+        var plan = new WatchPlan(watch.Parameters, (query, round) => client.Value!.GetAsync(query, round), _time)
+        {
+            LastEvent = lastEvent,
+            NextAccessChange = _nextAccessChange,
+        };
         var stopping = new CancellationTokenSource();
         var loop = BackgroundLoop.Run("watch", () => RunAsync(watch, plan, client, stopping.Token), _time, _log, null, stopping.Token);
         return new Running(watch, plan, stopping, loop);
@@ -108,7 +123,7 @@ public sealed class WatchRunner : IAsyncDisposable
 
         async Task<bool> HandleAsync(WatchResult result, CancellationToken round)
         {
-            await (watch.Http is { } http ? PostAsync(http, result, stopping) : RunCommandAsync(watch, result, stopping))
+            await (watch.Http is { } http ? PostAsync(http, result, stopping) : _commands.RunAsync(watch, result, stopping))
                 .ConfigureAwait(false);
             return true;
         }
@@ -118,29 +133,6 @@ public sealed class WatchRunner : IAsyncDisposable
         {
             LogLevel level = pause > WatchPlan.FirstPause ? LogLevel.Error : LogLevel.Warning;
             WatchLog.Errored(_watchLog, level, plan.Parameters.Type, error, GoDuration.Format(GoDuration.FromTimeSpan(pause)));
-        }
-    }
-
-    private async Task RunCommandAsync(ConfiguredWatch watch, WatchResult result, CancellationToken cancellation)
-    {
-        try
-        {
-            var child = ChildProcess.Start(WatchHandlers.With(watch.Command!, result));
-            await using (child.ConfigureAwait(false))
-            {
-                var output = new TailBuffer(OutputBytes);
-                var buffer = new byte[OutputBytes];
-                for (int read; (read = await child.Output.ReadAsync(buffer, cancellation).ConfigureAwait(false)) > 0;)
-                    output.Write(buffer.AsSpan(0, read));
-                var exit = await child.WaitForExitAsync(cancellation).ConfigureAwait(false);
-                if (exit != 0)
-                    WatchLog.HandlerFailed(_log, watch.Handler, WatchHandlers.Describe(exit));
-                WatchLog.HandlerOutput(_log, watch.Handler, output.ToCapturedText());
-            }
-        }
-        catch (ChildStartException failure)
-        {
-            WatchLog.HandlerFailed(_log, watch.Handler, failure.Message);
         }
     }
 
@@ -168,8 +160,16 @@ public sealed class WatchRunner : IAsyncDisposable
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
         {
-            WatchLog.HttpFailed(_log, http.Path.OriginalString, failure.Message);
+            WatchLog.HttpFailed(_log, http.Path.OriginalString, WithCause(failure));
         }
+    }
+
+    /// <summary>Adds the innermost cause, because the text of a failed request often names none.</summary>
+    private static string WithCause(Exception failure)
+    {
+        string cause = failure.GetBaseException().Message;
+        bool isComplete = failure is TaskCanceledException || failure.Message.Contains(cause, StringComparison.Ordinal);
+        return isComplete ? failure.Message : $"{failure.Message.TrimEnd('.')}: {cause}";
     }
 
     private sealed record Running(ConfiguredWatch Watch, WatchPlan Plan, CancellationTokenSource Stopping, Task Loop)
@@ -207,4 +207,7 @@ internal static partial class WatchLog
 
     [LoggerMessage(146, LogLevel.Error, "Failed to invoke http watch handler: handler={Handler} error={Error}")]
     public static partial void HttpFailed(ILogger logger, string handler, string error);
+
+    [LoggerMessage(147, LogLevel.Warning, "watch handler has run for a minute, and its watch waits: watch_handler={Handler} pid={Pid}")]
+    public static partial void HandlerStuck(ILogger logger, string handler, int pid);
 }

@@ -65,6 +65,9 @@ public enum SymptomKind : byte
 
     /// <summary>A Service is not in the catalog as its owner may expect. The detail says which, and why.</summary>
     KubernetesService = 20,
+
+    /// <summary>The handler of a configured watch does not end. The detail names its process.</summary>
+    StuckWatch = 21,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

@@ -106,6 +106,10 @@ internal static class SymptomChecks
                 found.Warn(Topics.Catalog, node, $"An ID is repeated: {symptom.Detail}.",
                     "Give each service and check of an agent an ID of its own, and register both again.");
                 break;
+            case SymptomKind.StuckWatch:
+                found.Warn(Topics.Settings, node, $"A watch waits for a handler that has run for over a minute: {symptom.Detail}.",
+                    "If that process hangs, end it. A handler should start lasting programs in the background.");
+                break;
             case SymptomKind.KubernetesDuty:
                 found.Warn(Topics.Kubernetes, node, $"{symptom.Detail.TrimEnd('.')}.",
                     "It removes nothing meanwhile, and tries again. If a right is missing, Reference/kubernetes.md lists those that its "

@@ -14,8 +14,13 @@ namespace Praetor.Tests.Host;
 public sealed class ConfiguredWatchTests : IDisposable
 {
     private readonly TemporaryDirectory _files = new();
+    private readonly LogLines _log = new();
 
-    public void Dispose() => _files.Dispose();
+    public void Dispose()
+    {
+        _files.Dispose();
+        _log.Dispose();
+    }
 
     [Fact]
     public async Task A_watch_command_runs_for_the_current_data_and_for_each_change()
@@ -49,6 +54,58 @@ public sealed class ConfiguredWatchTests : IDisposable
         await agent.SendAsync("PUT", path, "2");
         await agent.UntilAsync(() => Task.FromResult(Times("\"Mg==\"") > 0), "the second value");
         Assert.Equal(1, Times("\"MQ==\""));
+    }
+
+    [Fact]
+    public async Task A_watch_goes_on_beside_a_program_that_its_handler_has_started()
+    {
+        // The program prints more than a pipe holds, once the handler has run again.
+        await using HostedAgent agent = await StartWithHandlerAsync("""
+            if [ -e first ]; then touch again; exit; fi
+            touch first
+            (while [ -e first ] && [ ! -e again ]; do sleep 0.05; done; head -c 200000 /dev/zero && touch printed) &
+            """);
+        await UntilFileAsync(agent, "first");
+
+        await agent.SendAsync("PUT", "/v1/kv/w", "1");
+
+        await UntilFileAsync(agent, "printed");
+    }
+
+    [Fact]
+    public async Task A_handler_is_reported_as_stuck_from_a_minute_on_until_it_ends()
+    {
+        var log = new RecordedLog();
+        var time = new ManualTime();
+        using var stop = new CancellationTokenSource();
+        Assert.Null(JsonConfigText.Parse("""{"type": "nodes", "args": ["sleep", "60"]}""", out ConfigValue given));
+        Assert.Null(ConfiguredWatch.TryRead(given, out ConfiguredWatch watch));
+        await using var handlers = new CommandHandlers(log, time);
+        Task run = handlers.RunAsync(watch, new WatchResult(1, "[]"), stop.Token);
+        Assert.Empty(handlers.Stuck());
+
+        time.Advance(TimeSpan.FromMinutes(1));
+
+        await Agent.AgentHarness.UntilAsync(() => handlers.Stuck() is [{ Type: "nodes" }], "it is not listed");
+        Assert.True(log.Contains("watch handler has run for a minute"));
+        await stop.CancelAsync();
+        await Assert.ThrowsAsync<OperationCanceledException>(() => run);
+        Assert.Empty(handlers.Stuck());
+    }
+
+    [Fact]
+    public async Task The_log_names_the_cause_of_a_failed_HTTP_handler()
+    {
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        await using HostedAgent agent = await StartAsync($$"""
+            watches { type = "nodes", handler_type = "http", http_handler_config { path = "http://{{server.LocalEndpoint}}/" } }
+            """);
+
+        await TakeRequestAsync(server, answer: "HTTP/1.1 200");
+
+        await agent.UntilAsync(
+            () => Task.FromResult(_log.All.Any(static line => line.Contains("ended prematurely", StringComparison.Ordinal))), "the cause");
     }
 
     [Fact]
@@ -96,7 +153,8 @@ public sealed class ConfiguredWatchTests : IDisposable
         Assert.Equal(error, ConfiguredWatch.TryRead(given, out _));
     }
 
-    private static async Task<string> TakeRequestAsync(TcpListener server)
+    private static async Task<string> TakeRequestAsync(
+        TcpListener server, string answer = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
     {
         using TcpClient client = await server.AcceptTcpClientAsync(TestContext.Current.CancellationToken);
         var request = new StringBuilder();
@@ -108,14 +166,24 @@ public sealed class ConfiguredWatchTests : IDisposable
             request.Append(Encoding.UTF8.GetString(buffer, 0, count));
         }
 
-        await client.GetStream().WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray(), TestContext.Current.CancellationToken);
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(answer), TestContext.Current.CancellationToken);
         return request.ToString();
+    }
+
+    private Task UntilFileAsync(HostedAgent agent, string name) =>
+        agent.UntilAsync(() => Task.FromResult(File.Exists(Path.Combine(_files.Path, name))), name);
+
+    private async Task<HostedAgent> StartWithHandlerAsync(string script)
+    {
+        string file = Path.Combine(_files.Path, "handler.sh");
+        await File.WriteAllTextAsync(file, $"cd {_files.Path}\n{script}\n");
+        return await StartAsync($$"""watches = [{ type = "key", key = "w", args = ["sh", "{{file}}"] }]""");
     }
 
     private async Task<HostedAgent> StartAsync(string watches, params string[] files)
     {
         string address = Loopback.FreshAddress();
-        HostedAgent agent = await HostedAgent.StartAsync("alone", address, isServer: true,
+        HostedAgent agent = await HostedAgent.StartAsync(TimeProvider.System, _log, "alone", address, isServer: true,
             [$"node_name = \"alone\" bind_addr = \"{address}\" client_addr = \"{address}\" server = true bootstrap = true "
                 + $"data_dir = \"{_files.Path}\"", watches],
                 files);

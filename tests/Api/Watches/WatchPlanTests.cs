@@ -1,6 +1,7 @@
 using Praetor.Api.Client;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Watches;
+using Praetor.Runtime;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Watches;
@@ -26,5 +27,24 @@ public sealed class WatchPlanTests
             () => plan.RunAsync((_, _) => Task.FromResult(true), (error, _) => Assert.Fail(error), CancellationToken.None));
 
         Assert.EndsWith($"index={index}", asked[1]);
+    }
+
+    [Fact]
+    public async Task A_new_server_ends_the_pause_after_a_failure_and_keeps_the_next_one_short()
+    {
+        Assert.Null(WatchParameters.TryRead(ConfigValue.OfMembers([new("type", ConfigValue.Of("nodes"))]), out WatchParameters nodes));
+        var servers = new ChangeSignal();
+        List<TimeSpan> pauses = [];
+        ApiAnswer Answer() => new(pauses.Count < 2 ? 500 : 200, "[]"u8.ToArray());
+        var plan = new WatchPlan(nodes, (_, _) => Task.FromResult(Answer()), new ManualTime()) { NextAccessChange = () => servers.Next };
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+
+        await plan.RunAsync((_, _) => Task.FromResult(false), (_, pause) =>
+        {
+            pauses.Add(pause);
+            servers.Raise();
+        }, limit.Token);
+
+        Assert.Equal([WatchPlan.FirstPause, WatchPlan.FirstPause], pauses);
     }
 }
