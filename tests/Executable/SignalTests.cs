@@ -27,6 +27,27 @@ public sealed partial class SignalTests
     }
 
     [Fact]
+    public async Task A_second_signal_ends_a_leave_also_after_SIGUSR1()
+    {
+        using var data = new TemporaryDirectory();
+        using AgentProcess server = await AgentProcess.StartAsync(
+            Path.Combine(data.Path, "server"), null, "-hcl=leave_on_terminate = true performance { leave_drain_time = \"1h\" }");
+        // An agent without other members leaves at once.
+        string address = Loopback.FreshAddress();
+        using var client = AgentProcess.LaunchAgent(address,
+            [$"-data-dir={data.Path}/client", "-node=c1", $"-bind={address}", $"-client={address}", $"-retry-join={server.Address}"]);
+        await server.UntilAsync("GET health/node/c1", "serfHealth");
+        Task<int> exit = server.TerminateAsync();
+        await SaysAsync(server, "Gracefully shutting down", 1);
+        server.AskForMetrics();
+        await server.WaitAsync(() => Task.FromResult(server.Output.Contains(" UTC][", StringComparison.Ordinal)), "metrics");
+
+        await Task.WhenAll(exit, server.InterruptAsync());
+
+        Assert.Contains("Caught second signal", server.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_interrupted_background_script_releases_its_lock()
     {
         using var data = new TemporaryDirectory();

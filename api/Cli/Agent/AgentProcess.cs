@@ -237,12 +237,18 @@ internal sealed class AgentProcess
         TimeSpan forVote = _start.Config.Server ? ServerDeparture.Patience : TimeSpan.Zero;
         using var limit = new CancellationTokenSource(ShutdownRules.LeaveLimit + forVote + _start.Config.Mesh.DrainTime);
         var leaving = host.LeaveAsync(limit.Token);
-        var second = _signals.Arrived.WaitToReadAsync(limit.Token).AsTask();
-        await Task.WhenAny(leaving, second).ConfigureAwait(false);
-        if (!leaving.IsCompleted && _signals.Arrived.TryRead(out var signal) && !AgentSignals.AsksForMetrics(signal))
+        while (!leaving.IsCompleted && !limit.IsCancellationRequested)
         {
-            ProcessLog.SecondSignal(_log, AgentSignals.NameOf(signal));
-            return ExitCode.Failure;
+            await Task.WhenAny(leaving, _signals.Arrived.WaitToReadAsync(limit.Token).AsTask()).ConfigureAwait(false);
+            if (leaving.IsCompleted || !_signals.Arrived.TryRead(out var signal))
+                continue;
+            if (!AgentSignals.AsksForMetrics(signal))
+            {
+                ProcessLog.SecondSignal(_log, AgentSignals.NameOf(signal));
+                return ExitCode.Failure;
+            }
+
+            _error.Write(MetricsDump.Write(host.Metrics));
         }
 
         try

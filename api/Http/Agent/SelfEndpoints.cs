@@ -28,7 +28,7 @@ internal sealed class SelfEndpoints(AgentDependencies parts)
         else
             json.Null();
         json.Name("Stats"u8);
-        _stats.Write(json, consensus);
+        _stats.Write(json, consensus, request.Services.Federation?.ByDistance().Count ?? 1);
         json.Name("Meta"u8);
         json.StringMapOrEmpty(parts.Agent.Node.Meta);
         if (parts.GrpcPort > 0 || parts.GrpcTlsPort > 0)

@@ -14,7 +14,7 @@ namespace Praetor.Api.Http.Agent;
 /// <summary>The Stats object of agent/self: maps of strings, by name (http-agent 2.1).</summary>
 internal sealed class SelfStats(AgentDependencies parts)
 {
-    public void Write(GoJsonWriter json, ConsensusStatus? consensus)
+    public void Write(GoJsonWriter json, ConsensusStatus? consensus, int datacenters)
     {
         json.BeginObject();
         Section(json, "agent"u8, Agent());
@@ -25,7 +25,7 @@ internal sealed class SelfStats(AgentDependencies parts)
             ["version"] = ProductVersion.ConsulLevel,
             ["version_metadata"] = "",
         });
-        Section(json, "consul"u8, consensus is null ? Client() : Server(consensus));
+        Section(json, "consul"u8, consensus is null ? Client() : Server(consensus, datacenters));
         if (consensus is not null)
             Section(json, "raft"u8, Raft(consensus));
         if (parts.PendingKeys() is { Count: > 0 } pending)
@@ -49,11 +49,11 @@ internal sealed class SelfStats(AgentDependencies parts)
         };
     }
 
-    private Dictionary<string, string> Server(ConsensusStatus consensus) => new()
+    private Dictionary<string, string> Server(ConsensusStatus consensus, int datacenters) => new()
     {
         ["acl"] = parts.AclsEnabled ? "enabled" : "disabled",
         ["bootstrap"] = Text(parts.Bootstrap),
-        ["known_datacenters"] = "1",
+        ["known_datacenters"] = Text(datacenters),
         ["leader"] = Text(consensus.State == "Leader"),
         ["leader_addr"] = consensus.LeaderAddress,
         ["server"] = "true",

@@ -66,23 +66,29 @@ public sealed class HttpClientFactory(ProxyUse proxyUse)
             handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
 #pragma warning restore CA5359
         Tune?.Invoke(handler);
-        return Connect is null ? new AddressGuard(handler) : handler;
+        return new ResetWrapper(Connect is null ? new AddressGuard(handler) : handler);
     }
 
     /// <summary><see cref="Uri"/> reads a leading zero as octal, so the host is checked as it was written.</summary>
     private sealed class AddressGuard(HttpMessageHandler inner) : DelegatingHandler(inner)
     {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            GoAddress.Ambiguity(request.RequestUri?.OriginalString) is { } reason
+                ? Task.FromException<HttpResponseMessage>(new HttpRequestException(HttpRequestError.NameResolutionError, reason))
+                : base.SendAsync(request, cancellationToken);
+    }
+
+    /// <summary>Makes a reset that directly follows the connect fail like any other request. The runtime throws it unwrapped.</summary>
+    private sealed class ResetWrapper(HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             try
             {
-                return GoAddress.Ambiguity(request.RequestUri?.OriginalString) is { } reason
-                    ? throw new HttpRequestException(HttpRequestError.NameResolutionError, reason)
-                    : await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+                return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
             }
             catch (SocketException reset)
             {
-                // The handler does not wrap a reset that directly follows the connect.
                 throw new HttpRequestException(HttpRequestError.ConnectionError, reset.Message, reset);
             }
         }

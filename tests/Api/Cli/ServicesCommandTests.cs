@@ -119,7 +119,8 @@ public class ServicesCommandTests
     {
         var (_, console, _) = await RunAsync(404, "Unknown service ID \"web\". Ensure that the service ID is passed, not the service name.", "services", "deregister", "-id=web");
 
-        Assert.Equal("Error deregistering service \"\": Unexpected response code: 404 (Unknown service ID \"web\". Ensure that the service ID is passed, not the service name.)\n",
+        Assert.Equal("Error deregistering service \"web\": Unexpected response code: 404 "
+            + "(Unknown service ID \"web\". Ensure that the service ID is passed, not the service name.)\n",
             console.Error);
     }
 }

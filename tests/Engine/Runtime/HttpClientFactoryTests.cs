@@ -40,7 +40,7 @@ public class HttpClientFactoryTests
         Stream stream = caller.GetStream();
         listener.AcceptSocket().Close(timeout: 0);
         Assert.True(caller.Client.Poll(TimeSpan.FromMinutes(1), SelectMode.SelectRead));
-        var factory = new HttpClientFactory(ProxyUse.Never) { Tune = handler => handler.ConnectCallback = (_, _) => new(stream) };
+        var factory = new HttpClientFactory(ProxyUse.Never) { Connect = (_, _) => new(stream) };
         using HttpClient client = factory.CreateClient(Timeout.InfiniteTimeSpan);
 
         await Assert.ThrowsAsync<HttpRequestException>(

@@ -40,7 +40,7 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
             var target = service.Id.Length > 0 ? service.Id : service.Name;
             var answer = await client.PutAsync(
                 new ApiQuery("/v1/agent/service/deregister/" + Uri.EscapeDataString(target)), null, cancellation).ConfigureAwait(false);
-            answer.Require($"Error deregistering service {GoQuote.Quote(service.Name)}");
+            answer.Require($"Error deregistering service {GoQuote.Quote(service.Name.Length > 0 ? service.Name : target)}");
             io.Out.WriteLine($"Deregistered service: {target}");
         }
 

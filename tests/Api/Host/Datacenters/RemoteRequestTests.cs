@@ -41,6 +41,10 @@ public sealed class RemoteRequestTests(TwoDatacenters cluster) : IClassFixture<T
     }
 
     [Fact]
+    public async Task The_stats_of_a_server_count_all_datacenters() =>
+        Assert.Contains("\"known_datacenters\":\"2\"", (await cluster.Server.GetAsync("/v1/agent/self")).Body, StringComparison.Ordinal);
+
+    [Fact]
     public async Task Every_agent_lists_all_datacenters_with_its_own_first_5()
     {
         foreach ((HostedAgent agent, string names) in new[] { (cluster.Server, "dc1 dc2"), (cluster.Client, "dc1 dc2"), (cluster.FarServer, "dc2 dc1"), (cluster.FarClient, "dc2 dc1") })
