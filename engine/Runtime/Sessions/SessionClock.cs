@@ -24,6 +24,16 @@ internal sealed class SessionClock
     /// <summary>Number of sessions in the queue, including renewed and removed ones.</summary>
     public int Queued => _sessions.Count;
 
+    /// <summary>The earliest time at which <see cref="TakeDue"/> has work; <see cref="TimeSpan.MaxValue"/> if nothing is queued.</summary>
+    public TimeSpan NextDue
+    {
+        get
+        {
+            TimeSpan next = _sessions.TryPeek(out _, out TimeSpan session) ? session : TimeSpan.MaxValue;
+            return _delays.TryPeek(out _, out TimeSpan delay) && delay < next ? delay : next;
+        }
+    }
+
     /// <summary>
     /// Sets the term in which this server leads, or null. Each new term restarts all times, because another leader may have renewed
     /// sessions in between.

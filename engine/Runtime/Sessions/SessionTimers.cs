@@ -16,17 +16,27 @@ internal sealed class SessionTimers : IDisposable
     /// <summary>Precision of the timers: an end comes at most this much late.</summary>
     private static readonly TimeSpan s_step = TimeSpan.FromMilliseconds(100);
 
+    private static readonly TimeSpan s_longestSleep = TimeSpan.FromHours(1);
+
     private readonly ILeadership _server;
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
     private readonly SessionClock _clock = new();
     private readonly ITimer _timer;
 
+    /// <summary>When the timer fires next. Until the first look, this is earlier than any deadline.</summary>
+    private TimeSpan _lookAt = TimeSpan.MinValue;
+
+    /// <summary>The term of leadership at the last applied batch. Only the apply loop uses it.</summary>
+    private long? _appliedTerm;
+
     public SessionTimers(ILeadership server, TimeProvider time)
     {
         _server = server;
         _time = time;
-        _timer = time.CreateTimer(static timers => ((SessionTimers)timers!).Look(), this, s_step, s_step);
+        // The first look must find the timer.
+        lock (_gate)
+            _timer = time.CreateTimer(static timers => ((SessionTimers)timers!).Look(), this, s_step, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Number of sessions in the queue, including renewed and removed ones.</summary>
@@ -44,14 +54,25 @@ internal sealed class SessionTimers : IDisposable
     public void Dispose() => _timer.Dispose();
 
     /// <summary>
-    /// Updates the timers after sessions or delays have changed. Called by the apply loop after it has published the root.
+    /// Updates the timers after a change of sessions, delays or leadership. Called by the apply loop after it has published the root.
     /// </summary>
     public void OnApplied(ChangeSet changes)
     {
+        long? term = _server.ReadyTerm;
+        if (term != _appliedTerm)
+        {
+            _appliedTerm = term;
+            lock (_gate)
+                LookBy(Now);
+        }
+
         if (changes.SessionsCreated.Count == 0 && changes.SessionsEnded.Count == 0 && changes.LockDelays.Count == 0 && !changes.Everything)
             return;
         lock (_gate)
+        {
             _clock.Applied(changes, _server.Root, Now);
+            LookBy(_clock.NextDue);
+        }
     }
 
     /// <summary>Restarts the time of a session unless it has expired. Writes nothing to the log.</summary>
@@ -59,6 +80,19 @@ internal sealed class SessionTimers : IDisposable
     {
         lock (_gate)
             return _clock.Renew(session, _server.ReadyTerm, Now);
+    }
+
+    /// <summary>Sets the timer, unless it fires sooner. Waiting at least a step batches close deadlines. Requires the gate.</summary>
+    private void LookBy(TimeSpan due)
+    {
+        if (due >= _lookAt)
+            return;
+        TimeSpan now = Now;
+        var sleep = TimeSpan.FromTicks(Math.Clamp((due - now).Ticks, s_step.Ticks, s_longestSleep.Ticks));
+        if (now + sleep >= _lookAt)
+            return;
+        _lookAt = now + sleep;
+        _timer.Change(sleep, Timeout.InfiniteTimeSpan);
     }
 
     private void Look()
@@ -71,6 +105,8 @@ internal sealed class SessionTimers : IDisposable
             long? term = _server.ReadyTerm;
             _clock.Lead(term, term is null ? StateRoot.Empty : _server.Root, now);
             _clock.TakeDue(now, ended, over);
+            _lookAt = TimeSpan.MaxValue;
+            LookBy(_clock.NextDue);
         }
 
         foreach (string id in ended)
@@ -92,6 +128,7 @@ internal sealed class SessionTimers : IDisposable
             {
                 if (!isApplied)
                     _clock.Failed(command.Ended, Now);
+                LookBy(_clock.NextDue);
             }
         }
     }

@@ -30,6 +30,8 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
 
     private readonly Lock _gate = new();
     private Queue<(AgentCall To, byte[] Delivery)>? _answers;
+
+    /// <summary>Null while the shard rests without agents. Only the loop sets it, under the gate.</summary>
     private Publisher? _publisher;
     private ExceptionDispatchInfo? _failure;
     private volatile int _agents;
@@ -60,9 +62,10 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
     {
         _stopping = stopping;
         lock (_gate)
-            (_publisher, _failure) = (create(), null);
+            _failure = null;
         using ITimer ticks = time.CreateTimer(_ => OnTick(), null, s_tick, s_tick);
         using CancellationTokenRegistration stop = stopping.Register(_work.Raise);
+        var tickSwitch = new TickSwitch(ticks, s_tick);
         Task applied = Task.CompletedTask;
         try
         {
@@ -78,8 +81,10 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
                     applied.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(_work.Raise);
                 }
 
+                bool hasMore = Turn();
+                tickSwitch.Set(isOn: _publisher is not null);
                 // The next turn comes after all that waits in the pool, so writes never queue behind a whole fleet.
-                if (Turn() || work.IsCompleted)
+                if (hasMore || work.IsCompleted)
                     await Task.Yield();
                 else
                     await work.ConfigureAwait(false);
@@ -90,7 +95,7 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
             _gate.Enter();
             try
             {
-                _publisher.CloseAll();
+                _publisher?.CloseAll();
                 _publisher = null;
             }
             finally
@@ -150,7 +155,7 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
             arrival.Of.TrySetException(new ServerErrorException((byte)ServerError.NotLeader, "the server does not publish"));
     }
 
-    /// <summary>Causes a turn. Also without agents: the publisher keeps the state of its last turn in memory, and its snapshots.</summary>
+    /// <summary>Causes a turn. One without agents drops the publisher, which keeps a state and its snapshots in memory.</summary>
     public void OnTick()
     {
         _isTickDue = true;
@@ -166,12 +171,14 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
         try
         {
             _failure?.Throw();
-            Publisher publisher = _publisher!;
+            if (_publisher is null && quick == 0 && !hasSnapshots)
+                return false;
+            Publisher publisher = _publisher ??= create();
             if (server.LoadedRoot is not { } root)
             {
                 // The feeds keep the released state in memory. The agents resume at another server.
                 publisher.CloseAll();
-                (_publisher, _agents, _views, _feeds) = (create(), 0, 0, 0);
+                (_publisher, _agents, _views, _feeds) = (null, 0, 0, 0);
                 RefuseQueued();
                 return false;
             }
@@ -187,6 +194,8 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
             {
                 _isTickDue = false;
                 publisher.Tick();
+                if (publisher.Agents == 0)
+                    _publisher = null;
             }
 
             (_agents, _views, _feeds) = (publisher.Agents, publisher.Views, publisher.Feeds);

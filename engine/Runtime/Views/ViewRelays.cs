@@ -81,6 +81,7 @@ public sealed class ViewRelays
         _budget = new ViewBudget(_maxBytes) { MaxViews = MaxTopics, MaxTokens = MaxTopics };
         using ITimer ticks = _time.CreateTimer(_ => OnTick(), null, s_tick, s_tick);
         using CancellationTokenRegistration stop = stopping.Register(_work.Raise);
+        var tickSwitch = new TickSwitch(ticks, s_tick);
         try
         {
             while (true)
@@ -88,7 +89,9 @@ public sealed class ViewRelays
                 Task work = _work.Next;
                 if (stopping.IsCancellationRequested)
                     return;
-                await (Turn() ? Task.CompletedTask : work).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+                bool hasMore = Turn();
+                tickSwitch.Set(isOn: _relays.Count > 0);
+                await (hasMore ? Task.CompletedTask : work).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             }
         }
         finally
@@ -109,8 +112,7 @@ public sealed class ViewRelays
     private void OnTick()
     {
         _isTickDue = true;
-        if (_datacenters > 0)
-            _work.Raise();
+        _work.Raise();
     }
 
     /// <summary>Takes answers of other datacenters, then calls of agents, and sends what follows. True if there is more to do.</summary>

@@ -10,36 +10,42 @@ namespace Praetor.Tests.Runtime;
 public sealed class ViewPublisherTests
 {
     [Fact]
-    public async Task Without_agents_it_still_takes_turns_and_so_keeps_no_old_state_in_memory()
-    {
-        await using TestServer server = await TestServer.StartAsync(new());
-        using var meter = new Meter(nameof(ViewPublisherTests));
-        using var stopping = new CancellationTokenSource();
-        var time = new ObservedTime();
-        var rights = new TokenRights(null, allowsByDefault: true, needsListRight: false);
-        var publisher = new ViewPublisher(server.Runtime, rights, new("", "", "dc1", true), time, meter)
-        {
-            Relays = new ViewRelays(static _ => null, static _ => false, maxBytes: 0, time, meter),
-        };
-        Task running = publisher.RunAsync(stopping.Token);
-        time.Read = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        time.Timers.Advance(TimeSpan.FromSeconds(1));
-
-        await time.Read.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
-        await stopping.CancelAsync();
-        await running;
-    }
-
-    [Fact]
-    public async Task With_many_shards_each_agent_finds_its_stream_again()
+    public async Task It_rests_after_its_last_agent_and_ticks_again_for_the_next()
     {
         await using TestServer server = await TestServer.StartAsync(new());
         using var meter = new Meter(nameof(ViewPublisherTests));
         using var stopping = new CancellationTokenSource();
         var time = new ManualTime();
         var rights = new TokenRights(null, allowsByDefault: true, needsListRight: false);
-        var publisher = new ViewPublisher(server.Runtime, rights, new("", "", "dc1", true), time, meter, cores: 256)
+        var publisher = new ViewPublisher(server.Runtime, rights, new("", "", "dc1", true), time, meter)
+        {
+            Relays = new ViewRelays(static _ => null, static _ => false, maxBytes: 0, time, meter),
+        };
+        Task running = Task.WhenAll(publisher.RunAsync(stopping.Token), publisher.Relays.RunAsync(stopping.Token));
+
+        for (ulong stream = 1; stream <= 2; stream++)
+        {
+            await publisher.AnswerAsync(new Caller("agent", ""), new ViewCall(stream) { ResumeIndex = 0 }.Encode(), stopping.Token);
+            await UntilTimersAsync(time, count: 1, step: TimeSpan.Zero);
+            await UntilTimersAsync(time, count: 0, step: TimeSpan.FromSeconds(5));
+        }
+
+        await stopping.CancelAsync();
+        await running;
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(64)]
+    public async Task With_any_number_of_cores_each_agent_finds_its_stream_again(int cores)
+    {
+        await using TestServer server = await TestServer.StartAsync(new());
+        using var meter = new Meter(nameof(ViewPublisherTests));
+        using var stopping = new CancellationTokenSource();
+        var time = new ManualTime();
+        var rights = new TokenRights(null, allowsByDefault: true, needsListRight: false);
+        var publisher = new ViewPublisher(server.Runtime, rights, new("", "", "dc1", true), time, meter, cores)
         {
             Relays = new ViewRelays(static _ => null, static _ => false, maxBytes: 0, time, meter),
         };
@@ -55,20 +61,13 @@ public sealed class ViewPublisherTests
         await running;
     }
 
-    /// <summary>Each turn reads the time of day together with the newest state.</summary>
-    private sealed class ObservedTime : TimeProvider
+    private static async Task UntilTimersAsync(ManualTime time, int count, TimeSpan step)
     {
-        public ManualTime Timers { get; } = new();
-
-        public TaskCompletionSource? Read { get; set; }
-
-        public override DateTimeOffset GetUtcNow()
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (time.ActiveTimers != count)
         {
-            Read?.TrySetResult();
-            return Timers.GetUtcNow();
+            time.Advance(step);
+            await Task.Delay(1, limit.Token);
         }
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            Timers.CreateTimer(callback, state, dueTime, period);
     }
 }

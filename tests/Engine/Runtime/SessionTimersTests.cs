@@ -142,6 +142,29 @@ public sealed class SessionTimersTests : IAsyncLifetime
         Assert.InRange(_server.Timers.Queued, 0, 2000);
     }
 
+    [Fact]
+    public async Task A_short_session_ends_in_time_while_the_timer_waits_for_a_long_one()
+    {
+        await CreateAsync(ttlSeconds: 86_400, id: Guid.NewGuid().ToString());
+        Pass(1);
+        await CreateAsync(ttlSeconds: 10);
+
+        Pass(20.1);
+
+        await UntilAsync(() => Session is null);
+    }
+
+    [Fact]
+    public async Task A_leader_with_nothing_due_fires_fewer_timers_than_one_a_second()
+    {
+        await CreateAsync(ttlSeconds: 600);
+        int before = _time.Firings;
+
+        Pass(60);
+
+        Assert.InRange(_time.Firings - before, 0, 59);
+    }
+
     private SessionRecord? Session => _server.Root.Sessions.Find(Id);
 
     private void Pass(double seconds)
@@ -160,6 +183,7 @@ public sealed class SessionTimersTests : IAsyncLifetime
             _time.Advance(TimeSpan.FromMilliseconds(1));
             return _server.IsReadyLeader;
         });
+        await SettledAsync();
         // The first look of a new leader begins all timers.
         _time.Advance(TimeSpan.FromMilliseconds(100));
     }
