@@ -120,4 +120,7 @@ public enum ViewEnd : byte
 
     /// <summary>It has a filter with a regular expression, which could delay all other views.</summary>
     SlowFilter = 11,
+
+    /// <summary>Its first rows did not arrive in time. The follower cannot tell a silent server from a slow transfer.</summary>
+    Late = 12,
 }

@@ -38,22 +38,25 @@ internal sealed class RecentQuestions
         // What does not exist may still be waited for.
         if (nowMs < known.UntilMs && known.End != ViewEnd.None && !(waits && known.End == ViewEnd.Unknown))
             return false;
-        slot = new Slot(hash, ViewEnd.None, nowMs + RepeatMs);
+        slot = new Slot(hash, ViewEnd.None, known.WasLate, nowMs + RepeatMs);
         return willRepeat || waits || nowMs < known.UntilMs;
     }
 
     /// <summary>Notes the end of a view. For a time, questions about it are forwarded without another attempt.</summary>
     public void Ended(View view, long nowMs)
     {
+        ViewKey question = view.End == ViewEnd.Unreachable ? AllOf(view.Follower.Datacenter) : ViewKey.Of(view);
+        ref Slot slot = ref SlotOf(question, nowMs, out int hash);
+        bool wasLate = slot.Hash == hash && slot.WasLate;
         int pauseMs = view.End switch
         {
             ViewEnd.Idle or ViewEnd.Replaced => 0,
             ViewEnd.Rights or ViewEnd.Unknown or ViewEnd.Unreachable => 5_000,
+            // A view that is always late breaks the stream of the others at each attempt, so only its first pause is short.
+            ViewEnd.Late when !wasLate => 5_000,
             _ => 60_000,
         };
-        ViewKey question = view.End == ViewEnd.Unreachable ? AllOf(view.Follower.Datacenter) : ViewKey.Of(view);
-        ref Slot slot = ref SlotOf(question, nowMs, out int hash);
-        slot = new Slot(hash, view.End, nowMs + pauseMs);
+        slot = new Slot(hash, view.End, WasLate: view.End == ViewEnd.Late, nowMs + pauseMs);
     }
 
     private static ViewKey AllOf(string datacenter) => new(datacenter, "", default);
@@ -81,5 +84,5 @@ internal sealed class RecentQuestions
         return ref choice[free];
     }
 
-    private readonly record struct Slot(int Hash, ViewEnd End, long UntilMs);
+    private readonly record struct Slot(int Hash, ViewEnd End, bool WasLate, long UntilMs);
 }

@@ -16,7 +16,7 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
     private const int LogIntervalMs = 600_000;
     private const int MaxObstacles = 4096;
 
-    private readonly long[] _quietUntilMs = new long[(int)ViewEnd.SlowFilter + 1];
+    private readonly long[] _quietUntilMs = new long[(int)ViewEnd.Late + 1];
     private readonly ConcurrentDictionary<string, ProxyProblem> _obstacles = new();
 
     /// <inheritdoc/>
@@ -61,6 +61,7 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
             ViewEnd.TooMany => "the agent or its server has too many views or tokens",
             ViewEnd.Unsupported => "the server is of an older release",
             ViewEnd.SlowFilter => "a subset's filter has a regular expression",
+            ViewEnd.Late => "the server did not send its first rows in time",
             _ => null,
         };
         if (_obstacles.Count >= MaxObstacles)

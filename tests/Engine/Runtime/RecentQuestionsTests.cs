@@ -1,4 +1,5 @@
 using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
 using Praetor.Runtime.Views;
 
 namespace Praetor.Tests.Runtime;
@@ -25,6 +26,32 @@ public sealed class RecentQuestionsTests
         AskEach("polled", 1, nowMs: 0);
 
         Assert.Equal(1, AskEach("polled", 1, nowMs: 0));
+    }
+
+    [Fact]
+    public void A_silent_server_makes_a_view_late_and_not_too_large() => Assert.Equal(ViewEnd.Late, AskSilentServer().End);
+
+    [Fact]
+    public void A_late_view_is_tried_again_after_five_seconds_and_then_after_a_minute()
+    {
+        View view = AskSilentServer();
+        bool IsAdmitted(long nowMs) => _recent.Admits(ViewKey.Of(view), willRepeat: true, waits: true, nowMs);
+
+        _recent.Ended(view, nowMs: 10_000);
+        Assert.False(IsAdmitted(14_999));
+        Assert.True(IsAdmitted(15_000));
+
+        _recent.Ended(view, nowMs: 20_000);
+        Assert.False(IsAdmitted(79_999));
+        Assert.True(IsAdmitted(80_000));
+    }
+
+    private static View AskSilentServer()
+    {
+        var follower = new Follower(new ViewBudget(1 << 20), TokenRights.Decode, static () => 1);
+        View view = follower.Follow("", ViewTopic.Named(ViewKind.Key, "k"), nowMs: 0);
+        follower.OnFailure(follower.NextCall(nowMs: 0)!, nowMs: 8_000);
+        return view;
     }
 
     /// <summary>Returns how many were admitted.</summary>

@@ -122,7 +122,7 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
         Want(stream.Asking?.Barrier ?? BarrierKind.None);
         // A snapshot that cannot arrive in time would make every further stream fail, too.
         if (stream.Asking is { } asking && nowMs - stream.AskedMs > Publisher.PulseMs)
-            _views.EndNew(asking.Follows, ViewEnd.TooLarge);
+            _views.EndNew(asking.Follows, ViewEnd.Late);
         _views.LeaveAll();
         _views.Publish();
         // The second delivery shows that the server keeps the stream. Otherwise agent and server could start anew without a pause.

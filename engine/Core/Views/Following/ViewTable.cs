@@ -87,7 +87,7 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
             if (view is not null && reason == ViewEnd.Lagged)
                 Lag(view, before);
             else if (view is not null)
-                End(view, reason is > ViewEnd.None and <= ViewEnd.SlowFilter ? reason : ViewEnd.Unsupported);
+                End(view, reason is > ViewEnd.None and <= ViewEnd.Late ? reason : ViewEnd.Unsupported);
             return;
         }
 
