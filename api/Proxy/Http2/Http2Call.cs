@@ -63,7 +63,11 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
     {
         _received?.Dispose();
         if (_sent?.Content is Upload upload)
+        {
             await upload.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            upload.Share.Release();
+        }
+
         if (OwnsLane)
             lane.Client.Dispose();
     }
@@ -115,6 +119,8 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
         private readonly CancellationTokenSource _stopped = new();
         private Task? _copying;
         private TaskCompletionSource? _repeated;
+
+        public Lane.Share Share { get; } = new(lane);
 
         /// <summary>Completes when the body is no longer read.</summary>
         public Task StopAsync()
@@ -171,7 +177,7 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
                 throw new UpstreamException(Failure.RefusedStream, "the stream was refused, and its body is too large to send again");
             // The client has waited for the instance's status 100.
             body.Expectation?.Grant();
-            await StreamBody.CopyAsync(body, stream, lane, either.Token).ConfigureAwait(false);
+            await StreamBody.CopyAsync(body, stream, Share, either.Token).ConfigureAwait(false);
         }
     }
 }

@@ -49,7 +49,7 @@ internal sealed class Http2Exchange(Connection connection, IFeatureCollection fe
         if (body is null || isEmpty)
             return;
         Stream bytes = features.GetRequiredFeature<IHttpResponseBodyFeature>().Stream;
-        await StreamBody.CopyAsync(body, bytes, lane: null, Watchdog.Token).ConfigureAwait(false);
+        await StreamBody.CopyAsync(body, bytes, share: null, Watchdog.Token).ConfigureAwait(false);
         if (body.Trailers is { All.Length: > 0 } trailers)
             Copy(trailers, features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers);
     }

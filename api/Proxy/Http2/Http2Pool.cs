@@ -11,7 +11,7 @@ internal sealed class Http2Pool(Instance instance)
     private readonly Lock _gate = new();
     private readonly List<Lane> _lanes = [];
 
-    /// <summary>Takes the first lane that no upload holds up, otherwise the least held up. The caller has entered the instance.</summary>
+    /// <summary>Takes the first lane without a large upload, otherwise the least held up. The caller has entered the instance.</summary>
     public Http2Call NewCall(RequestHead request)
     {
         if (OddRequests.HasLargeField(request))
@@ -21,9 +21,10 @@ internal sealed class Http2Pool(Instance instance)
             Lane? best = null;
             foreach (Lane lane in _lanes)
             {
-                if (lane.Waiting == 0)
+                if (lane.Large == 0)
                     return new Http2Call(lane, instance);
-                best = best?.Waiting <= lane.Waiting ? best : lane;
+                if (best is null || lane.IsFreerThan(best))
+                    best = lane;
             }
 
             if (_lanes.Count < MaxLanes)

@@ -12,8 +12,9 @@ namespace Praetor.Api.Proxy.Http2;
 internal sealed class Lane(Instance instance, Greeting greeting)
 {
     /// <summary>Half of the window that HTTP/2 begins with. A smaller upload is not counted.</summary>
-    public const int LargeBytes = 32 * 1024;
+    private const int LargeBytes = 32 * 1024;
 
+    private int _large;
     private int _waiting;
 
     public HttpMessageInvoker Client { get; } = new HttpClientFactory(ProxyUse.Never)
@@ -31,8 +32,45 @@ internal sealed class Lane(Instance instance, Greeting greeting)
 
     public Greeting Greeting => greeting;
 
-    /// <summary>The large uploads that wait for the instance to take their bytes.</summary>
-    public int Waiting => Volatile.Read(ref _waiting);
+    /// <summary>The open calls with a large upload. Their bytes may lie unread in the window, also when no write waits.</summary>
+    public int Large => Volatile.Read(ref _large);
 
-    public void AddWaiting(int count) => Interlocked.Add(ref _waiting, count);
+    /// <summary>The large uploads that wait for the instance to take their bytes.</summary>
+    private int Waiting => Volatile.Read(ref _waiting);
+
+    /// <summary>Compares the uploads that are known to wait first, and then those that may.</summary>
+    public bool IsFreerThan(Lane other) => Waiting == other.Waiting ? Large < other.Large : Waiting < other.Waiting;
+
+    /// <summary>Counts one upload in its lane. Not thread-safe.</summary>
+    internal sealed class Share(Lane lane)
+    {
+        private long _sentBytes;
+
+        private bool IsLarge => _sentBytes > LargeBytes;
+
+        public void BeginWrite(int bytes)
+        {
+            bool wasLarge = IsLarge;
+            _sentBytes += bytes;
+            if (!IsLarge)
+                return;
+            if (!wasLarge)
+                Interlocked.Increment(ref lane._large);
+            Interlocked.Increment(ref lane._waiting);
+        }
+
+        public void EndWrite()
+        {
+            if (IsLarge)
+                Interlocked.Decrement(ref lane._waiting);
+        }
+
+        /// <summary>Call it when the call has ended, after the last write.</summary>
+        public void Release()
+        {
+            if (IsLarge)
+                Interlocked.Decrement(ref lane._large);
+            _sentBytes = 0;
+        }
+    }
 }

@@ -20,11 +20,11 @@ internal sealed class StreamBody(Stream stream, long? length, Func<HeaderList>? 
     public HeaderList? Trailers => trailers?.Invoke();
 
     /// <summary>Writes a body to an HTTP/2 stream, and flushes whenever it has to wait.</summary>
-    /// <remarks>An upload names its <paramref name="lane"/>.</remarks>
+    /// <remarks>An upload names its <paramref name="share"/> of a lane.</remarks>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    public static async ValueTask CopyAsync(IBody body, Stream to, Lane? lane, CancellationToken cancellation)
+    public static async ValueTask CopyAsync(IBody body, Stream to, Lane.Share? share, CancellationToken cancellation)
     {
-        for (long sent = 0; ;)
+        while (true)
         {
             if (!body.TryRead(out ReadOnlyMemory<byte> piece))
             {
@@ -35,15 +35,14 @@ internal sealed class StreamBody(Stream stream, long? length, Func<HeaderList>? 
 
             if (piece.IsEmpty)
                 return;
-            Lane? held = (sent += piece.Length) > Lane.LargeBytes ? lane : null;
-            held?.AddWaiting(1);
+            share?.BeginWrite(piece.Length);
             try
             {
                 await to.WriteAsync(piece, cancellation).ConfigureAwait(false);
             }
             finally
             {
-                held?.AddWaiting(-1);
+                share?.EndWrite();
             }
         }
     }

@@ -61,6 +61,29 @@ public sealed class Http2Tests : ProxyTest
         await stop.CancelAsync();
     }
 
+    [Fact]
+    public async Task A_new_call_avoids_the_connection_of_a_large_upload_although_no_write_waits()
+    {
+        var uploadedOn = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await StartAsync("http2", await ServeAsync(async context =>
+        {
+            if (context.Request.Path == "/stall")
+            {
+                await context.Request.Body.CopyToAsync(Stream.Null);
+                uploadedOn.SetResult(context.Connection.Id);
+                await Task.Delay(Timeout.Infinite, context.RequestAborted);
+            }
+
+            await context.Response.WriteAsync($"on {context.Connection.Id}");
+        }, isHttp2: true));
+        using var stop = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        _ = Client.SendAsync(RequestTo("/stall", body: new ByteArrayContent(new byte[60_000]), isHttp2: true), stop.Token);
+        string taken = await uploadedOn.Task.WaitAsync(stop.Token);
+
+        Assert.Matches($"^on (?!{taken})", (await CallAsync(isHttp2: true)).Body);
+        await stop.CancelAsync();
+    }
+
     [Theory]
     [InlineData("k-bin", 2)]
     [InlineData("accept", 3)]
