@@ -105,7 +105,7 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
     private static ProxyCertificate ReadPair(ReadOnlyMemory<byte> files)
     {
         string[] pair = Encoding.UTF8.GetString(files.Span).Split('\0');
-        KeyPair.Read(pair[0], pair[1]).TargetCertificate.Dispose();
+        KeyPair.Read(pair[0], pair[1], isRoot: null).TargetCertificate.Dispose();
         return new ProxyCertificate(pair[0], pair[1]);
     }
 

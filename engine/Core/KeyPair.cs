@@ -19,9 +19,11 @@ public static class KeyPair
     /// <summary>Reads a certificate, the intermediates after it, and its key. Both texts are PEM.</summary>
     /// <param name="chain">The certificates.</param>
     /// <param name="key">The key.</param>
-    /// <param name="isRoot">Knows the names of roots. Unless the chain leads to one, intermediates of the system may complete it.</param>
+    /// <param name="isRoot">
+    /// Knows the names of roots; null if none is known. Unless the chain leads to one, all CAs of the system are read to complete it.
+    /// </param>
     /// <exception cref="CryptographicException">They are malformed, do not belong together, or the key cannot be used.</exception>
-    public static SslStreamCertificateContext Read(string chain, string key, Predicate<string>? isRoot = null)
+    public static SslStreamCertificateContext Read(string chain, string key, Predicate<string>? isRoot)
     {
         if (RefusalOf(key) is { } refusal)
             throw new CryptographicException(refusal);
@@ -43,7 +45,7 @@ public static class KeyPair
 
     /// <summary>Makes a certificate with its key usable for TLS on this system, and takes it over. Nothing else makes a context.</summary>
     public static SslStreamCertificateContext ContextOf(
-        X509Certificate2 leaf, X509Certificate2Collection intermediates, Predicate<string>? isRoot = null)
+        X509Certificate2 leaf, X509Certificate2Collection intermediates, Predicate<string>? isRoot)
     {
         X509Certificate2[] all = [leaf, .. intermediates];
         if (isRoot is not null && Array.TrueForAll(all, one => isRoot(one.Issuer) || all.Any(other => other.Subject == one.Issuer)))

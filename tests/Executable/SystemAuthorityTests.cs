@@ -1,5 +1,7 @@
+using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
@@ -39,6 +41,20 @@ public sealed class SystemAuthorityTests : IDisposable
     }
 
     [Fact]
+    public async Task The_first_peering_reads_no_CA_of_the_system()
+    {
+        await File.WriteAllTextAsync(PathOf("system/a.pem"), _root.ExportCertificatePem(), TestContext.Current.CancellationToken);
+        File.SetLastAccessTimeUtc(PathOf("system/a.pem"), DateTime.UnixEpoch);
+        using AgentProcess acceptor = Launch();
+        using AgentProcess dialer = await AgentProcess.StartAsync(PathOf("dialer"));
+
+        JsonElement token = await PostAsync(acceptor, "/v1/peering/token", new { PeerName = "p" });
+        await PostAsync(dialer, "/v1/peering/establish", new { PeerName = "p", PeeringToken = token.GetProperty("PeeringToken") });
+
+        Assert.Equal(DateTime.UnixEpoch, File.GetLastAccessTimeUtc(PathOf("system/a.pem")));
+    }
+
+    [Fact]
     public async Task An_intermediate_of_the_system_completes_the_chain_of_another_server()
     {
         using X509Certificate2 intermediate = Issue("intermediate", _root), other = Issue("other", intermediate);
@@ -62,6 +78,19 @@ public sealed class SystemAuthorityTests : IDisposable
         using AgentProcess agent = Launch(checksUseAgentTls);
 
         Assert.Equal(status, await CheckAsync(agent, $"https://127.0.0.1:{service.Port}"));
+    }
+
+    /// <summary>Waits until a new server accepts a request, and returns the answer.</summary>
+    private static async Task<JsonElement> PostAsync(AgentProcess agent, string path, object body)
+    {
+        string text = "";
+        await agent.WaitAsync(async () =>
+        {
+            using HttpResponseMessage answer = await agent.Http.PostAsJsonAsync(path, body, JsonSerializerOptions.Default);
+            text = await answer.Content.ReadAsStringAsync();
+            return answer.IsSuccessStatusCode;
+        }, path);
+        return JsonElement.Parse(text);
     }
 
     /// <summary>Returns the first result of a check.</summary>

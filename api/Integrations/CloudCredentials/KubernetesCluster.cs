@@ -120,8 +120,9 @@ internal sealed class KubernetesCluster
             tls.CertificateChainPolicy.CustomTrustStore.ImportFromPem(authorityPem);
         }
 
+        Predicate<string> isRoot = KeyPair.RootsIn(tls.CertificateChainPolicy!.CustomTrustStore);
         if (certificatePem is not null && keyPem is not null)
-            tls.ClientCertificateContext = KeyPair.Read(certificatePem, keyPem);
+            tls.ClientCertificateContext = KeyPair.Read(certificatePem, keyPem, isRoot);
         if (skipsVerify)
             tls.RemoteCertificateValidationCallback = (_, _, _, errors) => skipsVerify || errors == SslPolicyErrors.None;
         return tls;

@@ -138,7 +138,8 @@ internal sealed class VaultConnection : IDisposable
             {
                 string certificate = files.Read(access.CertFile);
                 string key = access.KeyFile.Length > 0 ? files.Read(access.KeyFile) : certificate;
-                options.ClientCertificateContext = KeyPair.Read(certificate, key);
+                Predicate<string> isRoot = KeyPair.RootsIn(options.CertificateChainPolicy!.CustomTrustStore);
+                options.ClientCertificateContext = KeyPair.Read(certificate, key, isRoot);
             }
         }
         catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)

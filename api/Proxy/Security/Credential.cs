@@ -17,7 +17,7 @@ internal sealed class Credential
     /// <summary>Reads certificate and key. See <see cref="IsUnreadable"/> for what it throws.</summary>
     public Credential(ProxyCertificate source)
     {
-        Context = KeyPair.Read(source.ChainPem, source.KeyPem);
+        Context = KeyPair.Read(source.ChainPem, source.KeyPem, isRoot: null);
         ExpiresAt = Context.TargetCertificate.NotAfter.ToUniversalTime();
         Identity = Caller.IdentityOf(Context.TargetCertificate);
         HostNames = [.. Context.TargetCertificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(static names => names.EnumerateDnsNames())];

@@ -34,12 +34,13 @@ public sealed class PeeringCertificate(ServerRuntime server, CertificateIssuer i
             if (_current is not null && !(_current.IsCompleted && isDue))
                 return _current;
             (_rootsIndex, _renewAt) = (authority.RootsIndex, now + s_retryPause);
-            return _current = Task.Run(() => SignAsync(authority.TrustDomain));
+            return _current = Task.Run(() => SignAsync(authority));
         }
     }
 
-    private async Task<SslStreamCertificateContext> SignAsync(string trustDomain)
+    private async Task<SslStreamCertificateContext> SignAsync(CertificateAuthority authority)
     {
+        string trustDomain = authority.TrustDomain;
         if (trustDomain.Length == 0)
             throw new PeeringException(NoAuthority);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -50,6 +51,9 @@ public sealed class PeeringCertificate(ServerRuntime server, CertificateIssuer i
         chain.ImportFromPem(issued.Chain);
         lock (_gate)
             _renewAt = Moment.Of(time).At(issued.ValidAfter + ((issued.ValidBefore - issued.ValidAfter) / 2));
-        return KeyPair.ContextOf(chain[0].CopyWithPrivateKey(key), chain);
+        var roots = new X509Certificate2Collection();
+        foreach (AuthorityRoot root in authority.Roots)
+            roots.ImportFromPem(root.Certificate);
+        return KeyPair.ContextOf(chain[0].CopyWithPrivateKey(key), chain, KeyPair.RootsIn(roots));
     }
 }

@@ -292,7 +292,7 @@ public sealed class HttpsTests : IAsyncLifetime
         {
             RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate!.Subject == "CN=server.dc1.consul",
             EnabledSslProtocols = protocols,
-            ClientCertificateContext = own is null ? null : KeyPair.Read(own.Pem, own.KeyPem),
+            ClientCertificateContext = own is null ? null : KeyPair.Read(own.Pem, own.KeyPem, isRoot: null),
         },
         RequestHeaderEncodingSelector = static (_, _) => System.Text.Encoding.Latin1,
     })

@@ -134,7 +134,7 @@ public sealed class OfflineTrustTests
     [Fact]
     public void A_key_that_cannot_be_used_is_refused_with_its_cause_and_the_way_out() => Assert.Equal(
         "Ed25519 private keys are not supported: use an ECDSA key or an RSA key of at least 2048 bits, with a new certificate",
-        Assert.Throws<CryptographicException>(() => KeyPair.Read(_issuing.Pem, TestCertificate.Ed25519Key)).Message);
+        Assert.Throws<CryptographicException>(() => KeyPair.Read(_issuing.Pem, TestCertificate.Ed25519Key, isRoot: null)).Message);
 
     [Fact]
     public void The_leaf_of_a_resumed_session_is_verified_with_the_intermediates_of_trusted_chains_only()
@@ -231,7 +231,8 @@ public sealed class OfflineTrustTests
         listener.Start();
         Task dialing = dial((IPEndPoint)listener.LocalEndpoint);
         await using var accepted = new SslStream(new NetworkStream(await listener.AcceptSocketAsync(cancellation), ownsSocket: true));
-        var options = new SslServerAuthenticationOptions { ServerCertificateContext = KeyPair.Read(shown.Pem + sent?.Pem, shown.KeyPem) };
+        SslStreamCertificateContext context = KeyPair.Read(shown.Pem + sent?.Pem, shown.KeyPem, isRoot: null);
+        var options = new SslServerAuthenticationOptions { ServerCertificateContext = context };
         // The client may be gone before the server has ended its part.
         await Record.ExceptionAsync(() => accepted.AuthenticateAsServerAsync(options, cancellation));
         return (await Record.ExceptionAsync(() => dialing))?.Message;

@@ -22,7 +22,8 @@ public class CloseNotifyTests
         SslClientAuthenticationOptions options = OfflineTrust.ClientOptions([root.Certificate]);
         (options.TargetHost, options.AllowTlsResume) = ("web", false);
         await Task.WhenAll(client.AuthenticateAsClientAsync(options, cancellation),
-            server.AuthenticateAsServerAsync(new() { ServerCertificateContext = KeyPair.Read(leaf.Pem, leaf.KeyPem) }, cancellation));
+            server.AuthenticateAsServerAsync(
+                new() { ServerCertificateContext = KeyPair.Read(leaf.Pem, leaf.KeyPem, null) }, cancellation));
         near.Gate = typeof(SslStream).GetProperty("_handshakeLock", BindingFlags.NonPublic | BindingFlags.Instance)!.GetValue(client);
         Task<int> reading = client.ReadAsync(new byte[8], cancellation).AsTask();
 
