@@ -50,13 +50,14 @@ internal static class ClusterFiles
 
     /// <summary>Returns the content of <see cref="KeyPair"/> with a new key. The root has its private key, and ends no sooner.</summary>
     /// <exception cref="CryptographicException">Peers would refuse the certificate.</exception>
-    public static string NewKeyPair(
-        X509Certificate2 root, string commonName, X509Extension names, TimeProvider time, long days = AgentAuthority.DefaultAgentDays)
+    public static string NewKeyPair(X509Certificate2 root, string commonName, X509Extension names, TimeProvider time) =>
+        NewKeyPair(root, commonName, names, TlsFiles.ValidFrom(time), AgentAuthority.DefaultAgentDays);
+
+    private static string NewKeyPair(X509Certificate2 root, string commonName, X509Extension names, DateTimeOffset from, long days)
     {
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256),
             rootKey = root.GetECDsaPrivateKey() ?? throw new CryptographicException("the key of the CA is no ECDSA key");
         var authority = new AgentAuthority(root, rootKey);
-        DateTimeOffset from = TlsFiles.ValidFrom(time);
         if (authority.End <= from)
             throw new CryptographicException("the CA has expired");
         DateTimeOffset until = days > (authority.End - from).TotalDays ? authority.End : from.AddDays(days);
@@ -67,12 +68,15 @@ internal static class ClusterFiles
     }
 
     /// <summary>The same with the names of another certificate.</summary>
-    public static string Renewed(
-        X509Certificate2 root, X509Certificate2 old, TimeProvider time, long days = AgentAuthority.DefaultAgentDays)
+    public static string Renewed(X509Certificate2 root, X509Certificate2 old, TimeProvider time) =>
+        Renewed(root, old, TlsFiles.ValidFrom(time), AgentAuthority.DefaultAgentDays);
+
+    /// <summary>The same for a given period, so that the certificates of one renewal end together.</summary>
+    public static string Renewed(X509Certificate2 root, X509Certificate2 old, DateTimeOffset from, long days)
     {
         X509Extension names = old.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault()
             ?? throw new IOException($"The certificate of {old.Subject} has no alternative names. Replace it by hand.");
-        return NewKeyPair(root, old.GetNameInfo(X509NameType.SimpleName, forIssuer: false), names, time, days);
+        return NewKeyPair(root, old.GetNameInfo(X509NameType.SimpleName, forIssuer: false), names, from, days);
     }
 
     public static X509Certificate2 CertificateIn(string path)

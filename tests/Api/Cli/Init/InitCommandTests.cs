@@ -194,6 +194,18 @@ public sealed class InitCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task The_certificates_of_a_slow_renewal_end_together()
+    {
+        await RunAsync("init", Silent);
+        var console = new TestConsole { Directory = _directory.Path, Time = new SteppingTime() };
+
+        Assert.Equal(0, await console.RunAsync("tls", "cert", "renew"));
+
+        string[] pairs = Directory.GetFiles(PathOf("cluster/servers"), "server.pem", SearchOption.AllDirectories);
+        Assert.Single(pairs.Select(static pair => ClusterFiles.CertificateIn(pair).NotAfter).Distinct());
+    }
+
+    [Fact]
     public async Task No_certificate_outlives_the_CA()
     {
         await RunAsync("init", Silent);
@@ -276,5 +288,13 @@ public sealed class InitCommandTests : IDisposable
     {
         var console = new TestConsole { Directory = _directory.Path };
         return (await console.RunAsync(words), console.Output, console.Error);
+    }
+
+    /// <summary>Each reading is a second later than the last.</summary>
+    private sealed class SteppingTime : TimeProvider
+    {
+        private DateTimeOffset _now = DateTimeOffset.UtcNow;
+
+        public override DateTimeOffset GetUtcNow() => _now = _now.AddSeconds(1);
     }
 }

@@ -89,7 +89,7 @@ internal sealed class RenewCommand : CliCommand
         {
             using var signer = X509Certificate2.CreateFromPemFile(rootFile, keyFile);
             // All are made before the first is written, so that a damaged file changes nothing.
-            renewed = [.. folders.Select(folder => Renewed(signer, CertificateIn(Path.Join(folder, KeyPair)), io.Time, days))];
+            renewed = [.. folders.Select(folder => Renewed(signer, CertificateIn(Path.Join(folder, KeyPair)), from, days))];
         }
         catch (Exception broken) when (broken is CryptographicException or ArgumentException)
         {
