@@ -210,27 +210,25 @@ public class DnsServerTests
     [Fact]
     public async Task Stopping_closes_connections_and_frees_the_port()
     {
-        DnsWorld world = World();
-        DnsServer server = Start(world);
-        IPEndPoint endPoint = server.EndPoints[0];
+        var address = IPAddress.Parse(Loopback.FreshAddress());
+        DnsServer server = Start(World(), new IPEndPoint(address, 0));
+        Assert.Equal(2, OwnSockets.ListeningAt(address));
         using TcpClient client = await ConnectAsync(server);
         await client.GetStream().WriteAsync(Frame(new DnsQuery("n1.node.consul")));
         Assert.NotNull(await ReadTcpAsync(client));
         await server.DisposeAsync().AsTask().WaitAsync(s_patience);
         Assert.Null(await ReadTcpAsync(client));
         await server.DisposeAsync(); // twice is once
-        using Socket udp = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        udp.Bind(endPoint);
+        Assert.Equal(0, OwnSockets.ListeningAt(address));
     }
 
     [Fact]
     public async Task A_port_in_use_is_an_error_at_start_and_leaves_nothing_bound()
     {
         await using DnsServer server = Start(World());
-        IPEndPoint free = new(IPAddress.Parse("127.0.0.10"), server.EndPoints[0].Port);
+        IPEndPoint free = new(IPAddress.Parse(Loopback.FreshAddress()), 0);
         Assert.Throws<SocketException>(() => Start(World(), free, server.EndPoints[0]));
-        await using DnsServer second = Start(World(), free);
-        Assert.Equal(free, second.EndPoints[0]);
+        Assert.Equal(0, OwnSockets.ListeningAt(free.Address));
     }
 
     [Fact]

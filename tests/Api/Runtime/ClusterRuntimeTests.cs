@@ -31,9 +31,11 @@ public sealed class ClusterRuntimeTests : IAsyncDisposable
     private readonly Dictionary<string, ServerStores> _stores = [];
     private readonly Dictionary<string, HeldHeap> _heaps = [];
     private readonly LogLines _log = new();
+    private readonly LockstepTime _time = new();
 
     public async ValueTask DisposeAsync()
     {
+        await _time.DisposeAsync();
         _log.Dispose();
         foreach (ServerRuntime server in _servers.Values)
             await server.DisposeAsync();
@@ -350,7 +352,7 @@ public sealed class ClusterRuntimeTests : IAsyncDisposable
                 Snapshots = snapshots ?? new SnapshotOptions(),
                 Seed = id.GetHashCode(StringComparison.Ordinal),
             };
-            ServerRuntime server = ServerRuntime.Start(options, _stores[id], TimeProvider.System, _log.CreateLogger(id), _network.Of(id));
+            ServerRuntime server = ServerRuntime.Start(options, _stores[id], _time, _log.CreateLogger(id), _network.Of(id));
             _servers[id] = server;
             _network.Join(id, server);
         }
@@ -362,6 +364,7 @@ public sealed class ClusterRuntimeTests : IAsyncDisposable
             Assert.True(refusal is null or "bootstrap only works on new clusters", refusal);
         }
 
+        _time.Start([.. _servers.Values]);
         // Until the third is caught up, it counts for no majority.
         await EventuallyAsync(() => _servers.Values.All(static server => !server.IsRecovering));
         await LeaderAsync();

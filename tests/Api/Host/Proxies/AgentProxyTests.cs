@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
 using Praetor.Tests.Host.Mesh;
 using static Praetor.Tests.Host.Proxies.MeshSteps;
 
@@ -207,9 +208,10 @@ public sealed class AgentProxyTests(ProxyDatacenters mesh) : IDisposable
     public async Task The_metrics_of_the_agent_count_the_traffic_of_its_proxies()
     {
         await ReachAsync("counted");
-        string metrics = await UntilTextAsync(
-            async () => (await mesh.Server.GetAsync("/v1/agent/metrics?format=prometheus")).Body, "consul_source_service=\"counted\"");
-        Assert.Matches("(?m)^consul_envoy_tcp_downstream_cx_total{.*consul_source_service=\"counted\".*} [1-9]", metrics);
+        // Counters are published one by one, so another one of this service may appear first.
+        const string Counted = "(?m)^consul_envoy_tcp_downstream_cx_total{.*consul_source_service=\"counted\".*} [1-9]";
+        await mesh.Server.UntilAsync(
+            async () => Regex.IsMatch((await mesh.Server.GetAsync("/v1/agent/metrics?format=prometheus")).Body, Counted), Counted);
     }
 
     [Fact]

@@ -22,6 +22,7 @@ public sealed class CheckHistoryTests
                 HealthEndpoints.Map(routes);
             },
         });
+        DateTime earliest = DateTime.UtcNow.AddMinutes(-1);
         await server.Runtime.ProposeAsync(new LimitHistory(1 << 20).Encode(), CancellationToken.None);
         foreach ((string service, string status, string output) in new[] { ("web", "critical", "refused"), ("web", "critical", "still refused"), ("db", "warning", "slow"), ("web", "passing", "200 OK") })
         {
@@ -33,7 +34,7 @@ public sealed class CheckHistoryTests
 
         Assert.Equal(["n1 web http critical refused", "n1 web http passing 200 OK"],
             changes.Select(static change => string.Join(' ', new[] { "Node", "CheckID", "Name", "Status", "Output" }.Select(name => change.GetProperty(name).GetString()))));
-        Assert.All(changes, static change => Assert.InRange(change.GetProperty("Time").GetDateTime(), DateTime.UtcNow.AddMinutes(-1), DateTime.UtcNow));
+        Assert.All(changes, change => Assert.InRange(change.GetProperty("Time").GetDateTime(), earliest, DateTime.UtcNow));
         Assert.Equal("[]", (await server.GetAsync("/v1/health/checks/none?history")).Body);
     }
 }

@@ -51,6 +51,7 @@ public sealed class KvPastTests : IAsyncLifetime
     [Fact]
     public async Task The_versions_of_a_key_are_listed()
     {
+        DateTime earliest = DateTime.UtcNow.AddMinutes(-1);
         long first = await PutAsync("v", "1");
         long second = await PutAsync("v", "2");
         await _server.SendAsync("DELETE", "/v1/kv/v");
@@ -60,7 +61,7 @@ public sealed class KvPastTests : IAsyncLifetime
 
         Assert.Equal(["MQ==", "Mg==", "deleted", "Mw=="], versions.Select(static version => version.TryGetProperty("Deleted", out _) ? "deleted" : version.GetProperty("Value").GetString()));
         Assert.Equal([first, second], versions.Take(2).Select(static version => version.GetProperty("ModifyIndex").GetInt64()));
-        Assert.All(versions, static version => Assert.InRange(version.GetProperty("Time").GetDateTime(), DateTime.UtcNow.AddMinutes(-1), DateTime.UtcNow));
+        Assert.All(versions, version => Assert.InRange(version.GetProperty("Time").GetDateTime(), earliest, DateTime.UtcNow));
         Assert.Equal(404, (await _server.GetAsync("/v1/kv/never?history")).Status);
     }
 

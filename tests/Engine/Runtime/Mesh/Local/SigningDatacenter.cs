@@ -14,8 +14,7 @@ internal sealed class SigningDatacenter(TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly List<(DateTimeOffset Time, string Token)> _signed = [];
-    private TaskCompletionSource _rootChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Root _root = new(1);
+    private volatile Root _root = new(1);
 
     /// <summary>Lifetime of the certificates.</summary>
     public TimeSpan Lifetime { get; init; } = TimeSpan.FromHours(72);
@@ -45,8 +44,9 @@ internal sealed class SigningDatacenter(TimeProvider time)
     /// <summary>Replaces the root.</summary>
     public void Rotate()
     {
-        _root = new Root(_root.Index + 1);
-        Interlocked.Exchange(ref _rootChanged, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        Root old = _root;
+        _root = new Root(old.Index + 1);
+        old.Replaced.SetResult();
     }
 
     /// <summary>A <see cref="DatacenterCall"/>.</summary>
@@ -61,9 +61,9 @@ internal sealed class SigningDatacenter(TimeProvider time)
             return Intentions;
         }
 
-        Task changed = _rootChanged.Task;
-        if (request.Target.Contains($"index={_root.Index}&", StringComparison.Ordinal))
-            await changed.WaitAsync(cancellation);
+        Root seen = _root;
+        if (request.Target.Contains($"index={seen.Index}&", StringComparison.Ordinal))
+            await seen.Replaced.Task.WaitAsync(cancellation);
         Root root = _root;
         return Answer(root.Index, new { TrustDomain = "td.consul", Roots = new[] { new { SigningKeyID = root.KeyId, Active = true } } });
     }
@@ -106,6 +106,9 @@ internal sealed class SigningDatacenter(TimeProvider time)
     private sealed class Root(int index)
     {
         public int Index => index;
+
+        /// <summary>Each root has its own signal, so that the change to it never wakes a query that has already seen it.</summary>
+        public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public ECDsa Key { get; } = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
