@@ -40,19 +40,21 @@ public sealed class UdpLoopsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("127.0.0.1")]
-    [InlineData("0.0.0.0")]
-    public async Task One_source_port_reaches_the_sockets_of_all_loops(string address)
+    [InlineData("127.0.0.1", 1)]
+    [InlineData("127.0.0.1", 3)]
+    [InlineData("127.0.0.1", 32)]
+    [InlineData("0.0.0.0", 3)]
+    public async Task One_source_port_reaches_the_sockets_of_all_loops(string address, int count)
     {
-        await using UdpLoops loops = Start(address, 3);
-        for (int i = 0; i < 5; i++)
+        await using UdpLoops loops = Start(address, count);
+        for (int i = 0; i < count + 2; i++)
             loops.Grow();
 
         HashSet<int> answering = [];
-        for (int i = 0; i < 200; i++)
+        for (int i = 0; i < 50 * count; i++)
             answering.Add(await AskAsync());
 
-        Assert.Equal((3, 3), (answering.Count, _sockets.Distinct().Count()));
+        Assert.Equal((count, count), (answering.Count, _sockets.Distinct().Count()));
     }
 
     [Fact]
