@@ -5,6 +5,7 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Changes;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
@@ -38,6 +39,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
 
     /// <inheritdoc cref="ServerRuntime.IsLoading"/>
     internal bool IsLoading => runtime is { IsLoading: true };
+
+    /// <summary>The reads that a server cuts off when memory is short; null on a client agent.</summary>
+    internal StalledReaders? StalledReaders => runtime?.Admission?.Readers;
 
     /// <summary>Health of the servers. Only on a server, as <see cref="Runtime"/>.</summary>
     public Autopilot Autopilot { get => field ?? throw new InvalidOperationException("this agent has no autopilot"); init; }

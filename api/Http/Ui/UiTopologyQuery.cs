@@ -61,6 +61,7 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
         var found = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (string gateway in GatewayServices.EntrancesTo(root, service))
             found.TryAdd(gateway, SourceOf(entries, gateway));
+        catalog.NoteHiddenInstances();
         foreach (ServiceRecord proxy in catalog.InstancesWhere(static each => each.Kind == ServiceKinds.ConnectProxy))
         {
             if (proxy.Proxy is { } settings && UpstreamsOf(proxy).Contains(service, StringComparer.OrdinalIgnoreCase))

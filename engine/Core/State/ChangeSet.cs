@@ -66,6 +66,9 @@ public sealed class ChangeSet
     /// <summary>Changed tables.</summary>
     public IReadOnlySet<WatchTable> Tables => _tables;
 
+    /// <summary>Number of changed keys and names.</summary>
+    internal int Count => _kvKeys.Count + _names.Count;
+
     /// <summary>Removes all changes, for the next batch.</summary>
     public void Clear()
     {

@@ -14,6 +14,12 @@ namespace Praetor.Core.State;
 /// <param name="rows">How a server stores its catalog. Tools keep the rows as objects, and so decode and verify each.</param>
 public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
 {
+    /// <summary>A batch is large with this many changed keys and names.</summary>
+    private const int LargeChanges = 16 * 1024;
+
+    /// <summary>A batch is large with this many bytes of results.</summary>
+    private const int LargeResultBytes = 1 << 20;
+
     private readonly VersionIds _versions = new();
 
     /// <summary>The state after the last batch.</summary>
@@ -27,12 +33,16 @@ public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
     /// <param name="results">Receives one result per entry.</param>
     /// <param name="changes">Receives the changes; cleared first.</param>
     /// <param name="applied">Called with the kind of each applied command, for metrics. Optional.</param>
+    /// <param name="endsWhenLarge">True to stop after the entry that makes the batch large. A batch frees nothing before its end.</param>
+    /// <returns>The number of applied entries.</returns>
     /// <exception cref="InvalidDataException">An entry cannot be decoded. The log is damaged, and the server must stop.</exception>
-    public void Apply(ReadOnlySpan<LogEntry> entries, Span<CommandResult> results, ChangeSet changes, Action<CommandKind>? applied = null)
+    public int Apply(ReadOnlySpan<LogEntry> entries, Span<CommandResult> results, ChangeSet changes, Action<CommandKind>? applied = null,
+        bool endsWhenLarge = false)
     {
         changes.Clear();
         var state = new StateBatch(Root, heap, _versions, changes) { Rows = rows };
         long index = Root.Index;
+        long resultBytes = 0;
         for (int i = 0; i < entries.Length; i++)
         {
             ref readonly LogEntry entry = ref entries[i];
@@ -45,9 +55,14 @@ public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
                 : new CommandResult(clientIndex, CommandOutcome.Applied);
             if (applied is not null && entry.Kind == LogEntryKind.Command)
                 applied(CommandTable.KindOf(entry.Payload.Span));
+            resultBytes += results[i].Payload?.Length ?? 0;
+            if (endsWhenLarge && (resultBytes >= LargeResultBytes || changes.Count >= LargeChanges))
+                break;
         }
 
+        int count = (int)(index - Root.Index);
         Root = state.Commit(index);
+        return count;
     }
 
     /// <summary>

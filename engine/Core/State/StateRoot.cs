@@ -210,6 +210,8 @@ public sealed class StateBatch
 
     internal SessionBatch Sessions => _tables.Sessions ??= new SessionBatch(Root.Sessions, Changes);
 
+    internal bool MayHaveSessions => _tables.Sessions is not null || Root.Sessions.Count > 0;
+
     internal LeaseBatch Leases => _tables.Leases ??= new LeaseBatch(this);
 
     internal QueryBatch Queries => _tables.Queries ??= new QueryBatch(Root.Queries, Changes);
@@ -284,7 +286,7 @@ public sealed class StateBatch
                 Coordinates.Remove(index, loss.Node);
         }
 
-        if (_tables.Sessions is null && Root.Sessions.Count == 0)
+        if (!MayHaveSessions)
             Catalog.ForgetLosses();
         else
             Sessions.EndThoseThatNeed(index, this);

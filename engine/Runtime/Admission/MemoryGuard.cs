@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Praetor.Core.State;
 using Praetor.Core.State.Limits;
 
@@ -7,7 +8,7 @@ namespace Praetor.Runtime.Admission;
 /// Tells whether the heap has room for more state (config 5.13). Only what survives a collection counts. It has no timer: writes make
 /// it look. Thread-safe.
 /// </summary>
-internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
+internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledReaders readers)
 {
     /// <summary>Bytes of commands between two looks at the heap.</summary>
     private const int LookBytes = 64 * 1024;
@@ -20,6 +21,9 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
 
     /// <summary>A delete that is not applied within this time is taken to have failed.</summary>
     private const int DeleteSeconds = 10;
+
+    /// <summary>An outdated result serves this much longer for decisions that should not wait.</summary>
+    private const int RecentSeconds = 10;
 
     /// <summary>The collector needs this much, however small the heap is.</summary>
     private const int LeastFreeBytes = 16 << 20;
@@ -46,6 +50,12 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     private int _bytesUntilLook;
     private long _seenBytes;
 
+    // What the end of all sessions would take, at the last look.
+    private long _lockBytes;
+
+    /// <summary>They are cut off before a write is refused.</summary>
+    public StalledReaders Readers => readers;
+
     /// <summary>True if the state of a snapshot certainly fits beside all that the heap holds. A quarter stays free.</summary>
     /// <remarks>The record heap keeps the values of keys in at most a quarter of the memory. The load buffers one record.</remarks>
     public static bool FitsSecondState(long snapshotBytes, long usedBytes, long limitBytes, long valueBytes = 0, int longestRecord = 0) =>
@@ -53,11 +63,12 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
             + (4L * longestRecord) < limitBytes / 4 * 3;
 
     /// <summary>False if no write can lack memory. Called for every write.</summary>
-    public bool MayBeShort(int commandBytes, int percent)
+    public bool MayBeShort(int commandBytes, int percent, StateRoot root)
     {
         if (percent == 0 || (_bytesUntilLook -= commandBytes + WriteBytes) > 0)
             return false;
-        bool isHigh = (_seenBytes = heap.UsedBytes) >= MarkOf(MemoryNeed.Ordinary, percent);
+        _lockBytes = ApplyCost.OfLosingLocks(root.Kv);
+        bool isHigh = (_seenBytes = heap.UsedBytes) >= EarlyMark(percent);
         _bytesUntilLook = isHigh ? 0 : LookBytes;
         return isHigh;
     }
@@ -73,8 +84,34 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     }
 
     /// <summary>Returns why a write is refused, or null. Unless <paramref name="waits"/>, a heap with room left gets the doubt.</summary>
-    public ValueTask<string?> RefusalAsync(MemoryNeed need, int percent, bool waits = false) =>
-        need == MemoryNeed.None ? default : RefusalAboveAsync(MarkOf(need, percent), waits);
+    public async ValueTask<string?> RefusalAsync(MemoryNeed need, int percent, bool waits = false)
+    {
+        if (need == MemoryNeed.None || await RefusalAboveAsync(MarkOf(need, percent), waits).ConfigureAwait(false) is not { } refusal)
+            return null;
+        // Writes use the reserve until the memory of the readers is back.
+        bool hasReserve = !LacksReserve(percent);
+        return readers.CutOff(all: !hasReserve) && hasReserve ? null : refusal;
+    }
+
+    /// <summary>True if the last collection has found the reserve used up. A small heap has none that it could spare.</summary>
+    public bool LacksReserve(int percent) => _liveBytes >= Math.Min(MarkOf(MemoryNeed.Reserve, percent), MarkBefore(0));
+
+    /// <summary>True if the end of all sessions would take more than the setting leaves free.</summary>
+    public bool HasManyLocks(int percent) => MarkOf(MemoryNeed.Ordinary, percent) < heap.LimitBytes / 100 * percent;
+
+    /// <summary>True if the heap is nearly full. While it stays so, the caller waits for no collection.</summary>
+    public async ValueTask<bool> IsNearlyFullAsync(int percent)
+    {
+        long mark = EarlyMark(percent);
+        return WasLatelyAbove(mark) || await LiveBytesAsync(mark, IsFarAbove(_seenBytes, mark)).ConfigureAwait(false) >= mark;
+    }
+
+    /// <summary>Cuts off stalled readers if the heap is nearly full. It never waits.</summary>
+    public void CutOffReadersIfShort(int percent)
+    {
+        if (percent > 0 && readers.Exist && heap.UsedBytes >= EarlyMark(percent) && WasLatelyAbove(EarlyMark(percent)))
+            readers.CutOff(all: LacksReserve(percent));
+    }
 
     /// <summary>A restore grows faster than a collection runs, and a share of a small heap leaves the collector too little.</summary>
     public ValueTask<string?> RestoreRefusalAsync() => RefusalAboveAsync(MarkBefore(0), waits: true);
@@ -84,7 +121,7 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
         long used = heap.UsedBytes;
         if (used < mark)
             return null;
-        long live = await LiveBytesAsync(mark, isUrgent: waits || used >= mark + ((heap.LimitBytes - mark) / 4)).ConfigureAwait(false);
+        long live = await LiveBytesAsync(mark, isUrgent: waits || IsFarAbove(used, mark)).ConfigureAwait(false);
         return live < mark ? null : $"the server is low on memory ({live >> 20} of {heap.LimitBytes >> 20} MiB in use); "
             + "delete data or give the servers more memory (limits.state.memory_percent)";
     }
@@ -95,9 +132,25 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     /// <summary>True if twice the heap, with its garbage, stays below the setting.</summary>
     public bool FitsTwice(int percent) => 2 * heap.UsedBytes < MarkOf(MemoryNeed.Ordinary, percent > 0 ? percent : 100);
 
-    /// <summary>False if the deletes in a transaction certainly fit. Judges by the last look at the heap.</summary>
-    public bool MayHoldLargeDelete(CommandKind kind, StateRoot root) =>
-        kind is CommandKind.Txn or CommandKind.Fenced && _seenBytes > 0 && !FitsAnyDelete(root, _seenBytes);
+    /// <summary>False if applying a command of a frequent kind certainly fits. Judges by the last look at the heap.</summary>
+    public bool MayBeLarge(CommandKind kind, StateRoot root)
+    {
+        long mostBytes = ApplyCost.Most(kind, root.Catalog);
+        if (mostBytes == 0 || _seenBytes == 0)
+            return false;
+        return _seenBytes >= MarkBefore(mostBytes)
+            || (kind is CommandKind.Txn or CommandKind.Fenced && !FitsAnyDelete(root, _seenBytes));
+    }
+
+    /// <summary>False for a command whose work is small, or fits beside all garbage.</summary>
+    public bool MayLackRoomForWork(Growth growth) =>
+        growth.WorkingBytes > heap.LimitBytes / 100 && heap.UsedBytes >= MarkBefore(growth.WorkingBytes + growth.DeletingBytes);
+
+    /// <summary>Returns why a command that would end every server that applies it is refused, or null.</summary>
+    public async ValueTask<string?> WorkRefusalAsync(Growth growth) =>
+        await FitsBelowAsync(MarkBefore(growth.WorkingBytes + growth.DeletingBytes)).ConfigureAwait(false)
+            ? null
+            : $"the server is low on memory for {growth.Work} (limits.state.memory_percent)";
 
     /// <summary>True if all keys can be deleted at once.</summary>
     public bool FitsAnyDelete(StateRoot root) => FitsAnyDelete(root, heap.UsedBytes);
@@ -125,8 +178,7 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     /// <summary>Returns why a delete is refused, or null. One that does not fit would end every server that applies it.</summary>
     public async ValueTask<string?> DeleteRefusalAsync(Growth growth, long deletingBytes)
     {
-        long mark = MarkBefore(deletingBytes);
-        if (await LiveBytesAsync(mark, isUrgent: true).ConfigureAwait(false) < mark)
+        if (await FitsBelowAsync(MarkBefore(deletingBytes)).ConfigureAwait(false))
             return null;
         lock (_gate)
             _keysLeft += growth.DeletedKeys;
@@ -135,16 +187,33 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
             : "so many deletes at once; delete longer prefixes first (limits.state.memory_percent)");
     }
 
+    private async ValueTask<bool> FitsBelowAsync(long mark)
+    {
+        if (await LiveBytesAsync(mark, isUrgent: true).ConfigureAwait(false) < mark)
+            return true;
+        // The next attempt may fit, unless even an empty heap is too small.
+        if (mark > 0)
+            readers.CutOff(all: false);
+        return false;
+    }
+
+    private bool IsFarAbove(long usedBytes, long mark) => usedBytes >= mark + ((heap.LimitBytes - mark) / 4);
+
     private bool FitsAnyDelete(StateRoot root, long usedBytes) => usedBytes < MarkBefore(Growth.MostDeletingBytes(root, usedBytes));
 
     /// <summary>A tenth stays free for the collector and for other requests.</summary>
     private long MarkBefore(long deletingBytes) => heap.LimitBytes - Math.Max(heap.LimitBytes / 10, LeastFreeBytes) - deletingBytes;
 
-    /// <summary>The reserve is a third of what lies above the setting.</summary>
+    /// <summary>Long outputs and stalled readers give way here, so that they do not take the room of new objects.</summary>
+    private long EarlyMark(int percent) => MarkOf(MemoryNeed.Ordinary, percent) / 8 * 7;
+
+    /// <summary>The reserve is a third of what lies above the setting. Locks may claim another third; more lowers both marks.</summary>
     private long MarkOf(MemoryNeed need, int percent)
     {
         long mark = heap.LimitBytes / 100 * percent;
-        return need == MemoryNeed.Reserve ? mark + ((heap.LimitBytes - mark) / 3) : mark;
+        long third = (heap.LimitBytes - mark) / 3;
+        mark -= Math.Max(0, _lockBytes - third);
+        return need == MemoryNeed.Reserve ? mark + third : mark;
     }
 
     /// <summary>A write waits for a collection only if the last one found the heap full, or if little room is left.</summary>
@@ -155,10 +224,29 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
             bool wasFull = _liveBytes >= mark;
             if (time.GetTimestamp() < _validUntil && (wasFull || !isUrgent))
                 return Task.FromResult(_liveBytes);
-            if (_collection is not { IsCompleted: false })
-                _collection = Task.Run(CollectAsync);
+            BeginCollection();
             return isUrgent || wasFull ? _collection : Task.FromResult(_liveBytes);
         }
+    }
+
+    /// <summary>Judges by a recent collection, and begins the next one if it is due.</summary>
+    private bool WasLatelyAbove(long mark)
+    {
+        lock (_gate)
+        {
+            long overdue = time.GetTimestamp() - _validUntil;
+            if (overdue >= 0)
+                BeginCollection();
+            return _liveBytes >= mark && overdue < RecentSeconds * time.TimestampFrequency;
+        }
+    }
+
+    /// <summary>Requires the lock.</summary>
+    [MemberNotNull(nameof(_collection))]
+    private void BeginCollection()
+    {
+        if (_collection is not { IsCompleted: false })
+            _collection = Task.Run(CollectAsync);
     }
 
     private async Task<long> CollectAsync()

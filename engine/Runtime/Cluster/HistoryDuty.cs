@@ -8,6 +8,9 @@ namespace Praetor.Runtime.Cluster;
 /// <summary>Duty of the leader: puts the size of the history from its configuration into force, because all servers must keep the same versions.</summary>
 public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvider time, ILogger log)
 {
+    /// <summary>The history may have this size however short memory is.</summary>
+    private const int LeastBytes = 1 << 20;
+
     private readonly Lock _gate = new();
     private Task<bool> _setting = Task.FromResult(false);
     private Task _starting = Task.CompletedTask;
@@ -26,7 +29,12 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
     }
 
     /// <summary>Runs until cancelled.</summary>
-    public Task RunAsync(CancellationToken cancellation) => new DutyRounds(server, time).RunAsync(SetAsync, cancellation);
+    public Task RunAsync(CancellationToken cancellation)
+    {
+        var rounds = new DutyRounds(server, time);
+        server.Admission?.ExhaustionChanged = rounds.Wake;
+        return rounds.RunAsync(SetAsync, cancellation);
+    }
 
     /// <summary>Tries once per term, and again when the level is in force. Writes do not wait for a server that lacks the level.</summary>
     private Task StartOnceAsync(FeatureLevelDuty levels)
@@ -58,16 +66,23 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
     private async Task<bool> TrySetAsync()
     {
         long before = server.Root.History.MaxBytes;
-        if (before == maxBytes)
+        long wanted = WantedBytes();
+        if (before == wanted)
             return true;
         if (server.Root.FeatureLevel < FeatureLevel.History)
             return true;
-        if (await server.Writes.TryProposeAsLeaderAsync(new LimitHistory(maxBytes).Encode()).ConfigureAwait(false) is null)
+        if (await server.Writes.TryProposeAsLeaderAsync(new LimitHistory(wanted).Encode()).ConfigureAwait(false) is null)
             return false;
-        if (maxBytes < before)
+        if (wanted < maxBytes)
+            HistoryLog.Held(log, wanted);
+        else if (maxBytes < before)
             HistoryLog.Reduced(log, before, maxBytes);
         return true;
     }
+
+    /// <summary>Without memory the history keeps its size, because each change of status adds to it and none is refused.</summary>
+    private long WantedBytes() =>
+        server.Admission is { IsExhausted: true } ? Math.Min(maxBytes, Math.Max(server.Root.History.Bytes, LeastBytes)) : maxBytes;
 }
 
 /// <summary>Log events of the history.</summary>
@@ -75,4 +90,7 @@ internal static partial class HistoryLog
 {
     [LoggerMessage(Level = LogLevel.Warning, Message = "this leader's configuration keeps less history than before, older versions are dropped on all servers: before={Before} history.max_bytes={Now}")]
     public static partial void Reduced(ILogger log, long before, long now);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "low on memory, new versions replace the oldest of the history: bytes={Bytes}")]
+    public static partial void Held(ILogger log, long bytes);
 }

@@ -25,8 +25,8 @@ internal sealed class ApplyLoop : LoopThread
     /// <summary>Maximum number of bytes to read back from the log at once.</summary>
     private const int MaxReplayBytes = 4 * 1024 * 1024;
 
-    /// <summary>Number of deleted keys between two looks at the heap.</summary>
-    private const int DeletesPerLook = 256;
+    /// <summary>Number of deleted keys and changed names of the catalog between two looks at the heap.</summary>
+    private const int ChangesPerLook = 256;
 
     /// <summary>Longest wait for the readers of a released state. A stalled client must not keep the server behind.</summary>
     private static readonly TimeSpan s_readersPatience = TimeSpan.FromSeconds(20);
@@ -51,7 +51,7 @@ internal sealed class ApplyLoop : LoopThread
     private readonly List<long> _freed = [];
     private readonly Action<CommandKind> _onCommand;
     private long _appliedAt;
-    private long _deletedKeys;
+    private long _changesSinceLook;
     private bool _isReportDue;
 
     public ApplyLoop(IRaftLog log, IRecordHeap heap, ISnapshotStore snapshots, StateMachine state, WatchHub watches, TimeProvider time,
@@ -230,7 +230,7 @@ internal sealed class ApplyLoop : LoopThread
                 {
                     _rows.Step();
                     TrimHistory();
-                    ForgetOldRootsIfShort();
+                    FreeMemoryIfShort();
                     // Deleted values may have made a snapshot due.
                     _isReportDue |= _freed.Count > 0;
                 }
@@ -341,8 +341,9 @@ internal sealed class ApplyLoop : LoopThread
         // The history ends at a restore, and older roots would keep a whole state in memory.
         if (_changes.Everything)
             _history.ForgetOldRoots();
-        if ((_deletedKeys += Math.Max(0, (Published.Loaded ?? root).Kv.Count - root.Kv.Count)) >= DeletesPerLook)
-            ForgetOldRootsIfShort();
+        _changesSinceLook += Math.Max(0, (Published.Loaded ?? root).Kv.Count - root.Kv.Count) + _changes.Names.Count;
+        if (_changesSinceLook >= ChangesPerLook)
+            FreeMemoryIfShort();
         Published.Publish(root);
         _watches.Publish(_changes);
         Signals.Raise(root.FeatureLevel, Servers, _changes);
@@ -371,7 +372,7 @@ internal sealed class ApplyLoop : LoopThread
                 _batch[count++] = entries[from++];
             Apply(count);
             if (most == 1)
-                ForgetOldRootsIfShort();
+                FreeMemoryIfShort();
         }
     }
 
@@ -383,9 +384,23 @@ internal sealed class ApplyLoop : LoopThread
 
     private void Apply(int count)
     {
+        while (ApplyBatch(count) is var applied && applied < count)
+        {
+            count -= applied;
+            Array.Copy(_batch, applied, _batch, 0, count);
+            Array.Copy(_owners, applied, _owners, 0, count);
+            Array.Clear(_batch, count, applied);
+            Array.Clear(_owners, count, applied);
+        }
+    }
+
+    /// <summary>Applies entries until the batch is large, and returns their number.</summary>
+    private int ApplyBatch(int most)
+    {
         long begun = Stopwatch.GetTimestamp();
         _appliedAt = begun;
-        _state.Apply(_batch.AsSpan(0, count), _results.AsSpan(0, count), _changes, Meters is { WantsApplied: true } ? _onCommand : null);
+        Action<CommandKind>? onCommand = Meters is { WantsApplied: true } ? _onCommand : null;
+        int count = _state.Apply(_batch.AsSpan(0, most), _results, _changes, onCommand, endsWhenLarge: true);
         Meters?.AppliedTogether(count, ServerMeters.Since(begun));
         long bytes = 0;
         for (int i = 0; i < count; i++)
@@ -412,9 +427,11 @@ internal sealed class ApplyLoop : LoopThread
         LastTerm = _batch[count - 1].Term;
         Array.Clear(_batch, 0, count);
         Array.Clear(_owners, 0, count);
+        _results.AsSpan(0, count).Clear();
         TrimHistory();
         _rows.AfterBatch();
         ReportBatch(count, bytes);
+        return count;
     }
 
     private void OnCommand(CommandKind kind)
@@ -432,12 +449,15 @@ internal sealed class ApplyLoop : LoopThread
     /// <summary>Term of the last applied entry. Set before the start; afterwards used on the apply thread.</summary>
     public required long LastTerm { get; set; }
 
-    /// <summary>Old roots keep deleted keys, so without this a delete would take memory and free none.</summary>
-    private void ForgetOldRootsIfShort()
+    /// <summary>Old roots keep deleted keys and rows, so without this a delete would take memory and free none.</summary>
+    private void FreeMemoryIfShort()
     {
-        _deletedKeys = 0;
-        if (Admission is { IsMemoryHigh: true })
-            _history.ForgetOldRoots();
+        _changesSinceLook = 0;
+        Admission?.CutOffReadersIfShort();
+        if (Admission is not { IsMemoryHigh: true })
+            return;
+        _history.ForgetOldRoots();
+        _rows.Step();
     }
 
     private void TrimHistory()

@@ -25,7 +25,7 @@ public sealed class VirtualRangeDuty(ServerRuntime server, VirtualRange? ipv4, V
     public Task RunAsync(CancellationToken cancellation) =>
         new DutyRounds(server, time, WatchTable.VirtualIps).RunAsync(() => WorkAsync(server.Root), cancellation);
 
-    /// <summary>False if the write has failed, or the warning of a missing level is still to come.</summary>
+    /// <summary>False if the write has failed or does not fit, or the warning of a missing level is still to come.</summary>
     private async Task<bool> WorkAsync(StateRoot root)
     {
         VirtualIps given = root.Catalog.VirtualIps;
@@ -44,11 +44,25 @@ public sealed class VirtualRangeDuty(ServerRuntime server, VirtualRange? ipv4, V
             return _roundsWithoutLevel >= QuietRounds;
         }
 
+        if (!await FitsAsync(wanted, root).ConfigureAwait(false))
+        {
+            // Clients must be able to free memory meanwhile.
+            Finished?.Invoke();
+            return false;
+        }
+
         if (await server.Writes.TryProposeAsLeaderAsync(new SetVirtualRanges(wanted).Encode()).ConfigureAwait(false) is null)
             return false;
         VirtualRangeLog.Moved(log, wanted.IPv4.Text, wanted.IPv6.Text);
         Finished?.Invoke();
         return true;
+    }
+
+    /// <summary>The move writes all proxies again in one entry. Admission logs its refusal.</summary>
+    private async Task<bool> FitsAsync(VirtualRanges wanted, StateRoot root)
+    {
+        using CommandBuffer command = new SetVirtualRanges(wanted).Encode();
+        return server.Admission is not { } admission || await admission.RefusalAsync(command, root).ConfigureAwait(false) is null;
     }
 }
 

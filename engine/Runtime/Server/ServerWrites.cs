@@ -122,7 +122,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
         : null;
 
     private ValueTask<string?> RefusalAsync(CommandBuffer command, int valueBytes) =>
-        options.Admission is { } admission ? admission.RefusalAsync(command.Span, consensus.Root, valueBytes) : default;
+        options.Admission is { } admission ? admission.RefusalAsync(command, consensus.Root, valueBytes) : default;
 
     private CommandResult Refused(string text, FailureKind kind = FailureKind.Unspecified) =>
         new(consensus.Root.ClientIndex, CommandOutcome.Refused, text) { Kind = kind };

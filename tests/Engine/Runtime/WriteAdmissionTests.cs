@@ -17,7 +17,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Runtime;
 
 /// <summary>Which writes a server refuses near its memory limit, and at the limits of the state (config 5.13).</summary>
-public sealed class WriteAdmissionTests
+public sealed partial class WriteAdmissionTests
 {
     private readonly StateHarness _state = new();
     private readonly Heap _heap = new();
@@ -224,7 +224,7 @@ public sealed class WriteAdmissionTests
     private async Task<string?> RefusalAsync(CommandBuffer command)
     {
         using (command)
-            return await _admission.RefusalAsync(command.Span, _state.Root);
+            return await _admission.RefusalAsync(command, _state.Root);
     }
 
     private sealed class Heap : IManagedHeap

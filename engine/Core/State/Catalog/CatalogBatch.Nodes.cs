@@ -32,22 +32,25 @@ internal sealed partial class CatalogBatch
     public int CountServicesOn(string node) => _services.ByNode.Scan(CatalogKey.Below(node)).Count();
 
     /// <summary>Returns the instances of a service, including writes of this batch.</summary>
-    public List<ServiceRecord> InstancesOf(string service) => _groups.MembersOf(service);
+    public RowCursor<ServiceRecord> InstancesOf(string service) => _groups.MembersOf(service);
 
     /// <summary>Returns all nodes, including writes of this batch.</summary>
-    public List<NodeRecord> AllNodes()
+    public RowCursor<NodeRecord> AllNodes()
     {
-        var nodes = new List<NodeRecord>();
+        var versions = new List<long>();
         foreach ((_, NodeEntry entry) in _nodes.Scan([]))
-            nodes.Add((NodeRecord)_rows.Read(entry.Version));
-        return nodes;
+            versions.Add(entry.Version);
+        return new(_rows, versions);
     }
 
     /// <summary>Writes each instance that shows a virtual address again, as a function changes it.</summary>
     public void RewriteVirtual(long index, Func<ServiceRecord, ServiceRecord> change)
     {
-        foreach (ServiceRecord service in Collect<ServiceRecord>(_services.ByNode, [], VirtualIpBatch.HasAny))
-            WriteService(index, FindNode(service.Node)!, change(service), leaseMs: null);
+        foreach (ServiceRecord service in RowsOf<ServiceRecord>(_services.ByNode, []))
+        {
+            if (VirtualIpBatch.HasAny(service))
+                WriteService(index, FindNode(service.Node)!, change(service), leaseMs: null);
+        }
     }
 
     /// <summary>The planned change of a node.</summary>
@@ -115,7 +118,10 @@ internal sealed partial class CatalogBatch
             node = node with { CreateIndex = existing.CreateIndex };
             // Proxies listen on the family of their node.
             if (Hosts.IsIPv6(existing.Address) != Hosts.IsIPv6(node.Address))
-                ServicesOn(node.Name).ForEach(WakePlans);
+            {
+                foreach (ServiceRecord service in ServicesOn(node.Name))
+                    WakePlans(service);
+            }
         }
 
         PutNode(node, index);

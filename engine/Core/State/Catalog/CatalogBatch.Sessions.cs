@@ -32,10 +32,17 @@ internal sealed partial class CatalogBatch
     {
         if (sessionName.Length == 0)
             return;
-        foreach (CheckRecord check in Collect<CheckRecord>(_checks.BySession, CatalogKey.Below(node, sessionName)))
+        foreach (CheckRecord check in RowsOf<CheckRecord>(_checks.BySession, CatalogKey.Below(node, sessionName)))
         {
             if (CheckTable.SessionNameOf(check) == sessionName && FindNode(node) is { } owner)
                 WriteCheck(index, owner, check with { Status = status, Output = output });
         }
+    }
+
+    /// <summary>Queues a check only if a session depends on it, because one command may remove thousands.</summary>
+    private void NoteLoss(CheckRecord check)
+    {
+        if (_state is { MayHaveSessions: true } && _state.Sessions.DependOn(check))
+            _losses.Enqueue(new CatalogLoss(check.Node, check.CheckId));
     }
 }

@@ -82,11 +82,15 @@ internal sealed partial class CatalogBatch
     public void Undo() => _rows.Undo();
 
     /// <summary>Executes catalog/register. A lease is for the service, or without one for the node.</summary>
-    public CommandResult Register(long index, RegisterRequest request, int leaseMs = 0)
+    public CommandResult Register(long index, RegisterRequest request, int leaseMs = 0) =>
+        Register(index, request, request.Checks, leaseMs);
+
+    /// <summary>The same with other checks than those of the request. They are read twice, and never held together.</summary>
+    public CommandResult Register(long index, RegisterRequest request, IEnumerable<CheckRecord> checks, int leaseMs)
     {
         if (PlanNode(request, out NodePlan plan) is { } nodeRefusal)
             return new CommandResult(index, CommandOutcome.Refused, nodeRefusal);
-        if (UnknownService(request) is { } serviceRefusal)
+        if (UnknownService(request, checks) is { } serviceRefusal)
             return new CommandResult(index, CommandOutcome.Refused, serviceRefusal);
         if (leaseMs > 0 && (request.IsOfAgent || FindCheck(request.Node.Name, AgentCheck) is { ServiceId: "" }))
             return new CommandResult(index, CommandOutcome.Refused, $"Node '{request.Node.Name}' belongs to an agent, and cannot have leases");
@@ -94,7 +98,7 @@ internal sealed partial class CatalogBatch
         NodeRecord node = WriteNode(index, request.Node, plan, LeaseNode(index, request, plan.Existing, leaseMs));
         if (request.Service is { } service)
             WriteService(index, node, service, leaseMs);
-        foreach (CheckRecord check in request.Checks)
+        foreach (CheckRecord check in checks)
             WriteCheck(index, node, check);
         return new CommandResult(index, CommandOutcome.Applied);
     }
@@ -136,9 +140,9 @@ internal sealed partial class CatalogBatch
         }
     }
 
-    private string? UnknownService(RegisterRequest request)
+    private string? UnknownService(RegisterRequest request, IEnumerable<CheckRecord> checks)
     {
-        foreach (CheckRecord check in request.Checks)
+        foreach (CheckRecord check in checks)
         {
             if (check.ServiceId.Length == 0
                 || (request.Service is { } given && string.Equals(given.Id, check.ServiceId, StringComparison.OrdinalIgnoreCase))
@@ -209,7 +213,7 @@ internal sealed partial class CatalogBatch
             _state.History.Add(HistoryKey.OfCheck(node.Name, check.CheckId), PastStatus.Of(check, index, _state.Writer ?? default));
         _checks.Put(key, check, service);
         if (check.Status == CheckStatus.Critical)
-            _losses.Enqueue(new CatalogLoss(check.Node, check.CheckId));
+            NoteLoss(check);
         ChecksWritten(index, check);
     }
 
@@ -231,7 +235,7 @@ internal sealed partial class CatalogBatch
 
     private void RemoveService(long index, ServiceRecord service)
     {
-        foreach (CheckRecord check in Collect<CheckRecord>(_checks.ByInstance, CatalogKey.BelowInstance(service.Node, service.Id)))
+        foreach (CheckRecord check in RowsOf<CheckRecord>(_checks.ByInstance, CatalogKey.BelowInstance(service.Node, service.Id)))
         {
             if (CheckTable.IsOfInstance(check, service.Id))
                 RemoveCheck(index, check);
@@ -254,7 +258,7 @@ internal sealed partial class CatalogBatch
 
     private void RemoveCheck(long index, CheckRecord check)
     {
-        _losses.Enqueue(new CatalogLoss(check.Node, check.CheckId));
+        NoteLoss(check);
         _checks.Remove(CatalogKey.Of(check.Node, check.CheckId));
         if (_state?.History.IsOn == true)
             _state.History.Forget(HistoryKey.OfCheck(check.Node, check.CheckId), isPrefix: false);
@@ -369,20 +373,10 @@ internal sealed partial class CatalogBatch
         _changes.TableChanged(WatchTable.Nodes);
     }
 
-    private List<ServiceRecord> ServicesOn(string node) => Collect<ServiceRecord>(_services.ByNode, CatalogKey.Below(node));
+    private RowCursor<ServiceRecord> ServicesOn(string node) => RowsOf<ServiceRecord>(_services.ByNode, CatalogKey.Below(node));
 
-    private List<CheckRecord> ChecksOn(string node) => Collect<CheckRecord>(_checks.ByNode, CatalogKey.Below(node));
+    private RowCursor<CheckRecord> ChecksOn(string node) => RowsOf<CheckRecord>(_checks.ByNode, CatalogKey.Below(node));
 
-    // A write invalidates a scan, so collect the records first.
-    private List<T> Collect<T>(OrderedIndexBatch<long> index, byte[] prefix, Predicate<T>? isWanted = null) where T : class
-    {
-        var records = new List<T>();
-        foreach ((_, long version) in index.Scan(prefix))
-        {
-            if ((T)_rows.Read(version) is var record && isWanted?.Invoke(record) != false)
-                records.Add(record);
-        }
-
-        return records;
-    }
+    private RowCursor<T> RowsOf<T>(OrderedIndexBatch<long> index, byte[] prefix) where T : class =>
+        new(_rows, index.Scan(prefix).CopyValues());
 }

@@ -30,6 +30,7 @@ internal sealed class InstanceGroupsBatch(
 {
     private readonly OrderedIndexBatch<ServiceGroup> _groups = table.Groups.Begin();
     private OrderedIndexBatch<long> _members = table.Members.Begin();
+    private long _firstIndex = long.MaxValue;
 
     public InstanceGroups Commit()
     {
@@ -39,20 +40,14 @@ internal sealed class InstanceGroupsBatch(
     }
 
     /// <summary>Returns the instances of a name.</summary>
-    public List<ServiceRecord> MembersOf(string name)
-    {
-        var found = new List<ServiceRecord>();
-        foreach ((_, long version) in _members.Scan(CatalogKey.Below(name)))
-            found.Add((ServiceRecord)rows.Read(version));
-        return found;
-    }
+    public RowCursor<ServiceRecord> MembersOf(string name) => new(rows, _members.Scan(CatalogKey.Below(name)).CopyValues());
 
     /// <summary>Adds or replaces an instance.</summary>
     public void Put(long index, string name, ServiceRecord member, long version)
     {
         RestoreMember(name, member, version);
         byte[] key = CatalogKey.Of(name);
-        _groups.Set(key, new ServiceGroup(Take(key)?.Name ?? name, index, index));
+        _groups.Set(key, new ServiceGroup(Take(index, key)?.Name ?? name, index, index));
         Changed(name, checksOnly: false);
     }
 
@@ -66,7 +61,7 @@ internal sealed class InstanceGroupsBatch(
             return true;
         }
 
-        Take(CatalogKey.Of(name));
+        Take(index, CatalogKey.Of(name));
         _groups.Remove(CatalogKey.Of(name));
         Changed(name, checksOnly: false);
         return false;
@@ -76,7 +71,7 @@ internal sealed class InstanceGroupsBatch(
     public bool Touch(long index, string name, bool checksOnly = false)
     {
         byte[] key = CatalogKey.Of(name);
-        if (Take(key) is not { } group)
+        if (Take(index, key) is not { } group)
             return false;
         _groups.Set(key, checksOnly
             ? new ServiceGroup(group.Name, index, group.IndexWithoutChecks) { VariantsInOrder = group.VariantsInOrder }
@@ -96,7 +91,7 @@ internal sealed class InstanceGroupsBatch(
     public void RestoreMembers(OrderedIndex<long> members) => _members = members.Begin();
 
     /// <summary>Returns the last instance of each name.</summary>
-    public List<ServiceRecord> LastMembers()
+    public RowCursor<ServiceRecord> LastMembers()
     {
         var last = new List<long>();
         ReadOnlySpan<byte> name = [];
@@ -108,7 +103,7 @@ internal sealed class InstanceGroupsBatch(
             last[^1] = version;
         }
 
-        return last.ConvertAll(version => (ServiceRecord)rows.Read(version));
+        return new(rows, last);
     }
 
     /// <summary>
@@ -119,9 +114,11 @@ internal sealed class InstanceGroupsBatch(
         _groups.Set(CatalogKey.Of(name), new ServiceGroup(name, lastChange, withoutChecks ?? lastChange));
 
     /// <summary>Returns a group that is about to be replaced or removed; null if there is none.</summary>
-    private ServiceGroup? Take(byte[] key)
+    private ServiceGroup? Take(long index, byte[] key)
     {
-        if (_groups.TryGet(key, out ServiceGroup? group))
+        _firstIndex = Math.Min(_firstIndex, index);
+        // Groups of this batch are not noted: they have no view, and each touched instance makes one.
+        if (_groups.TryGet(key, out ServiceGroup? group) && group.Index < _firstIndex)
             rows.Replace(group);
         return group;
     }

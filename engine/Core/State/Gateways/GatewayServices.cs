@@ -162,7 +162,7 @@ public static class GatewayServices
     }
 
     private static string KindOf(StateRoot root, string service) =>
-        root.Catalog.Variants(service).Any() ? "service"
+        root.Catalog.HasVisibleInstance(service) ? "service"
         : root.ConfigEntries.Find(ServiceDefaults.Description, service)?.Destination is not null ? "destination"
         : "";
 }

@@ -351,9 +351,11 @@ internal sealed class KvBatch(StateBatch state)
 
     private void Reap(OrderedIndexBatch<long> tombstones, long throughIndex)
     {
-        List<KeyValuePair<ReadOnlyMemory<byte>, long>> old = [.. tombstones.Scan([]).Where(pair => pair.Value <= throughIndex)];
-        foreach ((ReadOnlyMemory<byte> key, long deleted) in old)
+        // The committed version stays as it is, so the scan needs no copy.
+        foreach ((ReadOnlyMemory<byte> key, long deleted) in tombstones.Commit().Scan([]))
         {
+            if (deleted > throughIndex)
+                continue;
             tombstones.Remove(key.Span);
             _indexes = _indexes with { Reaped = Math.Max(_indexes.Reaped, deleted) };
         }

@@ -34,7 +34,7 @@ public enum MemoryNeed
 public sealed class Growth
 {
     /// <summary>A stored object may always grow to this size, so that a renewal may carry a longer value.</summary>
-    private const int SmallBytes = 1024;
+    internal const int SmallBytes = 1024;
 
     /// <summary>No source of an intention has a shorter text.</summary>
     private const int LeastSourceBytes = 10;
@@ -72,6 +72,18 @@ public sealed class Growth
     /// <summary>True if it moves deleted keys into a history that is not full. They take more memory there than before.</summary>
     public bool FillsHistory { get; private set; }
 
+    /// <summary>An estimate of the memory that it takes in apply, besides <see cref="DeletingBytes"/>.</summary>
+    public long WorkingBytes { get; private set; }
+
+    /// <summary>What takes the most of <see cref="WorkingBytes"/>, and how to do with less.</summary>
+    public string Work { get; private set; } = "";
+
+    /// <summary>True if it sets a stored check. <see cref="Need"/> leaves out what <see cref="OutputCut"/> can cut.</summary>
+    public bool UpdatesCheck { get; private set; }
+
+    /// <summary>True if it locks a key that no session holds.</summary>
+    public bool TakesLock { get; private set; }
+
     /// <summary>The most that a delete of all keys takes, given the memory of the whole state.</summary>
     public static long MostDeletingBytes(StateRoot root, long stateBytes) => stateBytes + (2 * root.History.MaxBytes);
 
@@ -94,6 +106,12 @@ public sealed class Growth
 
     private static int SizeOf(ServiceRecord service) =>
         FieldWriter.ToBytes(to => CatalogCodec.Write(to, service with { Node = "" }, withIndexes: false)).Length;
+
+    private static int SizeOf(CheckRecord check)
+    {
+        CheckRecord rest = check with { Node = "", Status = "", Output = "", Notes = "", ServiceName = "", ServiceTags = null };
+        return FieldWriter.ToBytes(to => CatalogCodec.Write(to, rest, withIndexes: false)).Length;
+    }
 
     private static int MetaOf(NodeRecord? node) => (node?.Meta?.Count ?? 0) + (node?.TaggedAddresses?.Count ?? 0);
 
@@ -132,6 +150,7 @@ public sealed class Growth
             case CommandKind.KvAcquire:
                 LockFields fields = LockFields.Read(ref from);
                 Key(fields.Key, fields.Value.Length + uploadBytes);
+                Acquire(fields.Key);
                 break;
             case CommandKind.KvDelete:
                 Delete(DeleteKey.Read(ref from).Key);
@@ -147,6 +166,12 @@ public sealed class Growth
                 break;
             case CommandKind.CatalogRegisterLeased:
                 Register(RegisterLeased.Read(ref from).Request);
+                break;
+            case CommandKind.CatalogDeregister when DeregisterRequest.Read(ref from) is { ServiceId: "", CheckId: "" } removal:
+                RemoveNode(removal.Node);
+                break;
+            case CommandKind.VirtualRangesSet:
+                Works(ApplyCost.OfNewAddresses(_root.Catalog), "moving all virtual addresses; give the servers more memory");
                 break;
             case CommandKind.Txn:
                 Transaction(RunTxn.Read(ref from));
@@ -220,6 +245,8 @@ public sealed class Growth
             Add(StateLimit.Keys, _root.Kv.Count);
     }
 
+    private void Acquire(ReadOnlySpan<byte> key) => TakesLock |= !_root.Kv.TryGet(key, out KvEntry? stored) || stored.Session is null;
+
     private void Delete(ReadOnlySpan<byte> key) => FillsHistory |= HistoryHasRoom() && _root.Kv.TryGet(key, out _);
 
     /// <summary>A full history is never exactly at its limit, because it drops whole versions.</summary>
@@ -251,8 +278,12 @@ public sealed class Growth
 
     private void Transaction(RunTxn txn)
     {
+        long readBytes = 0;
         foreach (TxnOp op in txn.Ops)
         {
+            readBytes += ApplyCost.OfRead(_root, op);
+            if (op.Verb == TxnVerb.KvLock)
+                Acquire(op.Key);
             if (op.Verb is TxnVerb.KvSet or TxnVerb.KvCas or TxnVerb.KvLock)
                 Key(op.Key, op.ValueIn(txn.Encoded).Length);
             else if (op.Verb is TxnVerb.KvDelete or TxnVerb.KvDeleteCas)
@@ -265,8 +296,15 @@ public sealed class Growth
                 Service(service.Node, service);
             else if (op is { IsCatalogSet: true, Check: { } check })
                 Check(check.Node, check);
+            else if (op.Verb is TxnVerb.NodeDelete or TxnVerb.NodeDeleteCas)
+                RemoveNode(op.Node!.Name);
         }
+
+        Works(Math.Min(readBytes, ApplyCost.MostReadBytes), "all that this transaction reads; read less in one that writes");
     }
+
+    private void RemoveNode(string name) =>
+        Works(ApplyCost.OfRemoval(_root.Catalog, name), "removing so large a node at once; deregister some of its services first");
 
     private void Register(RegisterRequest request)
     {
@@ -280,7 +318,11 @@ public sealed class Growth
 
     private void Node(NodeRecord node)
     {
-        NodeRecord? stored = _root.Catalog.FindNode(node.Name) ?? _root.Catalog.FindNodeById(node.Id);
+        NodeRecord? sameId = _root.Catalog.FindNodeById(node.Id);
+        // A rename removes all that is on the node.
+        if (sameId is not null && !CatalogBatch.IsSameName(sameId.Name, node.Name))
+            RemoveNode(sameId.Name);
+        NodeRecord? stored = _root.Catalog.FindNode(node.Name) ?? sameId;
         if (stored is null)
             Add(StateLimit.Nodes, _root.Catalog.NodeCount);
         else
@@ -300,11 +342,19 @@ public sealed class Growth
         Holds(StateLimit.Upstreams, stored?.Proxy?.Upstreams?.Length ?? 0, service.Proxy?.Upstreams?.Length ?? 0);
     }
 
-    /// <summary>A stored check may always change: its status must arrive, whatever its output.</summary>
+    /// <summary>The status of a stored check must arrive, whatever its output.</summary>
     private void Check(string node, CheckRecord check)
     {
-        if (_root.Catalog.FindCheck(node, check.CheckId) is null)
-            Add(StateLimit.Checks, _root.Catalog.CheckCount, check.IsMaintenance ? MemoryNeed.Reserve : MemoryNeed.Ordinary);
+        CatalogTables catalog = _root.Catalog;
+        if (catalog.Find<CheckRecord>(catalog.CheckTable.ByNode, CatalogKey.Of(node, check.CheckId), keep: false) is not { } stored)
+        {
+            Add(StateLimit.Checks, catalog.CheckCount, check.IsMaintenance ? MemoryNeed.Reserve : MemoryNeed.Ordinary);
+            return;
+        }
+
+        UpdatesCheck = true;
+        if (check.Status == stored.Status)
+            Resize(SizeOf(stored), SizeOf(check));
     }
 
     private void Query(PreparedQuery query)
@@ -325,6 +375,8 @@ public sealed class Growth
             Add(StateLimit.ConfigEntries, entries.ByKey.Count);
         else
             Resize(stored.DocumentLength, record.Document.Length);
+        int newLinks = record.LinkedServices.Count - (stored?.LinkedServices.Count ?? 0);
+        Works(ApplyCost.OfLinks(_root.Catalog, record.Name, newLinks), "so many services in each instance of this gateway; link fewer");
 
         // A short document is not parsed, and few entries are not searched.
         bool isLong = record.Document.Length / LeastSourceBytes > _limits[StateLimit.Intentions];
@@ -369,6 +421,13 @@ public sealed class Growth
     {
         if (afterBytes > Math.Max(beforeBytes, SmallBytes))
             Needs(need);
+    }
+
+    private void Works(long bytes, string work)
+    {
+        if (bytes > WorkingBytes)
+            Work = work;
+        WorkingBytes += bytes;
     }
 
     private void Needs(MemoryNeed need) => Need = need > Need ? need : Need;

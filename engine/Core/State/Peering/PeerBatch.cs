@@ -43,8 +43,11 @@ internal sealed class PeerBatch
                 Put(index, instance);
             if (update.Kept?.ToHashSet(StringComparer.Ordinal) is not { } kept)
                 continue;
-            foreach (ServiceRecord service in Catalog.InstancesOf(update.Name).Where(service => !kept.Contains(SharedInstance.KeyOf(service.Node, service.Id))))
-                Remove(index, service);
+            foreach (ServiceRecord service in Catalog.InstancesOf(update.Name))
+            {
+                if (!kept.Contains(SharedInstance.KeyOf(service.Node, service.Id)))
+                    Remove(index, service);
+            }
         }
 
         WakeWatches();

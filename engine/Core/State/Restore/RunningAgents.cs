@@ -34,7 +34,8 @@ internal static class RunningAgents
             state.FollowLosses(index);
             foreach (ServiceRecord service in before.ServicesOfNode(node.Name))
                 state.Catalog.Register(index, request with { Service = VirtualIpBatch.WithoutAny(service) });
-            (request with { Checks = [.. before.ChecksOfNode(node.Name)] }).Apply(index, state);
+            state.Catalog.Register(index, request, before.ChecksOfNode(node.Name), leaseMs: 0);
+            state.FollowLosses(index);
         }
     }
 

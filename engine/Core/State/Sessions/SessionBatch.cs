@@ -23,6 +23,9 @@ internal sealed class SessionBatch(SessionTable table, ChangeSet changes)
     /// <summary>True if a key has a lock-delay and cannot be acquired.</summary>
     public bool IsDelayed(ReadOnlySpan<byte> key) => _delays.TryGet(key, out _);
 
+    /// <summary>True if a session ends when this check fails or is removed.</summary>
+    public bool DependOn(CheckRecord check) => _byCheck.Scan(CatalogKey.Below(check.Node, check.CheckId)).Any();
+
     /// <summary>Creates a session. The node and all checks must exist, and none of the checks may be critical.</summary>
     public CommandResult Create(long index, SessionRecord given, CatalogBatch catalog)
     {

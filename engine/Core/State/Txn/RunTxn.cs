@@ -9,7 +9,7 @@ namespace Praetor.Core.State.Txn;
 public readonly ref struct RunTxn(IReadOnlyList<TxnOp> ops) : IClientCommand<RunTxn>
 {
     /// <summary>The bytes from which the operations were decoded; empty if they were not.</summary>
-    internal ReadOnlySpan<byte> Encoded { get; private init; }
+    internal ReadOnlySpan<byte> Encoded { get; init; }
 
     internal IReadOnlyList<TxnOp> Ops => ops;
 

@@ -22,13 +22,16 @@ public sealed record TxnOutcome(IReadOnlyList<TxnResult> Results, IReadOnlyList<
 {
     private const byte Format = 1;
 
+    /// <summary>Room for the indexes, flags and lengths of a key.</summary>
+    private const int NumberBytes = 40;
+
     /// <summary>All results in their encoding, if the run has made that anyway; otherwise empty.</summary>
     internal ReadOnlyMemory<byte> EncodedResults { private get; init; }
 
     /// <summary>Encodes the result for the client's server.</summary>
     public byte[] Encode()
     {
-        var output = new ArrayBufferWriter<byte>(256);
+        var output = new ArrayBufferWriter<byte>(256 + KeyResultBytes());
         var writer = new FieldWriter(output);
         writer.Byte(Format);
         writer.UInt((ulong)Errors.Count + 1);
@@ -77,6 +80,19 @@ public sealed record TxnOutcome(IReadOnlyList<TxnResult> Results, IReadOnlyList<
         {
             RowCodec.WriteRecord(writer, result.Node ?? result.Service ?? (object)result.Check!);
         }
+    }
+
+    /// <summary>Estimates the encoded keys and values. A buffer that doubles would take up to three times as much.</summary>
+    private int KeyResultBytes()
+    {
+        int bytes = 0;
+        for (int i = 0; i < Results.Count; i++)
+        {
+            if (Results[i] is { Key: { } key, Entry: { } entry } result)
+                bytes += NumberBytes + key.Length + (entry.Session?.Length ?? 0) + (result.Value?.Length ?? 0);
+        }
+
+        return bytes;
     }
 
     private static TxnResult Read(ref FieldReader reader)

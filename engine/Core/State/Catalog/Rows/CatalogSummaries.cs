@@ -116,10 +116,21 @@ public static class CatalogSummaries
         return group.SummariesWith(catalog.Endpoints.Groups.TryGet(key, out ServiceGroup? endpoints) ? endpoints.Index : 0);
     }
 
+    /// <summary>Notes whether any instance is hidden from the caller, for an answer that is drawn from all of them.</summary>
+    public static void NoteHiddenInstances(this CatalogTables catalog)
+    {
+        using IEnumerator<ServiceVariant> variants = catalog.Variants().GetEnumerator();
+        while (catalog.Viewer is { HasHidden: false } && variants.MoveNext())
+        {
+            // The viewer notes each variant that the scan leaves out.
+        }
+    }
+
     /// <summary>True if the caller may read an instance of a service. It also notes whether one is hidden.</summary>
     internal static bool HasVisibleInstance(this CatalogTables catalog, string service)
     {
-        Visibility viewer = catalog.Viewer!;
+        if (catalog.Viewer is not { } viewer)
+            return Counted(catalog, service).Any();
         bool seesName = false;
         foreach (ServiceVariant variant in Counted(catalog, service))
             seesName |= viewer.SeesName(variant.Name);
