@@ -169,6 +169,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
                     MemorySizeBits = memoryBits + 2,
                     MutableFraction = 0,
                 },
+                NoCheckpoints.Settings,
                 comparer: new SlotHash(buckets),
                 concurrencyControlMode: ConcurrencyControlMode.None);
             // Only with a count above 0 does it release the pages that compaction has emptied.
