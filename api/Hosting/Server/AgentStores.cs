@@ -54,7 +54,9 @@ internal static class AgentStores
         {
             // The log is locked, so no other process uses the directory, and the scratch file may be replaced.
             var options = RecordHeapOptions.For(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
-            return new ServerStores(log, FasterRecordHeap.Open(Path.Combine(directory, "heap"), options, logger, onStuck), snapshots);
+            var alarm = new StateAlarm();
+            var heap = FasterRecordHeap.Open(Path.Combine(directory, "heap"), options, logger, onStuck + alarm.Raise);
+            return new ServerStores(log, heap, snapshots) { Alarm = alarm };
         }
         catch
         {

@@ -10,9 +10,6 @@ namespace Praetor.Api.Http.Kv;
 /// <summary>GET of one key (http-core 5.1): the hottest read. Without waiting it runs through in one go and allocates nothing.</summary>
 internal static class KvEntryGet
 {
-    /// <summary>A root's record can be gone only if the key was written since; so each further look has a newer root.</summary>
-    private const int MaxLooks = 64;
-
     /// <summary>Longest value that an event loop encodes.</summary>
     private const int MaxLoopValueBytes = 32 * 1024;
 
@@ -39,7 +36,7 @@ internal static class KvEntryGet
 
     private static ValueTask AnswerAsync(ApiRequest request, StateRoot root)
     {
-        for (int look = 0; look < MaxLooks; look++)
+        while (true)
         {
             if (!root.Kv.TryGet(request.TailBytes, out KvEntry? entry))
             {
@@ -59,15 +56,14 @@ internal static class KvEntryGet
                 case RecordRead.Found:
                     return body.SendAsync();
                 case RecordRead.OnDisk:
-                    return ReadAndSendAsync(request, entry, root);
+                    return ReadAndSendAsync(request, entry);
             }
-            root = request.Services.Runtime.RootAtOnce;
+            root = request.Services.Runtime.RootAfterMiss(request.TailBytes, entry);
         }
-        throw new InvalidDataException("A record that the newest state refers to is missing.");
     }
 
     /// <summary>For records on disk.</summary>
-    private static async ValueTask ReadAndSendAsync(ApiRequest request, KvEntry entry, StateRoot root)
+    private static async ValueTask ReadAndSendAsync(ApiRequest request, KvEntry entry)
     {
         byte[]? value = await request.Services.Runtime.Heap.ReadAsync(entry.Version, default).ConfigureAwait(false);
         if (value is not null)
@@ -75,9 +71,7 @@ internal static class KvEntryGet
             await new KvEntryBody(request, entry).SendAsync(value).ConfigureAwait(false);
             return;
         }
-        StateRoot newer = request.Services.Runtime.RootAtOnce;
-        if (ReferenceEquals(newer, root))
-            throw new InvalidDataException("A record that the newest state refers to is missing.");
+        StateRoot newer = request.Services.Runtime.RootAfterMiss(request.TailBytes, entry);
         await AnswerAsync(request, newer).ConfigureAwait(false);
     }
 }

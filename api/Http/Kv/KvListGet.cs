@@ -55,7 +55,7 @@ internal static class KvListGet
             {
                 if (mayRestart && !body.HasStarted)
                     return false;
-                await WriteNewestAsync(request, body, key).ConfigureAwait(false);
+                await WriteNewestAsync(request, body, key, entry).ConfigureAwait(false);
             }
             await body.FlushIfFullAsync().ConfigureAwait(false);
         }
@@ -98,12 +98,12 @@ internal static class KvListGet
     }
 
     /// <summary>The entry as it is now; nothing if it was deleted.</summary>
-    private static async ValueTask WriteNewestAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key)
+    private static async ValueTask WriteNewestAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry missed)
     {
-        while (request.Services.Runtime.RootAtOnce.Kv.TryGet(key.Span, out KvEntry? entry)
+        while (request.Services.Runtime.RootAfterMiss(key.Span, missed).Kv.TryGet(key.Span, out KvEntry? entry)
             && !await WriteAsync(request, body, key, entry).ConfigureAwait(false))
         {
-            // Replaced again between the look and the read: the next look has a newer root.
+            missed = entry;
         }
     }
 }

@@ -22,8 +22,8 @@ public enum RecordRead
 
 /// <summary>
 /// Immutable records by version id. Not durable: it is rebuilt from snapshot and log at every start. Version ids are never reused. One
-/// thread writes and frees; any number of threads read at the same time. A read that the disk fails throws an <see cref="IOException"/>,
-/// and never reports the record as missing.
+/// thread writes and frees; any number of threads read at the same time. A record is missing only if it was freed or never written.
+/// If it is lost, damaged or on a failing disk, the heap tells its owner, and the read throws an <see cref="IOException"/>.
 /// </summary>
 public interface IRecordHeap : IDisposable
 {
@@ -46,9 +46,7 @@ public interface IRecordHeap : IDisposable
     /// </summary>
     RecordRead TryRead<TReader>(long version, ref TReader reader) where TReader : struct, IRecordReader;
 
-    /// <summary>
-    /// Reads a record that may be on disk; null if it is missing. Throws <see cref="InvalidDataException"/> if it is damaged.
-    /// </summary>
+    /// <summary>Reads a record that may be on disk; null if it is missing.</summary>
     ValueTask<byte[]?> ReadAsync(long version, CancellationToken cancellation);
 
     /// <summary>
@@ -59,7 +57,7 @@ public interface IRecordHeap : IDisposable
     bool Holds(long version, ReadOnlySpan<byte> bytes) => RecordComparison.Holds(this, version, bytes);
 
     /// <summary>Reads a record that the state refers to. It blocks for the disk, which the apply loop may do.</summary>
-    /// <exception cref="InvalidDataException">The record is missing or damaged.</exception>
+    /// <exception cref="InvalidDataException">The record is missing.</exception>
     byte[] ReadLive(long version) => ReadAsync(version, CancellationToken.None).AsTask().GetAwaiter().GetResult()
         ?? throw new InvalidDataException($"record {version} of a live key is missing from the heap");
 

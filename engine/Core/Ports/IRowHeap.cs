@@ -30,4 +30,7 @@ public sealed record RowSettings(Func<IRowHeap> OpenHeap, long CacheBytes, Actio
 {
     /// <summary>Replaced rows are freed in groups of about this size.</summary>
     public int EpochBytes { get; init; } = 32 * 1024;
+
+    /// <summary>Receives the failure of a row that is missing or undecodable, before its reader does. Any thread. Optional.</summary>
+    public Action<UnreadableStateException>? Unreadable { get; init; }
 }

@@ -92,6 +92,9 @@ public sealed record ServerStores(IRaftLog Log, IRecordHeap Heap, ISnapshotStore
 {
     /// <summary>How the catalog is stored; null keeps its rows as objects.</summary>
     public RowSettings? Rows { get; init; }
+
+    /// <summary>Stops the server. The owner of <see cref="Heap"/> passes its failures here.</summary>
+    public StateAlarm Alarm { get; init; } = new();
 }
 
 /// <summary>Required freshness of a read (http-core 3).</summary>

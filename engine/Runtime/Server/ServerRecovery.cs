@@ -22,7 +22,7 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
     /// <summary>Restores the snapshot, bootstraps an empty server if configured, and finds the newest configuration.</summary>
     public static ServerRecovery Run(ServerOptions options, ServerStores stores, RecentDamage found, ILogger logger)
     {
-        var state = new StateMachine(stores.Heap, stores.Rows);
+        var state = new StateMachine(stores.Heap, stores.Rows is { } rows ? rows with { Unreadable = stores.Alarm.Raise } : null);
         SnapshotMeta? snapshot = LoadSnapshot(stores, state, options.Progress, found, logger, out long snapshotBytes);
         if (snapshot is not null && state.Root.Index != snapshot.Index)
             throw new InvalidDataException($"snapshot {snapshot.Index} holds the state of index {state.Root.Index}");

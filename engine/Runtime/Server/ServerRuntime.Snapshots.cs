@@ -3,6 +3,7 @@ using Praetor.Core.Consensus;
 using Praetor.Core.Doctor;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
+using Praetor.Core.State.Kv;
 using Praetor.Core.State.Mesh;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
@@ -48,6 +49,18 @@ public sealed partial class ServerRuntime
 
     /// <summary>What this server has lately found on its disk, even if it has healed since.</summary>
     public DiskDamage Damage => _damage.All;
+
+    /// <summary>Returns the newest root to a reader that has found an entry's value freed.</summary>
+    /// <exception cref="UnreadableStateException">The key still has that value. The server stops.</exception>
+    public StateRoot RootAfterMiss(ReadOnlySpan<byte> key, KvEntry missed)
+    {
+        StateRoot root = RootAtOnce;
+        if (!root.Kv.TryGet(key, out KvEntry? newest) || newest.Version != missed.Version)
+            return root;
+        var failure = new UnreadableStateException($"record {missed.Version} of a live key was freed");
+        _stores.Alarm.Raise(failure);
+        throw failure;
+    }
 
     /// <summary>Verifies the newest snapshot in the background, and replaces it from memory if it is damaged or missing.</summary>
     public void CheckSnapshot()
@@ -145,6 +158,9 @@ public sealed partial class ServerRuntime
 
     private void OnSnapshotFailed(Exception cause)
     {
+        // The apply loop has pinned the snapshot's root, so none of its values may be missing.
+        if (cause is InvalidDataException)
+            _stores.Alarm.Raise(new UnreadableStateException(cause.Message, cause));
         RuntimeLog.SnapshotFailed(_logger, cause.Message);
         BackgroundLoop.CountFailure(_meter, "snapshot");
         // A cluster without writes must try again, too.

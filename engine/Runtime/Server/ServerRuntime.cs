@@ -148,7 +148,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     /// <summary>Completes when the next batch has been applied.</summary>
     public Task NextApplied => _consensus.Applied.Next;
 
-    /// <summary>Completes when the server has stopped; faults if a loop died.</summary>
+    /// <summary>Completes when the server has stopped; faults if a loop died or the state cannot be read.</summary>
     public Task Stopped => _stopped.Task;
 
     /// <summary>True if this server leads and has applied an entry of its own term, so that its state is current.</summary>
@@ -218,6 +218,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         server._apply.Start();
         server._logWriter.Start();
         server._raftLoop.Start();
+        stores.Alarm.OnRaised(server.Fail);
         return server;
     }
 

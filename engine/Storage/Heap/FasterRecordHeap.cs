@@ -44,6 +44,9 @@ public sealed class FasterRecordHeap : IRecordHeap
     /// <summary>Room for the headers of a piece. Without it only one piece would fit into a page, and compaction would never end.</summary>
     private const int PieceHeaderBytes = 64;
 
+    /// <summary>A record has fewer than 2^14 pieces.</summary>
+    private const int PieceBits = 14;
+
     // Appended records have only pieces in the log, because their length changes.
     private readonly ConcurrentDictionary<long, Appended> _appended = new();
     private readonly SessionPool<Session> _sessions;
@@ -53,8 +56,10 @@ public sealed class FasterRecordHeap : IRecordHeap
     private readonly HeapCompaction _compaction;
     private readonly int _maxPieceBytes;
     private readonly Session _writer;
-    // Used only by the writing thread.
     private readonly RecordSizes _sizes = new();
+    // Readers take it only after a miss.
+    private readonly Lock _sizesGate = new();
+    // Used only by the writing thread.
     private long _liveLogBytes;
     private long _liveBytes;
     private long _count;
@@ -71,7 +76,7 @@ public sealed class FasterRecordHeap : IRecordHeap
             SegmentSizeBits = 25,
             // Records never change in place, so the mutable part of the log can be small.
             MutableFraction = 0.1,
-        });
+        }, NoCheckpoints.Settings);
         _memory = new HeapMemory(_store, options);
         _compaction = new HeapCompaction(_store, _device, options, NewSession);
         _sessions = new SessionPool<Session>(NewSession);
@@ -92,7 +97,7 @@ public sealed class FasterRecordHeap : IRecordHeap
 
     /// <summary>
     /// Opens an empty heap and deletes the files of an earlier process. If a write waits too long for a full or broken disk, or a
-    /// read keeps failing, <paramref name="onStuck"/> receives the cause.
+    /// record cannot be read, <paramref name="onStuck"/> receives the cause.
     /// </summary>
     public static FasterRecordHeap Open(string directory, RecordHeapOptions options, ILogger? logger = null, Action<IOException>? onStuck = null)
     {
@@ -124,7 +129,8 @@ public sealed class FasterRecordHeap : IRecordHeap
             Write(version, HeapValue.Pieces, total);
         }
 
-        _sizes.Add(version, record.Length);
+        lock (_sizesGate)
+            _sizes.Add(version, record.Length);
         Grown(record.Length, LogBytesOf(record.Length));
     }
 
@@ -135,7 +141,8 @@ public sealed class FasterRecordHeap : IRecordHeap
         Appended? before = _appended.GetValueOrDefault(version);
         int length = (before?.Length ?? 0) + bytes.Length;
         _appended[version] = new Appended(length, WritePieces(version, before?.Pieces ?? 0, bytes));
-        _sizes.Set(version, length);
+        lock (_sizesGate)
+            _sizes.Set(version, length);
         Grown(bytes.Length, LogBytesOf(length) - (before is null ? 0 : LogBytesOf(before.Length)));
     }
 
@@ -147,12 +154,17 @@ public sealed class FasterRecordHeap : IRecordHeap
     /// <inheritdoc/>
     public void Free(long version)
     {
-        if (!_sizes.Remove(version, out int length))
-            return;
+        int length;
+        lock (_sizesGate)
+        {
+            if (!_sizes.Remove(version, out length))
+                return;
+        }
+
         _device.CountWriterStep();
         Volatile.Write(ref _count, _sizes.Count);
         _writer.Delete(version);
-        int pieces = _appended.TryRemove(version, out Appended? appended) ? appended.Pieces : length > _maxPieceBytes ? ((length - 1) / _maxPieceBytes) + 1 : 0;
+        int pieces = _appended.TryRemove(version, out Appended? appended) ? appended.Pieces : PiecesOf(length);
         for (int piece = 0; piece < pieces; piece++)
             _writer.Delete(PieceKey(version, piece));
         Volatile.Write(ref _liveBytes, _liveBytes - length);
@@ -213,12 +225,13 @@ public sealed class FasterRecordHeap : IRecordHeap
         HeapOutput output = default;
         Status status;
         long begin;
+        bool wasStored = false;
         do
         {
             begin = _store.Log.BeginAddress;
             status = HeapDelivery.Run(session, key, ref reader, ref output);
         }
-        while (status.NotFound && WasCompactedSince(begin));
+        while (status.NotFound && ShouldRepeat(key, begin, ref wasStored));
 
         piecesTotal = output.PiecesTotal;
         if (status.IsPending)
@@ -234,8 +247,35 @@ public sealed class FasterRecordHeap : IRecordHeap
         return RecordRead.Missing;
     }
 
-    /// <summary>FASTER does not find a record that compaction moves during the read. Such a read must be repeated.</summary>
-    private bool WasCompactedSince(long beginAddress) => _store.Log.BeginAddress != beginAddress;
+    /// <summary>
+    /// Judges a read that found nothing. It is repeated if compaction may have moved the record meanwhile, or if the record may be newer.
+    /// A record that was stored both before and after the read is lost, which breaks the heap.
+    /// </summary>
+    private bool ShouldRepeat(long key, long beginAddress, ref bool wasStored)
+    {
+        if (!IsStored(key))
+            return false;
+        if (wasStored && _store.Log.BeginAddress == beginAddress)
+            _device.Fail(new UnreadableStateException($"record {key} is missing from {_device.FileName}"));
+        wasStored = true;
+        return _device.Failure is null;
+    }
+
+    /// <summary>True if a record or piece with this key was written and not freed.</summary>
+    private bool IsStored(long key)
+    {
+        long version = key < 0 ? ~key >> PieceBits : key;
+        lock (_sizesGate)
+        {
+            if (!_sizes.TryGet(version, out int length))
+                return false;
+            Appended? appended = _appended.GetValueOrDefault(version);
+            long piece = PieceKey(version, 0) - key;
+            return key < 0 ? piece < (appended?.Pieces ?? PiecesOf(length)) : appended is null;
+        }
+    }
+
+    private int PiecesOf(int length) => length > _maxPieceBytes ? ((length - 1) / _maxPieceBytes) + 1 : 0;
 
     private void ThrowIfBroken()
     {
@@ -272,21 +312,21 @@ public sealed class FasterRecordHeap : IRecordHeap
         Status status;
         HeapOutput output;
         long begin;
+        bool wasStored = false;
         do
         {
             begin = _store.Log.BeginAddress;
             (status, output) = (await session.ReadAsync(key, 0, token: cancellation).ConfigureAwait(false)).Complete();
         }
-        while (!status.Found && WasCompactedSince(begin));
+        while (!status.Found && ShouldRepeat(key, begin, ref wasStored));
 
         _sessions.Return(session);
-        if (!status.Found)
-        {
-            ThrowIfBroken();
-            return default;
-        }
-
-        return output.IsIntact ? output : throw new InvalidDataException($"record {key} in {_device.FileName} does not match its checksum");
+        if (status.Found && output.IsIntact)
+            return output;
+        if (status.Found)
+            _device.Fail(new UnreadableStateException($"record {key} in {_device.FileName} does not match its checksum"));
+        ThrowIfBroken();
+        return default;
     }
 
     /// <summary>Waits for a read from disk, because its session cannot be reused before.</summary>
@@ -326,8 +366,8 @@ public sealed class FasterRecordHeap : IRecordHeap
     /// </summary>
     private static long LogBytesOf(int length) => sizeof(long) + sizeof(long) + ((sizeof(int) + HeapValue.HeaderBytes + (long)length + 7) & ~7);
 
-    // Pieces have negative keys, which no version id uses. A record has fewer than 2^14 pieces.
-    private static long PieceKey(long version, int piece) => -((version << 14) | (uint)piece) - 1;
+    // Pieces have negative keys, which no version id uses.
+    private static long PieceKey(long version, int piece) => -((version << PieceBits) | (uint)piece) - 1;
 
     private Session NewSession() => _store.For(default(HeapFunctions)).NewSession<HeapFunctions>();
 

@@ -26,6 +26,8 @@ internal sealed class RecordSizes
         Add(version, length);
     }
 
+    public bool TryGet(long version, out int length) => TableOf(version).TryGetValue(version, out length);
+
     public bool Remove(long version, out int length)
     {
         bool isRemoved = TableOf(version).Remove(version, out length);

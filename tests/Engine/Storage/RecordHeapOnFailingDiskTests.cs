@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using FASTER.core;
 using Praetor.Core.Ports;
 using Praetor.Storage.Heap;
@@ -108,6 +109,21 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
         await Assert.ThrowsAsync<IOException>(() => read);
     }
 
+    [Theory]
+    [InlineData(0, RecordBytes, "is missing")]
+    [InlineData(0, 100_000, "is missing")]
+    [InlineData(400, RecordBytes, "does not match its checksum")]
+    public async Task A_record_that_the_disk_has_erased_or_changed_is_an_error_and_is_reported(int intactBytes, int length, string reason)
+    {
+        _heap.Put(1, RecordHeapConformance.Bytes(length, 1));
+        Put(3000, first: 2);
+        _disk.IntactBytes = intactBytes;
+
+        await Assert.ThrowsAsync<IOException>(async () => await _heap.ReadPartAsync(1, 0, CancellationToken.None));
+
+        Assert.Contains(reason, (await _stuck.Task).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Compaction_continues_without_loss_after_a_read_that_fails_briefly()
     {
@@ -181,6 +197,9 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
         public volatile bool IsUnreadable;
         public volatile bool IsCutShort;
 
+        /// <summary>Each read gives zeros after so many bytes. Optional.</summary>
+        public int? IntactBytes { get; set; }
+
         public int Refused => Volatile.Read(ref _refused);
 
         public override void Initialize(long segmentSize, LightEpoch? epoch = null, bool omitSegmentIdFromFilename = false)
@@ -212,7 +231,14 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
             else if (IsCutShort)
                 callback(0, 0, context);
             else
-                file.ReadAsync(segmentId, sourceAddress, destinationAddress, readLength, callback, context);
+                file.ReadAsync(segmentId, sourceAddress, destinationAddress, readLength, Deliver, context);
+
+            void Deliver(uint error, uint bytes, object state)
+            {
+                if (IntactBytes is { } intact)
+                    Marshal.Copy(new byte[readLength], 0, destinationAddress + intact, (int)readLength - intact);
+                callback(error, bytes, state);
+            }
         }
 
         public override void RemoveSegmentAsync(int segment, AsyncCallback callback, IAsyncResult result) =>

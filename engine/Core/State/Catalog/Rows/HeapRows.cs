@@ -17,13 +17,13 @@ internal sealed class HeapRows(RowStore store) : CatalogRows
 
     public override void Write(long version, FieldWriter to)
     {
-        to.Raw(store.RecordOf(version));
+        to.Raw(store.RecordOf(version, out _));
         GC.KeepAlive(this);
     }
 
     public override int LeaseOf(long version)
     {
-        RowCodec.RecordOf(store.BytesOf(version), out int leaseMs);
+        store.RecordOf(version, out int leaseMs);
         return Held(leaseMs);
     }
 

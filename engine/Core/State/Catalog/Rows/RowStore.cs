@@ -76,10 +76,18 @@ internal sealed class RowStore : IRowGarbage
     /// <summary>Returns the first rows of an empty store.</summary>
     public static HeapRows Open(RowSettings settings) => new RowStore(settings).BeginEpoch();
 
-    public ReadOnlySpan<byte> BytesOf(long version) => Names.Unpack(_heap.Read(SlotOf(version)), LengthOf(version));
-
     /// <summary>Returns the record of a row, as snapshots have it. It is valid until this thread reads another.</summary>
-    public ReadOnlySpan<byte> RecordOf(long version) => RowCodec.RecordOf(BytesOf(version), out _);
+    public ReadOnlySpan<byte> RecordOf(long version, out int leaseMs)
+    {
+        try
+        {
+            return RowCodec.RecordOf(BytesOf(version), out leaseMs);
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            throw ReportUnreadable(version, cause);
+        }
+    }
 
     public int DecodedBytesOf(long version) => DecodedRows.BytesFor(LengthOf(version));
 
@@ -87,7 +95,7 @@ internal sealed class RowStore : IRowGarbage
     {
         if (_decoded.Find(SlotOf(version)) is { } known)
             return known;
-        object record = RowCodec.Read(BytesOf(version));
+        object record = Decode(version);
         return keep ? _decoded.Keep(SlotOf(version), record, DecodedBytesOf(version)) : record;
     }
 
@@ -125,7 +133,15 @@ internal sealed class RowStore : IRowGarbage
     public void Free(long version)
     {
         _decoded.Remove(SlotOf(version), DecodedBytesOf(version));
-        Names.Release(_heap.Read(SlotOf(version)));
+        try
+        {
+            Names.Release(_heap.Read(SlotOf(version)));
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            throw ReportUnreadable(version, cause);
+        }
+
         _heap.Free(SlotOf(version));
         _bytes -= LengthOf(version);
         _freeSlots.Push(SlotOf(version));
@@ -171,6 +187,27 @@ internal sealed class RowStore : IRowGarbage
     private static int SlotOf(long version) => (int)(version & ((1 << SlotBits) - 1));
 
     private int LengthOf(long version) => _lengths[SlotOf(version)];
+
+    private ReadOnlySpan<byte> BytesOf(long version) => Names.Unpack(_heap.Read(SlotOf(version)), LengthOf(version));
+
+    private object Decode(long version)
+    {
+        try
+        {
+            return RowCodec.Read(BytesOf(version));
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            throw ReportUnreadable(version, cause);
+        }
+    }
+
+    private UnreadableStateException ReportUnreadable(long version, Exception cause)
+    {
+        var failure = new UnreadableStateException($"catalog row {SlotOf(version)} is missing or damaged", cause);
+        _settings.Unreadable?.Invoke(failure);
+        return failure;
+    }
 
     private long Put(long version)
     {
