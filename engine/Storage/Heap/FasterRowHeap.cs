@@ -69,6 +69,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
         }
 
         (_log ??= new RowLog(availableBytes)).Append(slot, row);
+        _log.NoteBoundary();
         _lengths[slot] = row.Length;
         _loggedBytes += row.Length + OverheadBytes;
         if ((_sinceStep += row.Length + OverheadBytes) >= StepBytes)
@@ -106,15 +107,19 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
         if (_log is not { Store.Log: var log } rows
             || log.TailAddress - log.BeginAddress <= _loggedBytes + (_loggedBytes / SlackShare) + LeastSlackBytes)
             return false;
-        // The newest page is still being written.
-        long until = Math.Min(log.BeginAddress + bytes, log.SafeReadOnlyAddress);
+        long until = rows.BoundaryFrom(log.BeginAddress + bytes);
         return until > log.BeginAddress && rows.Writer.Compact(until, CompactionType.Lookup, new Freed(this)) > 0;
     }
 
     /// <summary>A freed row needs no tombstone: nothing reads it, and compaction asks here.</summary>
     private readonly struct Freed(FasterRowHeap heap) : ICompactionFunctions<long, SpanByte>
     {
-        public bool IsDeleted(ref long key, ref SpanByte value) => heap._lengths[key] <= 0;
+        public bool IsDeleted(ref long key, ref SpanByte value)
+        {
+            // Moved rows need boundaries, too, or a later step would have to take them all at once.
+            heap._log!.NoteBoundary();
+            return heap._lengths[key] <= 0;
+        }
     }
 
     /// <summary>
@@ -153,6 +158,9 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     {
         private readonly SessionPool<Session> _readers;
         private readonly long _maxBytes;
+        // Addresses between two records, about a step apart.
+        private readonly Queue<long> _boundaries = new();
+        private long _lastBoundary;
 
         public RowLog(long availableBytes)
         {
@@ -187,6 +195,31 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
             if (Store.Log.TailAddress - Store.Log.BeginAddress > _maxBytes)
                 throw new InsufficientMemoryException("the catalog is larger than the memory");
             HeapValue.Write(Writer, slot, HeapValue.Inline, row, isChecked: false);
+        }
+
+        /// <summary>Notes the tail as a place where compaction may stop, if it is a step beyond the last one.</summary>
+        public void NoteBoundary()
+        {
+            long tail = Store.Log.TailAddress;
+            if (tail - _lastBoundary >= StepBytes)
+                _boundaries.Enqueue(_lastBoundary = tail);
+        }
+
+        /// <summary>
+        /// Returns the first boundary from an address on, at most the start of the page that is being written. Compaction must stop at
+        /// one: if FASTER's scan skips all records of a step, the log afterwards begins at exactly the address that it was given.
+        /// </summary>
+        public long BoundaryFrom(long address)
+        {
+            long newestPage = Store.Log.SafeReadOnlyAddress;
+            while (_boundaries.TryPeek(out long boundary) && boundary < newestPage)
+            {
+                if (boundary >= address)
+                    return boundary;
+                _boundaries.Dequeue();
+            }
+
+            return newestPage;
         }
 
         public ReadOnlySpan<byte> Read(long slot, byte[] buffer)
