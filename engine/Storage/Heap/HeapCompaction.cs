@@ -48,6 +48,17 @@ internal sealed class HeapCompaction(
 
     private bool IsDue(long liveBytes) => store.Log.TailAddress - store.Log.BeginAddress > options.LogBytesFor(liveBytes);
 
+    /// <summary>
+    /// Returns the start of a page, which no record crosses. FASTER reads the file only up to this address, and would move a record that
+    /// crosses it without its end.
+    /// </summary>
+    private long EndOfStep()
+    {
+        // A step mostly begins in the unused end of a page, which does not count.
+        long firstPage = (store.Log.BeginAddress + (options.PageBytes / 2)) / options.PageBytes;
+        return Math.Min((firstPage + StepPages) * options.PageBytes, store.Log.SafeReadOnlyAddress);
+    }
+
     private void Run()
     {
         using Session session = newSession();
@@ -60,7 +71,7 @@ internal sealed class HeapCompaction(
                 _due.Reset();
                 while (device.Failure is null && IsDue(Volatile.Read(ref _liveBytes)))
                 {
-                    session.Compact(Math.Min(store.Log.BeginAddress + ((long)StepPages * options.PageBytes), store.Log.SafeReadOnlyAddress), CompactionType.Lookup);
+                    session.Compact(EndOfStep(), CompactionType.Lookup, default(Verified));
                     store.Log.Truncate();
                     if (_stopping.Token.WaitHandle.WaitOne(s_breath))
                         return;
@@ -76,5 +87,12 @@ internal sealed class HeapCompaction(
             // Without compaction the file would grow until the disk is full.
             device.Fail(new IOException($"the heap's scratch file {device.FileName} cannot be compacted: {cause.Message}", cause));
         }
+    }
+
+    /// <summary>Checks each record before it moves, because reads from memory do not.</summary>
+    private readonly struct Verified : ICompactionFunctions<long, SpanByte>
+    {
+        public bool IsDeleted(ref long key, ref SpanByte value) =>
+            HeapValue.IsIntact(value.AsReadOnlySpan()) ? false : throw new InvalidDataException($"record {key} has a wrong checksum");
     }
 }

@@ -14,7 +14,7 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
     private readonly TemporaryDirectory _directory = new();
     private readonly ManualTime _time = new();
     private readonly RecordedLog _log = new();
-    private readonly TaskCompletionSource<IOException> _stuck = new();
+    private readonly TaskCompletionSource<IOException> _stuck = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly FailingDevice _disk;
     private readonly FasterRecordHeap _heap;
 
@@ -122,6 +122,16 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
         await Assert.ThrowsAsync<IOException>(async () => await _heap.ReadPartAsync(1, 0, CancellationToken.None));
 
         Assert.Contains(reason, (await _stuck.Task).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Compaction_reports_a_damaged_record_instead_of_moving_it_into_memory()
+    {
+        Put(3000);
+        _disk.IntactBytes = 400;
+        Free(11, 3000);
+
+        Assert.Contains("wrong checksum", (await _stuck.Task.WaitAsync(TimeSpan.FromMinutes(1))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
