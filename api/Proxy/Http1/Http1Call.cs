@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
@@ -32,7 +31,7 @@ internal sealed class Http1Call(Link link, Http1Pool pool) : IUpstreamCall, IDis
     public bool MayBeStale => IdleSince is not null && link.Unread.IsEmpty;
 
     /// <summary>False if the instance has closed the idle connection, or has sent bytes that the next client would take for its response.</summary>
-    public bool IsQuiet => !link.Socket.Poll(0, SelectMode.SelectRead);
+    public bool IsQuiet => link.IsQuiet;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask SendAsync(RequestHead request, RequestBody? body, CancellationToken cancellation)

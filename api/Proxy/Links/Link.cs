@@ -51,6 +51,22 @@ internal sealed class Link(Socket socket, LoopStream? onLoop) : IDisposable
     /// <summary>True for the errors that a peer or a time-out can cause.</summary>
     public static bool IsBreak(Exception error) => error is IOException or SocketException or OperationCanceledException or ObjectDisposedException or AuthenticationException;
 
+    /// <summary>True if the connection is open, and nothing waits to be read. <see cref="DeadPeers"/> may close it at any time.</summary>
+    public bool IsQuiet
+    {
+        get
+        {
+            try
+            {
+                return !socket.Poll(0, SelectMode.SelectRead);
+            }
+            catch (Exception error) when (IsBreak(error))
+            {
+                return false;
+            }
+        }
+    }
+
     public void Consume(int count) => _start += count;
 
     /// <summary>Adds bytes to <see cref="Unread"/>. Returns false if the peer sends no more. Cancellation loses no bytes.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Api.Proxy.Http1;
 using Praetor.Api.Proxy.Links;
 
 namespace Praetor.Tests.Proxy;
@@ -20,6 +21,20 @@ public sealed class DeadPeersTests
         (info[2], info[3]) = (retransmits, probes);
         BitConverter.TryWriteBytes(info.AsSpan(56), silentMs);
         Assert.Equal(isDead, DeadPeers.IsDead(info));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_idle_connection_that_was_ended_as_dead_is_unfit_for_the_next_call(bool useLoops)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        Link link = await Link.DialAsync("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port, useLoops, default);
+        using var call = new Http1Call(link, pool: null!);
+        Assert.True(call.IsQuiet);
+        link.Abort();
+        Assert.False(call.IsQuiet);
     }
 
     [Theory]
