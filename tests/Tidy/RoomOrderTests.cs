@@ -15,7 +15,7 @@ public class RoomOrderTests
 
         ("engine/Core", "Codec Fairness Mvcc Ports"),
         ("engine/Core", ". Filtering Hcl Json"),
-        ("engine/Core", "Acl Consensus Gossip"),
+        ("engine/Core", "Acl Background Consensus Gossip"),
         ("engine/Core", "State"),
         ("engine/Core", "Mesh"),
         ("engine/Core", "Doctor Mesh/Plans Mesh/Xds Move"),

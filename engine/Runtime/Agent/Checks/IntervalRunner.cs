@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Runtime.Agent.Checks;
@@ -102,7 +103,7 @@ internal sealed class IntervalRunner : ICheckRunner
         {
             TimeSpan pause = _extraRuns > 0 && s_extraPause < delay ? s_extraPause : delay;
             delay -= pause;
-            await Task.Delay(pause, _time, stop)
+            await _time.Delay(pause, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
             if (stop.IsCancellationRequested)
                 return;
@@ -126,7 +127,7 @@ internal sealed class IntervalRunner : ICheckRunner
         // By then the catalog has told whether the check was critical.
         if (_thresholds.DelaysSuccess)
             return delay + startTime;
-        await Task.Delay(delay, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        await _time.Delay(delay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         if (stop.IsCancellationRequested)
             return TimeSpan.Zero;
         CheckResult result = await RunOnceAsync(stop).ConfigureAwait(false);
@@ -152,7 +153,7 @@ internal sealed class IntervalRunner : ICheckRunner
 
     private async ValueTask<CheckResult> RunOnceAsync(CancellationToken stop)
     {
-        using var timeout = new CancellationTokenSource(_probe.Timeout, _time);
+        using var timeout = _time.Deadline(_probe.Timeout);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
         try
         {

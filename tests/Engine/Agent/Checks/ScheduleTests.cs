@@ -28,6 +28,19 @@ public class ScheduleTests
     }
 
     [Fact]
+    public async Task A_check_with_an_interval_of_years_runs_when_it_is_due()
+    {
+        TimeSpan interval = TimeSpan.FromDays(36_500);
+        var probe = new ScriptedProbe { Timeout = interval };
+        await using var runner = Start(probe, interval.TotalSeconds);
+        await AgentHarness.UntilAsync(() =>
+        {
+            _time.Advance(interval);
+            return probe.Runs > 0;
+        }, "the check does not run");
+    }
+
+    [Fact]
     public async Task The_next_run_starts_one_interval_after_the_previous_ended()
     {
         var probe = new ScriptedProbe();
