@@ -1,7 +1,7 @@
 using Praetor.Api.Cli;
 using Praetor.Api.Cli.Agent;
 using Praetor.Api.Hosting.Handover;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime.Processes;
 
 if (args is [SocketKeeper.Argument, string time] && await SocketKeeper.RunAsync(time).ConfigureAwait(false))
@@ -12,11 +12,11 @@ if (args is ["connect", "proxy", ..])
     YoungHeap.Shrink();
 var io = CliIo.OfProcess(OperatingSystem.IsWindows() && args is ["agent", ..] ? WindowsService.Begin() : null);
 OpenSsl.Guard(args, io.Error);
-// An agent replaces this with its log.
-BackgroundTasks.Report = failure =>
+// An agent or a proxy replaces this with its log.
+Duties.ProcessReceiver = failure =>
 {
     io.Error.WriteLine($"Error in the background ({failure.Name}): {failure.Cause}");
-    if (failure.IsFatal)
+    if (failure.Outcome == DutyOutcome.Fatal)
         Environment.Exit(ExitCode.Failure);
 };
 int code = await CliApp.RunAsync(args, ConsulCommands.Tree(), io, CancellationToken.None).ConfigureAwait(false);

@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Api.Cli;
 
 /// <summary>
@@ -19,7 +21,7 @@ internal sealed class Progress : IDisposable
     {
         (_io, _describe, _begun) = (io, describe, io.Time.GetTimestamp());
         if (io.IsErrorTerminal())
-            _timer = io.Time.CreateTimer(_ => Draw(), null, TimeSpan.FromSeconds(1), TimeSpan.FromMilliseconds(250));
+            _timer = new DutyTimer(io.Time, "progress bar", Draw).Every(TimeSpan.FromMilliseconds(250), first: TimeSpan.FromSeconds(1));
     }
 
     /// <summary>Shows the position in a file, and its share unless the file grows. At its end, shows <paramref name="after"/>.</summary>

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Client;
 
@@ -113,7 +114,7 @@ public sealed class ConsulClient : IDisposable
             }
 
             response.Dispose();
-            await Task.Delay(pause, TimeProvider.System, cancellation).ConfigureAwait(false);
+            await TimeProvider.System.Delay(pause, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -84,11 +84,11 @@ public sealed class LimitSettings(ConfigReader keys)
     [Setting("Connections of one address to both gRPC ports; 0 means no limit.", Reloads = true)]
     public int GrpcMaxConnsPerClient { get; } = keys.Integer("limits.grpc_max_conns_per_client", 2000);
 
-    [Setting("Time for the TLS handshake of an HTTPS client.", Shown = "HTTPSHandshakeTimeout")]
+    [Setting("Time for the TLS handshake of an HTTPS client; 0 means no limit.", Shown = "HTTPSHandshakeTimeout")]
     public TimeSpan HttpsHandshakeTimeout { get; } = keys.Duration("limits.https_handshake_timeout", TimeSpan.FromSeconds(5));
-    [Setting("Time for the handshake of an RPC connection.", Shown = "RPCHandshakeTimeout")]
+    [Setting("Time for the handshake of an RPC connection; 0 means no limit.", Shown = "RPCHandshakeTimeout")]
     public TimeSpan RpcHandshakeTimeout { get; } = keys.Duration("limits.rpc_handshake_timeout", s_rpc.HandshakeTimeout);
-    [Setting("Time for a call to a server, beside its wait.", Reloads = true, Shown = "RPCClientTimeout")]
+    [Setting("Time for a call to a server, beside its wait; 0 means no limit.", Reloads = true, Shown = "RPCClientTimeout")]
     public TimeSpan RpcClientTimeout { get; } = keys.Duration("limits.rpc_client_timeout", TimeSpan.FromSeconds(60));
     [Setting("Calls to servers that a client agent makes in a second; -1 means no limit.", Reloads = true)]
     public double RpcRate { get; } = keys.Number("limits.rpc_rate", -1);

@@ -4,6 +4,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Mesh;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
@@ -19,14 +20,18 @@ namespace Praetor.Api.Hosting;
 /// reverse order of their start. Thread-safe except for <see cref="Keep"/> and <see cref="OnReload(Action{AgentConfig})"/>, which may only
 /// be called during the start.
 /// </summary>
-internal sealed class AgentContext(AgentSetup setup)
+internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
 {
     private readonly Stack<object> _parts = new();
     private readonly List<Func<AgentConfig, Task>> _reloads = [];
     private readonly SemaphoreSlim _gate = new(1);
-    private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource<Exception> _died = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile AgentConfig _current = setup.Config;
+
+    public AgentContext(AgentSetup setup)
+        : this(setup, setup.Failures ?? new AgentFailures(setup.Loggers.CreateLogger("agent"), setup.Time))
+    {
+    }
 
     /// <summary>Settings and the connections to the process.</summary>
     public AgentSetup Setup { get; private set; } = setup;
@@ -86,10 +91,16 @@ internal sealed class AgentContext(AgentSetup setup)
     public Task<Exception> Died => _died.Task;
 
     /// <summary>Cancelled when the agent stops.</summary>
-    public CancellationToken Stopping => _stopping.Token;
+    public CancellationToken Stopping => Duties.Stopping;
+
+    /// <summary>Takes the failures of background work.</summary>
+    public AgentFailures Failures { get; } = failures;
+
+    /// <summary>Owns the background work that uses several parts. It stops before all of them.</summary>
+    public Duties Duties { get; } = new(setup.Time, failures.Report);
 
     /// <summary>Maximum time to wait for a server's answer.</summary>
-    public TimeSpan CallTimeout => Current.Limits.RpcClientTimeout;
+    public TimeSpan CallTimeout => Current.Limits.RpcClientTimeout.OrLongest();
 
     /// <summary>How this agent plans, without the id of a proxy.</summary>
     public PlanRequest Planning =>
@@ -126,13 +137,6 @@ internal sealed class AgentContext(AgentSetup setup)
     /// <inheritdoc cref="OnReload(Action{AgentConfig})"/>
     public void OnReload(Func<AgentConfig, Task> apply) => _reloads.Add(apply);
 
-    /// <summary>Runs a duty until it returns or the agent stops. A duty that fails starts again.</summary>
-    public void RunInBackground(string name, Func<CancellationToken, Task> run)
-    {
-        CancellationToken stopping = _stopping.Token;
-        _ = BackgroundLoop.Run(name, () => run(stopping), Time, Log, Meter, stopping);
-    }
-
     /// <summary>Applies a new configuration to all parts.</summary>
     public Task ApplyAsync(AgentConfig config)
     {
@@ -154,7 +158,7 @@ internal sealed class AgentContext(AgentSetup setup)
         await _gate.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            return _stopping.IsCancellationRequested ? "agent is shutting down" : await change().ConfigureAwait(false);
+            return Stopping.IsCancellationRequested ? "agent is shutting down" : await change().ConfigureAwait(false);
         }
         finally
         {
@@ -177,7 +181,7 @@ internal sealed class AgentContext(AgentSetup setup)
         await _gate.WaitAsync().ConfigureAwait(false);
         try
         {
-            await _stopping.CancelAsync().ConfigureAwait(false);
+            await Duties.StopAsync().ConfigureAwait(false);
             while (_parts.TryPop(out object? part))
             {
                 if (part is IAsyncDisposable waits)

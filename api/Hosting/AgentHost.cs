@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Fairness;
+using Praetor.Core.Background;
 using Praetor.Runtime.Telemetry;
 
 namespace Praetor.Api.Hosting;
@@ -30,6 +31,9 @@ public sealed class AgentHost : IAsyncDisposable
 
     /// <summary>The meter of all parts.</summary>
     internal Meter Meter => _context.Meter;
+
+    /// <inheritdoc cref="AgentContext.Duties"/>
+    internal Duties Duties => _context.Duties;
 
     internal AgentProxies? Proxies { get; init; }
 

@@ -32,6 +32,9 @@ public sealed record AgentSetup(AgentConfig Config, ILoggerFactory Loggers, Time
     /// <summary>This host's part in a move from Consul; null without one, and after its finish.</summary>
     internal MovingHost? Move { get; init; }
 
+    /// <summary>Takes the failures of the whole process. Null if the agent shares its process.</summary>
+    internal AgentFailures? Failures { get; init; }
+
     /// <summary>What the doctor measures with.</summary>
     internal DoctorGauges Gauges { get; init; } = new();
 

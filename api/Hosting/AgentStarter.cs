@@ -12,6 +12,7 @@ using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Connections;
+using Praetor.Core.Background;
 using Praetor.Runtime.Events;
 
 namespace Praetor.Api.Hosting;
@@ -98,14 +99,14 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
             AgentDoctor.Start(context, certificates, datacenter, reload), proxies, listeners);
         proxies?.Start(services.Agent, datacenter.Followers);
         _grpc.Start(new GrpcParts(context, datacenter, agent, http.Services, http.Routes, proxies));
-        context.Keep(IdleCompaction.StartForProcess(context.Time));
+        IdleCompaction.StartForProcess(context.Duties);
 
         await context.Keep(watches).StartAsync().ConfigureAwait(false);
         RemoteExecution.Start(context, events);
         Func<bool>? hasLeader = datacenter.Consensus is { } consensus ? () => consensus().LeaderAddress.Length > 0 : null;
         new RetryJoining(context, datacenter.Pools, hasLeader).Start();
         if (!config.DisableCoordinates)
-            context.RunInBackground("own coordinate", new OwnCoordinate(context, datacenter).RunAsync);
+            _ = context.Duties.Loop("own coordinate", new OwnCoordinate(context, datacenter).RunAsync);
         context.Keep(context.Kubernetes).Start(datacenter, leave);
         RenewCertificate();
         whenWhole?.Invoke(http.Server);
@@ -136,7 +137,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
             catch (AgentStartException) when (!isLast)
             {
                 // The holder may have got its signal a moment ago, and not have noticed it yet.
-                await Task.Delay(TimeSpan.FromSeconds(1), context.Time, cancellation).ConfigureAwait(false);
+                await context.Time.Delay(TimeSpan.FromSeconds(1), cancellation).ConfigureAwait(false);
             }
         }
     }

@@ -1,5 +1,6 @@
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Hosting;
 
@@ -21,7 +22,7 @@ internal sealed class AutoReload(AgentContext context)
     public void Start(Reload reload)
     {
         if (_atStart is { } loaded)
-            context.RunInBackground("auto reload", cancellation => WatchFilesAsync(loaded, reload, cancellation));
+            context.Duties.Loop("auto reload", cancellation => WatchFilesAsync(loaded, reload, cancellation));
     }
 
     private async Task WatchFilesAsync(FileStamps loaded, Reload reload, CancellationToken cancellation)
@@ -29,7 +30,7 @@ internal sealed class AutoReload(AgentContext context)
         FileStamps before = loaded;
         while (true)
         {
-            await Task.Delay(s_coalescing, context.Time, cancellation).ConfigureAwait(false);
+            await context.Time.Delay(s_coalescing, cancellation).ConfigureAwait(false);
             FileStamps now = FileStamps.Of(WatchedFiles(context));
             bool isStill = now.Equals(before);
             before = now;

@@ -131,6 +131,7 @@ internal sealed class ClientAgent : IDatacenter
             Callers = _callers,
             Views = _views,
             Tracer = _context.Tracer,
+            Stopping = _context.Stopping,
             Fairness = _context.Fairness,
             Datacenters = new DatacenterForwarder(static _ => true, _ => AskAsync, _ => StreamAsync, static _ => false, isForeign: false),
             DefaultToken = () => _context.Tokens[AgentTokens.Default],

@@ -15,6 +15,7 @@ using Praetor.Api.Http.Ui;
 using Praetor.Api.Move;
 using Praetor.Api.ProxyFeed;
 using Praetor.Api.Ui;
+using Praetor.Core.Background;
 using Praetor.Runtime.Events;
 using Praetor.Transport.Tls;
 
@@ -107,7 +108,7 @@ internal sealed class HttpApi
     /// <inheritdoc cref="StopAsync()"/>
     public static async Task StopAsync(HttpServer server, TimeProvider time)
     {
-        using (var limit = new CancellationTokenSource(s_drainLimit, time))
+        using (var limit = time.Deadline(s_drainLimit))
             await server.StopAsync(limit.Token).ConfigureAwait(false);
         await server.DisposeAsync().ConfigureAwait(false);
     }

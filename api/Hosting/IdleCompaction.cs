@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Hosting;
 
@@ -44,8 +45,8 @@ internal sealed partial class IdleCompaction(
     private bool _isSweeping;
     private bool _isSwept;
 
-    /// <summary>Starts it for this process. Dispose the result to stop it.</summary>
-    public static ITimer StartForProcess(TimeProvider time)
+    /// <summary>Starts it for this process.</summary>
+    public static void StartForProcess(Duties duties)
     {
         var compaction = new IdleCompaction(
             static () => GC.CollectionCount(0),
@@ -54,11 +55,11 @@ internal sealed partial class IdleCompaction(
             static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true),
             static () => Environment.CpuUsage.TotalTime,
             TrimMalloc);
-        return compaction.Start(time);
+        compaction.Start(duties);
     }
 
     /// <summary>Starts the regular checks. Dispose the result to stop them.</summary>
-    public ITimer Start(TimeProvider time) => time.CreateTimer(static self => ((IdleCompaction)self!).Look(), this, LookEvery, LookEvery);
+    public ITimer Start(Duties duties) => duties.Timer("idle compaction", Look).Every(LookEvery);
 
     /// <summary>TLS connections leave free memory all over the arenas of glibc, which by itself returns only their ends.</summary>
     private static void TrimMalloc()

@@ -6,6 +6,7 @@ using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Integrations.Kubernetes;
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Doctor;
 using Praetor.Runtime.Server;
 
@@ -59,13 +60,19 @@ internal sealed class KubernetesDuties(AgentContext context) : IAsyncDisposable
             return;
         var size = new StatefulSetSize(Settings.StatefulSetPod, server, Client, context.Time);
         Run("The watch of the StatefulSet", size.FollowAsync);
-        context.RunInBackground("min_quorum", size.SetMinQuorumAsync);
-        context.RunInBackground("scaling down", async cancellation =>
+        context.Duties.Loop("min_quorum", size.SetMinQuorumAsync);
+        context.Duties.Loop("scaling down", async cancellation =>
         {
             await size.Surplus.WaitAsync(cancellation);
-            await leave.RunAsync(isSignal: false, CancellationToken.None);
-            leave.SetAnswered();
+            // A leave waits for the agent's duties, so it cannot be one of them.
+            Duties.OfProcess.Track("scaling down", LeaveAsync(leave));
         });
+    }
+
+    private static async Task LeaveAsync(GracefulLeave leave)
+    {
+        await leave.RunAsync(isSignal: false, CancellationToken.None);
+        leave.SetAnswered();
     }
 
     /// <summary>The texts name Services, nodes and accounts, so they need the right to read all services.</summary>
@@ -81,7 +88,7 @@ internal sealed class KubernetesDuties(AgentContext context) : IAsyncDisposable
     public async ValueTask DisposeAsync() => await Task.WhenAll(_running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Repeats an attempt. It calls its argument whenever it sees that it works.</summary>
-    private void Run(string duty, Func<Action, CancellationToken, Task> attempt) => _running.Add(Task.Run(async () =>
+    private void Run(string duty, Func<Action, CancellationToken, Task> attempt) => _running.Add(context.Duties.Loop(duty, async stopping =>
     {
         ILogger log = context.LogOf("agent.kubernetes");
         (int failures, long since) = (0, 0);
@@ -92,18 +99,18 @@ internal sealed class KubernetesDuties(AgentContext context) : IAsyncDisposable
                 HostLog.KubernetesWorks(log, duty);
         }
 
-        while (!context.Stopping.IsCancellationRequested)
+        while (!stopping.IsCancellationRequested)
         {
             try
             {
-                await attempt(Works, context.Stopping);
+                await attempt(Works, stopping);
             }
-            catch (Exception failure) when (!context.Stopping.IsCancellationRequested)
+            catch (Exception failure) when (!stopping.IsCancellationRequested)
             {
                 since = failures++ == 0 ? context.Time.GetTimestamp() : since;
                 if (context.Time.GetElapsedTime(since) >= s_patience && _failures.GetValueOrDefault(duty) != failure.Message)
                     HostLog.KubernetesFails(log, duty, _failures[duty] = failure.Message);
-                await Task.Delay(s_backoff.After(failures), context.Time, context.Stopping);
+                await context.Time.Delay(s_backoff.After(failures), stopping);
             }
         }
     }));

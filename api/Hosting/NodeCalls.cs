@@ -1,6 +1,7 @@
 using System.Net;
 using Praetor.Api.Config;
 using Praetor.Api.Http.Forwarding;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Routing;
@@ -19,7 +20,7 @@ internal static class NodeCalls
     public static void WatchLeader(AgentContext context, ServerRouter router, IRpcClient calls)
     {
         var watch = new LeaderWatch(router, calls, AskOlderAsync, context.Time, router.Log ?? context.Log);
-        context.RunInBackground("leader watch", watch.RunAsync);
+        context.Duties.Loop("leader watch", watch.RunAsync);
 
         async ValueTask<bool> AskOlderAsync(ServerAddress server, TimeSpan timeout, CancellationToken cancellation)
         {
@@ -44,7 +45,7 @@ internal static class NodeCalls
     {
         MaxConnectionsPerClient = config.Limits.RpcMaxConnsPerClient,
         UseEventLoops = config.Http.UseEventLoops,
-        HandshakeTimeout = config.Limits.RpcHandshakeTimeout,
+        HandshakeTimeout = config.Limits.RpcHandshakeTimeout.OrLongest(),
         SourceAddress = config.Addresses.Bind.Equals(IPAddress.Any) || config.Addresses.Bind.Equals(IPAddress.IPv6Any) ? null : config.Addresses.Bind,
     };
 }

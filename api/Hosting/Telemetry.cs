@@ -48,7 +48,7 @@ internal sealed class Telemetry : IDisposable
             context.Meter.CreateObservableGauge("statsd.dropped", () => sinks.Sum(static sink => sink.Dropped));
         // Gauge: Connections since the start that were closed because few file handles were left.
         context.Meter.CreateObservableGauge("connections.refused", static () => HandleReserve.Refused);
-        BackgroundLoop.Observe(context.Meter);
+        context.Failures.Observe(context.Meter);
         if (config.Telemetry.WatchesCertificates)
             context.Leaves.Observe(context.Meter, config.Datacenter, context.Time);
         if (config.Telemetry.PrometheusRetention > TimeSpan.Zero)

@@ -120,6 +120,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>Traces requests; null while traces are off.</summary>
     public Tracer? Tracer { get; init; }
 
+    /// <summary>Cancelled when the parts of the agent begin to stop. After a leave, HTTP goes on without them.</summary>
+    public CancellationToken Stopping { get; init; }
+
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; } = time;
 

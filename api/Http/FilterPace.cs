@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Http;
 
@@ -41,7 +42,7 @@ internal sealed class FilterPace(double cores, TimeProvider time, Func<long>? us
         try
         {
             if (hasTurn && Wait is { Ticks: > 0 } wait)
-                await Task.Delay(wait, time, request.Aborted);
+                await time.Delay(wait, request.Aborted);
             using (hasTurn ? request.Bill.Measure() : default)
             using (Measure(filter))
                 answered = handler(request);

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Background;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http;
@@ -57,7 +58,7 @@ internal interface IExchange
 
     /// <summary>Aborts after a time, unless the result is disposed. A timer can still fire while it is disposed.</summary>
     ITimer AbortAfter(TimeSpan limit, TimeProvider time) =>
-        time.CreateTimer(static exchange => ((IExchange)exchange!).Abort(), this, limit, Timeout.InfiniteTimeSpan);
+        new DutyTimer(time, "time limit of a request", Abort).After(limit);
 }
 
 /// <summary>The agent that passed a request on.</summary>

@@ -1,5 +1,5 @@
 using Microsoft.IdentityModel.JsonWebTokens;
-using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Jwt;
 
@@ -117,17 +117,17 @@ internal sealed class KeyCache(TimeProvider time, Func<Task<VerificationKeys>> f
                 _timer?.Dispose();
                 // The reference is weak, so that the timer also ends with a cache that is dropped without a stop.
                 if ((fetched ?? _keys) is not null && !_isStopped)
-                    _timer = time.CreateTimer(Tick, new WeakReference<KeyCache>(this), next, Timeout.InfiniteTimeSpan);
+                    _timer = new DutyTimer(time, "keys of an auth method", RefreshOf(new(this))).After(next);
                 _keys = fetched ?? _keys;
             }
         }
     }
 
-    private static void Tick(object? state)
+    private static Action RefreshOf(WeakReference<KeyCache> weak) => () =>
     {
-        if (((WeakReference<KeyCache>)state!).TryGetTarget(out KeyCache? cache))
+        if (weak.TryGetTarget(out KeyCache? cache))
             cache.Refresh();
-    }
+    };
 
     private void Refresh()
     {
@@ -144,6 +144,6 @@ internal sealed class KeyCache(TimeProvider time, Func<Task<VerificationKeys>> f
             }
         }
 
-        FetchAsync(TimeSpan.Zero).Detach("keys of an auth method");
+        Duties.OfProcess.Track("keys of an auth method", FetchAsync(TimeSpan.Zero));
     }
 }

@@ -85,14 +85,34 @@ internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> desc
         {
             _signal.Wait();
             var (lines, lost, closed) = Take();
+            if (TryJoin(lines, lost, batch))
+                WriteToSinks(batch.GetBuffer().AsSpan(0, (int)batch.Length));
+            if (closed)
+                return;
+        }
+    }
+
+    /// <summary>Moves the lines into the batch. Without memory for that, they count as lost.</summary>
+    private bool TryJoin(Queue<byte[]> lines, int lost, MemoryStream batch)
+    {
+        try
+        {
             batch.SetLength(0);
-            while (lines.TryDequeue(out var line))
+            foreach (byte[] line in lines)
                 batch.Write(line);
             if (lost > 0)
                 batch.Write(describeLoss(lost));
-            WriteToSinks(batch.GetBuffer().AsSpan(0, (int)batch.Length));
-            if (closed)
-                return;
+            return true;
+        }
+        catch (OutOfMemoryException)
+        {
+            lock (_gate)
+                _lost += lost + lines.Count;
+            return false;
+        }
+        finally
+        {
+            lines.Clear();
         }
     }
 
@@ -116,10 +136,10 @@ internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> desc
                 sink.Write(bytes);
                 sink.Flush();
             }
-            catch (IOException failure)
+            catch (Exception failure)
             {
                 // A closed pipe or a full disk must not take the agent down; the other sinks go on.
-                onFailure?.Invoke(failure);
+                onFailure?.Invoke(failure as IOException ?? new IOException(failure.Message, failure));
             }
         }
     }

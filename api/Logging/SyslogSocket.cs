@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Logging;
 
@@ -66,7 +67,7 @@ public sealed class SyslogSocket : IDisposable
             if (tried == SetupTries)
                 return (null, "Syslog setup did not succeed within timeout (1m0s).");
             tell("Syslog setup error: no daemon listens on the machine's log socket");
-            await Task.Delay(s_setupPause, time, cancellation).ConfigureAwait(false);
+            await time.Delay(s_setupPause, cancellation).ConfigureAwait(false);
         }
 
         return (opened, null);

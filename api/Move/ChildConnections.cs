@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Move;
@@ -51,7 +52,7 @@ internal sealed class ChildConnections(string path, IPAddress? writer, bool useL
     /// <summary>The same, but it can fail at once if Consul does not listen.</summary>
     public async Task<ChildConnection> OpenAsync(bool awaitsStart, CancellationToken cancellation)
     {
-        for (long begun = time.GetTimestamp(); ; await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false))
+        for (long begun = time.GetTimestamp(); ; await time.Delay(s_pause, cancellation).ConfigureAwait(false))
         {
             Socket? socket = null;
             try

@@ -9,6 +9,7 @@ using Praetor.Api.Dns.Recursion;
 using Praetor.Api.Dns.Sockets;
 using Praetor.Api.Dns.Wire;
 using Praetor.Api.Move.Rehearsal;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Move;
 
@@ -69,7 +70,7 @@ internal sealed class ChildDns(IPEndPoint child, DnsZone zone, TimeProvider time
         // The slower of the two outlives the caller's packet.
         packet = packet.ToArray();
         Task<byte[]?> consul = AskConsulAsync(packet, transport, client, cancellation).AsTask();
-        await ((Task)consul).WaitAsync(s_holdPatience, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)consul).WithinAsync(s_holdPatience, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (consul.IsCompleted && await consul.ConfigureAwait(false) is var current && !HasFailed(current))
             return current;
         Task<byte[]?> copy = praetor.QueryAsync(packet, transport, client, null, cancellation).AsTask();
@@ -103,7 +104,7 @@ internal sealed class ChildDns(IPEndPoint child, DnsZone zone, TimeProvider time
 
     private async Task<byte[]?> AskByTcpAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation)
     {
-        using var limit = new CancellationTokenSource(s_tcpLimit, time);
+        using var limit = time.Deadline(s_tcpLimit);
         using CancellationTokenRegistration stopping = cancellation.Register(limit.Cancel);
         try
         {

@@ -1,6 +1,7 @@
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Move.Servers;
+using Praetor.Core.Background;
 using Praetor.Core.Move;
 
 namespace Praetor.Api.Move;
@@ -94,7 +95,7 @@ internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> 
         bool IsBusy() => Volatile.Read(ref _writes) > 0 || (_now.Kind == HoldKind.All && Volatile.Read(ref _ttlUpdates) > 0);
         Interlocked.MemoryBarrier();
         for (long begun = time.GetTimestamp(); IsBusy() && time.GetElapsedTime(begun) < s_drainLimit;)
-            await Task.Delay(TimeSpan.FromMilliseconds(1), time).ConfigureAwait(false);
+            await time.Delay(TimeSpan.FromMilliseconds(1)).ConfigureAwait(false);
     }
 
     private static bool IsTtlUpdate(ApiRequest request) =>
@@ -124,7 +125,7 @@ internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> 
             long askedAt = time.GetTimestamp();
             if (dueMs > 0 || await AskAsync(read!, leftMs, ended).ConfigureAwait(false) is not { } answer)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(dueMs > 0 ? dueMs : RetryMs, leftMs)), time, ended)
+                await time.Delay(TimeSpan.FromMilliseconds(Math.Min(dueMs > 0 ? dueMs : RetryMs, leftMs)), ended)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             else if (answer.Status == HeldAnswer.TooLong.Status)
@@ -146,7 +147,7 @@ internal sealed class Hold(Func<ApiRequest, CancellationToken, ValueTask<bool>> 
 
     private async Task<HeldAnswer?> AskAsync(HeldRead read, long limitMs, CancellationToken ended)
     {
-        using var timer = new CancellationTokenSource(TimeSpan.FromMilliseconds(limitMs), time);
+        using var timer = time.Deadline(TimeSpan.FromMilliseconds(limitMs));
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, ended);
         try
         {

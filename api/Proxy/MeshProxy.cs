@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Listeners;
 using Praetor.Api.Proxy.Observing;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Proxy;
@@ -19,7 +20,6 @@ internal sealed class MeshProxy : IAsyncDisposable
     private readonly PlanParts _parts;
     private readonly Kept<Listener> _listeners;
     private readonly List<Listener> _closed = [];
-    private readonly ITimer _timer;
     private bool _isStopping;
 
     public MeshProxy(TimeProvider time, ILoggerFactory loggers, Meter meter, ProxyOptions? options = null)
@@ -32,7 +32,7 @@ internal sealed class MeshProxy : IAsyncDisposable
             listener.Close();
             _closed.Add(listener);
         });
-        _timer = time.CreateTimer(static self => ((MeshProxy)self!).Tick(), this, ProxyLimits.Tick, ProxyLimits.Tick);
+        _services.Duties.Timer("proxy upkeep", Tick).Every(ProxyLimits.Tick);
     }
 
     public ProxyStatus Status
@@ -111,7 +111,7 @@ internal sealed class MeshProxy : IAsyncDisposable
         }
 
         Task ended = Task.WhenAll(Listeners().Select(static listener => listener.Ended));
-        await ended.WaitAsync(limit, _services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ended.WithinAsync(limit, _services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         AbortDraining();
         await ended.ConfigureAwait(false);
     }
@@ -120,7 +120,7 @@ internal sealed class MeshProxy : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await DrainAsync(TimeSpan.Zero).ConfigureAwait(false);
-        await _timer.DisposeAsync().ConfigureAwait(false);
+        await _services.Duties.DisposeAsync().ConfigureAwait(false);
         await _services.Http2.StopAsync().ConfigureAwait(false);
         lock (_gate)
             _parts.Complete();

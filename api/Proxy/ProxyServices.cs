@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy.Http2;
 using Praetor.Api.Proxy.Links;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Proxy;
 
@@ -10,6 +11,8 @@ internal sealed class ProxyServices(TimeProvider time, ILogger log, ProxyOptions
     private readonly LogPace _faults = new(time);
 
     public TimeProvider Time => time;
+
+    public Duties Duties { get; } = new(time);
 
     public ILogger Log => log;
 

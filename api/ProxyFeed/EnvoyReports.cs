@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime.Datacenters;
 
@@ -52,7 +53,8 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
     /// <summary>Reports until the agent stops. Without an Envoy, it has no timer.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        while (true)
+        var pace = new LoopPace(time, stopping);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             Task any = Task.CompletedTask;
             lock (_gate)
@@ -62,7 +64,7 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
             }
 
             await any.WaitAsync(stopping).ConfigureAwait(false);
-            await Task.Delay(Look, time, stopping).ConfigureAwait(false);
+            await time.Delay(Look, stopping).ConfigureAwait(false);
             await LookAsync(stopping).ConfigureAwait(false);
         }
     }

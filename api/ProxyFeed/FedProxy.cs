@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Observing;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime;
@@ -20,8 +21,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
 
     private readonly MeshProxy _proxy = new(time, loggers, meter, options);
     private readonly ILogger _log = loggers.CreateLogger("proxy");
-    private CancellationTokenSource? _stopping;
-    private Task _following = Task.CompletedTask;
+    private Duties? _following;
     private volatile ProxySetup? _inUse;
     private volatile ProxyProblem[] _problems = [];
     private bool _isUnkept;
@@ -83,23 +83,20 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     public async Task FollowAsync(ProxySource source)
     {
         await StopFollowingAsync().ConfigureAwait(false);
-        CancellationToken stopping = (_stopping = new CancellationTokenSource()).Token;
-        _following = BackgroundLoop.Run("proxy setup", () => RunAsync(source, stopping), time, _log, meter, stopping);
+        _following = new Duties(time);
+        _ = _following.Loop("proxy setup", stopping => RunAsync(source, stopping));
         // The leader takes reports only from registered proxies.
         if (source.PlanQuery.Length == 0)
-            _following = Task.WhenAll(_following, BackgroundLoop.Run("proxy reports",
-                () => new LiveReports(this, source, source.FollowersOf(time), time).RunAsync(stopping), time, _log, meter, stopping));
+            _ = _following.Loop("proxy reports", end => new LiveReports(this, source, source.FollowersOf(time), time).RunAsync(end));
     }
 
     /// <summary>Completes when no further setup will be used or kept.</summary>
     public async Task StopFollowingAsync()
     {
-        if (_stopping is null)
+        if (_following is null)
             return;
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _following.ConfigureAwait(false);
-        _stopping.Dispose();
-        _stopping = null;
+        await _following.DisposeAsync().ConfigureAwait(false);
+        _following = null;
         KeepSetup();
     }
 
@@ -115,7 +112,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     public async Task RetireAsync(TimeSpan drainTime)
     {
         await StopFollowingAsync().ConfigureAwait(false);
-        await Task.Delay(TimeSpan.FromSeconds(1), time).ConfigureAwait(false);
+        await time.Delay(TimeSpan.FromSeconds(1)).ConfigureAwait(false);
         await EndAsync(drainTime).ConfigureAwait(false);
     }
 
@@ -128,7 +125,8 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         await using (inputs.ConfigureAwait(false))
         {
             var composer = new SetupComposer(source, inputs, source.FollowersOf(time), fence);
-            while (true)
+            var pace = new LoopPace(time, stopping);
+            while (await pace.NextRoundAsync().ConfigureAwait(false))
             {
                 inputs.BeginRound();
                 ProxySetup? setup = composer.Compose(_inUse);
@@ -148,7 +146,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         {
             TimeSpan left = s_keepInterval - time.GetElapsedTime(_keptAt);
             if (left > TimeSpan.Zero)
-                await change.WaitAsync(left, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await change.WithinAsync(left, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (left <= TimeSpan.Zero || !change.IsCompleted)
                 KeepSetup();
         }

@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
@@ -41,23 +42,20 @@ internal delegate Task Follower<T>(Action<Followed<T>> publish, CancellationToke
 /// <summary>Runs a follower until it is disposed. Thread-safe.</summary>
 internal class RunningFollower<T> : IAsyncDisposable where T : class
 {
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _running;
+    private readonly Duties _duties;
     private volatile Followed<T> _latest = Followed<T>.Pending;
 
-    public RunningFollower(Follower<T> follow, Action changed, TimeProvider time) =>
-        _running = BackgroundLoop.Run("proxy input", () => follow(state =>
+    public RunningFollower(Follower<T> follow, Action changed, TimeProvider time)
+    {
+        _duties = new Duties(time);
+        _duties.Loop("proxy input", stopping => follow(state =>
         {
             _latest = state;
             changed();
-        }, _stopping.Token), time, null, null, _stopping.Token);
+        }, stopping));
+    }
 
     public Followed<T> Latest => _latest;
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stopping.Dispose();
-    }
+    public ValueTask DisposeAsync() => _duties.DisposeAsync();
 }

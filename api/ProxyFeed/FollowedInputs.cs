@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Proxies;
 
 namespace Praetor.Api.ProxyFeed;
@@ -39,7 +40,7 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
         {
             _inputs[(typeof(T), key)] = input = new Input<T>(subject, kind, follow, Wake, time);
             if (_patience is null)
-                (_patience = new CancellationTokenSource(Patience, time)).Token.Register(Wake);
+                (_patience = time.Deadline(Patience)).Token.Register(Wake);
         }
 
         input.IsUsed = true;

@@ -1,5 +1,5 @@
-using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
@@ -134,7 +134,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
         if (LacksView)
             _asking ??= new(_ask, _wake, _time);
         else if (!AwaitsSet)
-            Interlocked.Exchange(ref _asking, null)?.DisposeAsync().AsTask().Detach("end of a proxy input");
+            Duties.OfProcess.Track("end of a proxy input", Interlocked.Exchange(ref _asking, null)?.DisposeAsync().AsTask());
         _isFromSets = false;
         Followed<ProxyPlan> result = layout is null ? new(edition?.Asked, _seen.Failure)
             : layout.Plan is not null ? Complete(layout, isTaken)
@@ -195,7 +195,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
         if ((isComplete && isTaken) || (!isLate && _access == layout.AccessHash))
             NoteAccess(layout);
         else if (!isComplete && _access is not null && _patience is null)
-            (_patience = new(FollowedInputs.Patience, _time)).Token.Register(_wake);
+            (_patience = _time.Deadline(FollowedInputs.Patience)).Token.Register(_wake);
         _isFromSets = isComplete && asked is null;
         return isComplete ? new(layout.Plan with { Clusters = clusters }, asked?.Failure ?? _seen.Failure)
             : isLate ? new(layout.Plan with { Clusters = clusters }, asked?.Failure ?? s_late)

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Proxy;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
@@ -58,7 +59,7 @@ internal sealed class Followers(
         {
             if (read(watch) is { } next)
                 Publish(next.Failure is null && !watch.IsCurrent ? new(next.Value, s_leaderless) : next);
-            return Task.Delay(pause, time, stopping);
+            return time.Delay(pause, stopping);
         }
 
         return WatchAsync(topic, datacenter, TakeAsync, ended => otherwise(Publish, ended), stopping);
@@ -77,7 +78,7 @@ internal sealed class Followers(
                 if (!next.IsPending)
                 {
                     publish(last = next.Or(last.Value));
-                    await Task.Delay(s_shortestPause, time, stopping).ConfigureAwait(false);
+                    await time.Delay(s_shortestPause, stopping).ConfigureAwait(false);
                 }
 
                 await change.WaitAsync(stopping).ConfigureAwait(false);
@@ -147,7 +148,7 @@ internal sealed class Followers(
         {
             // Certificates expire by the wall clock, and timers stand still while a machine sleeps.
             while (Moment.Of(time).UntilEither(renewal.Due) is { TotalMilliseconds: >= 1 } left)
-                await Task.Delay(left < s_wait ? left : s_wait, time, stopping).ConfigureAwait(false);
+                await time.Delay(left < s_wait ? left : s_wait, stopping).ConfigureAwait(false);
             DatacenterAnswer<LeafCertificate> signed = await requests.SignAsync(identity, hosts, "", 0, stopping).ConfigureAwait(false);
             LeafCertificate? leaf = signed.Value;
             held = leaf is null ? held : new ProxyCertificate(leaf.Chain, leaf.PrivateKey);
@@ -177,26 +178,18 @@ internal sealed class Followers(
 
             // Watches that end at once must not take a core.
             bool wasShort = time.GetElapsedTime(begun) < s_reopening.First;
-            await Task.Delay(wasShort ? s_reopening.First : TimeSpan.Zero, time, stopping).ConfigureAwait(false);
+            await time.Delay(wasShort ? s_reopening.First : TimeSpan.Zero, stopping).ConfigureAwait(false);
         }
 
         async Task<ITopicWatch> BridgeAsync()
         {
-            using var opened = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-            Task bridging = BackgroundLoop.Run("topic without a view", () => otherwise(opened.Token), time, null, null, opened.Token);
-            try
+            await using var bridge = new Duties(time);
+            _ = bridge.Loop("topic without a view", otherwise);
+            for (int failures = 1; ; failures++)
             {
-                for (int failures = 1; ; failures++)
-                {
-                    await Task.Delay(s_reopening.After(failures), time, stopping).ConfigureAwait(false);
-                    if (await open!(topic, datacenter, stopping).ConfigureAwait(false) is { } watch)
-                        return watch;
-                }
-            }
-            finally
-            {
-                await opened.CancelAsync().ConfigureAwait(false);
-                await bridging.ConfigureAwait(false);
+                await time.Delay(s_reopening.After(failures), stopping).ConfigureAwait(false);
+                if (await open!(topic, datacenter, stopping).ConfigureAwait(false) is { } watch)
+                    return watch;
             }
         }
     }
@@ -206,10 +199,11 @@ internal sealed class Followers(
         TimeSpan interval, CancellationToken stopping)
     {
         (long index, int failures) = (0, 0);
-        while (true)
+        var pace = new LoopPace(time, stopping);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             await FetchAsync().ConfigureAwait(false);
-            await Task.Delay(failures > 0 ? PauseAfter(failures) : interval, time, stopping).ConfigureAwait(false);
+            await time.Delay(failures > 0 ? PauseAfter(failures) : interval, stopping).ConfigureAwait(false);
         }
 
         // A method of its own, so that the pause holds no answer.
@@ -248,7 +242,7 @@ internal sealed class Followers(
     /// <summary>Sends one request, and gives up on an answer that is overdue.</summary>
     public async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken stopping)
     {
-        using var limit = new CancellationTokenSource(request.Wait + (s_wait / 2), time);
+        using var limit = time.Deadline(request.Wait + (s_wait / 2));
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, limit.Token);
         return await ask(request, either.Token).ConfigureAwait(false);
     }

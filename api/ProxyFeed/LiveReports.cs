@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Chains;
@@ -45,7 +46,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
             trend.Forget();
         for (int look = 0; ; look++)
         {
-            await Task.Delay(look == 0 ? Look / 4 : Look, time, stopping).ConfigureAwait(false);
+            await time.Delay(look == 0 ? Look / 4 : Look, stopping).ConfigureAwait(false);
             (ProxyStatus status, ProxyPlan? plan) = (proxy.Status, proxy.Plan);
             Follow(status, plan);
             await RecheckServiceAsync(status, plan, stopping).ConfigureAwait(false);
@@ -109,7 +110,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
 
     private async Task<bool> AcceptsAsync(PlanEndpoint app, CancellationToken stopping)
     {
-        using var limit = new CancellationTokenSource(Look / 2, time);
+        using var limit = time.Deadline(Look / 2);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, limit.Token);
         try
         {

@@ -1,5 +1,5 @@
-using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Views;
@@ -28,7 +28,7 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
     public Follower<T> Join<T>(string key, string token, Func<Followers, Follower<T>> make) where T : class => async (publish, stopping) =>
     {
         using Member<T> member = Join(new SharedInput<T>(key, make), token, publish);
-        await Task.Delay(Timeout.InfiniteTimeSpan, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await time.Delay(Timeout.InfiniteTimeSpan, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     };
 
     /// <summary>Joins the proxies that follow an input.</summary>
@@ -117,7 +117,7 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
                 return;
             _ended = input.Ended;
             if (input.Lingers)
-                _idle = time.CreateTimer(_ => EndIfUnused(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+                _idle = new DutyTimer(time, "end of a proxy input", EndIfUnused);
             _running = new(input.Make(owner.Of(NextToken, input.Accepts)), Publish, time);
         }
 
@@ -182,7 +182,7 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
                 _ended?.Invoke();
             }
 
-            DisposeAsync().AsTask().Detach("end of a proxy input");
+            Duties.OfProcess.Track("end of a proxy input", DisposeAsync().AsTask());
         }
     }
 }

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime.Events;
 using Praetor.Runtime.Processes;
 
@@ -24,7 +24,7 @@ internal sealed class RemoteExecutor : IAsyncDisposable
     private readonly string _node;
     private readonly ILogger _log;
     private readonly SemaphoreSlim _room = new(MaxJobs);
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties = new(TimeProvider.System);
 
     /// <summary>Runs jobs on a node.</summary>
     /// <param name="client">Asks the agent's own HTTP API.</param>
@@ -33,12 +33,12 @@ internal sealed class RemoteExecutor : IAsyncDisposable
     public RemoteExecutor(ConsulClient client, string node, ILogger log) => (_client, _node, _log) = (client, node, log);
 
     /// <summary>Begins what an event asks for.</summary>
-    public void Take(UserEvent asked) => RunAsync(asked).Detach("remote execution");
+    public void Take(UserEvent asked) => _duties.Track("remote execution", RunAsync(asked));
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         for (var i = 0; i < MaxJobs; i++)
             await _room.WaitAsync().ConfigureAwait(false);
         _client.Dispose();
@@ -55,11 +55,11 @@ internal sealed class RemoteExecutor : IAsyncDisposable
 
         try
         {
-            await RunAsync(asked.Id, asked.Payload, _stopping.Token).ConfigureAwait(false);
+            await RunAsync(asked.Id, asked.Payload, _duties.Stopping).ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or UnauthorizedAccessException)
         {
-            if (!_stopping.IsCancellationRequested)
+            if (!_duties.Stopping.IsCancellationRequested)
                 RemoteExecLog.Failed(_log, asked.Id, e.Message);
         }
         finally
@@ -117,7 +117,8 @@ internal sealed class RemoteExecutor : IAsyncDisposable
         var reading = output.ReadAsync(read, cancellation).AsTask();
         while (true)
         {
-            var isQuiet = await Task.WhenAny(reading, Task.Delay(chunk.Length > 0 ? s_flushPause : wait, cancellation)).ConfigureAwait(false) != reading;
+            Task pause = TimeProvider.System.Delay(chunk.Length > 0 ? s_flushPause : wait, cancellation);
+            var isQuiet = await Task.WhenAny(reading, pause).ConfigureAwait(false) != reading;
             var count = isQuiet ? 0 : await reading.ConfigureAwait(false);
             var isEnd = !isQuiet && count == 0;
             if (isQuiet || chunk.Length + count > ChunkBytes || (isEnd && chunk.Length > 0))

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Api.Watches;
@@ -19,9 +20,8 @@ internal sealed class CommandHandlers(ILogger log, TimeProvider time) : IAsyncDi
     private static readonly TimeSpan s_stuckTime = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
-    private readonly List<Task> _readers = [];
     private readonly List<StuckHandler> _stuck = [];
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties = new(time);
 
     /// <summary>Lists the handlers that are stuck now.</summary>
     public List<StuckHandler> Stuck()
@@ -46,12 +46,7 @@ internal sealed class CommandHandlers(ILogger log, TimeProvider time) : IAsyncDi
 
         Task<int> exit = child.WaitForExitAsync(CancellationToken.None);
         // On the pool: reads of a command that prints without a pause may never yield.
-        Task reader = Task.Run(() => ReadAndDisposeAsync(watch, child, exit), CancellationToken.None);
-        lock (_gate)
-        {
-            _readers.RemoveAll(static each => each.IsCompleted);
-            _readers.Add(reader);
-        }
+        _duties.Track("watch handler", Task.Run(() => ReadAndDisposeAsync(watch, child, exit), CancellationToken.None));
 
         using (cancellation.Register(child.KillGroup))
             await ReportWhileStuckAsync(watch, child.Id, exit).ConfigureAwait(false);
@@ -61,16 +56,11 @@ internal sealed class CommandHandlers(ILogger log, TimeProvider time) : IAsyncDi
     }
 
     /// <summary>Stops reading. Call it after the last run has ended.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(_readers).ConfigureAwait(false);
-        _stopping.Dispose();
-    }
+    public ValueTask DisposeAsync() => _duties.DisposeAsync();
 
     private async Task ReportWhileStuckAsync(ConfiguredWatch watch, int processId, Task exit)
     {
-        await exit.WaitAsync(s_stuckTime, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await exit.WithinAsync(s_stuckTime, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (exit.IsCompleted)
             return;
         WatchLog.HandlerStuck(log, watch.Handler, processId);
@@ -88,7 +78,7 @@ internal sealed class CommandHandlers(ILogger log, TimeProvider time) : IAsyncDi
         var buffer = new byte[OutputBytes];
         try
         {
-            for (int read; (read = await child.Output.ReadAsync(buffer, _stopping.Token).ConfigureAwait(false)) > 0;)
+            for (int read; (read = await child.Output.ReadAsync(buffer, _duties.Stopping).ConfigureAwait(false)) > 0;)
                 output.Write(buffer.AsSpan(0, read));
         }
         catch (Exception end) when (end is OperationCanceledException or IOException)

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Watches;
@@ -47,7 +48,8 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
             _index = 0;
         var failures = 0;
         var hasFailed = false;
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             var query = Parameters.NewQuery();
             // After a failure, other servers with lower indexes may answer. The index of events is a hash, and can be negative.
@@ -60,7 +62,7 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
                 var pause = s_backoff.After(++failures);
                 failed(error, pause);
                 hasFailed = true;
-                await change.WaitAsync(pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await change.WithinAsync(pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellation.ThrowIfCancellationRequested();
                 // A new server may not answer at once, so the pauses start short again.
                 if (change.IsCompleted)

@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
-using Praetor.Runtime;
 using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Watches;
@@ -96,9 +96,9 @@ public sealed class WatchRunner : IAsyncDisposable
             LastEvent = lastEvent,
             NextAccessChange = _nextAccessChange,
         };
-        var stopping = new CancellationTokenSource();
-        var loop = BackgroundLoop.Run("watch", () => RunAsync(watch, plan, client, stopping.Token), _time, _log, null, stopping.Token);
-        return new Running(watch, plan, stopping, loop);
+        var duties = new Duties(_time);
+        duties.Loop("watch", stopping => RunAsync(watch, plan, client, stopping));
+        return new Running(watch, plan, duties);
     }
 
     private async Task RunAsync(ConfiguredWatch watch, WatchPlan plan, StrongBox<ConsulClient> client, CancellationToken stopping)
@@ -172,15 +172,9 @@ public sealed class WatchRunner : IAsyncDisposable
         return isComplete ? failure.Message : $"{failure.Message.TrimEnd('.')}: {cause}";
     }
 
-    private sealed record Running(ConfiguredWatch Watch, WatchPlan Plan, CancellationTokenSource Stopping, Task Loop)
-        : IAsyncDisposable
+    private sealed record Running(ConfiguredWatch Watch, WatchPlan Plan, Duties Duties) : IAsyncDisposable
     {
-        public async ValueTask DisposeAsync()
-        {
-            await Stopping.CancelAsync().ConfigureAwait(false);
-            await Loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Stopping.Dispose();
-        }
+        public ValueTask DisposeAsync() => Duties.DisposeAsync();
     }
 }
 

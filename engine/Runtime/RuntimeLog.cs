@@ -47,9 +47,6 @@ internal static partial class RuntimeLog
     [LoggerMessage(126, LogLevel.Error, "a snapshot is set aside, the older one and the log replace it. Check the disk: error={Error}")]
     public static partial void SnapshotSetAside(ILogger logger, string error);
 
-    [LoggerMessage(EventId = 308, Message = "background duty failed, beginning again: duty={Duty}")]
-    public static partial void DutyFailed(ILogger logger, LogLevel level, Exception cause, string duty);
-
     [LoggerMessage(103, LogLevel.Critical, "server loop died, stopping")]
     public static partial void LoopDied(ILogger logger, Exception cause);
 

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Praetor.Core;
+using Praetor.Core.Background;
 
 /// <summary>
 /// Makes a vital task fail at SIGUSR1, in a process that is started with DOTNET_STARTUP_HOOKS. The runtime demands this name, outside any
@@ -13,6 +13,6 @@ internal static class StartupHook
     public static void Initialize() => GCHandle.Alloc(PosixSignalRegistration.Create(SigUsr1, static context =>
     {
         context.Cancel = true;
-        _ = Task.FromException(new InvalidOperationException("a planted fault")).Vital("planted", CancellationToken.None);
+        Duties.OfProcess.Track("planted", Task.FromException(new InvalidOperationException("a planted fault")), isVital: true);
     }));
 }

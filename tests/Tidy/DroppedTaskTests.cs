@@ -1,8 +1,7 @@
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
-using Praetor.Core;
-using Praetor.Runtime;
+using Praetor.Core.Background;
 
 namespace Praetor.Tests.Tidy;
 
@@ -18,16 +17,17 @@ public class DroppedTaskTests
     /// <summary>Fields whose task is awaited while it matters, or handles all its exceptions.</summary>
     private static readonly string[] s_awaited =
     [
-        "AgentProxies._draining", "Expectation._answer", "FeatureLevelDuty._raising", "FedProxy._following", "GossipPort.Running",
+        "AgentProxies._draining", "Expectation._answer", "FeatureLevelDuty._raising",
         "HeldLock.<Lost>k__BackingField", "HistoryDuty._setting", "Http1Body._filling", "Http1Call._sending", "Http1Output._interim",
-        "KeyCache._fetching", "KeyStream._receiving", "LockSession._renewing", "MemoryGuard._collection", "OsServiceProbe._asking",
+        "KeyCache._fetching", "KeyStream._receiving", "MemoryGuard._collection", "OsServiceProbe._asking",
         "PeeringCertificate._current", "InboundStream._next", "Slot.Reading", "SocketHandover._next", "StateCallers._compiling",
         "Sampler.Settled", "UdpLoop._begun", "Upload._copying",
+        "ChildRestart._restoring",
         "AbandonedRestores._abort", "ConsulChild._exit", "InertAgent._comparing", "MovingHost._checking", "SwitchRun._action",
     ];
 
     [Fact]
-    public void No_task_is_dropped_without_Detach_or_Vital()
+    public void No_task_is_dropped_without_an_owner()
     {
         string[] dropped = [.. s_product.Value.Where(use => use.Field is null).Select(use => use.Place)];
         Assert.True(dropped.Length == 0, $"Dropped tasks:\n{string.Join('\n', dropped)}");
@@ -35,7 +35,7 @@ public class DroppedTaskTests
 
     /// <summary>A loop that is only awaited at the stop fails as silently as a dropped one.</summary>
     [Fact]
-    public void A_task_in_a_field_is_vital_or_a_background_loop_or_known_to_be_awaited()
+    public void A_task_in_a_field_is_a_loop_of_its_part_or_known_to_be_awaited()
     {
         string[] stored = [.. s_product.Value.Select(use => use.Field).OfType<string>().Distinct().Except(s_awaited)];
         Assert.True(stored.Length == 0, $"Tasks in fields:\n{string.Join('\n', stored)}");
@@ -47,7 +47,7 @@ public class DroppedTaskTests
 
     private static IEnumerable<TaskUse> UsesIn(IEnumerable<Type> types) =>
         from type in types
-        where type != typeof(BackgroundTasks)
+        where type != typeof(Duties)
         from method in type.GetMethods(Declared).Concat<MethodBase>(type.GetConstructors(Declared))
         from use in UsesIn(type, method)
         select use;
@@ -86,7 +86,7 @@ public class DroppedTaskTests
     private static bool StartsUnwatchedTask(MethodInfo called) =>
         (called.ReturnType.IsAssignableTo(typeof(Task)) || called.ReturnType.Name.StartsWith(nameof(ValueTask), StringComparison.Ordinal))
         && !called.IsSpecialName && called.Name is not ("FromResult" or "GetResult" or "Dequeue")
-        && called.DeclaringType != typeof(BackgroundTasks) && called.DeclaringType != typeof(BackgroundLoop)
+        && called.DeclaringType != typeof(Duties)
         && called.DeclaringType != typeof(CancellationTokenSource);
 
     /// <summary>A call whose task is dropped, or stored in a field.</summary>
@@ -99,7 +99,7 @@ public class DroppedTaskTests
         public void Start()
         {
             _ = Task.Delay(0);
-            Task.Delay(0).Detach("sample");
+            Duties.OfProcess.Track("sample", Task.Delay(0));
             Running = Task.Run(() => { });
         }
     }

@@ -29,7 +29,7 @@ public class FrozenEnumTests
         "DeadToken=0 StaleKey=1 Undecryptable=2 StoppedByClock=3 StoppedByToken=4 Unverified=5 Redirected=6 StartedEmpty=7"
         + " NotRestored=8 AwaitedAgent=9 RefusedRegistration=10 LeftHealthy=11 RepeatedId=12 OutdatedEnvoy=13"
         + " LacksAuthority=14 UnknownIssuer=15 RefusedFiles=16 MissedRotation=17 UnfinishedChange=18"
-        + " KubernetesDuty=19 KubernetesService=20 StuckWatch=21",
+        + " KubernetesDuty=19 KubernetesService=20 StuckWatch=21 FailingDuty=22",
         Values<Core.Doctor.SymptomKind>());
 
     [Fact]
@@ -78,7 +78,7 @@ public class FrozenEnumTests
             + " ConfigEntries=10 Roots=11 ServiceNames=12 Node=13 Nodes=14 NodeNames=15"
             + " Plan=16 EndpointSet=17 Chain=18 Intentions=19", Values<ViewKind>());
         Assert.Equal("None=0 Lagged=1 Rights=2 TooLarge=3 TooMany=4 Unsupported=5 Replaced=6 Idle=7 Evicted=8 Unknown=9"
-            + " Unreachable=10 SlowFilter=11", Values<ViewEnd>());
+            + " Unreachable=10 SlowFilter=11 Late=12", Values<ViewEnd>());
         Assert.Equal("None=0 Default=1 Consistent=2", Values<BarrierKind>());
         Assert.Equal("Changes=1 Snapshot=2 End=3", Values<DeliveryItem>());
         Assert.Equal("Now=0 Watch=1 Release=2", Values<Praetor.Core.Views.Following.LeaderQuestion>());

@@ -1,5 +1,5 @@
 using System.Net;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Transport.Gossip;
@@ -39,8 +39,8 @@ public sealed class GatewayPackets(GossipPort port, IPEndPoint self, IPacketRece
         }
 
         byte[] datagram = new byte[packet.Length + PacketCipher.MaxOverheadBytes];
-        SendAsync(server, Envelope(datagram.AsMemory(0, port.Cipher.Seal(SealKind.Packet, packet, datagram))))
-            .Detach("WAN packet");
+        int length = port.Cipher.Seal(SealKind.Packet, packet, datagram);
+        Duties.OfProcess.Track("WAN packet", SendAsync(server, Envelope(datagram.AsMemory(0, length))));
         return true;
     }
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
@@ -31,11 +31,12 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     private readonly ByteBudget _budget;
     private readonly AddressLimit _sources;
     private readonly AddressLimit _lingering = new(64, 128);
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties;
 
     private GossipPort(string pool, PacketCipher seal, GossipOptions options, TimeProvider time, ILogger log,
         SocketListener listener, Socket datagrams)
     {
+        _duties = new Duties(time);
         _pool = pool;
         _seal = seal;
         _options = options;
@@ -96,10 +97,10 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     public void Start(IPacketReceiver receiver)
     {
         GossipLog.Listening(_log, _pool, EndPoint);
-        CancellationToken stopping = _stopping.Token;
-        Running = KeepReceivingAsync(receiver, stopping);
+        CancellationToken stopping = _duties.Stopping;
+        Running = _duties.Loop("gossip port", _ => KeepReceivingAsync(receiver, stopping), beginsHere: true);
         // A probe must not wait for a loop that serves requests.
-        _listener.Start(socket => ServeAsync(socket, receiver, stopping).Detach("gossip exchange"), useLoops: false, _time, _log);
+        _listener.Start(socket => _duties.Track("gossip exchange", ServeAsync(socket, receiver, stopping)), useLoops: false, _time, _log);
     }
 
     /// <inheritdoc/>
@@ -110,8 +111,8 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     {
         if (request.Length > IPackets.MaxExchangeBytes)
             throw new PacketExchangeException(PacketCipher.Text(PacketDrop.ExchangeTooLong));
-        using var timer = new CancellationTokenSource(timeout, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, _stopping.Token, cancellation);
+        using var timer = _time.Deadline(timeout);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, _duties.Stopping, cancellation);
         try
         {
             return await AskAsync(to, request, isSecret, either.Token).ConfigureAwait(false);
@@ -134,13 +135,12 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     /// <summary>Stops receiving and closes the port.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_stopping.IsCancellationRequested)
+        if (_duties.Stopping.IsCancellationRequested)
             return;
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        Task stopped = _duties.StopAsync();
         _listener.Dispose();
         _datagrams.Dispose();
-        await Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stopping.Dispose();
+        await Task.WhenAll(Running, stopped).ConfigureAwait(false);
     }
 
     private async Task<ReadOnlyMemory<byte>> AskAsync(IPEndPoint to, ReadOnlyMemory<byte> request, bool isSecret, CancellationToken cancellation)
@@ -168,14 +168,14 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
             await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (receiving.Exception?.InnerException is { } fault && !stopping.IsCancellationRequested)
                 GossipLog.SocketFailed(_log, _pool, fault);
-            await Task.Delay(TimeSpan.FromSeconds(1), _time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _time.Delay(TimeSpan.FromSeconds(1), stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     private async Task ServeAsync(AcceptedSocket socket, IPacketReceiver receiver, CancellationToken stopping)
     {
         using var stream = new NodeStream(socket);
-        using var timer = new CancellationTokenSource(_options.FirstByteTimeout, _time);
+        using var timer = _time.Deadline(_options.FirstByteTimeout);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, stopping);
         using CancellationTokenRegistration abort = either.Token.Register(socket.Abort);
         IPAddress source = socket.Client?.Address ?? IPAddress.None;
@@ -185,7 +185,7 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
             // A refused caller gets its answer at once. The others leave the thread that accepts.
             if (mayEnter)
                 await stream.PeekAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            timer.CancelAfter(_options.ExchangeTimeout);
+            timer.SetDeadline(_options.ExchangeTimeout);
             (ExchangeContent content, ReadOnlyMemory<byte> answer, bool isSealed) =
                 await AnswerAsync(stream, socket.Client, mayEnter, receiver, either.Token).ConfigureAwait(false);
             await ExchangeCodec.WriteAsync(stream, _seal, SealKind.Answer, content, answer, isSealed, either.Token).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 
@@ -54,14 +55,14 @@ public sealed class PeeringConnection(Stream stream, TimeProvider time) : IPeeri
     /// <summary>Each piece has its own time limit, so that a long message passes a slow link.</summary>
     private async Task MoveAsync(byte[] bytes, Func<byte[], int, int, CancellationToken, Task> move, CancellationToken cancellation)
     {
-        using var silent = new CancellationTokenSource(Silence, time);
+        using var silent = time.Deadline(Silence);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(silent.Token, cancellation);
         try
         {
             for (int at = 0; at < bytes.Length; at += PieceBytes)
             {
                 await move(bytes, at, Math.Min(PieceBytes, bytes.Length - at), either.Token).ConfigureAwait(false);
-                silent.CancelAfter(Silence);
+                silent.SetDeadline(Silence);
             }
         }
         catch (Exception ended) when (ended is EndOfStreamException || (ended is OperationCanceledException && !cancellation.IsCancellationRequested))

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Rpc;
 using Praetor.Transport.Sockets;
@@ -49,7 +50,7 @@ public sealed class PeeringListener(
     private async Task<string?> SecureAsync(Stream connection, CancellationToken stopping)
     {
         using var stream = new SslStream(connection, leaveInnerStreamOpen: true);
-        using var handshake = new CancellationTokenSource(s_handshakeTimeout, time);
+        using var handshake = time.Deadline(s_handshakeTimeout);
         try
         {
             var options = new SslServerAuthenticationOptions

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 using Praetor.Transport.Sockets;
@@ -41,7 +42,7 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     /// <summary>Establishes the connection and serves it until it ends. Never throws.</summary>
     public async Task RunAsync(Dialer dialer, EpollLoop? loop)
     {
-        using ITimer deadline = _deadline = time.CreateTimer(_ => ExpireCalls(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        using ITimer deadline = _deadline = new DutyTimer(time, "time limit of an RPC call", ExpireCalls);
         try
         {
             TimeSpan timeout = lane == Lane.Messages ? options.MessageDialTimeout : options.DialTimeout;
@@ -54,7 +55,7 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
             _sender.Attach(dialed.Output, options.Compress && dialed.Welcome.Features.HasFlag(Features.Compression),
                 broken => Close(broken.Message, broken));
             using ITimer? watch = _silence is null ? null
-                : time.CreateTimer(_ => Watch(_silence), null, SilenceWatch.Period, SilenceWatch.Period);
+                : new DutyTimer(time, "silent server", () => Watch(_silence)).Every(SilenceWatch.Period);
             _opened.TrySetResult();
             dialed.Input.OnWait = _silence is null ? null : NoteHeard;
             CancellationToken ended = dialed.Plain is NodeStream ? default : _closing.Token;
@@ -238,7 +239,7 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
         try
         {
             TimeSpan left = time.GetElapsedTime(time.GetTimestamp(), dueAt);
-            await task.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time, cancellation).ConfigureAwait(false);
+            await task.WithinAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

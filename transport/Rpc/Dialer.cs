@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
@@ -42,7 +43,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
     public async Task<DialedConnection> DialAsync(
         ServerAddress to, string? serverName, Lane lane, TimeSpan timeout, CancellationToken cancellation, EpollLoop? loop = null)
     {
-        using var timer = new CancellationTokenSource(timeout, time);
+        using var timer = time.Deadline(timeout);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {

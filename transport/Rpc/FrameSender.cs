@@ -1,5 +1,6 @@
 using System.Buffers;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 
@@ -55,7 +56,7 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
             _isRunning = true;
         }
 
-        WriteAllAsync().Detach("RPC sender");
+        Duties.OfProcess.Track("RPC sender", WriteAllAsync());
     }
 
     /// <summary>
@@ -128,7 +129,7 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
     }
 
     /// <inheritdoc/>
-    void IThreadPoolWorkItem.Execute() => WriteAllAsync().Detach("RPC sender");
+    void IThreadPoolWorkItem.Execute() => Duties.OfProcess.Track("RPC sender", WriteAllAsync());
 
     private long TryAppend(
         FrameType type, FrameFlags flags, byte method, uint streamId, in FrameBody body, int maxQueuedBytes, int callsUnderWay)
@@ -153,7 +154,7 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
         if (type is not (FrameType.Message or FrameType.Part) && EventLoop.Current is { } loop)
             loop.AtEndOfTurn(static sender => ((IThreadPoolWorkItem)sender!).Execute(), this);
         else if (isInline)
-            WriteAllAsync().Detach("RPC sender");
+            Duties.OfProcess.Track("RPC sender", WriteAllAsync());
         else
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         return at;

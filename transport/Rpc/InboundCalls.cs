@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 
@@ -56,7 +56,7 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
                     throw input.Unexpected();
             }
 
-            AnswerAsync(header.Method, header.StreamId, input.Copy(bytes), call.Parts, call.Token).Detach("RPC call");
+            Duties.OfProcess.Track("RPC call", AnswerAsync(header.Method, header.StreamId, input.Copy(bytes), call.Parts, call.Token));
         }
         catch (RpcDropException)
         {
@@ -75,7 +75,7 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
     }
 
     /// <summary>Cancels a call, whose handler learns it on the thread pool. The call may have ended already.</summary>
-    public void Cancel(uint streamId) => Take(streamId)?.CancelAsync().Detach("end of an RPC call");
+    public void Cancel(uint streamId) => Duties.OfProcess.Track("end of an RPC call", Take(streamId)?.CancelAsync());
 
     /// <summary>Cancels all calls, after the last frame of the connection.</summary>
     public void CancelAll()

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net.Sockets;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 
@@ -20,7 +21,8 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
         try
         {
             await SendFramesAsync(method, header, body, answer, cancellation).ConfigureAwait(false);
-            await answer.WaitAsync(reply is null ? options.StreamAnswerTimeout : Timeout.InfiniteTimeSpan, time, cancellation).ConfigureAwait(false);
+            await answer.WithinAsync(reply is null ? options.StreamAnswerTimeout : Timeout.InfiniteTimeSpan, time, cancellation)
+                .ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -82,7 +84,7 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
 
     private async Task WriteAsync(FrameBuffer frames, CancellationToken cancellation)
     {
-        using var stall = new CancellationTokenSource(options.StreamStallTimeout, time);
+        using var stall = time.Deadline(options.StreamStallTimeout);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stall.Token, cancellation);
         try
         {
@@ -99,15 +101,15 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
     {
         // After a partition TCP may stay silent for as long as the partition lasted. An early error lets the caller retry sooner.
         TimeSpan longestSilence = reply is not null && connection.Welcome.Features.HasFlag(Features.Pulse) ? options.UnacknowledgedTimeout : Timeout.InfiniteTimeSpan;
-        using var silent = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+        using var silent = time.Deadline(Timeout.InfiniteTimeSpan);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(silent.Token, cancellation);
         FrameInput input = connection.Input;
-        input.OnWait = _ => silent.CancelAfter(longestSilence);
+        input.OnWait = _ => silent.SetDeadline(longestSilence);
         try
         {
             while (await input.NextAsync(options.MaxFrameBytes, either.Token).ConfigureAwait(false))
             {
-                silent.CancelAfter(Timeout.InfiniteTimeSpan);
+                silent.SetDeadline(Timeout.InfiniteTimeSpan);
                 if (input.Header.Type == FrameType.Answer)
                     return;
                 if (input.Header.Type == FrameType.Error)

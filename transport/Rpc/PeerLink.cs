@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 using Praetor.Transport.Sockets;
@@ -55,7 +56,7 @@ internal sealed class PeerLink(
         }
 
         outdated?.Close("this server has joined a cluster", null);
-        RunAsync(connection).Detach("RPC connection");
+        Duties.OfProcess.Track("RPC connection", RunAsync(connection));
         return connection;
     }
 

@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Transport.Framing;
 using Praetor.Transport.Sockets;
 
@@ -28,7 +29,7 @@ internal sealed class ReplyStream(Stream output, RpcOptions options, Action abor
     /// </summary>
     public async Task PulseAsync(Task answered, TimeProvider time, CancellationToken gone)
     {
-        using var next = new PeriodicTimer(options.PulseInterval, time);
+        using var next = time.Ticker(options.PulseInterval);
         while (await Task.WhenAny(answered, next.WaitForNextTickAsync(CancellationToken.None).AsTask()).ConfigureAwait(false) != answered)
             await SendPieceAsync(default, gone).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await answered.ConfigureAwait(false);

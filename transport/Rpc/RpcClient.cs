@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
@@ -22,8 +23,7 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     private readonly ILogger _log;
     private readonly Dialer _dialer;
     private readonly ConcurrentDictionary<LinkKey, PeerLink> _links = new();
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly ITimer _sweep;
+    private readonly Duties _duties;
 
     /// <summary>Most connections for calls to one server. More loops than that share them.</summary>
     private readonly int _maxCallLinks;
@@ -31,12 +31,13 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     /// <summary>Creates a client without connecting. Connections use TLS if <paramref name="tls"/> is given.</summary>
     public RpcClient(NodeIdentity identity, RpcOptions options, TlsContext? tls, TimeProvider time, ILogger log)
     {
+        _duties = new Duties(time);
         _options = options;
         _time = time;
         _log = log;
         _maxCallLinks = identity.IsServer ? 16 : 4;
         _dialer = new Dialer(identity, options, tls, time);
-        _sweep = time.CreateTimer(static client => ((RpcClient)client!).Sweep(), this, s_sweepPeriod, s_sweepPeriod);
+        _duties.Timer("idle RPC connections", Sweep).Every(s_sweepPeriod);
     }
 
     /// <summary>
@@ -101,7 +102,7 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     /// <inheritdoc/>
     public async Task SendStreamAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream? reply, CancellationToken cancellation)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, cancellation);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(_duties.Stopping, cancellation);
         using DialedConnection dialed = await _dialer.DialAsync(to, method is ServerMethod.HttpStream or ServerMethod.CopyKeys ? Lane.AgentStream : Lane.Stream, _options.DialTimeout, either.Token).ConfigureAwait(false);
         await new OutboundStream(dialed, to, _options, _time).SendAsync((byte)method, header, body, reply, either.Token).ConfigureAwait(false);
     }
@@ -123,13 +124,11 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     /// <summary>Closes all connections. Pending calls fail.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_stopping.IsCancellationRequested)
+        if (_duties.Stopping.IsCancellationRequested)
             return;
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _sweep.DisposeAsync().ConfigureAwait(false);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         foreach (PeerLink link in _links.Values)
             link.Close();
-        _stopping.Dispose();
     }
 
     private PeerLink LinkTo(ServerAddress to, Lane lane, int number = 0)
@@ -139,7 +138,7 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
         // The connection for overtaking messages is mostly idle. Its end tells nothing about the server.
         link = _links.GetOrAdd(new(to, lane, number),
             new PeerLink(_dialer, to, lane, number, _options, _time, _log, number > 0 ? null : OnLost));
-        if (_stopping.IsCancellationRequested)
+        if (_duties.Stopping.IsCancellationRequested)
             link.Close();
         return link;
     }

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 using Praetor.Transport.Sockets;
@@ -18,10 +18,10 @@ public sealed class RpcServer(
 {
     private static readonly TimeSpan s_sweepPeriod = TimeSpan.FromSeconds(5);
 
+    private readonly Duties _duties = new(time);
     private readonly HeldBytes _held = new(options);
     private readonly ConcurrentDictionary<RpcServerConnection, Task> _connections = new();
     private SocketListener? _listener;
-    private ITimer? _sweep;
     private bool _isStopped;
 
     /// <summary>The listening address with the actual port.</summary>
@@ -45,8 +45,8 @@ public sealed class RpcServer(
     {
         _listener = SocketListener.Open(endPoint);
         RpcLog.Listening(log, _listener.EndPoint);
-        _sweep = time.CreateTimer(static server => ((RpcServer)server!).Sweep(), this, s_sweepPeriod, s_sweepPeriod);
-        _listener.Start(socket => ServeAsync(socket).Detach("RPC connection"), useLoops: false, time, log);
+        _duties.Timer("idle RPC connections", Sweep).Every(s_sweepPeriod);
+        _listener.Start(socket => _duties.Track("RPC connection", ServeAsync(socket)), useLoops: false, time, log);
     }
 
     /// <summary>Stops listening and closes all connections. Completes after the last one has ended.</summary>
@@ -54,10 +54,10 @@ public sealed class RpcServer(
     {
         Interlocked.Exchange(ref _isStopped, true);
         _listener?.Dispose();
-        _sweep?.Dispose();
         foreach (RpcServerConnection connection in _connections.Keys)
             connection.Close(null, "the server stops");
         await Task.WhenAll(_connections.Values).ConfigureAwait(false);
+        await _duties.DisposeAsync().ConfigureAwait(false);
     }
 
     private async Task ServeAsync(AcceptedSocket socket)

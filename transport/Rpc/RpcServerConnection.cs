@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 using Praetor.Transport.Sockets;
@@ -96,8 +97,8 @@ internal sealed class RpcServerConnection(
     /// <summary>Runs on the thread pool. Returns null if the caller was refused, and tells it why if that is possible.</summary>
     private async Task<AcceptedConnection?> GreetAsync(ServerHandshake handshake)
     {
-        using ITimer limit = time.CreateTimer(
-            _ => Close(RpcDrop.HandshakeTimeout, "the handshake took too long"), null, options.HandshakeTimeout, Timeout.InfiniteTimeSpan);
+        using ITimer limit = new DutyTimer(time, "RPC handshake", () => Close(RpcDrop.HandshakeTimeout, "the handshake took too long"))
+            .After(options.HandshakeTimeout);
         await Task.Yield();
         try
         {

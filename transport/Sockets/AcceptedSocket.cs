@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 
 namespace Praetor.Transport.Sockets;
@@ -84,7 +85,7 @@ public abstract class AcceptedSocket : IDisposable
     public async Task LingerAsync(TimeProvider time)
     {
         await EndSendingAsync().ConfigureAwait(false);
-        using var limit = new CancellationTokenSource(s_lingerLimit, time);
+        using var limit = time.Deadline(s_lingerLimit);
         // No abort: the last answer may still be on its way to a slow reader.
         using CancellationTokenRegistration ending = limit.Token.Register(() => Shutdown(SocketShutdown.Both));
         byte[] dropped = new byte[4096];
@@ -102,7 +103,7 @@ public abstract class AcceptedSocket : IDisposable
 
     /// <summary>Aborts the connection after a time, unless the result is disposed.</summary>
     public ITimer AbortAfter(TimeSpan limit, TimeProvider time) =>
-        time.CreateTimer(static socket => ((AcceptedSocket)socket!).Abort(), this, limit, Timeout.InfiniteTimeSpan);
+        new DutyTimer(time, "time limit of a connection", Abort).After(limit);
 
     /// <summary>See <see cref="Dispose"/>. May be called twice.</summary>
     protected abstract void Close();

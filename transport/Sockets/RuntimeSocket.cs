@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Transport.Sockets;
 
@@ -45,7 +45,7 @@ internal sealed class RuntimeSocket(Socket socket, TimeProvider time) : PlainSoc
         return first.IsEmpty && second.IsEmpty;
     }
 
-    protected override void BeginWatching() => WatchAsync().Detach("watch of a connection");
+    protected override void BeginWatching() => Duties.OfProcess.Track("watch of a connection", WatchAsync());
 
     /// <summary>The runtime only tells that a socket is readable. It stays so at the end of the input, and behind unread bytes.</summary>
     private async Task WatchAsync()
@@ -59,7 +59,7 @@ internal sealed class RuntimeSocket(Socket socket, TimeProvider time) : PlainSoc
                 NoteHalfClosed();
             else
                 ProbeOften();
-            await Task.Delay(s_lookInterval, time, Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await time.Delay(s_lookInterval, Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

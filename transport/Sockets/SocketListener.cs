@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Transport.Sockets;
 
@@ -14,7 +15,7 @@ public sealed class SocketListener : IDisposable
     private static readonly TimeSpan s_releaseLimit = TimeSpan.FromSeconds(2);
 
     private readonly Socket _socket;
-    private readonly CancellationTokenSource _closed = new();
+    private readonly Duties _duties = new(TimeProvider.System);
     private LoopSocket? _onLoop;
 
     /// <summary>Takes over a socket that listens.</summary>
@@ -62,12 +63,12 @@ public sealed class SocketListener : IDisposable
     /// <param name="time">Clock.</param>
     /// <param name="log">Log.</param>
     public void Start(Action<AcceptedSocket> serve, bool useLoops, TimeProvider time, ILogger log) =>
-        _ = AcceptAllAsync(serve, useLoops, time, log).Vital($"listener at {EndPoint}", _closed.Token);
+        _duties.Loop("listener", _ => AcceptAllAsync(serve, useLoops, time, log), beginsHere: true);
 
     /// <summary>Stops listening, and removes the file of a Unix socket. May be called twice.</summary>
     public void Dispose()
     {
-        _closed.Cancel();
+        _duties.Dispose();
         try
         {
             // Closing alone may leave the port taken. A loop that is just looking at the socket holds it until it next wakes, and a child
@@ -88,13 +89,13 @@ public sealed class SocketListener : IDisposable
         var failures = new LogPace(1);
         // On the thread pool, a new client would wait behind all the work there.
         if (useLoops)
-            _onLoop = EpollLoop.LeastUsed()?.TryAdd(new LoopSocket(_socket));
-        while (!_closed.IsCancellationRequested)
+            _onLoop ??= EpollLoop.LeastUsed()?.TryAdd(new LoopSocket(_socket));
+        while (!_duties.Stopping.IsCancellationRequested)
         {
             IDisposable? unserved = null;
             try
             {
-                await (WhenRoom?.Invoke(_closed.Token) ?? Task.CompletedTask).ConfigureAwait(false);
+                await (WhenRoom?.Invoke(_duties.Stopping) ?? Task.CompletedTask).ConfigureAwait(false);
                 Socket socket = _onLoop is null
                     ? await _socket.AcceptAsync(CancellationToken.None).ConfigureAwait(false)
                     : await _onLoop.AcceptAsync().ConfigureAwait(false);
@@ -112,7 +113,8 @@ public sealed class SocketListener : IDisposable
                 unserved = null;
                 // Further clients wait in the kernel's queue, where they need no handle.
                 if (release is not null)
-                    await release.WaitAsync(s_releaseLimit, time, _closed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await release.WithinAsync(s_releaseLimit, time, _duties.Stopping)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (SocketException left) when (left.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
             {
@@ -123,9 +125,9 @@ public sealed class SocketListener : IDisposable
 #pragma warning restore CA1031
             {
                 unserved?.Dispose();
-                if (!_closed.IsCancellationRequested && failures.MayWrite(0, Environment.TickCount64, out long leftOut))
+                if (!_duties.Stopping.IsCancellationRequested && failures.MayWrite(0, Environment.TickCount64, out long leftOut))
                     SocketLog.AcceptFailed(log, EndPoint.ToString() ?? "", failure.Message, LogPace.More(leftOut));
-                await Task.Delay(s_retryPause, time, _closed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await time.Delay(s_retryPause, _duties.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

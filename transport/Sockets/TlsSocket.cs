@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography;
-using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Transport.Sockets;
 
@@ -125,7 +125,7 @@ public sealed class TlsSocket(AcceptedSocket plain, SocketStream below, SslStrea
     protected override void Close()
     {
         // The close does not wait for a client whose window is full.
-        NotifyAsync().Detach("end of a TLS connection");
+        Duties.OfProcess.Track("end of a TLS connection", NotifyAsync());
         plain.Dispose();
         secured.Dispose();
     }

@@ -6,6 +6,7 @@ using Praetor.Api.Hosting.Handover;
 using Praetor.Api.Hosting.Move;
 using Praetor.Api.Hosting.Server;
 using Praetor.Api.Logging;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Cli.Agent;
 
@@ -30,6 +31,7 @@ internal sealed class AgentProcess
         _log = agentLog.CreateLogger("agent");
         _signals = signals;
         _failures = failures ?? new AgentFailures(_log, TimeProvider.System);
+        _failures.Log = _log;
         if (_ownsProcess && failures is null)
             _failures.TakeOverProcess(agentLog);
     }
@@ -93,7 +95,6 @@ internal sealed class AgentProcess
     {
         try
         {
-            _failures.Meter = host.Meter;
             ProcessLog.Running(_log);
             return await WatchAsync(host, cancellation).ConfigureAwait(false);
         }
@@ -108,7 +109,8 @@ internal sealed class AgentProcess
     /// <summary>Waits for parts that were told to stop. One that waits for a full or broken disk must not keep the process: its supervisor is to start it again.</summary>
     private async Task<bool> EndsInTimeAsync(Task parts)
     {
-        if (await Task.WhenAny(parts, Task.Delay(ShutdownRules.StopLimit + _start.Config.Mesh.DrainTime, CancellationToken.None)).ConfigureAwait(false) == parts)
+        Task late = TimeProvider.System.Delay(ShutdownRules.StopLimit + _start.Config.Mesh.DrainTime);
+        if (await Task.WhenAny(parts, late).ConfigureAwait(false) == parts)
             return true;
         ProcessLog.StopTimedOut(_log);
         return false;
@@ -121,6 +123,7 @@ internal sealed class AgentProcess
         var setup = new AgentSetup(_start.Config, _agentLog, TimeProvider.System, _start.Reload, SetLevel, _agentLog.Monitor)
         {
             ConfigPaths = _start.ConfigPaths,
+            Failures = _failures,
             Joined = _systemd.Ready,
             StartAdvanced = _systemd.ExtendStart,
             Systemd = _ownsProcess ? _systemd : null,
@@ -182,7 +185,7 @@ internal sealed class AgentProcess
                 if (cause is AgentStartException)
                     ProcessLog.RetryJoinFailed(_log, cause.Message);
                 else
-                    ProcessLog.Died(_log, cause.Message, cause);
+                    AgentFailures.Died(_log, cause.Message, cause);
                 return ExitCode.Failure;
             }
 
@@ -235,7 +238,7 @@ internal sealed class AgentProcess
     {
         ProcessLog.Leaving(_log);
         TimeSpan forVote = _start.Config.Server ? ServerDeparture.Patience : TimeSpan.Zero;
-        using var limit = new CancellationTokenSource(ShutdownRules.LeaveLimit + forVote + _start.Config.Mesh.DrainTime);
+        using var limit = TimeProvider.System.Deadline(ShutdownRules.LeaveLimit + forVote + _start.Config.Mesh.DrainTime);
         var leaving = host.LeaveAsync(limit.Token);
         while (!leaving.IsCompleted && !limit.IsCancellationRequested)
         {

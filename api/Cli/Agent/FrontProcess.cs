@@ -7,7 +7,7 @@ using Praetor.Api.Hosting.Handover;
 using Praetor.Api.Hosting.Move;
 using Praetor.Api.Logging;
 using Praetor.Api.Move;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Api.Cli.Agent;
@@ -45,6 +45,7 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
         var setup = new AgentSetup(config, output, TimeProvider.System, Load, SetLevel)
         {
             ConfigPaths = input.Paths,
+            Failures = failures,
             Joined = new Systemd(io.Environment).Ready,
         };
         try
@@ -72,10 +73,10 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
                 if (move.RunsConsul)
                     front.Child.Run();
                 using var relay = new RelayedLog(output) { IsQuiet = () => !move.IsSwitched };
-                using var ended = new CancellationTokenSource();
-                var inert = new InertStart(input, unknownFlags, move, files, relay, TimeProvider.System);
-                Task<(AgentHost Host, AgentStart Start)> own = Task.Run(() => inert.RunAsync(ended.Token));
-                _ = Task.Run(() => move.RunAsync(ended.Token)).Vital("move", ended.Token);
+                using var duties = new Duties(TimeProvider.System);
+                var inert = new InertStart(input, unknownFlags, move, files, relay, TimeProvider.System) { Failures = failures };
+                Task<(AgentHost Host, AgentStart Start)> own = Task.Run(() => inert.RunAsync(duties.Stopping));
+                duties.Track("move", Task.Run(() => move.RunAsync(duties.Stopping)), isVital: true);
                 try
                 {
                     if (await WatchAsync(front, own, signals, failures.Fatal, log).ConfigureAwait(false) is { } code)
@@ -85,8 +86,8 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
                 }
                 finally
                 {
-                    await ended.CancelAsync().ConfigureAwait(false);
-                    await ((Task)own).WaitAsync(ShutdownRules.StopLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    Task ended = Task.WhenAll(own, duties.DisposeAsync().AsTask());
+                    await ended.WithinAsync(ShutdownRules.StopLimit, setup.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
             }
         }

@@ -5,6 +5,7 @@ using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Move;
 using Praetor.Api.Logging;
 using Praetor.Api.Move.Servers;
+using Praetor.Core.Background;
 using Praetor.Core.State.Move;
 
 namespace Praetor.Api.Cli.Agent;
@@ -22,6 +23,9 @@ internal sealed class InertStart(
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_idPause = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Takes the failures of the process.</summary>
+    public AgentFailures? Failures { get; init; }
+
     /// <summary>Returns the agent when it has taken over.</summary>
     /// <exception cref="AgentStartException">It has failed after the switch.</exception>
     public async Task<(AgentHost Host, AgentStart Start)> RunAsync(CancellationToken cancellation)
@@ -37,6 +41,7 @@ internal sealed class InertStart(
                 var setup = new AgentSetup(start.Config, log, time, Load, SetLevel, (level, json) => log.Target.Monitor(level, json))
                 {
                     ConfigPaths = input.Paths,
+                    Failures = Failures,
                 };
                 return (await move.StartAgentAsync(setup, cancellation).ConfigureAwait(false), start);
             }
@@ -46,7 +51,7 @@ internal sealed class InertStart(
                 move.Front.Agent.Detach(hasFailed: true);
                 move.Note("Praetor's own agent does not run", cause);
                 isLost = cause.InnerException is LostCopyException;
-                await Task.Delay(isLost ? TimeSpan.Zero : s_pause, time, cancellation).ConfigureAwait(false);
+                await time.Delay(isLost ? TimeSpan.Zero : s_pause, cancellation).ConfigureAwait(false);
             }
         }
     }
@@ -62,7 +67,7 @@ internal sealed class InertStart(
         AgentConfig config = refusal is null ? load.Config! : throw new AgentStartException(refusal);
         // On a new host, Consul makes the id.
         while ((move.NodeId = files.Prepare(config.NodeId)).Length == 0)
-            await Task.Delay(s_idPause, time, cancellation).ConfigureAwait(false);
+            await time.Delay(s_idPause, cancellation).ConfigureAwait(false);
         LogLevel level = log.Target.Level;
         return new AgentStart(config with { NodeId = move.NodeId }, level, load.Warnings, Load, input.Paths);
     }

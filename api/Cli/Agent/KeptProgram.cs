@@ -2,6 +2,7 @@ using System.Text;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Move;
+using Praetor.Core.Background;
 using Praetor.Runtime.Processes;
 using Praetor.Storage;
 
@@ -26,7 +27,7 @@ internal sealed class KeptProgram(string program, ConfigInput input)
     /// <summary>Returns null if the program does not tell it.</summary>
     public async Task<Version?> VersionAsync(TimeProvider time)
     {
-        using var limit = new CancellationTokenSource(s_versionLimit, time);
+        using var limit = time.Deadline(s_versionLimit);
         try
         {
             (_, string output) = await RunAsync(["version"], limit.Token).ConfigureAwait(false);

@@ -38,9 +38,6 @@ internal static partial class ProcessLog
     [LoggerMessage(12, LogLevel.Error, "Reload config failed: error={Error}")]
     public static partial void ReloadFailed(ILogger logger, string error);
 
-    [LoggerMessage(14, LogLevel.Critical, "A part of the agent died; shutting down: error={Error}")]
-    public static partial void Died(ILogger logger, string error, Exception fault);
-
     [LoggerMessage(15, LogLevel.Information, "Exit code: code={Code}")]
     public static partial void Exit(ILogger logger, int code);
 
@@ -55,7 +52,4 @@ internal static partial class ProcessLog
 
     [LoggerMessage(19, LogLevel.Warning, "Some parts of the agent did not stop in time. Exiting without them")]
     public static partial void StopTimedOut(ILogger logger);
-
-    [LoggerMessage(EventId = 40, Message = "background task failed: duty={Duty}")]
-    public static partial void TaskFailed(ILogger logger, LogLevel level, Exception cause, string duty);
 }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Cli.Commands.Connect.Proxy;
 using Praetor.Api.Client;
 using Praetor.Api.Grpc.Bootstrap;
+using Praetor.Api.Hosting;
 using Praetor.Api.Logging;
 using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
@@ -55,6 +56,8 @@ internal static partial class EnvoyStart
             // As with Envoy, standard output is left to access logs.
             using var log = new AgentLog([io.StandardError], arguments.Level, json: false, io.Time);
             log.Start();
+            if (io.OwnsProcess)
+                new AgentFailures(log.CreateLogger("proxy"), io.Time).TakeOverProcess(log);
             string unused = string.Join(", ", arguments.WithoutEffect.Concat(file.OnlyForEnvoy).Concat(AdminPages.WithoutEffect(file)));
             if (unused.Length > 0)
                 NoEffect(log.CreateLogger("proxy"), unused);

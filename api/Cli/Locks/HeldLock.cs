@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Api.Cli.Locks;
 
 /// <summary>How to wait for a lock, and how to watch it.</summary>
@@ -50,7 +52,8 @@ internal sealed class HeldLock : IAsyncDisposable
                     return (null, error);
                 index = step.WaitIndex;
                 if (index == 0)
-                    await Task.Delay(left < s_delayPause && patience.Timeout > TimeSpan.Zero ? left : s_delayPause, time, either.Token).ConfigureAwait(false);
+                    await time.Delay(left < s_delayPause && patience.Timeout > TimeSpan.Zero ? left : s_delayPause, either.Token)
+                        .ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
@@ -89,7 +92,7 @@ internal sealed class HeldLock : IAsyncDisposable
                     if (!reading.MayPass || left-- <= 0)
                         return;
                     index = 0;
-                    await Task.Delay(s_monitorPause, _time, either.Token).ConfigureAwait(false);
+                    await _time.Delay(s_monitorPause, either.Token).ConfigureAwait(false);
                     continue;
                 }
 

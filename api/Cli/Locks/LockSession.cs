@@ -1,6 +1,6 @@
 using System.Text;
 using Praetor.Api.Client;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Locks;
@@ -14,17 +14,16 @@ internal sealed class LockSession : IAsyncDisposable
     private readonly ConsulClient _client;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _lost;
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _renewing;
+    private readonly Duties _duties;
     private CancellationTokenSource? _finishing;
 
     private LockSession(ConsulClient client, TimeProvider time, string id)
     {
+        _duties = new Duties(time);
         (_client, _time, Id) = (client, time, id);
         // A timer of its own, because a call to a frozen agent never fails, while the servers give the lock to another client.
-        _lost = new CancellationTokenSource(s_timeToLive, time);
-        _renewing = RenewAsync();
-        _renewing.Detach("session renewal");
+        _lost = time.Deadline(s_timeToLive);
+        _duties.Loop("session renewal", _ => RenewAsync(), beginsHere: true);
     }
 
     /// <summary>Its id.</summary>
@@ -55,7 +54,7 @@ internal sealed class LockSession : IAsyncDisposable
     /// </summary>
     public async Task<string?> FinishAsync(Func<CancellationToken, Task<string?>> step)
     {
-        _finishing ??= new CancellationTokenSource(s_timeToLive, _time);
+        _finishing ??= _time.Deadline(s_timeToLive);
         try
         {
             return await step(_finishing.Token).ConfigureAwait(false);
@@ -69,11 +68,9 @@ internal sealed class LockSession : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         await FinishAsync(async limit => (await _client.PutAsync(new ApiQuery($"/v1/session/destroy/{Id}"), Encoding.UTF8.GetBytes(""), limit).ConfigureAwait(false)).Error).ConfigureAwait(false);
         _finishing?.Dispose();
-        _stopping.Dispose();
         _lost.Dispose();
     }
 
@@ -83,15 +80,16 @@ internal sealed class LockSession : IAsyncDisposable
         var pause = s_timeToLive / 2;
         while (true)
         {
-            await Task.Delay(pause, _time, _stopping.Token).ConfigureAwait(false);
+            await _time.Delay(pause, _duties.Stopping).ConfigureAwait(false);
             var began = _time.GetTimestamp();
-            var answer = await _client.PutAsync(new ApiQuery($"/v1/session/renew/{Id}"), Encoding.UTF8.GetBytes(""), _stopping.Token).ConfigureAwait(false);
+            var answer = await _client.PutAsync(new ApiQuery($"/v1/session/renew/{Id}"), Encoding.UTF8.GetBytes(""), _duties.Stopping)
+                .ConfigureAwait(false);
             if (answer.Error is null)
                 renewedAt = began;
             var left = s_timeToLive - _time.GetElapsedTime(renewedAt);
             if (answer.IsNotFound || left <= TimeSpan.Zero)
                 break;
-            _lost.CancelAfter(left);
+            _lost.SetDeadline(left);
             pause = answer.Error is null ? s_timeToLive / 2 : s_retryPause;
         }
 

@@ -1,6 +1,6 @@
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Recursion;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime;
 
 namespace Praetor.Api.Dns.Forwarding;
@@ -55,7 +55,7 @@ internal sealed class ServerQuestions(AnswerOnce ask, LastReplies last, TimeProv
         if (await WithinAsync(call, _isOutage ? s_outagePatience : s_patience).ConfigureAwait(false) is { } reply)
             return reply;
         _isOutage = Volatile.Read(ref _replies) == repliesBefore;
-        CountLateAsync(call).Detach("late DNS call");
+        Duties.OfProcess.Track("late DNS call", CountLateAsync(call));
         return FindLastKnown(packet.Span, asker, viewed) ?? await WithinAsync(call, s_furtherPatience).ConfigureAwait(false);
     }
 
@@ -64,7 +64,7 @@ internal sealed class ServerQuestions(AnswerOnce ask, LastReplies last, TimeProv
 
     private async ValueTask<PooledReply?> WithinAsync(Task<PooledReply?> call, TimeSpan patience)
     {
-        await ((Task)call).WaitAsync(patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)call).WithinAsync(patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return call.IsCompleted ? await call.ConfigureAwait(false) : null;
     }
 

@@ -3,7 +3,7 @@ using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
 
@@ -85,7 +85,7 @@ internal sealed class ViewResponder(DnsViews views, DnsBackend backend, LastRepl
         if (_recent is not { } recent)
         {
             _recent = recent = new Recent(new(StringComparer.Ordinal), []);
-            ForgetLaterAsync().Detach("DNS questions");
+            Duties.OfProcess.Track("DNS questions", ForgetLaterAsync());
         }
 
         // The questions to one view share its state, by which the responder finds what it has prepared.
@@ -100,7 +100,7 @@ internal sealed class ViewResponder(DnsViews views, DnsBackend backend, LastRepl
 
     private async Task ForgetLaterAsync()
     {
-        await Task.Delay(s_memory, backend.Time).ConfigureAwait(false);
+        await backend.Time.Delay(s_memory).ConfigureAwait(false);
         _recent = null;
     }
 

@@ -5,6 +5,7 @@ using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
@@ -135,7 +136,7 @@ public sealed class Responder
             lock (_gate)
             {
                 if (!_keepsState)
-                    ForgetLaterAsync().Detach("DNS cache");
+                    Duties.OfProcess.Track("DNS cache", ForgetLaterAsync());
                 Fill(request, asker, settings, gathered);
             }
         }
@@ -265,7 +266,7 @@ public sealed class Responder
     private async Task ForgetLaterAsync()
     {
         _keepsState = true;
-        await _backend.State.NextRelease().WaitAsync(s_cacheTime, TimeProvider.System)
+        await _backend.State.NextRelease().WithinAsync(s_cacheTime, TimeProvider.System)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         ForgetState();
     }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Runtime;
@@ -91,7 +92,7 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
     /// <summary>Returns a state as new as the leader's; null if the leader does not answer in time.</summary>
     private async ValueTask<StateRoot?> ReadFreshAsync(CancellationToken cancellation)
     {
-        using var timer = new CancellationTokenSource(backend.MayUseLastKnown ? LeaderPatience : Timeout.InfiniteTimeSpan, backend.Time);
+        using var timer = backend.Time.Deadline(backend.MayUseLastKnown ? LeaderPatience : Timeout.InfiniteTimeSpan);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {

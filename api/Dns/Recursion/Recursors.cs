@@ -8,6 +8,7 @@ using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Outbound;
 
@@ -86,7 +87,7 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
     /// <summary>Queries one recursor; null if it does not answer in time.</summary>
     private async ValueTask<byte[]?> AskAsync(string recursor, ReadOnlyMemory<byte> request, DnsTransport transport, CancellationToken cancellation)
     {
-        using var timeout = new CancellationTokenSource(options().RecursorTimeout, time);
+        using var timeout = time.Deadline(options().RecursorTimeout);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         try
         {

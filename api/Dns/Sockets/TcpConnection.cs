@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Dns.Answers;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
@@ -27,7 +28,7 @@ internal sealed class TcpConnection(Socket socket, IDnsAnswers answers, TimeProv
         {
             socket.NoDelay = true;
             _client = BoundSocket.PeerOf(socket)?.Address;
-            using CancellationTokenSource patience = new(SocketPolicy.FirstQueryTimeout, time);
+            using CancellationTokenSource patience = time.Deadline(SocketPolicy.FirstQueryTimeout);
             await using CancellationTokenRegistration registration = stopping.UnsafeRegister(static p => ((CancellationTokenSource)p!).Cancel(), patience);
             for (int query = 0; query < SocketPolicy.MaxQueriesPerConnection; query++)
             {
@@ -100,9 +101,9 @@ internal sealed class TcpConnection(Socket socket, IDnsAnswers answers, TimeProv
         // The client's timeout does not run while servers and recursors work.
         ValueTask<(byte[]? Frame, int Length)> answer = answers.FrameAsync(packet, DnsTransport.Tcp, _client, patience.Token);
         if (!answer.IsCompleted)
-            patience.CancelAfter(Timeout.InfiniteTimeSpan);
+            patience.SetDeadline(Timeout.InfiniteTimeSpan);
         (byte[]? frame, int length) = await answer.ConfigureAwait(false);
-        patience.CancelAfter(SocketPolicy.IdleTimeout);
+        patience.SetDeadline(SocketPolicy.IdleTimeout);
         if (frame is null)
             return;
         try

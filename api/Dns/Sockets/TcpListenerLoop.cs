@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
@@ -12,7 +13,7 @@ namespace Praetor.Api.Dns.Sockets;
 internal sealed class TcpListenerLoop(Socket listener, IDnsAnswers answers, TimeProvider time, RequestLog log) : IAsyncDisposable
 {
     private readonly SocketListener _listener = new(listener);
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties = new(time);
     private readonly SemaphoreSlim _slots = new(SocketPolicy.MaxConnections);
     private readonly AddressLimit _clients = new(SocketPolicy.MaxConnectionsPerClient);
     private readonly LogPace _refusals = new(1);
@@ -28,14 +29,14 @@ internal sealed class TcpListenerLoop(Socket listener, IDnsAnswers answers, Time
             await _slots.WaitAsync(closed).ConfigureAwait(false);
             _slots.Release();
         };
-        _listener.Start(socket => ServeAsync(socket).Detach("DNS connection"), useLoops: false, time, log.Logger);
+        _listener.Start(socket => _duties.Track("DNS connection", ServeAsync(socket)), useLoops: false, time, log.Logger);
     }
 
     /// <summary>Closes the listener and all connections, and waits for their end.</summary>
     public async ValueTask DisposeAsync()
     {
         _listener.Dispose();
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         for (int i = 0; i < SocketPolicy.MaxConnections; i++)
             await _slots.WaitAsync().ConfigureAwait(false);
         _slots.Release(SocketPolicy.MaxConnections);
@@ -55,7 +56,7 @@ internal sealed class TcpListenerLoop(Socket listener, IDnsAnswers answers, Time
         await _slots.WaitAsync().ConfigureAwait(false);
         try
         {
-            await new TcpConnection(socket.Socket!, answers, time, log).ServeAsync(_stopping.Token).ConfigureAwait(false);
+            await new TcpConnection(socket.Socket!, answers, time, log).ServeAsync(_duties.Stopping).ConfigureAwait(false);
         }
         finally
         {

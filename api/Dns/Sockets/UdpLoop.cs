@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
@@ -103,7 +103,7 @@ internal abstract class UdpLoop
         if (Interlocked.Increment(ref _later) > SocketPolicy.MaxLaterAnswers)
             Interlocked.Decrement(ref _later);
         else
-            SendLaterAsync(answer ?? Task.Run(Ask), packet, client, send).Detach("DNS answer");
+            Duties.OfProcess.Track("DNS answer", SendLaterAsync(answer ?? Task.Run(Ask), packet, client, send));
 
         Task<(byte[]? Frame, int Length)> Ask() =>
             Later.FrameAsync(packet, DnsTransport.Udp, client?.Address, CancellationToken.None).AsTask();

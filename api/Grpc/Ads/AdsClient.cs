@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Grpc.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Ads;
@@ -27,7 +28,7 @@ internal sealed class AdsClient : IDisposable
     public AdsClient(AdsWire wire, string token, TimeProvider time)
     {
         (_wire, _token, _time, _openedAt) = (wire, token, time, time.GetTimestamp());
-        _timer = time.CreateTimer(static client => ((AdsClient)client!).OnDue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = new DutyTimer(time, "xDS stream", OnDue);
     }
 
     /// <summary>The node of the first request, which always precedes the feed.</summary>

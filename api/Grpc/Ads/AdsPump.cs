@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime;
 
@@ -68,7 +69,7 @@ internal sealed class AdsPump(
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken);
         using var turn = new SemaphoreSlim(1);
         client.Caller = await callers.RightsAsync(client.Token, ending.Token).ConfigureAwait(false);
-        using ITimer checks = time.CreateTimer(_ => OnCheckDue(client), null, s_checkInterval, s_checkInterval);
+        using ITimer checks = new DutyTimer(time, "rights of an xDS stream", () => OnCheckDue(client)).Every(s_checkInterval);
         Task reading = ReadAsync(client, turn, time, ending.Token), updating = UpdateAsync(client, turn, time, ending.Token);
         Task first = await Task.WhenAny(reading, updating).ConfigureAwait(false);
         // The server reuses the objects of a call, so neither loop may outlive it.
@@ -159,7 +160,7 @@ internal sealed class AdsPump(
         {
             Task writing = wire.WriteAsync(response);
             if (!writing.IsCompleted)
-                await writing.WaitAsync(WriteLimit, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await writing.WithinAsync(WriteLimit, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!writing.IsCompleted)
             {
                 // A status would have to wait behind the response.

@@ -1,4 +1,5 @@
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
@@ -115,7 +116,7 @@ internal sealed class EnvoyAdmission : IDisposable
     private async ValueTask CatchUpAsync(ServerRuntime server, CancellationToken ending)
     {
         TimeSpan limit = MayGoWithoutServers ? AdsClient.DelayOf(KeptEnvoys.PatienceUs) : Timeout.InfiniteTimeSpan;
-        using var patience = new CancellationTokenSource(limit, _parts.Time);
+        using var patience = _parts.Time.Deadline(limit);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ending, patience.Token);
         try
         {

@@ -1,8 +1,8 @@
 using Grpc.Core;
 using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
-using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime.Acl;
@@ -66,7 +66,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     public void LeaveStream()
     {
         // The sets of a new layout could not be had any more in an outage.
-        (_planChanged, _othersChanged) = (() => Task.Run(Plan.Changes).Detach("plan of an Envoy"), null);
+        (_planChanged, _othersChanged) = (() => Duties.OfProcess.Track("plan of an Envoy", Task.Run(Plan.Changes)), null);
         _planChanged();
     }
 

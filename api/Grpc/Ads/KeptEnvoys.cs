@@ -1,6 +1,6 @@
 using Praetor.Api.ProxyFeed;
-using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Acl;
 
@@ -18,6 +18,7 @@ internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerRes
     /// <summary>How long a new stream waits for the servers before it takes what is kept.</summary>
     public const long PatienceUs = 500_000;
 
+    private readonly Duties _duties = new(time);
     private readonly Lock _gate = new();
     private readonly Dictionary<Key, Entry> _entries = [];
     private bool _isDisposed;
@@ -36,8 +37,8 @@ internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerRes
     public void Keep(PlanRequest proxy, ServedTokens tokens, KeptInputs inputs)
     {
         (Key key, var entry) = (KeyOf(proxy), new Entry(tokens) { Inputs = inputs });
-        entry.Timer = time.CreateTimer(
-            _ => ReviewAsync(key, entry).Detach("review of an Envoy's inputs"), null, SharedFollowers.Linger, SharedFollowers.Linger);
+        const string Duty = "review of an Envoy's inputs";
+        entry.Timer = _duties.Timer(Duty, () => _duties.Track(Duty, ReviewAsync(key, entry))).Every(SharedFollowers.Linger);
         Put(key, entry);
     }
 
@@ -69,6 +70,7 @@ internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerRes
             _entries.Clear();
         }
 
+        await _duties.StopAsync().ConfigureAwait(false);
         foreach (Entry entry in entries)
             await entry.EndAsync().ConfigureAwait(false);
     }
@@ -90,7 +92,7 @@ internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerRes
                 (dropped, _entries[key]) = (_entries.GetValueOrDefault(key), entry);
         }
 
-        dropped?.EndAsync().Detach("end of an Envoy's inputs");
+        _duties.Track("end of an Envoy's inputs", dropped?.EndAsync());
     }
 
     private async Task ReviewAsync(Key key, Entry entry)
@@ -108,7 +110,7 @@ internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerRes
             _entries.Remove(key);
         }
 
-        entry.EndAsync().Detach("end of an Envoy's inputs");
+        _duties.Track("end of an Envoy's inputs", entry.EndAsync());
     }
 
     private sealed record Key(string Node, string Id);

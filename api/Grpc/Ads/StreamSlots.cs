@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Ads;
@@ -8,6 +9,7 @@ internal sealed class StreamSlots : IDisposable
 {
     private static readonly TimeSpan s_checkInterval = TimeSpan.FromSeconds(1);
 
+    private readonly Duties _duties;
     private readonly Func<XdsCapacity> _measure;
     private readonly TimeProvider _time;
     private readonly Counter<long> _drained;
@@ -24,9 +26,10 @@ internal sealed class StreamSlots : IDisposable
     /// <param name="meter">Gets the metrics.</param>
     public StreamSlots(Func<XdsCapacity> measure, TimeProvider time, Meter meter)
     {
+        _duties = new Duties(time);
         // Counter: Streams of Envoys that were closed to move them to other servers.
         (_measure, _time, _drained) = (measure, time, meter.CreateCounter<long>("xds.server.streamDrained"));
-        _timer = time.CreateTimer(_ => Check(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _duties.Timer("xDS slots", Check);
         // Gauge: This server's share of the streams of Envoys; NaN without a limit.
         meter.CreateObservableGauge("xds.server.idealStreamsMax", () => _capacity.Limit ?? double.NaN);
     }
@@ -60,7 +63,7 @@ internal sealed class StreamSlots : IDisposable
     {
         lock (_gate)
             _isDisposed = true;
-        _timer.Dispose();
+        _duties.Dispose();
     }
 
     private void Measure() => (_capacity, _measuredAt) = (_measure(), _time.GetTimestamp());

@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Api.Grpc.Ads;
 
 /// <summary>
@@ -10,6 +12,7 @@ internal sealed class WakeQueue : IThreadPoolWorkItem, IDisposable
 
     private const long Running = long.MinValue;
 
+    private readonly Duties _duties;
     private readonly Lock _gate = new();
     private readonly PriorityQueue<Action, long> _waiting = new();
     private readonly TimeProvider _time;
@@ -20,8 +23,9 @@ internal sealed class WakeQueue : IThreadPoolWorkItem, IDisposable
 
     public WakeQueue(TimeProvider time)
     {
+        _duties = new Duties(time);
         _time = time;
-        _timer = time.CreateTimer(static queue => ((WakeQueue)queue!).OnDue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _duties.Timer("xDS wake-ups", OnDue);
     }
 
     /// <summary>Calls an action at or after a time of <see cref="AdsClient.NowUs"/>. It must only queue work.</summary>
@@ -35,7 +39,7 @@ internal sealed class WakeQueue : IThreadPoolWorkItem, IDisposable
         }
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose() => _duties.Dispose();
 
     void IThreadPoolWorkItem.Execute()
     {

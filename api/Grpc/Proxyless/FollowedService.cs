@@ -1,6 +1,7 @@
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.State;
@@ -23,7 +24,8 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
         var inputs = new FollowedInputs(time);
         await using (inputs.ConfigureAwait(false))
         {
-            while (true)
+            var pace = new LoopPace(time, stopping);
+            while (await pace.NextRoundAsync().ConfigureAwait(false))
             {
                 inputs.BeginRound();
                 HashSet<string> problems = [];

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Connections;
 using Praetor.Api.Proxy.Links;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Grpc.Serving;
@@ -33,12 +33,13 @@ internal sealed class GrpcServer : IAsyncDisposable
     private readonly AddressLimit _calls = new(0);
     private readonly UnprovenConnections _unproven;
     private readonly OpenConnections _open = new();
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties;
     private int _isDisposed;
 
     /// <summary>Creates the server. It does not listen yet.</summary>
     public GrpcServer(GrpcOptions options, TimeProvider time, ILogger log)
     {
+        _duties = new Duties(time);
         (_options, _time, _log) = (options, time, new GrpcLog(log, time));
         _unproven = new UnprovenConnections(options.MaxUnprovenConnections);
         _kestrel = new KestrelHost(options.Limit) { TakesAnyAuthority = true };
@@ -74,7 +75,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         foreach ((SocketListener listener, GrpcTls? tls) in _listeners)
         {
             bool useLoops = _options.UseEventLoops && tls is null;
-            listener.Start(socket => AcceptAsync(socket, tls).Detach("gRPC connection"), useLoops, _time, _log.Logger);
+            listener.Start(socket => _duties.Track("gRPC connection", AcceptAsync(socket, tls)), useLoops, _time, _log.Logger);
         }
     }
 
@@ -84,8 +85,9 @@ internal sealed class GrpcServer : IAsyncDisposable
         if (Interlocked.Exchange(ref _isDisposed, 1) == 1)
             return;
         _listeners.ForEach(static listener => listener.Socket.Dispose());
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        Task stopped = _duties.StopAsync();
         await _open.EndAsync(new CancellationToken(canceled: true)).ConfigureAwait(false);
+        await stopped.ConfigureAwait(false);
         await _kestrel.StopAsync().ConfigureAwait(false);
     }
 
@@ -97,14 +99,14 @@ internal sealed class GrpcServer : IAsyncDisposable
             await Task.Yield();
             if (await AdmitAsync(socket, tls).ConfigureAwait(false) is not { } ofPeer)
                 return;
-            await tls!.Peers!.ServeAsync(ofPeer, socket.Client, _stopping.Token).ConfigureAwait(false);
+            await tls!.Peers!.ServeAsync(ofPeer, socket.Client, _duties.Stopping).ConfigureAwait(false);
             await socket.LingerAsync(_time).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // A fault in one connection must not go unnoticed, and must not end the others.
         catch (Exception fault)
 #pragma warning restore CA1031
         {
-            if (!_stopping.IsCancellationRequested)
+            if (!_duties.Stopping.IsCancellationRequested)
                 _log.Failed($"connection from {socket.Client}", fault);
         }
         finally

@@ -4,6 +4,7 @@ using Praetor.Api.Http.Doctor;
 using Praetor.Api.Http.Mesh;
 using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;

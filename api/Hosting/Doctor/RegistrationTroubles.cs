@@ -1,6 +1,7 @@
 using System.Globalization;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
@@ -15,7 +16,7 @@ namespace Praetor.Api.Hosting.Doctor;
 /// </summary>
 internal static class RegistrationTroubles
 {
-    /// <summary>Entries of the form KIND:HASH. An agent without troubles lacks the tag.</summary>
+    /// <summary>Entries of the form KIND:HASH, and KIND:NAME for a failing duty. An agent without troubles lacks the tag.</summary>
     public const string Tag = "unsynced";
 
     private const int MaxInTag = 4;
@@ -26,16 +27,18 @@ internal static class RegistrationTroubles
 
     /// <summary>Keeps the tag of a client agent up to date. It sleeps while there is no trouble.</summary>
     public static void Publish(AgentContext context, LocalAgent agent, GossipPools pools) =>
-        context.RunInBackground("registration troubles", async cancellation =>
+        context.Duties.Loop("registration troubles", async cancellation =>
         {
             while (true)
             {
-                Task news = agent.NextTrouble;
-                List<LocalTrouble> troubles = agent.Troubles();
-                pools.PublishTroubles(string.Join(',', troubles.Select(EntryOf).Distinct().Take(MaxInTag)));
-                if (troubles.Count == 0)
-                    await news.WaitAsync(cancellation).ConfigureAwait(false);
-                await Task.Delay(s_pause, context.Time, cancellation).ConfigureAwait(false);
+                Task[] news = [agent.NextTrouble, context.Failures.Next];
+                List<string> entries = [.. agent.Troubles().Select(EntryOf).Distinct().Take(MaxInTag)];
+                if (entries.Count < MaxInTag && context.Failures.Lasting() is [var duty, ..])
+                    entries.Add($"{CodeOf(SymptomKind.FailingDuty)}:{duty}");
+                pools.PublishTroubles(string.Join(',', entries));
+                if (entries.Count == 0)
+                    await Task.WhenAny(news).WaitAsync(cancellation).ConfigureAwait(false);
+                await context.Time.Delay(s_pause, cancellation).ConfigureAwait(false);
             }
         });
 
@@ -44,7 +47,8 @@ internal static class RegistrationTroubles
         context.Troubles().Take(MaxOwn).Select(trouble => new Symptom(trouble.Kind, node,
             rights.ServiceReadAll || (trouble.ServiceName.Length > 0 && rights.ServiceRead(trouble.ServiceName))
                 ? trouble.Text
-                : "service:read on all services shows the details"));
+                : "service:read on all services shows the details"))
+            .Concat(context.Failures.Lasting().Select(duty => new Symptom(SymptomKind.FailingDuty, node, duty)));
 
     /// <summary>The troubles that client agents have published.</summary>
     public static IEnumerable<Symptom> OfClients(IReadOnlyList<Member> members, CatalogTables catalog, Authorizer rights) =>
@@ -59,8 +63,11 @@ internal static class RegistrationTroubles
 
     private static Symptom? Read(string entry, string node, CatalogTables catalog, Authorizer rights)
     {
-        if (entry.Split(':') is not [var code, var mark, ..] || !byte.TryParse(code, CultureInfo.InvariantCulture, out byte number)
-            || (SymptomKind)number is not (SymptomKind.RefusedRegistration or SymptomKind.LeftHealthy or SymptomKind.RepeatedId))
+        if (entry.Split(':') is not [var code, var mark, ..] || !byte.TryParse(code, CultureInfo.InvariantCulture, out byte number))
+            return null;
+        if ((SymptomKind)number == SymptomKind.FailingDuty)
+            return new(SymptomKind.FailingDuty, node, mark);
+        if ((SymptomKind)number is not (SymptomKind.RefusedRegistration or SymptomKind.LeftHealthy or SymptomKind.RepeatedId))
             return null;
         string subject = (rights.NodeRead(node) ? SubjectOf(mark, node, catalog, rights) : null) ?? "a registration";
         var kind = (SymptomKind)number;

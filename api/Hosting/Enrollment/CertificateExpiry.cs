@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Mesh;
 using Praetor.Transport.Tls;
@@ -27,7 +28,7 @@ internal sealed class CertificateExpiry(Func<TlsContext[]> contexts, ExpiryThres
         // Gauge [kind]: Seconds until the first certificate from a file (`certificate`), or a CA above one (`ca`), ends.
         context.Meter.CreateObservableGauge("agent.tls.file.expiry", expiry.MeasureFiles);
         context.OnReload(_ => { expiry.Check(); });
-        context.RunInBackground("certificate expiry", expiry.RunAsync);
+        context.Duties.Loop("certificate expiry", expiry.RunAsync);
     }
 
     /// <summary>Seconds until the first certificate ends; nothing without a certificate.</summary>
@@ -69,8 +70,9 @@ internal sealed class CertificateExpiry(Func<TlsContext[]> contexts, ExpiryThres
     /// <summary>Logs at once, then every hour, and when a certificate ends.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        while (true)
-            await Task.Delay(Check(), time, cancellation).ConfigureAwait(false);
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
+            await time.Delay(Check(), cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Logs each certificate that is near its end. Returns the time until the next look.</summary>

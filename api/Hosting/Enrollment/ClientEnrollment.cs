@@ -5,6 +5,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Hosting.Move;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Routing;
 using Praetor.Transport.Tls;
@@ -55,7 +56,7 @@ internal sealed class ClientEnrollment : IEnrolledAgent
             // In a move, Consul serves meanwhile.
             if (context.Setup.Move is not { IsSwitched: false })
                 EnrollmentLog.PortsClosed(enrollment._log);
-            await Task.Delay(backoff.After(retries, Random.Shared.NextDouble()), context.Time, cancellation).ConfigureAwait(false);
+            await context.Time.Delay(backoff.After(retries, Random.Shared.NextDouble()), cancellation).ConfigureAwait(false);
         }
 
         if (!settings.AutoConfig)
@@ -74,7 +75,7 @@ internal sealed class ClientEnrollment : IEnrolledAgent
         _servers = datacenter.Pools.Servers;
         int seed = RandomNumberGenerator.GetInt32(int.MaxValue);
         var renewal = new AgentRenewal(this, datacenter.AskAsync, _context.Time, seed, _log) { Topics = datacenter.Topics };
-        _context.RunInBackground("agent certificate", renewal.RunAsync);
+        _context.Duties.Loop("agent certificate", renewal.RunAsync);
     }
 
     public void Use(AgentCertificate certificate) => Keep(_credentials! with { Certificate = certificate });

@@ -1,4 +1,5 @@
 using Praetor.Api.Shapes;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 using Praetor.Core.State.Coordinates;
 using Praetor.Runtime;
@@ -28,7 +29,7 @@ internal sealed class OwnCoordinate(AgentContext context, IDatacenter datacenter
         {
             // The random part distributes the reports of agents that started together.
             double seconds = Math.Max(s_leastPeriod.TotalSeconds, datacenter.Pools.LanMembers.Count / ReportsPerSecond) * (1 + random.NextDouble());
-            await Task.Delay(TimeSpan.FromSeconds(seconds), context.Time, cancellation).ConfigureAwait(false);
+            await context.Time.Delay(TimeSpan.FromSeconds(seconds), cancellation).ConfigureAwait(false);
             var place = new NodeCoordinate(context.Config.NodeName, datacenter.Pools.Lan.Loop.Coordinate);
             await ReportAsync(place, cancellation).ConfigureAwait(false);
         }

@@ -23,7 +23,7 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools, Func
         if (IsEmpty(lan))
             context.Setup.Joined();
         else
-            context.RunInBackground("join", cancellation => JoinLanAsync(lan, cancellation));
+            context.Duties.Loop("join", cancellation => JoinLanAsync(lan, cancellation));
         if (pools.Wan is not { } others || cluster.FederatesThroughGateways)
             return;
         Rejoin(others);
@@ -32,7 +32,7 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools, Func
             Sources = Sources(cluster.RetryJoinWanCloud),
         };
         if (!IsEmpty(wan))
-            context.RunInBackground("join wan", cancellation => JoinWanAsync(others, wan, cancellation));
+            context.Duties.Loop("join wan", cancellation => JoinWanAsync(others, wan, cancellation));
     }
 
     private static bool IsEmpty(RetryJoinOptions options) => options.Addresses.Count + options.Sources.Count == 0;
@@ -43,13 +43,13 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools, Func
     private void Rejoin(GossipService pool)
     {
         if (pool.Remembered.Count > 0)
-            context.RunInBackground("rejoin", cancellation => RetryJoin.JoinAsync(pool.Loop, pool.Remembered, [], cancellation));
+            context.Duties.Loop("rejoin", cancellation => RetryJoin.JoinAsync(pool.Loop, pool.Remembered, [], cancellation));
     }
 
     private async Task JoinLanAsync(RetryJoinOptions options, CancellationToken cancellation)
     {
         // systemd would end an agent that is not ready after 90 s, though it only waits for its first peer.
-        using (context.Time.CreateTimer(_ => context.Setup.Joined(), null, TimeSpan.FromSeconds(45), Timeout.InfiniteTimeSpan))
+        using (context.Duties.Timer("join", () => context.Setup.Joined()).After(TimeSpan.FromSeconds(45)))
         {
             if (!await JoinAsync(pools.Lan, options, cancellation).ConfigureAwait(false))
                 return;

@@ -1,4 +1,5 @@
 using Praetor.Api.Config;
+using Praetor.Core.Background;
 using Praetor.Runtime.Acl;
 using Praetor.Transport.Tls;
 using static Praetor.Api.Hosting.Gossip.UsedSecrets;
@@ -13,13 +14,13 @@ internal static class SecretsTag
     {
         if (!context.Config.Acl.Enabled && pools.Lan.Keys.Count == 0 && !certificates.Rpc.Settings.IsOutgoing)
             return;
-        context.RunInBackground("secrets tag", async cancellation =>
+        context.Duties.Loop("secrets tag", async cancellation =>
         {
             while (true)
             {
                 pools.PublishSecrets(new(string.Join(',', InUse(context, certificates.Rpc).Select(MarkOf)),
                     DetailsOf(context, certificates)));
-                await Task.Delay(TimeSpan.FromSeconds(1), context.Time, cancellation).ConfigureAwait(false);
+                await context.Time.Delay(TimeSpan.FromSeconds(1), cancellation).ConfigureAwait(false);
             }
         });
     }

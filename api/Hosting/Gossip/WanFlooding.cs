@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Runtime.Cluster;
@@ -16,7 +16,7 @@ internal sealed class WanFlooding(AgentContext context, GossipLoop lan, GossipLo
     /// <summary>Joins missing servers until cancelled. A failed join is repeated in the next round.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(s_period, context.Time);
+        using var timer = context.Time.Ticker(s_period);
         while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false))
         {
             foreach (Member member in lan.Members.Where(static member => member.Status == MemberStatus.Alive))
@@ -32,6 +32,6 @@ internal sealed class WanFlooding(AgentContext context, GossipLoop lan, GossipLo
             || !int.TryParse(member.Tags.GetValueOrDefault("wan_join_port"), NumberStyles.None, CultureInfo.InvariantCulture, out int port)
             || wan.Members.Any(known => known.Name == $"{member.Name}.{context.Config.Datacenter}" && known.Status == MemberStatus.Alive))
             return;
-        wan.JoinAsync(new IPEndPoint(address, port)).Detach("WAN join");
+        Duties.OfProcess.Track("WAN join", wan.JoinAsync(new IPEndPoint(address, port)));
     }
 }

@@ -5,6 +5,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Connections;
+using Praetor.Core.Background;
 using Praetor.Transport.Peering;
 using Praetor.Transport.Sockets;
 
@@ -103,7 +104,7 @@ internal sealed class GrpcApi
         _tls.Refusal = _certificate.Tls is null ? $"tls.grpc is unusable: {_certificate.Fault}"
             : "it has no certificate: set tls.grpc.cert_file, or tls.grpc.use_auto_cert with auto_encrypt or auto_config";
         _tls.Listener = _certificate.Tls is { } tls && (tls.HasCertificate || _meshCertificate is not null)
-            ? new(tls, Config.Limits.HttpsHandshakeTimeout, _context.Time, _log) { OtherCertificate = MeshCertificateAsync }
+            ? new(tls, Config.Limits.HttpsHandshakeTimeout.OrLongest(), _context.Time, _log) { OtherCertificate = MeshCertificateAsync }
             : null;
     }
 
@@ -111,7 +112,7 @@ internal sealed class GrpcApi
     {
         try
         {
-            return await _meshCertificate!().WaitAsync(Config.Limits.HttpsHandshakeTimeout, _context.Time).ConfigureAwait(false);
+            return await _meshCertificate!().WithinAsync(Config.Limits.HttpsHandshakeTimeout.OrLongest(), _context.Time).ConfigureAwait(false);
         }
         catch (Exception cause)
         {

@@ -22,7 +22,7 @@ internal static class GrpcServiceList
         var api = new ApiCalls(parts.Http, parts.Routes);
         var streams = new WatchStreams(api, parts.Caller, runtime.Watches);
         var ready = new ReadyServers(runtime, parts.Http.Autopilot, parts.Context.Time);
-        parts.Context.RunInBackground("ready servers", ready.RunAsync);
+        parts.Context.Duties.Loop("ready servers", ready.RunAsync);
         server.Add(binder => ServerDiscoveryService.BindService(binder, new ServerList(streams, ready)));
         server.Add(binder => DataplaneService.BindService(binder, new BootstrapParams(api, parts.Caller)));
         server.Add(binder => ACLService.BindService(binder, new Logins(api, runtime)));

@@ -33,7 +33,7 @@ internal sealed class XdsServing : IAsyncDisposable
         parts.Context.OnReload(serving.SetRate);
         var reports = new EnvoyReports(parts.Context.Config.NodeName, parts.Datacenter.AskAsync, parts.Context.Time);
         serving._connected.Added += reports.Add;
-        parts.Context.RunInBackground("envoy reports", reports.RunAsync);
+        parts.Context.Duties.Loop("envoy reports", reports.RunAsync);
         return serving;
     }
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
 using Praetor.Api.Config;
 using Praetor.Api.Proxy.Listeners;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Processes;
 
@@ -41,7 +42,7 @@ internal sealed partial class SocketHandover(AgentConfig config, Systemd systemd
     public async Task<List<Socket>> AskAsync(CancellationToken cancellation)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        late.CancelAfter(s_longestWait);
+        late.SetDeadline(s_longestWait);
         return Unpack(await HandoverPoint.AskAsync(_owner, late.Token).ConfigureAwait(false));
     }
 

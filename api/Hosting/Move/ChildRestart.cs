@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Move;
 using Praetor.Api.Move.Servers;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Store;
 using Praetor.Runtime.Datacenters;
@@ -30,7 +30,7 @@ internal sealed class ChildRestart(FrontHost front, CheckStandIns standIns, Time
     /// <summary>Call it before the fence, while Consul can still judge a token.</summary>
     public Task PrepareAsync(string token) => TryAsync(async () =>
     {
-        using var limit = new CancellationTokenSource(s_askLimit, time);
+        using var limit = time.Deadline(s_askLimit);
         _checks = [];
         _checks = await front.Consul.ChecksAsync(token, limit.Token).ConfigureAwait(false);
     });
@@ -50,14 +50,15 @@ internal sealed class ChildRestart(FrontHost front, CheckStandIns standIns, Time
                 .Select(each => each with { Token = local.Checks[each.Id].Token })];
             if (standIns.Write(checks, config.Keys.Items("services")) is not [_, ..] arguments)
                 return;
-            using var limit = new CancellationTokenSource(s_startLimit, time);
+            using var limit = time.Deadline(s_startLimit);
             if (!await front.Child.TryRunAsync(arguments, front.AnswersAsync, limit.Token).ConfigureAwait(false))
                 throw new IOException("Consul did not start with them");
             reloaded = TryAsync(() => ReloadAsync(token, cancellation));
         }).ConfigureAwait(false);
         standIns.Withdraw();
         front.Child.Run();
-        (_restoring = Task.WhenAll(reloaded, front.Agent.Tokens.SetAgainAsync(token, time, cancellation))).Detach("restart of Consul");
+        _restoring = Task.WhenAll(reloaded, front.Agent.Tokens.SetAgainAsync(token, time, cancellation));
+        Duties.OfProcess.Track("restart of Consul", _restoring);
         _isStarting = false;
     }
 
@@ -66,7 +67,7 @@ internal sealed class ChildRestart(FrontHost front, CheckStandIns standIns, Time
     private async Task ReloadAsync(string token, CancellationToken cancellation)
     {
         await front.AwaitLeaderAsync(cancellation).ConfigureAwait(false);
-        await Task.Delay(s_firstSync, time, cancellation).ConfigureAwait(false);
+        await time.Delay(s_firstSync, cancellation).ConfigureAwait(false);
         var reload = new DatacenterRequest("PUT", "/v1/agent/reload") { Token = token };
         int status = 0;
         await TryAsync(async () => status = (await front.Consul.AskAsync(reload, cancellation)).Status).ConfigureAwait(false);

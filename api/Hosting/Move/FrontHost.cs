@@ -9,7 +9,7 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Move;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Processes;
@@ -85,7 +85,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
             ListenDns(config, dns);
         if (_plan.LeavesHttps)
             MoveLog.HttpsStays(_context.Log);
-        _context.RunInBackground("health of Consul", WatchChildAsync);
+        _context.Duties.Loop("health of Consul", WatchChildAsync);
         new AutoReload(_context).Start((restrict, _) => Task.FromResult(Reload(restrict, ReloadCause.Automatic)));
     }
 
@@ -109,7 +109,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         Agent.Detach(hasFailed: false);
         _dns?.Praetor?.Reload(DnsApi.OptionsOf(agent));
         if (!ReferenceEquals(agent.Current, agent.Config))
-            agent.TellPartsAsync().Detach("reload");
+            agent.Duties.Track("reload", agent.TellPartsAsync());
         agent.OnReload(config => _tls?.Reload(AgentCertificates.HttpsSettings(config)));
         _http!.Successor = http;
         Hold.Release(http.AdoptAsync);
@@ -129,7 +129,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         {
             if (await ProbeAsync("/v1/status/leader").ConfigureAwait(false) is { Text: ['"', not '"', ..] })
                 break;
-            await Task.Delay(s_leaderInterval, time, stopping).ConfigureAwait(false);
+            await time.Delay(s_leaderInterval, stopping).ConfigureAwait(false);
         }
     }
 
@@ -266,7 +266,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
             }
 
             _context.Setup.SetLogLevel(config.Log.Level);
-            _context.ApplyAsync(config).Detach("reload");
+            _context.Duties.Track("reload", _context.ApplyAsync(config));
             Agent.Reload(all, cause, forgetTokens);
             return null;
         }
@@ -278,7 +278,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         TimeProvider time = _context.Time;
         await AwaitLeaderAsync(stopping).ConfigureAwait(false);
         _context.Setup.Joined();
-        for (bool wasAlive = true; !_isSwitched; await Task.Delay(s_probeInterval, time, stopping).ConfigureAwait(false))
+        for (bool wasAlive = true; !_isSwitched; await time.Delay(s_probeInterval, stopping).ConfigureAwait(false))
         {
             Agent.FollowStoredTokens();
             bool isAlive = await AnswersAsync().ConfigureAwait(false) || Hold.IsHolding || _isSwitched;
@@ -294,7 +294,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
     /// <summary>Returns null without an answer.</summary>
     private async Task<DatacenterAnswer?> ProbeAsync(string path)
     {
-        using var limit = new CancellationTokenSource(s_probeInterval, _context.Time);
+        using var limit = _context.Time.Deadline(s_probeInterval);
         try
         {
             return await Consul.AskAsync(new DatacenterRequest("GET", path), limit.Token).ConfigureAwait(false);

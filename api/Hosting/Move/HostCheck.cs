@@ -6,6 +6,7 @@ using Praetor.Api.Move;
 using Praetor.Api.Move.Rehearsal;
 using Praetor.Api.Move.Servers;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Agent.Store;
 using Praetor.Runtime.Processes;
@@ -50,7 +51,7 @@ internal sealed class HostCheck(FrontHost front, string data, TimeProvider time,
             List<LocalFinding> first = await CompareAsync(agent, token, cancellation).ConfigureAwait(false);
             if (first.Count == 0)
                 return;
-            await Task.Delay(s_settling, time, cancellation).ConfigureAwait(false);
+            await time.Delay(s_settling, cancellation).ConfigureAwait(false);
             List<LocalFinding> second = await CompareAsync(agent, token, cancellation).ConfigureAwait(false);
             found.AddRange(second.IntersectBy(first.Select(static each => each.Text), static each => each.Text)
                 .GroupBy(static each => each.Kind, static (kind, all) => Summary(kind, [.. all])));

@@ -5,7 +5,7 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Move;
 using Praetor.Api.Move.Rehearsal;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Routing;
@@ -110,7 +110,7 @@ internal sealed class InertAgent(ConsulApi consul, ChildHttp http, Func<ChildDns
         MoveAnswer answer = await AskOnceAsync(request, cancellation).ConfigureAwait(false);
         if (request.Verb != MoveVerb.Start || answer.Status != 503)
             return answer;
-        await attached.WaitAsync(s_restartLimit, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await attached.WithinAsync(s_restartLimit, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return await AskOnceAsync(request, cancellation).ConfigureAwait(false);
     }
 
@@ -122,7 +122,7 @@ internal sealed class InertAgent(ConsulApi consul, ChildHttp http, Func<ChildDns
         Sample(parts.Sampler);
         _comparing = Task.Run(async () =>
         {
-            using var limit = new CancellationTokenSource(s_filesLimit, context.Time);
+            using var limit = context.Time.Deadline(s_filesLimit);
             AgentConfig config = context.Current;
             LocalSetup setup = LocalServices.TrialOf(config) with { Tokens = context.Tokens };
             await parts.Sampler.CompareFilesAsync(config.Keys.Text("data_dir"), setup, consul.AskAsync, context.Tokens.OfAgent, limit.Token)
@@ -157,7 +157,7 @@ internal sealed class InertAgent(ConsulApi consul, ChildHttp http, Func<ChildDns
     private void InTurn(Func<Task> change)
     {
         lock (_gate)
-            (Reloaded = AfterAsync(Reloaded)).Detach("reload");
+            Duties.OfProcess.Track("reload", Reloaded = AfterAsync(Reloaded));
 
         async Task AfterAsync(Task before)
         {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Praetor.Api.Move;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Gossip;
 using Praetor.Core.State;
 using Praetor.Core.State.Move;
@@ -39,8 +40,8 @@ internal sealed class MoveMembers(Func<MoveState?> known, Func<IReadOnlyList<Mem
             MoveServer server = missing[Random.Shared.Next(missing.Length)];
             var seed = new IPEndPoint(ExtraPort.Parse(server.Address).Address, server.GossipPort);
             Task<string?> joined = pool.JoinAsync(seed);
-            await Task.Delay(s_backoff.After(round), time, cancellation).ConfigureAwait(false);
-            joined.Detach("join of the move");
+            await time.Delay(s_backoff.After(round), cancellation).ConfigureAwait(false);
+            Duties.OfProcess.Track("join of the move", joined);
         }
     }
 

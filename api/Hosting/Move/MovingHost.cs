@@ -4,6 +4,7 @@ using Praetor.Api.Http.Connections;
 using Praetor.Api.Move;
 using Praetor.Api.Move.Servers;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Gossip;
 using Praetor.Core.Move;
 using Praetor.Core.State.Move;
@@ -128,7 +129,9 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     /// <summary>Carries out each revision, until the finish. It fails if Consul cannot be started, or its files not be copied.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        for (long since = time.GetTimestamp(); ;)
+        long since = time.GetTimestamp();
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             Task learned = _learned.Next;
             HostOrder order = _order;
@@ -144,7 +147,7 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
             long limitMs = duty is { Holds: true, RunsConsul: true } ? HostDuty.HoldLimitMs - silentMs
                 : isDue ? CheckPauseMs
                 : Timeout.Infinite;
-            await learned.WaitAsync(TimeSpan.FromMilliseconds(limitMs), time, cancellation)
+            await learned.WithinAsync(TimeSpan.FromMilliseconds(limitMs), time, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
             if (isDue && !learned.IsCompleted)
@@ -163,9 +166,9 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
         starter.RenewCertificate();
         IDnsListener? dns = front?.Agent.Attach(context, starter.Certificates, starter.Datacenter);
         front?.Hold.Survivor = front.Agent.AskAsync;
-        context.RunInBackground("report of the move", new Reporter(this, context, starter.Datacenter.Calls).RunAsync);
+        _ = context.Duties.Loop("report of the move", new Reporter(this, context, starter.Datacenter.Calls).RunAsync);
         if (front is null)
-            context.RunInBackground("move", RunAsync);
+            _ = context.Duties.Loop("move", RunAsync);
         else if (await Task.WhenAny(_consulIsGone.Task, context.Died).WaitAsync(cancellation).ConfigureAwait(false) == context.Died)
             throw new AgentStartException(context.Died.Result.Message, context.Died.Result);
         AgentListeners listeners = front is null ? AgentListeners.Of(context.Config) : new([], front.HttpsOfConsul, dns);
@@ -176,10 +179,10 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     private void TakeOver(AgentContext context, IDatacenter datacenter, HttpServer http)
     {
         var lan = new MoveMembers(() => Known, () => datacenter.Pools.Lan.Loop.Servers, isWan: false);
-        context.RunInBackground("join of the move", stopping => lan.JoinAsync(datacenter.Pools.Lan.Loop, time, stopping));
+        context.Duties.Loop("join of the move", stopping => lan.JoinAsync(datacenter.Pools.Lan.Loop, time, stopping));
         var wan = new MoveMembers(() => Known, () => datacenter.Pools.WanMembers, isWan: true);
         if (datacenter.Pools.Wan is { } others)
-            context.RunInBackground("join of the move", stopping => wan.JoinAsync(others.Loop, time, stopping));
+            context.Duties.Loop("join of the move", stopping => wan.JoinAsync(others.Loop, time, stopping));
         front?.Release(context, http);
         _tookOver.TrySetResult();
     }
@@ -200,7 +203,7 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     /// <summary>Finds what stands against a takeover. The next revision does not wait for that.</summary>
     private async Task CheckAsync(MoveState move, Task learned)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMilliseconds(Switcher.CheckMs), time);
+        using var limit = time.Deadline(TimeSpan.FromMilliseconds(Switcher.CheckMs));
         (CancellationToken ended, Task before) = (limit.Token, _checking);
         // One runs at a time. It may hang in a file, and no fault of it may end Consul.
         Task<List<Objection>> check = _checking = Task.Run(async () =>

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Move;
+using Praetor.Core.Background;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Datacenters;
 
@@ -50,7 +51,7 @@ internal sealed class PassedTokens(ConsulApi consul, ChildHttp http)
                     // A Consul with a large state listens late.
                 }
 
-                await Task.Delay(TimeSpan.FromSeconds(1), time, cancellation).ConfigureAwait(false);
+                await time.Delay(TimeSpan.FromSeconds(1), cancellation).ConfigureAwait(false);
             }
         }
     }

@@ -1,6 +1,7 @@
 using Praetor.Api.Move;
 using Praetor.Api.Move.Servers;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Core.State.Move;
 
@@ -21,7 +22,9 @@ internal sealed class Reporter(MovingHost host, AgentContext context, IRpcClient
     public async Task RunAsync(CancellationToken cancellation)
     {
         ServerAddress? target = null;
-        for (int failures = 0; ;)
+        int failures = 0;
+        var pace = new LoopPace(context.Time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             try
             {
@@ -36,7 +39,7 @@ internal sealed class Reporter(MovingHost host, AgentContext context, IRpcClient
                 // A server without a leader may be cut off from the others.
                 target = order.Leader ?? (order.IsNoted || order.Refusal.Length > 0 ? target : null);
                 if (order.Move?.Phase == MovePhase.Finished || order.Move?.Revision < report.Known)
-                    await Task.Delay(s_backoff.First, context.Time, cancellation).ConfigureAwait(false);
+                    await context.Time.Delay(s_backoff.First, cancellation).ConfigureAwait(false);
             }
             catch (Exception silent) when (MoveControl.IsExpected(silent) && !cancellation.IsCancellationRequested)
             {
@@ -46,7 +49,7 @@ internal sealed class Reporter(MovingHost host, AgentContext context, IRpcClient
                 // From then on there are more addresses to try.
                 int round = failures < Patience ? failures : failures - Patience + 1;
                 TimeSpan pause = s_backoff.After(host.Known is { IsSwitching: true } ? Math.Min(round, 4) : round);
-                await Task.Delay(pause, context.Time, cancellation).ConfigureAwait(false);
+                await context.Time.Delay(pause, cancellation).ConfigureAwait(false);
             }
         }
     }

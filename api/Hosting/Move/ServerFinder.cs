@@ -3,6 +3,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Move;
 using Praetor.Api.Move.Servers;
+using Praetor.Core.Background;
 using Praetor.Core.State.Move;
 using Praetor.Runtime.Gossip;
 
@@ -31,7 +32,7 @@ internal static class ServerFinder
 
         async Task<string[]> OrNoneAsync(Func<CancellationToken, Task<string[]>> find)
         {
-            using var limit = new CancellationTokenSource(s_limit, context.Time);
+            using var limit = context.Time.Deadline(s_limit);
             try
             {
                 return await find(limit.Token).WaitAsync(cancellation).ConfigureAwait(false);

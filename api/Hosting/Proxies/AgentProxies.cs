@@ -6,6 +6,7 @@ using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Hosting.Handover;
 using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime;
 using Praetor.Runtime.Agent;
@@ -20,6 +21,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
     /// <summary>For the last connections while new ones wait for the next process. The proxy of a caller waits for five seconds.</summary>
     private static readonly TimeSpan s_lastDrain = TimeSpan.FromSeconds(2);
 
+    private readonly Duties _duties;
     private readonly AgentContext _context;
     private readonly ProxyOptions _options;
     private readonly SocketHandover? _available;
@@ -40,7 +42,6 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
 
     /// <summary>Services that have changed since the last match; null if all must be matched.</summary>
     private SortedSet<string>? _changed;
-    private Task _running = Task.CompletedTask;
     private LocalAgent? _agent;
 
     /// <summary>Null if the ports close at a stop.</summary>
@@ -50,6 +51,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
 
     private AgentProxies(AgentContext context, SocketHandover? handover, List<Socket> inherited)
     {
+        _duties = new Duties(context.Time, context.Failures.Report);
         (_context, _available) = (context, context.Config.Mesh.HandoverTime > TimeSpan.Zero ? handover : null);
         _options = new(context.Config.Mesh.TcpIdleTimeout) { Inherited = inherited, UseEventLoops = context.Config.Http.UseEventLoops };
         _kept = new KeptSetups(context.Config.DataDirectory, context.LogOf("proxy"));
@@ -83,13 +85,13 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
         _agent = agent;
         agent.ServiceChanged += Wake;
         _context.Tokens.Changed += WakeForAll;
-        _running = BackgroundLoop.Run("proxies", async () =>
+        _duties.Loop("proxies", async stopping =>
         {
             // Also after a failure, which has lost the ids of its match.
             WakeForAll();
             while (await _changes.Reader.WaitToReadAsync().ConfigureAwait(false) && _changes.Reader.TryRead(out _))
                 await MatchAsync(agent, followers).ConfigureAwait(false);
-        }, _context.Time, _context.Log, _context.Meter, CancellationToken.None);
+        });
     }
 
     public Task SuspendAsync(string id)
@@ -173,7 +175,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
         }
         else if (_changes.Writer.TryComplete())
         {
-            await _running.ConfigureAwait(false);
+            await _duties.DisposeAsync().ConfigureAwait(false);
             KeepResults();
             await EndAsync(_context.Config.Mesh.DrainTime).ConfigureAwait(false);
         }
@@ -184,13 +186,13 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
         handover.Offer();
         _drainBegan = _context.Time.GetTimestamp();
         _changes.Writer.TryComplete();
-        await _running.ConfigureAwait(false);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         foreach (FedProxy proxy in _proxies.Values)
             proxy.Proxy.DrainPresent();
         while (!handover.IsAwaited && _context.Time.GetElapsedTime(_drainBegan) < _context.Config.Mesh.DrainTime
             && (_proxies.Values.Any(static proxy => proxy.Proxy.HasDraining) || _ending.Any(static task => !task.IsCompleted)))
         {
-            await Task.Delay(s_lookInterval, _context.Time).ConfigureAwait(false);
+            await _context.Time.Delay(s_lookInterval).ConfigureAwait(false);
         }
 
         // That also keeps the last setups, while the data directory is still locked.

@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Api.Hosting.Proxies;
 
 /// <summary>The ports for metrics that the built-in proxies leave to Envoys, one for each proxy (mesh 14). Thread-safe.</summary>
@@ -8,6 +10,7 @@ internal sealed class MetricsClaims(Action expired, TimeProvider time) : IDispos
     /// <summary>How long a claim waits for the stream of its Envoy.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
+    private readonly Duties _duties = new(time);
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Claim> _claims = new(StringComparer.Ordinal);
     private bool _hasLapsed;
@@ -40,7 +43,7 @@ internal sealed class MetricsClaims(Action expired, TimeProvider time) : IDispos
 
             Remove(id);
             Claim claim = _claims[id] = new Claim(port);
-            claim.Expiry = time.CreateTimer(_ => Expire(id, claim), null, Patience, Timeout.InfiniteTimeSpan);
+            claim.Expiry = _duties.Timer("metrics ports", () => Expire(id, claim)).After(Patience);
         }
     }
 
@@ -62,14 +65,7 @@ internal sealed class MetricsClaims(Action expired, TimeProvider time) : IDispos
         }
     }
 
-    public void Dispose()
-    {
-        lock (_gate)
-        {
-            foreach (Claim claim in _claims.Values)
-                claim.StopExpiry();
-        }
-    }
+    public void Dispose() => _duties.Dispose();
 
     private void Expire(string id, Claim claim)
     {

@@ -31,8 +31,9 @@ internal static class GatewayFederation
             callee.Serve(ServerMethod.WanPacket, packets.TakePacketAsync);
             callee.Serve(ServerMethod.WanExchange, packets.AnswerAsync);
             CloudSeeds[] clouds = [.. config.Cluster.PrimaryGatewaysCloud.Select(line => new CloudSeeds(line, new CloudClient(context.Time)))];
-            context.RunInBackground("primary gateways", cancellation => joining.FindPrimaryAsync(config.Cluster.PrimaryGateways, clouds, config.Cluster.PrimaryGatewaysInterval, cancellation));
-            context.RunInBackground("join wan", joining.RunAsync);
+            context.Duties.Loop("primary gateways", cancellation =>
+                joining.FindPrimaryAsync(config.Cluster.PrimaryGateways, clouds, config.Cluster.PrimaryGatewaysInterval, cancellation));
+            context.Duties.Loop("join wan", joining.RunAsync);
         });
     }
 }

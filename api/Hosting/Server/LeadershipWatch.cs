@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Core.Background;
 using Praetor.Core.Consensus;
 using Praetor.Core.State;
 using Praetor.Core.State.Autopilot;
@@ -23,7 +24,8 @@ internal sealed class LeadershipWatch(AgentContext context, ServerRuntime server
         string ownId = context.Config.NodeId;
         string? leader = null;
         bool leads = false;
-        while (true)
+        var pace = new LoopPace(context.Time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             Task changed = server.NextLeadershipChange;
             pools.PublishCluster(server.ClusterId);
@@ -58,7 +60,7 @@ internal sealed class LeadershipWatch(AgentContext context, ServerRuntime server
     /// <summary>Notes servers that leave the cluster configuration as recent changes (ui 2.3), until cancelled. The configuration is no table, so it cannot be watched.</summary>
     public async Task NoteRemovalsAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(s_removalPeriod, context.Time);
+        using var timer = context.Time.Ticker(s_removalPeriod);
         Dictionary<string, string> before = [];
         while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false))
         {

@@ -7,6 +7,7 @@ using Praetor.Api.Http.PreparedQueries;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
 using Praetor.Core.State.Coordinates;
@@ -41,7 +42,7 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
             if (request is OwnReport && !services.Runtime.IsReadyLeader)
                 return await new OwnRequests(AskLeaderAsync, Node).SendAsync(request, cancellation);
             if (request.Wait > TimeSpan.Zero)
-                await Task.Delay(s_pollInterval, context.Time, cancellation);
+                await context.Time.Delay(s_pollInterval, cancellation);
             // A server that has not applied its log may lack a token, or have its old rights.
             StateRoot root = await services.Runtime.ReadAsync(
                 request.Method == "GET" ? ReadConsistency.Default : ReadConsistency.Stale, cancellation);

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Storage;
 
@@ -18,6 +19,7 @@ internal sealed class ServerAgeFile(string dataDirectory, TimeProvider time, ILo
     /// <summary>A machine without a battery may set its clock by years, soon after its start.</summary>
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(10);
 
+    private readonly Duties _duties = new(time);
     private readonly string _path = Path.Join(dataDirectory, "server_metadata.json");
     private DateTimeOffset _written;
     private ITimer? _timer;
@@ -54,14 +56,14 @@ internal sealed class ServerAgeFile(string dataDirectory, TimeProvider time, ILo
     public void Start()
     {
         Write();
-        _timer = time.CreateTimer(_ => WriteIfOutdated(), null, s_period, s_period);
+        _timer = _duties.Timer("server age", WriteIfOutdated).Every(s_period);
     }
 
     public async ValueTask DisposeAsync()
     {
         if (_timer is null)
             return;
-        await _timer.DisposeAsync().ConfigureAwait(false);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         Write();
     }
 

@@ -169,10 +169,10 @@ internal sealed class ServerAgent : IDatacenter
     public void Start()
     {
         _duties.Start();
-        _context.RunInBackground("leadership", _leadership.RunAsync);
-        _context.RunInBackground("removed servers", _leadership.NoteRemovalsAsync);
-        _context.RunInBackground("changes", _changes.RunAsync);
-        _context.RunInBackground("disk times", _disks.RunAsync);
+        _context.Duties.Loop("leadership", _leadership.RunAsync);
+        _context.Duties.Loop("removed servers", _leadership.NoteRemovalsAsync);
+        _context.Duties.Loop("changes", _changes.RunAsync);
+        _context.Duties.Loop("disk times", _disks.RunAsync);
         _federation.Start();
         if (_callee.Views is null)
             StartReads();
@@ -180,14 +180,14 @@ internal sealed class ServerAgent : IDatacenter
 
     private void StartReads()
     {
-        _context.RunInBackground("leader loss", _loss.RunAsync);
+        _context.Duties.Loop("leader loss", _loss.RunAsync);
         AclSettings acl = _context.Config.Acl;
         var rights = new TokenRights(_tokens.InState, acl.DefaultPolicy == "allow", acl.EnableKeyListPolicy);
         var relays = new ViewRelays(
             _federation.Datacenters.ViewsOf, _tokens.IsLocal, _context.Config.ViewsMaxBytes, _context.Time, _context.Meter);
         _callee.Views = new ViewPublisher(_server, rights, _context.Planning, _context.Time, _context.Meter) { Relays = relays };
-        _context.RunInBackground("views of other datacenters", relays.RunAsync);
-        _context.RunInBackground("views", _callee.Views.RunAsync);
+        _context.Duties.Loop("views of other datacenters", relays.RunAsync);
+        _context.Duties.Loop("views", _callee.Views.RunAsync);
         ulong seed = (ulong)Random.Shared.NextInt64();
         _callee.Dns = new ForwardedDns(_context.Config.Datacenter, StateForDns(), seed, _context.Time, _context.LogOf("agent.dns")).AnswerAsync;
     }
@@ -272,6 +272,7 @@ internal sealed class ServerAgent : IDatacenter
         new(_server, options, _context.Time, _context.Loggers, _meters)
         {
             Budgets = budgets,
+            Stopping = _context.Stopping,
             Autopilot = _duties.Autopilot,
             Coordinates = _duties.Coordinates,
             Authority = _duties.Authority.Control,

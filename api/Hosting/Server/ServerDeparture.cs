@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Runtime;
 using Praetor.Runtime.Server;
 
@@ -24,7 +25,7 @@ internal sealed class ServerDeparture(AgentContext context, ServerRuntime server
         bool handsOver = server.LeaderId == _id;
         bool IsWaiting() => server.IsOneOfSeveralVoters && (isSignal || (handsOver && (server.LeaderId ?? _id) == _id));
         while (IsWaiting() && context.Time.GetElapsedTime(start) < Patience)
-            await Task.Delay(s_pollPause, context.Time, cancellation).ConfigureAwait(false);
+            await context.Time.Delay(s_pollPause, cancellation).ConfigureAwait(false);
         if (!IsWaiting())
             return true;
         if (isSignal)
@@ -44,13 +45,13 @@ internal sealed class ServerDeparture(AgentContext context, ServerRuntime server
         await AskForRemovalAsync(cancellation).ConfigureAwait(false);
         TimeSpan left = context.Config.Raft.LeaveDrainTime - context.Time.GetElapsedTime(start);
         if (left > TimeSpan.Zero)
-            await Task.Delay(left, context.Time, cancellation).ConfigureAwait(false);
+            await context.Time.Delay(left, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Asks repeatedly: the leader takes one change at a time, and does not notify a removed server.</summary>
     private async Task AskForRemovalAsync(CancellationToken cancellation)
     {
-        using var timer = new CancellationTokenSource(Patience, context.Time);
+        using var timer = context.Time.Deadline(Patience);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         string? refusal = null;
         try
@@ -58,7 +59,7 @@ internal sealed class ServerDeparture(AgentContext context, ServerRuntime server
             while (await IsInConfigurationAsync(limit.Token).ConfigureAwait(false))
             {
                 refusal = await server.RemoveServerAsync(_id, limit.Token).ConfigureAwait(false);
-                await Task.Delay(s_pollPause, context.Time, limit.Token).ConfigureAwait(false);
+                await context.Time.Delay(s_pollPause, limit.Token).ConfigureAwait(false);
             }
         }
         catch (Exception late) when (late is NoLeaderException or OperationCanceledException && !cancellation.IsCancellationRequested)

@@ -163,5 +163,5 @@ internal sealed class ServerDuties
         Leader.Start();
     }
 
-    private void Run(string name, Func<CancellationToken, Task> duty) => _context.RunInBackground(name, duty);
+    private void Run(string name, Func<CancellationToken, Task> duty) => _context.Duties.Loop(name, duty);
 }

@@ -95,11 +95,11 @@ internal sealed class ServerFederation
         if (Replication.Count + _context.Config.KeyRules.Count > 0 && ReplicationToken().Length > 0 && !_context.Config.Tls.VerifyServerHostname)
             HostLog.ConfigWarning(_context.Log, "tls.internal_rpc.verify_server_hostname is not set: the replication token is sent to every program that joins the WAN pool as a server of the primary datacenter");
         if (_flooding is not null)
-            _context.RunInBackground("flood", _flooding.RunAsync);
-        _context.RunInBackground("replication of keys", Keys.RunAsync);
-        _context.RunInBackground("federation state", _gateways.RunAsync);
+            _context.Duties.Loop("flood", _flooding.RunAsync);
+        _context.Duties.Loop("replication of keys", Keys.RunAsync);
+        _context.Duties.Loop("federation state", _gateways.RunAsync);
         foreach (ReplicationDuty duty in _duties)
-            _context.RunInBackground($"replication of {duty.Status.Table}", duty.RunAsync);
+            _context.Duties.Loop($"replication of {duty.Status.Table}", duty.RunAsync);
     }
 
     /// <summary>Handles a change of a member of the LAN pool.</summary>

@@ -2,6 +2,7 @@ using Praetor.Api.Hosting.Move;
 using Praetor.Api.Move;
 using Praetor.Api.Move.Copy;
 using Praetor.Api.Move.Servers;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Archives;
@@ -39,8 +40,8 @@ internal static class ServerMove
                     ? null
                     : new SurvivorReads(server, front.Consul, callers, context.Config.Http.BlockEndpoints, time),
             };
-            context.RunInBackground("move", control.Leader.RunAsync);
-            context.RunInBackground("formation", async stopping =>
+            context.Duties.Loop("move", control.Leader.RunAsync);
+            context.Duties.Loop("formation", async stopping =>
             {
                 if (await control.Formation.WatchAsync(() => move.Known, control, stopping).ConfigureAwait(false))
                     context.Fail(new LostCopyException());
@@ -50,7 +51,7 @@ internal static class ServerMove
         if (move is not null)
         {
             move.OwnServer = hosts;
-            context.RunInBackground("hosts of the move", hosts.RunAsync);
+            context.Duties.Loop("hosts of the move", hosts.RunAsync);
         }
 
         callee.Serve(ServerMethod.MoveReport, (report, cancelled) => hosts.AnswerAsync(report, isServer: false, cancelled));
@@ -65,10 +66,10 @@ internal static class ServerMove
     public static void Listen(AgentContext context, MovingHost move, ServerPort port)
     {
         port.Listen(context.Config.Ports.Server + ExtraPort.Offset);
-        context.RunInBackground("extra port", async stopping =>
+        context.Duties.Loop("extra port", async stopping =>
         {
             await move.Finished.WaitAsync(stopping).ConfigureAwait(false);
-            await Task.Delay(s_closingGrace, context.Time, stopping).ConfigureAwait(false);
+            await context.Time.Delay(s_closingGrace, stopping).ConfigureAwait(false);
             await port.CloseAsync().ConfigureAwait(false);
         });
     }

@@ -38,7 +38,7 @@ internal static class ServerPeering
             : PortOf(config) == 0 ? "TLS for gRPC must be enabled when generating peering tokens"
             : grpc.ListenForPeers(listener, () => PeerAddresses.IsThroughGateways(server.Root));
         var calls = new PeerCalls(() => server.Root, new PeeringDialer(context.Time).DialAsync, context.Time);
-        context.RunInBackground("peering", new PeeringDuty(server, calls, streams, config.Mesh.PeerCriticalAfter, context.Time).RunAsync);
+        context.Duties.Loop("peering", new PeeringDuty(server, calls, streams, config.Mesh.PeerCriticalAfter, context.Time).RunAsync);
         return new Peerings(server, calls, streams, context.Time, context.Meter) { CannotAccept = cannotAccept };
     }
 }

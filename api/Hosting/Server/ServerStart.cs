@@ -1,5 +1,5 @@
 using Praetor.Api.Config;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Admission;
@@ -43,7 +43,7 @@ internal static class ServerStart
             HostLog.PeersRecovered(context.Log, string.Join(", ", survivors.Servers.Select(static server => server.Address)));
         }
 
-        FailWithAsync(context, server).Detach("end of the server");
+        Duties.OfProcess.Track("end of the server", FailWithAsync(context, server));
         return server;
     }
 

@@ -4,6 +4,7 @@ using System.Text;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
@@ -72,7 +73,7 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
         {
             if (await WriteAsync(request, new BootstrapAcl(NewToken(request, secret), resetIndex)).ConfigureAwait(false) is not { } result)
             {
-                await Task.Delay(s_pause, request.Services.Time, request.Aborted).ConfigureAwait(false);
+                await request.Services.Time.Delay(s_pause, request.Aborted).ConfigureAwait(false);
                 await ResetAsync(request).ConfigureAwait(false);
                 return;
             }

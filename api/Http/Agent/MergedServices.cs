@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Fields;
@@ -60,7 +61,7 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
                 agent.WaitForServiceAsync(id, service.ContentHash, left, others.Token),
                 .. targets.Select((target, i) => answers[i].Value is not null
                     ? mesh.Answers.ReadAsync(target, token, answers[i].Index, left, others.Token).AsTask()
-                    : Task.Delay(s_retryPause, time, others.Token)),
+                    : time.Delay(s_retryPause, others.Token)),
             ];
             await Task.WhenAny(changes).ConfigureAwait(false);
             await others.CancelAsync().ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Background;
 using Praetor.Runtime;
 using Praetor.Runtime.Server;
 
@@ -29,7 +30,7 @@ internal sealed class ProbeEndpoints(AgentDependencies parts)
             return "not a voter";
         if (server.LeaderId is null)
             return "no leader";
-        using var limit = new CancellationTokenSource(s_patience, time);
+        using var limit = time.Deadline(s_patience);
         try
         {
             await server.ReadAsync(ReadConsistency.Default, limit.Token).ConfigureAwait(false);

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Http1;
 using Praetor.Transport.Sockets;
@@ -69,7 +69,7 @@ internal sealed class Http1Connection(
                     }
 
                     if (exchange.Request.Answer.Status == 429)
-                        MakeRoom?.Invoke()?.Detach("room for connections");
+                        Duties.OfProcess.Track("room for connections", MakeRoom?.Invoke());
                     bool isWhole = EndHandler(exchange, handler);
                     await exchange.EndAsync(isBroken: !isWhole).ConfigureAwait(false);
                     if (!await ReleaseAsync(exchange).ConfigureAwait(false))

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Praetor.Api.Config;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Connections;
@@ -119,7 +120,7 @@ internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollec
         if (isRead && HalfCloseClock is { } time)
         {
             do
-                await Task.Delay(s_interval, time, Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await time.Delay(s_interval, Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             while (Volatile.Read(ref _running) > 0 && !Gone.IsCancellationRequested);
         }
 

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Connections;
@@ -68,7 +68,7 @@ internal sealed class Http2Exchange : IExchange
             await application.ServeAsync(request).ConfigureAwait(false);
             request.StartUnlessStarted();
             if (request.Answer.Status == 429)
-                makeRoom?.Invoke()?.Detach("room for connections");
+                Duties.OfProcess.Track("room for connections", makeRoom?.Invoke());
         }
         finally
         {

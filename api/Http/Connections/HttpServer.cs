@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Config;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
@@ -68,7 +68,7 @@ public sealed class HttpServer : IAsyncDisposable
     {
         HttpOptions options = _services.Options;
         TlsListener? securing = secured is { Count: > 0 }
-            ? new(tls ?? throw new ArgumentNullException(nameof(tls)), options.Config.Limits.HttpsHandshakeTimeout,
+            ? new(tls ?? throw new ArgumentNullException(nameof(tls)), options.Config.Limits.HttpsHandshakeTimeout.OrLongest(),
                 _services.Time, _services.Log)
             : null;
         try
@@ -118,7 +118,7 @@ public sealed class HttpServer : IAsyncDisposable
 
     /// <summary>Takes a connection, and closes it at its end.</summary>
     internal void Accept(AcceptedSocket socket, TlsListener? tls = null) =>
-        (_limit.TryEnter(socket) ? ServeAsync(socket, tls) : ServeAtLimitAsync(socket, tls)).Detach("HTTP connection");
+        Duties.OfProcess.Track("HTTP connection", _limit.TryEnter(socket) ? ServeAsync(socket, tls) : ServeAtLimitAsync(socket, tls));
 
     private static RequestTimer TimerOf(AcceptedSocket socket, RequestTimers timers) =>
         new(timers, socket.Client, () => socket.Shutdown(SocketShutdown.Both), socket.Abort);
@@ -128,7 +128,7 @@ public sealed class HttpServer : IAsyncDisposable
     private async Task ServeAtLimitAsync(AcceptedSocket socket, TlsListener? tls)
     {
         if (_open.EndHalfClosed(socket.Client?.Address, _services.Time) is { } room)
-            await room.WaitAsync(s_roomLimit, _services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await room.WithinAsync(s_roomLimit, _services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await (_limit.TryEnter(socket) ? ServeAsync(socket, tls) : _limit.RefuseAsync(socket)).ConfigureAwait(false);
     }
 

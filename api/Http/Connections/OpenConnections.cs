@@ -1,4 +1,5 @@
 using System.Net;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Connections;
@@ -108,7 +109,7 @@ internal sealed class OpenConnections
         await _emptied.Task.WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach ((AcceptedSocket socket, _) in Close())
             socket.Abort();
-        await _emptied.Task.WaitAsync(s_abortLimit, TimeProvider.System, CancellationToken.None)
+        await _emptied.Task.WithinAsync(s_abortLimit, TimeProvider.System, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

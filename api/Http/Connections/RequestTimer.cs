@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Http.Connections;
 
@@ -46,8 +47,7 @@ internal sealed class RequestTimer : IDisposable
     public RequestTimer(RequestTimers shared, IPEndPoint? client, Action close, Action abort)
     {
         (_shared, _client, _close, _abort) = (shared, client, close, abort);
-        _timer = shared.Time.CreateTimer(
-            static timer => ((RequestTimer)timer!).OnDue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = new DutyTimer(shared.Time, "time limit of a request", OnDue);
     }
 
     private enum Phase : byte

@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Doctor;
 using Praetor.Core.Json;
 

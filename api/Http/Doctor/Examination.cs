@@ -1,6 +1,6 @@
 using System.Text;
-using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
@@ -34,14 +34,14 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
     public Func<ServerAddress, CancellationToken, Task<string?>>? Handshake { get; init; }
 
     /// <summary>Lets the ports be tried while the servers are asked.</summary>
-    public void BeginProbes() => ports.ClosedAsync(Present()).Detach("port probes");
+    public void BeginProbes() => Duties.OfProcess.Track("port probes", ports.ClosedAsync(Present()));
 
     /// <summary>Asks all servers at once. Returns each with its answer or silence, at the latest at the deadline.</summary>
     public async Task<List<SeenAgent>> AskServersAsync(string token, CancellationToken cancellation)
     {
         List<Member> servers = Present().FindAll(static member => DatacenterServer.Of(member) is not null);
         string cluster = ClusterOf(servers);
-        using var deadline = new CancellationTokenSource(gauges.ServerPatience, time);
+        using var deadline = time.Deadline(gauges.ServerPatience);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         List<Task<SeenAgent>> asked = [];
         Member[] livingFirst = [.. servers.Where(IsAlive), .. servers.Where(static member => !IsAlive(member))];

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Runtime.Routing;
@@ -62,7 +63,7 @@ internal sealed class PortProbes(string ownName, IPAddress? source, DoctorGauges
             if (source?.AddressFamily == address.AddressFamily)
                 BoundSocket.SetSource(socket, source);
             Task connected = socket.ConnectAsync(new IPEndPoint(address, member.Port));
-            await connected.WaitAsync(gauges.PortPatience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await connected.WithinAsync(gauges.PortPatience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             // On a busy machine the timer may come before the news of a connection, so the kernel has the last word.
             bool isOpen = connected.IsCompleted ? connected.IsCompletedSuccessfully : socket.Poll(0, SelectMode.SelectWrite);
             socket.Close();

@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Doctor;
 using Praetor.Core.State;
 using Praetor.Core.State.Move;

@@ -1,4 +1,5 @@
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Http.Doctor;
@@ -35,7 +36,7 @@ internal sealed record TokenVerdict(Caller? Caller = null, PermissionDeniedExcep
     {
         try
         {
-            return await verdict.WaitAsync(patience, time).ConfigureAwait(false);
+            return await verdict.WithinAsync(patience, time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Background;
 using Praetor.Core.Fairness;
 
 namespace Praetor.Api.Http.Fairness;
@@ -13,6 +14,7 @@ internal sealed class ClientTable : IDisposable
     private const int MaxIdlePeriods = 60;
     private const int MaxNameLength = 128;
 
+    private readonly Duties _duties;
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<ClientKey, ClientAccount> _byKey = new();
     private readonly List<ClientAccount> _clients = [];
@@ -33,8 +35,9 @@ internal sealed class ClientTable : IDisposable
     /// <param name="log">Log.</param>
     public ClientTable(TimeProvider time, IThreadWaitProbe probe, ILogger log)
     {
+        _duties = new Duties(time);
         (_time, _probe, _log) = (time, probe, log);
-        _timer = time.CreateTimer(_ => EndPeriod(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _duties.Timer("fairness", EndPeriod);
     }
 
     public FloodLimits Limits { get; set; } = FloodLimits.Of(Environment.ProcessorCount);
@@ -61,7 +64,7 @@ internal sealed class ClientTable : IDisposable
         lock (_gate)
         {
             _isDisposed = true;
-            _timer.Dispose();
+            _duties.Dispose();
             _probe.IsOn = false;
             _clients.ForEach(static client => client.Throttle?.Dispose());
         }

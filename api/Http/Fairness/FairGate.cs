@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Background;
 using Praetor.Core.State.Uploads;
 
 namespace Praetor.Api.Http.Fairness;
@@ -50,7 +51,9 @@ internal sealed class FairGate(ClientTable clients, Counter<long>? refused = nul
     }
 
     private static Task DelayAsync(ApiRequest request) =>
-        request.IsForwarded && request.ContentLength > MaxHeldBodyBytes ? Task.CompletedTask : Task.Delay(s_refusalDelay, request.Services.Time, request.Aborted);
+        request.IsForwarded && request.ContentLength > MaxHeldBodyBytes
+            ? Task.CompletedTask
+            : request.Services.Time.Delay(s_refusalDelay, request.Aborted);
 
     private async ValueTask RefuseAsync(ApiRequest request)
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Sockets;
 
@@ -45,9 +46,17 @@ internal sealed class ThreadWaitProbe : IThreadWaitProbe
     {
         while (_thread == Thread.CurrentThread)
         {
-            _pool.Ask(null);
-            foreach (EventLoop loop in EpollLoop.Running)
-                _loops.Ask(loop);
+            try
+            {
+                _pool.Ask(null);
+                foreach (EventLoop loop in EpollLoop.Running)
+                    _loops.Ask(loop);
+            }
+            catch (Exception cause)
+            {
+                Duties.OfProcess.Report("fairness", cause, DutyOutcome.Dropped);
+            }
+
             // This thread is the probe's own. A timer would wait in the pool that it measures.
             Thread.Sleep(PauseMs);
         }

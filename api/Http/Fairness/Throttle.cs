@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Fairness;
 
 namespace Praetor.Api.Http.Fairness;
@@ -17,7 +18,7 @@ internal sealed class Throttle : IDisposable
     public Throttle(TimeProvider time, double share)
     {
         _time = time;
-        _timer = time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = new DutyTimer(time, "fairness", OnTimer);
         SetShare(share);
     }
 

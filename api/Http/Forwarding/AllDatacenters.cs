@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
@@ -94,7 +95,7 @@ internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Fu
     /// <summary>Whatever another datacenter does wrong is its own fault alone.</summary>
     private async Task<Part> AskAsync(ApiRequest request, string datacenter, string target)
     {
-        using var timer = new CancellationTokenSource(s_patience, time);
+        using var timer = time.Deadline(s_patience);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, request.Aborted);
         try
         {

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -33,7 +33,7 @@ internal sealed class SharedWaits(ForwardedAsk ask)
                     .ConfigureAwait(false);
             request.Services.Meters?.SharedWaits.Add(1);
             TimeSpan patience = limit - time.GetElapsedTime(arrived);
-            await ((Task)call.Answer.Task).WaitAsync(patience > TimeSpan.Zero ? patience : TimeSpan.Zero, time, request.Aborted)
+            await ((Task)call.Answer.Task).WithinAsync(patience > TimeSpan.Zero ? patience : TimeSpan.Zero, time, request.Aborted)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             bool hasEnded = call.Answer.Task.IsCompleted;
             Leave(call);
@@ -95,7 +95,7 @@ internal sealed class SharedWaits(ForwardedAsk ask)
         try
         {
             if (target is not null)
-                RunAsync(call, request, target).Detach("shared wait");
+                Duties.OfProcess.Track("shared wait", RunAsync(call, request, target));
             return await call.Answer.Task.WaitAsync(request.Aborted).ConfigureAwait(false);
         }
         finally

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
@@ -97,7 +98,7 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
         async Task<IReadOnlyList<KeyringPart>> AskAsync(string other)
         {
             string error;
-            using var timer = new CancellationTokenSource(s_patience, request.Services.Time);
+            using var timer = request.Services.Time.Deadline(s_patience);
             try
             {
                 DatacenterAnswer answer = await request.Services.Datacenters!.AskAsync(request, other, request.Method, OfOneDatacenter, body, timer.Token).ConfigureAwait(false);

@@ -108,6 +108,8 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
     {
         if (fault is PermissionDeniedException denied)
             return request.Services.Budgets.Denials.AnswerAsync(request, denied);
+        if (fault is ObjectDisposedException or OperationCanceledException && request.Services.Stopping.IsCancellationRequested)
+            return request.RespondErrorAsync(500, "agent is shutting down", fault);
         int status = fault switch
         {
             OverloadedException or TooManyWaitersException or CallRateException => 429,

@@ -25,7 +25,7 @@ internal static class FailureLevel
     };
 
     /// <summary>Elections, stops and agents that cannot be reached have log lines of their own if they last.</summary>
-    private static bool IsExpected(Exception cause) => cause switch
+    public static bool IsExpected(Exception cause) => cause switch
     {
         NoLeaderException or NotLeaderException or LeadershipLostException => true,
         ServerStoppedException or ObjectDisposedException or OperationCanceledException => true,

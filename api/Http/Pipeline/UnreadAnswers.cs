@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Pipeline;
@@ -102,7 +103,7 @@ internal sealed class UnreadAnswers(long limitBytes)
 
     /// <summary>Requires the lock.</summary>
     private void SweepWhileFull(ApiServices services) =>
-        _sweep ??= services.Time.CreateTimer(_ => Sweep(services), null, s_second, s_second);
+        _sweep ??= new DutyTimer(services.Time, "unread answers", () => Sweep(services)).Every(s_second);
 
     /// <summary>Counts its own runs and not the time, so that a pause of this process is not blamed on the clients.</summary>
     private void Sweep(ApiServices services)

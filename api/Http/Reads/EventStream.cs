@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.IO.Pipelines;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Http.Reads;
@@ -46,7 +47,7 @@ internal sealed class EventStream : IDisposable
 
         for (bool hasData = false; !hasData;)
         {
-            await data.WaitAsync(s_tokenCheck, _request.Services.Time, _request.Aborted)
+            await data.WithinAsync(s_tokenCheck, _request.Services.Time, _request.Aborted)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _request.Aborted.ThrowIfCancellationRequested();
             hasData = data.IsCompleted;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Watch;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Views.Following;
 using Praetor.Runtime;
 
@@ -60,7 +60,7 @@ internal sealed class KeyWrites(ForwardedAsk ask)
             _calls[start] = call = new Call(start, through, Interlocked.Increment(ref _begun));
         }
 
-        RunAsync(call, Encode(request, call)).Detach("key writes");
+        Duties.OfProcess.Track("key writes", RunAsync(call, Encode(request, call)));
         return call;
     }
 

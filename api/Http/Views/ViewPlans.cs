@@ -1,6 +1,7 @@
 using System.Globalization;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.ProxyFeed;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Views;
@@ -51,7 +52,7 @@ internal sealed class ViewPlans(ViewFollower views, SharedFollowers followers)
         (var changed, ProxySource source) = (new ChangeSignal(), ProxySource.In(new FeedingAgent(followers, token, node), request.Tail));
         var input = new SharedInput<Step>($"plan {token.Length} {token} {topic.Name}", by => Versions(by.Plan(source)));
         using SharedFollowers.Member<Step> member = followers.Join(input, token, _ => changed.Raise());
-        using var limit = new CancellationTokenSource(request.ReadOptions.Wait, request.Services.Time);
+        using var limit = request.Services.Time.Deadline(request.ReadOptions.Wait);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted, limit.Token);
         for (bool hasWaited = false; ; hasWaited = true)
         {

@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Xml;
+using Praetor.Core.Background;
 using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Processes;
 
@@ -95,7 +96,7 @@ internal sealed partial class CloudClient(
     {
         // What it warns of on standard error is not part of the answer.
         command = command.WithoutErrors();
-        using var late = new CancellationTokenSource(Limit, time);
+        using var late = time.Deadline(Limit);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {
@@ -168,7 +169,7 @@ internal sealed partial class CloudClient(
         BeforeRequest?.Invoke(request.RequestUri);
         // A client for each request: joining is rare, and idle connections would only stay.
         using var client = new HttpClientFactory(useProxy ? ProxyUse.Environment : ProxyUse.Never) { Tls = tls }.CreateInvoker();
-        using var late = new CancellationTokenSource(limit, time);
+        using var late = time.Deadline(limit);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {

@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Api.Integrations.Kubernetes;
 
 /// <summary>Parts of a duty that run together, until the first fails.</summary>
@@ -20,8 +22,8 @@ internal static class Attempt
     /// <summary>Returns a part that reports once that the others have lasted.</summary>
     public static Func<CancellationToken, Task> Reporting(Action works, TimeProvider time) => async cancellation =>
     {
-        await Task.Delay(s_proof, time, cancellation);
+        await time.Delay(s_proof, cancellation);
         works();
-        await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellation);
+        await time.Delay(Timeout.InfiniteTimeSpan, cancellation);
     };
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
@@ -107,7 +108,7 @@ internal sealed class CatalogSync(
             catch (CloudRefusalException refusal) when (refusal.Status == HttpStatusCode.Forbidden)
             {
                 _nodesFailure = refusal.Message;
-                await Task.Delay(s_repairPeriod, time, cancellation);
+                await time.Delay(s_repairPeriod, cancellation);
             }
         }
 
@@ -126,12 +127,13 @@ internal sealed class CatalogSync(
     private async Task WriteDifferencesAsync(CancellationToken cancellation)
     {
         Task repair = Task.CompletedTask;
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             if (repair.IsCompleted)
             {
                 await CompareAsync(cancellation);
-                repair = Task.Delay(s_repairPeriod, time, cancellation);
+                repair = time.Delay(s_repairPeriod, cancellation);
             }
 
             Task changed = _changed.Next;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core.Background;
 using Praetor.Runtime;
 using Praetor.Runtime.Outbound;
 
@@ -64,7 +65,7 @@ internal sealed class KubernetesClient(Func<CancellationToken, Task<KubernetesCl
     {
         while (true)
         {
-            Task pause = Task.Delay(s_pause, time, CancellationToken.None);
+            Task pause = time.Delay(s_pause, CancellationToken.None);
             string watch = With(path,
                 $"watch=1&allowWatchBookmarks=true&timeoutSeconds={WatchSeconds}&resourceVersion={Uri.EscapeDataString(version)}");
             version = await ConnectedAsync(connection => SendAsync(connection, watch, Json, s_watchLimit,
@@ -119,7 +120,7 @@ internal sealed class KubernetesClient(Func<CancellationToken, Task<KubernetesCl
     {
         for (int throttles = 0; ; throttles++)
         {
-            using var late = new CancellationTokenSource(limit, time);
+            using var late = time.Deadline(limit);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
             using var request = new HttpRequestMessage(HttpMethod.Get, to.Cluster.Server + path);
             request.Headers.TryAddWithoutValidation("Accept", accept);
@@ -137,7 +138,7 @@ internal sealed class KubernetesClient(Func<CancellationToken, Task<KubernetesCl
                     throw Refusal(response.StatusCode, JsonObjects.Parse(error ?? []) ?? default);
                 }
 
-                await Task.Delay(response.Headers.RetryAfter?.Delta ?? s_pause, time, either.Token);
+                await time.Delay(response.Headers.RetryAfter?.Delta ?? s_pause, either.Token);
             }
             catch (OperationCanceledException) when (!stop.IsCancellationRequested)
             {

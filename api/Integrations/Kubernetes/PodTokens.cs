@@ -2,6 +2,7 @@ using System.Text.Json;
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Client;
 using Praetor.Api.Jwt;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Server;
@@ -31,7 +32,7 @@ internal sealed class PodTokens(ServerRuntime server, bool isPrimary, LoginMetho
             return;
         }
 
-        await Task.Delay(s_period, time, cancellation);
+        await time.Delay(s_period, cancellation);
         IOException? failure = null;
         foreach ((string name, KubernetesMethod method) in server.IsReadyLeader ? Methods() : [])
         {

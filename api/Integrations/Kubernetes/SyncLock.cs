@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
@@ -61,7 +62,7 @@ internal sealed class SyncLock(DatacenterCall ask, string node, string agent, Ti
     {
         while (true)
         {
-            await Task.Delay(ttl / 3, time, cancellation);
+            await time.Delay(ttl / 3, cancellation);
             JsonOf(await ask(new("PUT", $"/v1/session/renew/{_session}"), cancellation));
             await WriteAsync([], cancellation);
         }
@@ -97,7 +98,7 @@ internal sealed class SyncLock(DatacenterCall ask, string node, string agent, Ti
         if (_session is not { } session)
             return;
         _session = null;
-        using var limit = new CancellationTokenSource(s_releaseLimit, time);
+        using var limit = time.Deadline(s_releaseLimit);
         Task released = DestroyAsync();
         await released.WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime;
 using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Tracing;
@@ -36,7 +37,7 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
     private static readonly TimeSpan s_drainLimit = TimeSpan.FromSeconds(1);
 
     private readonly Channel<TraceSpan> _queue = Channel.CreateBounded<TraceSpan>(MaxQueued);
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties;
     private readonly LogPace _failures = new(1, pauseMs: 60_000);
     private readonly HttpMessageInvoker _http =
         new HttpClientFactory(ProxyUse.Environment) { Tune = static handler => handler.ConnectTimeout = s_timeout }.CreateInvoker();
@@ -50,9 +51,10 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
     /// <summary>Starts to send.</summary>
     public OtlpExporter(OtlpOptions options, TimeProvider time, ILogger log, Meter? meter)
     {
+        _duties = new Duties(time);
         (_options, _time, _log) = (options, time, log);
         meter?.CreateObservableGauge("traces.dropped", () => Dropped); // Gauge: Spans lost since the start.
-        _sending = BackgroundLoop.Run("traces", SendAllAsync, time, log, meter, _stopping.Token);
+        _sending = _duties.Loop("traces", _ => SendAllAsync());
     }
 
     /// <summary>Number of spans lost since the start.</summary>
@@ -69,20 +71,18 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _queue.Writer.TryComplete();
-        await _sending.WaitAsync(s_drainLimit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _sending.ConfigureAwait(false);
+        await _sending.WithinAsync(s_drainLimit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         _http.Dispose();
-        _stopping.Dispose();
     }
 
     private async Task SendAllAsync()
     {
-        while (await _queue.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false))
+        while (await _queue.Reader.WaitToReadAsync(_duties.Stopping).ConfigureAwait(false))
         {
             // No client waits for this, and a post for each span would cost more than the traced request.
             if (_queue.Reader.Count < MaxBatch)
-                await Task.Delay(s_gathering, _time, _stopping.Token).ConfigureAwait(false);
+                await _time.Delay(s_gathering, _duties.Stopping).ConfigureAwait(false);
             var batch = new List<TraceSpan>();
             while (batch.Count < MaxBatch && _queue.Reader.TryRead(out TraceSpan? span))
                 batch.Add(span);
@@ -104,7 +104,7 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
                 return;
             TimeSpan pause = s_backoff.After(attempt, Random.Shared.NextDouble());
             long ticks = Math.Clamp(answer.RetryAfter!.Value.Ticks, pause.Ticks, s_backoff.Longest.Ticks);
-            await Task.Delay(TimeSpan.FromTicks(ticks), _time, _stopping.Token).ConfigureAwait(false);
+            await _time.Delay(TimeSpan.FromTicks(ticks), _duties.Stopping).ConfigureAwait(false);
         }
     }
 
@@ -114,8 +114,8 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         foreach ((string name, string value) in _options.Headers)
             request.Headers.TryAddWithoutValidation(name, value);
-        using var late = new CancellationTokenSource(s_timeout, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, _stopping.Token);
+        using var late = _time.Deadline(s_timeout);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, _duties.Stopping);
         try
         {
             using HttpResponseMessage response = await _http.SendAsync(request, either.Token).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using System.Security;
 using System.Text;
 using System.Xml;
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core.Background;
 using Praetor.Runtime.Backups;
 
 namespace Praetor.Api.Integrations.S3;
@@ -126,7 +127,7 @@ internal sealed class S3Bucket(S3Settings settings, CloudClient cloud) : IObject
 
     private bool Abort(string key, string upload)
     {
-        using var late = new CancellationTokenSource(s_abortLimit, cloud.Time);
+        using var late = cloud.Time.Deadline(s_abortLimit);
         try
         {
             Send(new(HttpMethod.Delete, key, "AbortMultipartUpload", $"?{upload}"), late.Token);

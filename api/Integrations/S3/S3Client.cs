@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Core.Background;
 using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Integrations.S3;
@@ -34,7 +35,7 @@ internal sealed class S3Client(S3Settings settings, CloudClient cloud)
             catch (Exception failed) when (attempt < Attempts
                 && failed is HttpRequestException or BrokenBodyException or S3RefusalException { IsPassing: true })
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(250 * attempt), cloud.Time, cancellation).ConfigureAwait(false);
+                await cloud.Time.Delay(TimeSpan.FromMilliseconds(250 * attempt), cancellation).ConfigureAwait(false);
             }
             catch (S3RefusalException)
             {
@@ -57,7 +58,7 @@ internal sealed class S3Client(S3Settings settings, CloudClient cloud)
         cloud.BeforeRequest?.Invoke(message.RequestUri!);
         using HttpMessageInvoker client = new HttpClientFactory(ProxyUse.Environment).CreateInvoker();
         TimeSpan limit = request.Work + (CloudClient.Limit * (1 + (request.Body.Length / BytesPerLimit)));
-        using var late = new CancellationTokenSource(limit, cloud.Time);
+        using var late = cloud.Time.Deadline(limit);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         using HttpResponseMessage response = await client.SendAsync(message, either.Token).ConfigureAwait(false);
         Stream body = await response.Content.ReadAsStreamAsync(either.Token).ConfigureAwait(false);
@@ -75,7 +76,7 @@ internal sealed class S3Client(S3Settings settings, CloudClient cloud)
                 await output.WriteAsync(buffer.AsMemory(known, read - known), cancellation).ConfigureAwait(false);
                 request.CopiedBytes += read - known;
                 if ((at += read) % BytesPerLimit < read)
-                    late.CancelAfter(CloudClient.Limit);
+                    late.SetDeadline(CloudClient.Limit);
             }
 
             return "";

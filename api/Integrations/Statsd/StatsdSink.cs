@@ -3,6 +3,7 @@ using System.Text;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime;
 using Praetor.Runtime.Telemetry;
 
@@ -26,6 +27,7 @@ public sealed class StatsdSink : IAsyncDisposable
     /// <summary>A dead daemon delays the end of the agent by this time at most.</summary>
     private static readonly TimeSpan s_drainLimit = TimeSpan.FromSeconds(1);
 
+    private readonly Duties _duties;
     private readonly StatsdOptions _sink;
     private readonly MetricStore _store;
     private readonly TimeProvider _time;
@@ -34,7 +36,6 @@ public sealed class StatsdSink : IAsyncDisposable
     private readonly Channel<bool> _hasPending = Channel.CreateBounded<bool>(1);
     private readonly LogPace _overflows = new(1, pauseMs: 60_000);
     private readonly CancellationTokenSource _stopping = new();
-    private readonly CancellationTokenSource _aborting = new();
     private readonly Task _sending;
     private Dictionary<MetricSeries, PendingSeries> _pending = [];
     private Socket? _socket;
@@ -42,12 +43,13 @@ public sealed class StatsdSink : IAsyncDisposable
 
     private StatsdSink(StatsdOptions sink, MetricStore store, TimeProvider time, ILogger log)
     {
+        _duties = new Duties(time);
         _sink = sink;
         _store = store;
         _time = time;
         _log = log;
         store.Measured += Add;
-        _sending = BackgroundLoop.Run("statsd", SendAllAsync, time, log, null, _aborting.Token);
+        _sending = _duties.Loop("statsd", _ => SendAllAsync());
     }
 
     /// <summary>Number of measurements since the start that could not be sent.</summary>
@@ -91,12 +93,10 @@ public sealed class StatsdSink : IAsyncDisposable
         _store.Measured -= Add;
         _hasPending.Writer.TryComplete();
         await _stopping.CancelAsync().ConfigureAwait(false);
-        await _sending.WaitAsync(s_drainLimit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _aborting.CancelAsync().ConfigureAwait(false);
-        await _sending.ConfigureAwait(false);
+        await _sending.WithinAsync(s_drainLimit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         _socket?.Dispose();
         _stopping.Dispose();
-        _aborting.Dispose();
     }
 
     private static bool IsFailure(Exception cause) => cause is SocketException or FormatException or ArgumentException;
@@ -128,7 +128,7 @@ public sealed class StatsdSink : IAsyncDisposable
     {
         try
         {
-            await foreach (bool _ in _hasPending.Reader.ReadAllAsync(_aborting.Token).ConfigureAwait(false))
+            await foreach (bool _ in _hasPending.Reader.ReadAllAsync(_duties.Stopping).ConfigureAwait(false))
             {
                 await PauseAsync(s_gathering).ConfigureAwait(false);
                 if (!await TrySendAsync(TakePending()).ConfigureAwait(false))
@@ -142,7 +142,7 @@ public sealed class StatsdSink : IAsyncDisposable
     }
 
     private async Task PauseAsync(TimeSpan pause) =>
-        await Task.Delay(pause, _time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _time.Delay(pause, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private Dictionary<MetricSeries, PendingSeries> TakePending()
     {
@@ -193,10 +193,10 @@ public sealed class StatsdSink : IAsyncDisposable
 
     private async Task SendAsync(string lines)
     {
-        _socket ??= await StatsdConnection.OpenAsync(_sink, _aborting.Token).ConfigureAwait(false);
+        _socket ??= await StatsdConnection.OpenAsync(_sink, _duties.Stopping).ConfigureAwait(false);
         ReadOnlyMemory<byte> bytes = Encoding.UTF8.GetBytes(lines);
         while (!bytes.IsEmpty)
-            bytes = bytes[await _socket.SendAsync(bytes, SocketFlags.None, _aborting.Token).ConfigureAwait(false)..];
+            bytes = bytes[await _socket.SendAsync(bytes, SocketFlags.None, _duties.Stopping).ConfigureAwait(false)..];
     }
 }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Runtime;
 using Praetor.Runtime.Mesh;
@@ -21,7 +22,8 @@ internal sealed class VaultDuty(ServerRuntime server, VaultAuthority vault, Auth
     public async Task RunAsync(CancellationToken cancellation)
     {
         var rounds = new DutyRounds(server, time, WatchTable.CertificateAuthority);
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             List<Task> events = rounds.NextEvents();
             await LookAsync(cancellation).ConfigureAwait(false);

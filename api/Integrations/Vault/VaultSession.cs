@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime.Mesh;
 
 namespace Praetor.Api.Integrations.Vault;
@@ -20,6 +21,7 @@ internal sealed class VaultSession : IDisposable
     /// <summary>Pause after a login that did not cure a 403. Without it, a missing right would cost a login for each request.</summary>
     private static readonly TimeSpan s_loginPause = TimeSpan.FromSeconds(30);
 
+    private readonly Duties _duties;
     private readonly VaultConnection _connection;
     private readonly Func<CancellationToken, Task<VaultLoginRequest>>? _login;
     private readonly Func<bool> _isInForce;
@@ -46,10 +48,11 @@ internal sealed class VaultSession : IDisposable
         VaultConnection connection, string token, Func<CancellationToken, Task<VaultLoginRequest>> login, Func<bool> isInForce,
         TimeProvider time, ILogger log)
     {
+        _duties = new Duties(time);
         (_connection, _login, _isInForce, _time, _log) = (connection, token.Length > 0 ? null : login, isInForce, time, log);
         _start = time.GetTimestamp();
         _lease = new Lease(token, IsRenewable: token.Length > 0, Length: TimeSpan.Zero, End: TimeSpan.MaxValue, Due: TimeSpan.Zero);
-        _timer = time.CreateTimer(_ => KeepAsync().Detach("Vault token"), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _duties.Timer("Vault token", () => _duties.Track("Vault token", KeepAsync()));
     }
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
@@ -97,7 +100,7 @@ internal sealed class VaultSession : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        _timer.Dispose();
+        _duties.Dispose();
         _connection.Dispose();
     }
 

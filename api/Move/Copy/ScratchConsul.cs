@@ -5,6 +5,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Processes;
 using Praetor.Storage;
@@ -107,7 +108,7 @@ internal sealed class ScratchConsul : IAsyncDisposable
         await RunAsync(http: null, async ended =>
         {
             while (!ended.IsCancellationRequested && Made() is null)
-                await Task.Delay(s_pause, _time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await _time.Delay(s_pause, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (Made() is null)
                 ended.ThrowIfCancellationRequested();
         }, cancellation).ConfigureAwait(false);

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Config;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Runtime.Archives;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Processes;
@@ -45,7 +46,7 @@ internal sealed class SingleServer(string program, AgentConfig config, ConsulApi
     /// <summary>Lets the program run an empty server, writes to that, kills it, and replays its log. The real one is only read.</summary>
     public Task TryAsync(string token, CancellationToken cancellation) => WithScratchAsync(async scratch =>
     {
-        using var timer = new CancellationTokenSource(s_trialLimit, time);
+        using var timer = time.Deadline(s_trialLimit);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {
@@ -121,7 +122,7 @@ internal sealed class SingleServer(string program, AgentConfig config, ConsulApi
     /// <summary>Waits until a new server leads, and returns its first token.</summary>
     private async Task<string> BootstrapAsync(ConsulApi trial, CancellationToken cancellation)
     {
-        for (string? root = null; ; await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false))
+        for (string? root = null; ; await time.Delay(s_pause, cancellation).ConfigureAwait(false))
         {
             try
             {

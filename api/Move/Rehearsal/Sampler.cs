@@ -6,6 +6,7 @@ using Praetor.Api.Dns.Wire;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Datacenters;
 
@@ -181,13 +182,13 @@ internal sealed class Sampler(DatacenterCall copy, IDnsListener? dns, RouteTable
                 return;
             Interlocked.Increment(ref _queued);
             Settled = AfterAsync(Settled);
-            Settled.Detach("rehearsal");
+            Duties.OfProcess.Track("rehearsal", Settled);
         }
 
         async Task AfterAsync(Task before)
         {
             await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-            using var limit = new CancellationTokenSource(s_limit, time);
+            using var limit = time.Deadline(s_limit);
             try
             {
                 if (ReferenceEquals(_run, run))

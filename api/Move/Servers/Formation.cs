@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.State.Move;
@@ -43,7 +44,7 @@ internal sealed class Formation(LeaderParts parts, IRpcClient calls)
     {
         for (int leaderless = 0; leaderless < LeaderlessSeconds;)
         {
-            await Task.Delay(s_round, parts.Time, cancellation).ConfigureAwait(false);
+            await parts.Time.Delay(s_round, cancellation).ConfigureAwait(false);
             if (known() is { IsCopy: false })
                 return false;
             try
@@ -61,7 +62,7 @@ internal sealed class Formation(LeaderParts parts, IRpcClient calls)
             {
                 // The pause outlasts the promises that two servers have collected against each other.
                 MoveLog.NotRefreshed(parts.Log, failure.Message);
-                await Task.Delay(s_round * Random.Shared.Next(11, 20), parts.Time, cancellation).ConfigureAwait(false);
+                await parts.Time.Delay(s_round * Random.Shared.Next(11, 20), cancellation).ConfigureAwait(false);
             }
         }
 

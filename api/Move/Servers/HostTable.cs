@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Praetor.Api.Config.Sources;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -44,10 +45,12 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
     /// <summary>Ends the waits of hosts whenever the revision or the leader changes, until the finish.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        for ((long? Revision, string? Leader) before = default; ;)
+        (long? Revision, string? Leader) before = default;
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             // After the switch, the state changes all the time.
-            Task change = server.Root.Move is { IsCopy: false } ? Task.Delay(TimeSpan.FromMilliseconds(100), time, cancellation)
+            Task change = server.Root.Move is { IsCopy: false } ? time.Delay(TimeSpan.FromMilliseconds(100), cancellation)
                 : Task.WhenAny(server.NextApplied, server.NextLeadershipChange);
             MoveState? move = server.Root.Move;
             if (before != (before = (move?.Revision, server.LeaderId)))
@@ -109,7 +112,7 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
         {
             if (SilentServer(move) is null && !(withClients && HasSilentClient(move)))
                 return;
-            await Task.Delay(TimeSpan.FromMilliseconds(5), time).ConfigureAwait(false);
+            await time.Delay(TimeSpan.FromMilliseconds(5)).ConfigureAwait(false);
         }
     }
 
@@ -133,7 +136,7 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
             bool isSettled = isServer ? refusal.Length > 0 || (isNoted && !(report.Applied < report.Known)) : server.IsReadyLeader;
             TimeSpan wait = isSettled || (!server.HasPeers && !isServer) ? HostReport.WaitIn(move)
                 : TimeSpan.FromMilliseconds(server.HasPeers ? 200 : 1000);
-            await revised.WaitAsync(wait, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await revised.WithinAsync(wait, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         StateRoot root = server.Root;

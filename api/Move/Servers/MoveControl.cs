@@ -1,4 +1,5 @@
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Move;
@@ -49,7 +50,7 @@ internal sealed class MoveControl(
                 await FormAsync(request.Token, cancellation).ConfigureAwait(false);
             if (stopping.IsCancellationRequested)
                 return MoveAnswer.Error(503, "Praetor's agent starts again on this server. Repeat the command");
-            for (long begun = time.GetTimestamp(); ; await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false))
+            for (long begun = time.GetTimestamp(); ; await time.Delay(s_pause, cancellation).ConfigureAwait(false))
             {
                 if (server.IsReadyLeader)
                 {
@@ -108,7 +109,7 @@ internal sealed class MoveControl(
                 // A server may be starting again. Only refusals in all of the first three rounds are final.
             }
 
-            await Task.Delay(TimeSpan.FromSeconds(1), time, cancellation).ConfigureAwait(false);
+            await time.Delay(TimeSpan.FromSeconds(1), cancellation).ConfigureAwait(false);
         }
     }
 
@@ -169,7 +170,7 @@ internal sealed class MoveControl(
     private async Task WaitForJoinsAsync(MoveRequest request, CancellationToken cancellation)
     {
         for (int round = 0; round < 20 && MoveStatus.After(server.Root).Remaining(request).Count > 0; round++)
-            await Task.Delay(TimeSpan.FromMilliseconds(100), time, cancellation).ConfigureAwait(false);
+            await time.Delay(TimeSpan.FromMilliseconds(100), cancellation).ConfigureAwait(false);
     }
 
     private async Task FinishAsync(MoveState move, MoveRequest request)

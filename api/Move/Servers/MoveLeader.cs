@@ -5,6 +5,7 @@ using Praetor.Api.Move.Copy;
 using Praetor.Api.Move.Rehearsal;
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Gossip;
 using Praetor.Core.Move;
 using Praetor.Core.State;
@@ -74,7 +75,7 @@ internal sealed class MoveLeader(LeaderParts parts)
                 }
             }
 
-            await changed.WaitAsync(s_round, parts.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WithinAsync(s_round, parts.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
         }
     }
@@ -146,7 +147,7 @@ internal sealed class MoveLeader(LeaderParts parts)
             await parts.Consul.ConfirmLeaderAsync(request.Token, cancellation).ConfigureAwait(false);
             string? unreplayed = await ReplayRefusalAsync(request.Token, cancellation).ConfigureAwait(false);
             MoveState move = await RefreshAsync(request.Token, Server.Root.Move!.Revision + 1, cancellation).ConfigureAwait(false);
-            await Task.Delay(request.Duration, parts.Time, cancellation).ConfigureAwait(false);
+            await parts.Time.Delay(request.Duration, cancellation).ConfigureAwait(false);
             parts.Hosts.OnCounts = (node, bytes) => counts[node] = bytes;
             move = await parts.Copies.WriteAsync(move.Next(MovePhase.Copying) with { Rehearsal = 0 }).ConfigureAwait(false);
             await parts.Hosts.WaitForAsync(move, withClients: true, s_patience * 3).ConfigureAwait(false);
@@ -188,7 +189,7 @@ internal sealed class MoveLeader(LeaderParts parts)
         if (run is null)
             return false;
         if (request.Verb == MoveVerb.Join)
-            CompleteAsync(run).Detach("switch");
+            Duties.OfProcess.Track("switch", CompleteAsync(run));
         else if (await CompleteAsync(run).ConfigureAwait(false) is { } failure)
             throw failure;
         return true;
@@ -272,7 +273,7 @@ internal sealed class MoveLeader(LeaderParts parts)
         Task changed = Server.NextLeadershipChange;
         if (await Server.TransferLeadershipAsync(leader.Id, cancellation).ConfigureAwait(false) is { } refusal)
             throw new MoveRefusedException($"the server of Consul's leader, {leader.Node}, cannot lead Praetor's: {refusal}");
-        await changed.WaitAsync(s_patience, parts.Time, cancellation).ConfigureAwait(false);
+        await changed.WithinAsync(s_patience, parts.Time, cancellation).ConfigureAwait(false);
         return true;
     }
 
@@ -309,7 +310,7 @@ internal sealed class MoveLeader(LeaderParts parts)
     /// <summary>Waits for the obstacles of hosts to pass. What hosts have objected does not count: an attempt asks them again.</summary>
     private async Task<MoveStatus> SettledStatusAsync(MoveRequest request, TimeSpan limit, CancellationToken cancellation)
     {
-        for (long begun = parts.Time.GetTimestamp(); ; await Task.Delay(s_patience / 10, parts.Time, cancellation).ConfigureAwait(false))
+        for (long begun = parts.Time.GetTimestamp(); ; await parts.Time.Delay(s_patience / 10, cancellation).ConfigureAwait(false))
         {
             await _servers.FollowAsync(request.Token, cancellation).ConfigureAwait(false);
             MoveStatus status = await StatusAsync(cancellation).ConfigureAwait(false);
@@ -331,7 +332,7 @@ internal sealed class MoveLeader(LeaderParts parts)
         if (move.Rehearsal != 0)
             await parts.Copies.WriteAsync(move.Next(MovePhase.Copying) with { Rehearsal = 0 }).ConfigureAwait(false);
         // If Consul refuses this, the next import says so.
-        using (var limit = new CancellationTokenSource(s_patience, parts.Time))
+        using (var limit = parts.Time.Deadline(s_patience))
             await _servers.FollowAsync(move.Token, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // The time may be that of another leader. A copy of the future means that a clock was set, and its age is unknown.
         bool isOld = (parts.Time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds(move.CopiedAtMs)).Duration() > s_refreshPeriod;
@@ -355,7 +356,7 @@ internal sealed class MoveLeader(LeaderParts parts)
     /// <summary>Replaces the copy. A rehearsal tries a stale snapshot, on which the switch relies.</summary>
     private async Task<MoveState> RefreshAsync(string token, long rehearsal, CancellationToken cancellation)
     {
-        using var timer = new CancellationTokenSource(s_refreshLimit, parts.Time);
+        using var timer = parts.Time.Deadline(s_refreshLimit);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         if (Server.Root.Move is { Phase: not MovePhase.Copying } busy)
             throw new MoveRefusedException(MoveStatus.NextOf(busy));
@@ -374,7 +375,7 @@ internal sealed class MoveLeader(LeaderParts parts)
     /// <summary>An operator waits for an import, but not for a rehearsal or a switch.</summary>
     private async Task EnterAsync(CancellationToken cancellation)
     {
-        for (; !TryEnter(); await Task.Delay(TimeSpan.FromMilliseconds(50), parts.Time, cancellation).ConfigureAwait(false))
+        for (; !TryEnter(); await parts.Time.Delay(TimeSpan.FromMilliseconds(50), cancellation).ConfigureAwait(false))
         {
             if (_refusesOtherSteps || Server.Root.Move is { IsSwitching: true })
                 throw new MoveRefusedException("another step of the move is running. Wait for its end; `praetor move status` tells more");

@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State.Move;
@@ -35,7 +36,7 @@ internal sealed class OtherMoves(Federation federation, TimeProvider time)
     /// <summary>Sends a request. Without an answer it returns status 500.</summary>
     public async Task<MoveAnswer> AskAsync(string datacenter, MoveRequest request, CancellationToken cancellation)
     {
-        using var timer = new CancellationTokenSource(request.Limit, time);
+        using var timer = time.Deadline(request.Limit);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {
@@ -58,7 +59,7 @@ internal sealed class OtherMoves(Federation federation, TimeProvider time)
     /// <summary>Tells each progress of one, until cancelled.</summary>
     public async Task WatchAsync(string datacenter, Action<Progress> seen, CancellationToken cancellation)
     {
-        for (; ; await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false))
+        for (; ; await time.Delay(s_pause, cancellation).ConfigureAwait(false))
         {
             if (await ProgressAsync(datacenter, cancellation).ConfigureAwait(false) is { } progress)
                 seen(progress);

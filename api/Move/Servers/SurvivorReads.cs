@@ -2,6 +2,7 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Http;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Move;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Server;
@@ -63,7 +64,7 @@ internal sealed class SurvivorReads(
     {
         if (await consul.HasLeaderAsync(cancellation).ConfigureAwait(false))
         {
-            using var limit = new CancellationTokenSource(s_renewalLimit, time);
+            using var limit = time.Deadline(s_renewalLimit);
             return await consul.FetchAsync("PUT", HeldRead.Renewal + id, token, limit.Token).ConfigureAwait(false);
         }
 

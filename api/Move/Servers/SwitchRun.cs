@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Praetor.Api.Move.Copy;
+using Praetor.Core.Background;
 using Praetor.Core.Import;
 using Praetor.Core.Move;
 using Praetor.Core.State.Move;
@@ -62,7 +63,7 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt, MoveR
                 Task reported = parts.Hosts.Reported.Next;
                 if (await StepAsync(ended.Token).ConfigureAwait(false))
                     continue;
-                await Task.WhenAny(reported, _action ?? reported, Task.Delay(s_tick, parts.Time, stopping)).Unwrap().ConfigureAwait(false);
+                await Task.WhenAny(reported, _action ?? reported, parts.Time.Delay(s_tick, stopping)).Unwrap().ConfigureAwait(false);
             }
 
             return _written.Move;
@@ -140,7 +141,7 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt, MoveR
 
     private async Task<SwitchAttempt> ActAsync(SwitchAction action, MoveState move, SwitchAttempt before, CancellationToken ended)
     {
-        using var timer = new CancellationTokenSource(Timeout.InfiniteTimeSpan, parts.Time);
+        using var timer = parts.Time.Deadline(Timeout.InfiniteTimeSpan);
         using var brief = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, ended);
         try
         {
@@ -154,7 +155,7 @@ internal sealed class SwitchRun(LeaderParts parts, SwitchAttempt? attempt, MoveR
                 return await CopyAsync(move, before, ended).ConfigureAwait(false);
             if (action == SwitchAction.Prepare && before.Before.Voters.Length == 1)
                 await parts.Single.PrepareAsync(move.Token, ended).ConfigureAwait(false);
-            timer.CancelAfter(s_askLimit);
+            timer.SetDeadline(s_askLimit);
             if (action == SwitchAction.Prepare)
             {
                 _delayed = KeepsDelays ? await LockDelays.FindAsync(parts.Consul.AskAsync, move.Token, parts.Server.Root, brief.Token) : [];

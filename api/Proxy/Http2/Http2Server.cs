@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Numerics;
 using Microsoft.AspNetCore.Http.Features;
 using Praetor.Api.Proxy.Listeners;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Proxy.Http2;
@@ -82,7 +83,7 @@ internal sealed class Http2Server
         /// <summary>Warns the client, gives its last requests time to arrive, and then lets Kestrel close.</summary>
         public async Task DrainAsync(Task served)
         {
-            Task Briefly(Task task) => task.WaitAsync(ProxyLimits.IdleWhileDraining, connection.Services.Time);
+            Task Briefly(Task task) => task.WithinAsync(ProxyLimits.IdleWhileDraining, connection.Services.Time);
             // The runtime's client fails a request if the connection that it has opened for it goes away unused.
             await Briefly(Task.WhenAny(served, _used.Task)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             using var ended = new CancellationTokenSource();

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Proxy.Links;
@@ -37,7 +38,7 @@ internal sealed class Watchdog : IDisposable
     public Watchdog(TimeProvider time, TimeSpan idle)
     {
         _time = time;
-        _timer = time.CreateTimer(static self => ((Watchdog)self!).Check(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = new DutyTimer(time, "time limit of a proxy", Check);
         Watch(idle);
     }
 

@@ -6,6 +6,7 @@ using Praetor.Api.Proxy.Http2;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Security;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Transport.Sockets;
 
@@ -90,8 +91,7 @@ internal sealed class Connection : IDisposable
             return TcpSession.RunAsync(this);
         // The first bytes tell the version, with and without TLS.
         Watchdog.Watch(ProxyLimits.IdleRequest, isResting: true);
-        using ITimer silence = Services.Time.CreateTimer(
-            NoteSilence, entrance.Stats.Requests.Completed, ProxyLimits.Silence, Timeout.InfiniteTimeSpan);
+        using ITimer silence = WatchSilence(entrance.Stats.Requests.Completed);
         while (Link.Unread.Length < Http2Server.Preface.Length && Http2Server.Preface.StartsWith(Link.Unread.Span))
         {
             if (!await Link.FillAsync(Watchdog.Token).ConfigureAwait(false))
@@ -161,15 +161,15 @@ internal sealed class Connection : IDisposable
     }
 
     /// <summary>Browsers and pools open spare connections, so silence counts only while the entrance serves no other request.</summary>
-    private void NoteSilence(object? servedBefore)
+    private DutyTimer WatchSilence(long servedBefore) => new DutyTimer(Services.Time, "silent caller", () =>
     {
-        if (Entrance!.Stats.Requests.Completed.Equals(servedBefore))
+        if (Entrance!.Stats.Requests.Completed == servedBefore)
             NoteMismatch("connected and sent nothing, as if it waited for a greeting");
-    }
+    }).After(ProxyLimits.Silence);
 
     private async Task<bool> IsSilentAsync()
     {
-        using var late = new CancellationTokenSource(ProxyLimits.Of(PlanListener.HelloWaitNs, default), Services.Time);
+        using var late = Services.Time.Deadline(ProxyLimits.Of(PlanListener.HelloWaitNs, default));
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, Watchdog.Token);
         try
         {

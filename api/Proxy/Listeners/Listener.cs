@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy.Links;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Proxy.Listeners;
@@ -67,7 +68,8 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
 
         (_address, _error, _accepting) = ($"{_socket.LocalEndPoint}", "", new(TaskCreationOptions.RunContinuationsAsynchronously));
         ProxyLog.Listening(services.Log, Name, _address);
-        ThreadPool.UnsafeQueueUserWorkItem(socket => AcceptAsync(socket).Detach("proxy listener"), _socket, preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(
+            socket => services.Duties.Track("proxy listener", AcceptAsync(socket)), _socket, preferLocal: false);
     }
 
     /// <summary>A client does not speak the HTTP that its entrance expects (dataplane 12.1). Any thread may call this.</summary>
@@ -147,7 +149,7 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
                 // Without free handles or memory, the next try would fail at once.
                 if (!Link.IsBreak(error)
                     || error is SocketException { SocketErrorCode: SocketError.TooManyOpenSockets or SocketError.NoBufferSpaceAvailable })
-                    await Task.Delay(s_pauseAfterError, services.Time).ConfigureAwait(false);
+                    await services.Time.Delay(s_pauseAfterError).ConfigureAwait(false);
             }
         }
 
@@ -165,7 +167,8 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
             _connections.Add(connection);
             if (_isClosed)
                 connection.Drain();
-            return ThreadPool.UnsafeQueueUserWorkItem(each => ServeAsync(each).Detach("proxy connection"), connection, preferLocal: false);
+            return ThreadPool.UnsafeQueueUserWorkItem(
+                each => services.Duties.Track("proxy connection", ServeAsync(each)), connection, preferLocal: false);
         }
     }
 

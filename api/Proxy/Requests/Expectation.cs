@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Api.Proxy.Requests;
 
 /// <summary>
@@ -18,7 +20,7 @@ internal sealed class Expectation(Exchange exchange)
     /// <summary>Waits for the service, and asks the client for the body.</summary>
     public async Task MeetAsync(CancellationToken cancellation)
     {
-        await _wanted.Task.WaitAsync(ProxyLimits.Continue, exchange.Connection.Services.Time, cancellation)
+        await _wanted.Task.WithinAsync(ProxyLimits.Continue, exchange.Connection.Services.Time, cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
         Grant();

@@ -5,6 +5,7 @@ using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Routing;
 using Praetor.Api.Proxy.Security;
+using Praetor.Core.Background;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Requests;
@@ -87,7 +88,7 @@ internal sealed class Forwarder(Exchange exchange)
                 // The body went on arriving until the try had ended.
                 if (!TryRewind())
                     return Fail(Answer.Of(failure ?? new UpstreamException(Failure.Reset, ""), retries > 0));
-                await Task.Delay(RetryPolicy.PauseAfter(retries), Time, Watchdog.Token).ConfigureAwait(false);
+                await Time.Delay(RetryPolicy.PauseAfter(retries), Watchdog.Token).ConfigureAwait(false);
             }
         }
         catch (OddRequestException odd)

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Jwt;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Runtime.Outbound;
 
@@ -43,7 +44,8 @@ internal static class ProviderKeys
             { EnvironmentVariable.Length: > 0 } given => Environment.GetEnvironmentVariable(given.EnvironmentVariable) ?? "",
             var given => given.InlineString + Encoding.UTF8.GetString(Convert.FromBase64String(given.InlineBytes)),
         };
-        using var late = new CancellationTokenSource(remote.RequestTimeoutMs > 0 ? TimeSpan.FromMilliseconds(remote.RequestTimeoutMs) : ProxyLimits.Connect, time);
+        TimeSpan limit = remote.RequestTimeoutMs > 0 ? TimeSpan.FromMilliseconds(remote.RequestTimeoutMs) : ProxyLimits.Connect;
+        using var late = time.Deadline(limit);
         var authorities = roots is null ? null
             : BoundedHttp.Authorities(roots) ?? throw new FormatException("TrustedCA has no certificate");
         Uri url = BoundedHttp.Url(remote.Uri) ?? throw new FormatException("URI is not a URL that begins with https:// or http://");

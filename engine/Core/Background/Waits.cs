@@ -33,6 +33,9 @@ public static class Waits
     /// <summary>Returns regular ticks for a loop to await.</summary>
     public static PeriodicTimer Ticker(this TimeProvider time, TimeSpan period) => new(Clamp(AsPeriod(period)), time);
 
+    /// <summary>Reads a setting that is off unless it is positive: returns the longest limit in its place.</summary>
+    public static TimeSpan OrLongest(this TimeSpan limit) => limit > TimeSpan.Zero ? Clamp(limit) : LongestStep;
+
     /// <summary>Returns the nearest duration that a timer of the runtime takes.</summary>
     internal static TimeSpan Clamp(TimeSpan span) =>
         span == Timeout.InfiniteTimeSpan ? span : TimeSpan.FromTicks(Math.Clamp(span.Ticks, 0, LongestStep.Ticks));

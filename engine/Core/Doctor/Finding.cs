@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 
 namespace Praetor.Core.Doctor;
@@ -49,6 +50,7 @@ public static class Topics
     internal const string Acl = "acl";
     internal const string Backups = "backups";
     internal const string Settings = "settings";
+    internal const string Duties = "duties";
 
     /// <summary>The move from Consul. An agent in front of Consul has no other topic.</summary>
     public const string Move = "move";
@@ -56,7 +58,7 @@ public static class Topics
     /// <summary>All of them, in the order of findings of one severity.</summary>
     public static IReadOnlyList<string> All { get; } =
         [Quorum, Members, Versions, Ports, Clock, Disk, Sync, Memory, Certificates, Tokens,
-            Catalog, Mesh, Kubernetes, Encryption, Acl, Backups, Settings, Move];
+            Catalog, Mesh, Kubernetes, Encryption, Acl, Backups, Settings, Duties, Move];
 }
 
 /// <summary>Collects findings. Those that say the same about several nodes become one.</summary>

@@ -68,6 +68,9 @@ public enum SymptomKind : byte
 
     /// <summary>The handler of a configured watch does not end. The detail names its process.</summary>
     StuckWatch = 21,
+
+    /// <summary>Background work of the node keeps failing. The detail is the name of the duty.</summary>
+    FailingDuty = 22,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

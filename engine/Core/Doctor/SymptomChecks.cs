@@ -1,3 +1,5 @@
+using Praetor.Core.Codec;
+
 namespace Praetor.Core.Doctor;
 
 /// <summary>Findings about dead secrets, hosts that pass for servers, hosts of an earlier cluster, registrations and Envoys.</summary>
@@ -109,6 +111,10 @@ internal static class SymptomChecks
             case SymptomKind.StuckWatch:
                 found.Warn(Topics.Settings, node, $"A watch waits for a handler that has run for over a minute: {symptom.Detail}.",
                     "If that process hangs, end it. A handler should start lasting programs in the background.");
+                break;
+            case SymptomKind.FailingDuty:
+                found.Warn(Topics.Duties, node, $"The background task {GoQuote.Quote(symptom.Detail)} keeps failing.",
+                    "The agent tries it again, and its log has the cause. Unless that is the host's disk or memory, report it as a bug.");
                 break;
             case SymptomKind.KubernetesDuty:
                 found.Warn(Topics.Kubernetes, node, $"{symptom.Detail.TrimEnd('.')}.",

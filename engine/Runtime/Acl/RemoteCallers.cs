@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.State.Acl;
 
 namespace Praetor.Runtime.Acl;
@@ -100,7 +101,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         bool isRecent = options.DownPolicy == DownPolicy.ExtendCache && now - cached?.FreshUntil < s_longestOverdue;
         while (Patience is { } patience && !answer.IsCompleted && !cancellation.IsCancellationRequested)
         {
-            await ((Task)answer).WaitAsync(patience, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)answer).WithinAsync(patience, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!answer.IsCompleted && !cancellation.IsCancellationRequested && (isRecent || !HasServers()))
                 return (Extended(cached) ?? OfDownPolicy()).CallerNow(time);
         }

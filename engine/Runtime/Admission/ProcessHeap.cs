@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Runtime.Admission;
 
 /// <summary>The memory that holds the state.</summary>
@@ -33,7 +35,7 @@ public sealed class ProcessHeap : IManagedHeap
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
         // The collector runs in real time, whatever clock the agent has.
         for (int poll = 0; poll < MaxPolls && LastFullCollection() == before; poll++)
-            await Task.Delay(s_poll, TimeProvider.System).ConfigureAwait(false);
+            await TimeProvider.System.Delay(s_poll).ConfigureAwait(false);
         // Requests have left new garbage meanwhile.
         GC.Collect(1);
         return UsedBytes;

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Acl;
@@ -67,7 +68,7 @@ public sealed class LocalAgent : IAsyncDisposable
         _registry = new LocalRegistry(_state, _running, options, parts);
         var schedule = new SyncSchedule(options.SyncInterval, parts.LanMembers, Split(parts.Random));
         _antiEntropy = new AntiEntropy(_state, parts, schedule, _registry.Ceilings);
-        _reaper = new CriticalReaper(this, parts.Time, parts.Logger, parts.Meter);
+        _reaper = new CriticalReaper(this, parts.Time, parts.Logger);
     }
 
     /// <summary>Raised with the id of a service after it was registered or deregistered. Handlers must not block.</summary>
@@ -186,7 +187,7 @@ public sealed class LocalAgent : IAsyncDisposable
                 return service;
             try
             {
-                await change.WaitAsync(left, _parts.Time, cancellation).ConfigureAwait(false);
+                await change.WithinAsync(left, _parts.Time, cancellation).ConfigureAwait(false);
             }
             catch (TimeoutException)
             {
@@ -291,7 +292,7 @@ public sealed class LocalAgent : IAsyncDisposable
     /// <summary>Waits a moment for the sync. The answer is the same without it, and a caller's TTL must not expire meanwhile.</summary>
     private async Task TellCatalogAsync(CancellationToken cancellation)
     {
-        await _antiEntropy.SyncChangesAsync(cancellation).WaitAsync(s_catalogPatience, _parts.Time, CancellationToken.None)
+        await _antiEntropy.SyncChangesAsync(cancellation).WithinAsync(s_catalogPatience, _parts.Time, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
     }

@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks;
 using Praetor.Runtime.Agent.Sync;
@@ -85,7 +86,7 @@ internal sealed partial class LocalState
             }
 
             if (IsFirstFailure(check, status))
-                _graces[checkId] = _time.CreateTimer(_ => EndGrace(checkId), null, s_startGrace, Timeout.InfiniteTimeSpan);
+                _graces[checkId] = new DutyTimer(_time, "first result of a check", () => EndGrace(checkId)).After(s_startGrace);
             else if (status != CheckStatus.Critical)
                 ForgetGrace(checkId);
         }
@@ -160,7 +161,7 @@ internal sealed partial class LocalState
     {
         long number = ++_deferralNumber;
         TimeSpan delay = (_updateInterval / 2) + (_updateInterval * _random.NextDouble());
-        _deferrals[checkId] = _time.CreateTimer(_ => EndDeferral(checkId, number), null, TimerLimits.Clamp(delay), Timeout.InfiniteTimeSpan);
+        _deferrals[checkId] = new DutyTimer(_time, "output of a check", () => EndDeferral(checkId, number)).After(delay);
         return number;
     }
 

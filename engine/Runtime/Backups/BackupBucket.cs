@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Praetor.Core.Background;
 using Praetor.Runtime.Archives;
 
 namespace Praetor.Runtime.Backups;
@@ -124,7 +125,7 @@ internal sealed class BackupBucket(BackupPlan plan, IObjectStore bucket, TimePro
 
     private void RemoveLeftovers()
     {
-        using var late = new CancellationTokenSource(s_discardLimit, time);
+        using var late = time.Deadline(s_discardLimit);
         try
         {
             for (; _leftovers.Count > 0; _leftovers.RemoveAt(0))

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
@@ -110,7 +111,8 @@ public sealed class ServerBackups
     private async Task RunAsync(Target target, ServerDirectory directory, IRpcClient calls, CancellationToken cancellation)
     {
         long? settledTerm = null, looked = null;
-        while (true)
+        var pace = new LoopPace(_time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             Task changed = _server.NextLeadershipChange;
             if (!target.IsBucket || looked is null || _time.GetElapsedTime(looked.Value) >= s_bucketPeriod
@@ -123,7 +125,7 @@ public sealed class ServerBackups
             target.HasLooked.TrySetResult();
             if (_server.ReadyTerm is { } term && term != settledTerm)
             {
-                await Task.Delay(s_settling, _time, cancellation).ConfigureAwait(false);
+                await _time.Delay(s_settling, cancellation).ConfigureAwait(false);
                 (settledTerm, looked) = (term, null);
                 continue;
             }
@@ -136,7 +138,7 @@ public sealed class ServerBackups
                 wait = await TakeIfDueAsync(target, cancellation).ConfigureAwait(false);
             // Timers count whole milliseconds.
             wait = TimeSpan.FromMilliseconds(Math.Clamp(Math.Ceiling(wait.TotalMilliseconds), 1, s_period.TotalMilliseconds));
-            await changed.WaitAsync(wait, _time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WithinAsync(wait, _time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
         }
     }

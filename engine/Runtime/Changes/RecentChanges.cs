@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -167,7 +168,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
                 await CatchUpAsync(cancellation).ConfigureAwait(false);
                 await first.WaitAsync(Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
                 cancellation.ThrowIfCancellationRequested();
-                await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false);
+                await time.Delay(s_pause, cancellation).ConfigureAwait(false);
                 if (server.LoadedRoot is { } root)
                     Follow(root);
             }
@@ -238,7 +239,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
             }
             catch (NoLeaderException)
             {
-                await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false);
+                await time.Delay(s_pause, cancellation).ConfigureAwait(false);
             }
         }
     }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Consensus;
 using Praetor.Core.Gossip;
@@ -68,7 +69,7 @@ public sealed class Autopilot
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(s_judgePeriod, _time);
+        using var timer = _time.Ticker(s_judgePeriod);
         while (true)
         {
             // A new configuration counts as a change of leadership.

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Consensus;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
@@ -26,7 +27,7 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
     /// <summary>Runs until this server belongs to a cluster.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(s_period, time);
+        using var timer = time.Ticker(s_period);
         while (!server.HasPeers)
         {
             await AttemptAsync(cancellation).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Gossip.Coordinates;
 using Praetor.Core.State;
 using Praetor.Core.State.Coordinates;
@@ -39,7 +40,7 @@ public sealed class CoordinateBatches(Func<StateRoot> root, Func<CommandBuffer, 
     /// <summary>Writes until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(period, time);
+        using var timer = time.Ticker(period);
         while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false))
             await FlushAsync(cancellation).ConfigureAwait(false);
     }

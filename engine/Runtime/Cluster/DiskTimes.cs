@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Praetor.Core.Background;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -41,7 +42,7 @@ public sealed class DiskTimes(SyncTimes? own, string ownId, ServerDirectory dire
     /// <summary>Asks the other servers until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(s_period, time);
+        using var timer = time.Ticker(s_period);
         do
         {
             // Releases before this feature level do not know the question.

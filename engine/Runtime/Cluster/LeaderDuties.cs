@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Gossip;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
@@ -82,7 +83,7 @@ public sealed class LeaderDuties : IAsyncDisposable
     private readonly Histogram<double>? _memberPasses;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties;
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly ConcurrentQueue<Member> _departed = new();
     private readonly Dictionary<string, long> _missingSince = new(StringComparer.Ordinal);
@@ -91,14 +92,13 @@ public sealed class LeaderDuties : IAsyncDisposable
     private readonly Dictionary<string, Member> _handled = new(StringComparer.Ordinal);
     private readonly ITimer _timer;
     private readonly ITimer _retry;
-    private Task _loop = Task.CompletedTask;
     private long? _passTerm;
     private int _isFullPassDue;
-    private int _disposed;
 
     /// <summary>Creates the duties of one server.</summary>
     public LeaderDuties(LeaderDutyDependencies parts, TimeProvider time, ILogger logger)
     {
+        _duties = new Duties(time);
         _parts = parts;
         // Timer: One pass in which the leader brings the catalog in line with the gossip pool.
         _passes = parts.Meter?.CreateHistogram<double>("leader.reconcile", "ms");
@@ -107,8 +107,8 @@ public sealed class LeaderDuties : IAsyncDisposable
         _time = time;
         _logger = logger;
         parts.Verified?.Proven = () => _wake.Writer.TryWrite(true);
-        _timer = time.CreateTimer(_ => Trigger(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _retry = time.CreateTimer(_ => Trigger(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _duties.Timer(Duty, Trigger);
+        _retry = _duties.Timer(Duty, Trigger);
     }
 
     /// <summary>The members of a pass count only in its term. They may have changed long before this server leads again.</summary>
@@ -119,7 +119,7 @@ public sealed class LeaderDuties : IAsyncDisposable
     {
         Trigger();
         _timer.Change(s_period, s_period);
-        _loop = BackgroundLoop.Run(Duty, RunAsync, _time, _logger, _parts.Meter, _stopping.Token);
+        _duties.Loop(Duty, _ => RunAsync());
     }
 
     /// <summary>Starts a full pass at once, because this server has become leader.</summary>
@@ -139,22 +139,14 @@ public sealed class LeaderDuties : IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        if (Interlocked.Exchange(ref _disposed, 1) != 0)
-            return;
-        await _timer.DisposeAsync().ConfigureAwait(false);
-        await _retry.DisposeAsync().ConfigureAwait(false);
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stopping.Dispose();
-    }
+    public ValueTask DisposeAsync() => _duties.DisposeAsync();
 
     private async Task RunAsync()
     {
-        while (await _wake.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false))
+        var pace = new LoopPace(_time, _duties.Stopping);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
-            _wake.Reader.TryRead(out _);
+            await _wake.Reader.ReadAsync(_duties.Stopping).ConfigureAwait(false);
             long? term = _parts.Term();
             bool isFull = Interlocked.Exchange(ref _isFullPassDue, 0) == 1 || term != _passTerm;
             _passTerm = term;
@@ -219,7 +211,8 @@ public sealed class LeaderDuties : IAsyncDisposable
             return true;
         try
         {
-            NodeReading held = await _parts.Catalog.ReadNodeAsync(member.Name, 0, TimeSpan.Zero, token: "", _stopping.Token).ConfigureAwait(false);
+            NodeReading held = await _parts.Catalog.ReadNodeAsync(member.Name, 0, TimeSpan.Zero, token: "", _duties.Stopping)
+                .ConfigureAwait(false);
             if (IsPassOutdated)
                 return true;
             // A member that does not decide about the node still has its place in the Raft configuration, which goes by ids.
@@ -229,16 +222,16 @@ public sealed class LeaderDuties : IAsyncDisposable
             {
                 MemberStatus.Alive when !await AdmitAsync(member, node).ConfigureAwait(false) => true,
                 MemberStatus.Alive => (!decides || await TakeInAsync(member, node).ConfigureAwait(false))
-                    && (_parts.Servers is null || await _parts.Servers.EnsureAsync(member, _stopping.Token).ConfigureAwait(false)),
+                    && (_parts.Servers is null || await _parts.Servers.EnsureAsync(member, _duties.Stopping).ConfigureAwait(false)),
                 MemberStatus.Failed => await RegisterAsync(member, MemberReconciliation.Failed(member, node), AgentLog.MemberFailed)
                     .ConfigureAwait(false),
                 MemberStatus.Left when member.Name != _parts.Self => await TakeOutAsync(member, node, members).ConfigureAwait(false),
                 _ => true,
             };
         }
-        catch (Exception failure) when (!_stopping.IsCancellationRequested)
+        catch (Exception failure) when (!_duties.Stopping.IsCancellationRequested)
         {
-            BackgroundLoop.CountFailure(_parts.Meter, Duty);
+            _duties.Report(Duty, failure, DutyOutcome.Handled);
             AgentLog.ReconcileFailed(_logger, FailedWrite.LevelOf(failure), member.Name, failure.Message);
             return false;
         }
@@ -254,7 +247,7 @@ public sealed class LeaderDuties : IAsyncDisposable
         if (held is null || !held.Services.Any(static service => service.Id == ServiceRecord.OfServers))
             return true;
         var request = new DeregisterRequest(member.Name, ServiceRecord.OfServers, "");
-        if (await _parts.Catalog.DeregisterAsync(request, "", _stopping.Token).ConfigureAwait(false) is not { } refusal)
+        if (await _parts.Catalog.DeregisterAsync(request, "", _duties.Stopping).ConfigureAwait(false) is not { } refusal)
             return true;
         Refused(member, refusal.Text);
         return false;
@@ -273,7 +266,7 @@ public sealed class LeaderDuties : IAsyncDisposable
     {
         if (request is null)
             return true;
-        if (await _parts.Catalog.RegisterAsync(request, "", _stopping.Token).ConfigureAwait(false) is { } refusal)
+        if (await _parts.Catalog.RegisterAsync(request, "", _duties.Stopping).ConfigureAwait(false) is { } refusal)
             Refused(member, refusal.Text);
         else
             tell?.Invoke(_logger, member.Name);
@@ -285,11 +278,12 @@ public sealed class LeaderDuties : IAsyncDisposable
         bool isRenamedServer = member.Tags.GetValueOrDefault("role") == "consul" && members.SelectMany(static namesakes => namesakes)
             .Any(other => other.Tags.GetValueOrDefault("role") == "consul" && FormerNames.IsRenamed(member, other));
         // A false report may have marked the server as left. While it belongs to the configuration, it keeps its registrations.
-        if (_parts.Servers is { } servers && !isRenamedServer && !await servers.RemoveAsync(member, _stopping.Token).ConfigureAwait(false))
+        if (_parts.Servers is { } servers && !isRenamedServer && !await servers.RemoveAsync(member, _duties.Stopping).ConfigureAwait(false))
             return false;
         if (held is null)
             return true;
-        if (await _parts.Catalog.DeregisterAsync(new DeregisterRequest(member.Name, "", ""), "", _stopping.Token).ConfigureAwait(false) is { } refusal)
+        var removal = new DeregisterRequest(member.Name, "", "");
+        if (await _parts.Catalog.DeregisterAsync(removal, "", _duties.Stopping).ConfigureAwait(false) is { } refusal)
             Refused(member, refusal.Text);
         else
             AgentLog.MemberLeft(_logger, member.Name);

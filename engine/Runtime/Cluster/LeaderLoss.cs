@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
@@ -39,7 +40,7 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
         Task lost = _lost.Next;
         if (question == LeaderQuestion.Watch && !Contact.IsLost)
         {
-            await lost.WaitAsync(TimeSpan.FromMilliseconds(LeaderSearch.WatchMs), time, cancellation)
+            await lost.WithinAsync(TimeSpan.FromMilliseconds(LeaderSearch.WatchMs), time, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         else if (question == LeaderQuestion.Release && !await FindsLeaderAsync(s_releaseDelay, cancellation).ConfigureAwait(false))
@@ -53,12 +54,13 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             while (Contact is { IsLost: false } contact)
             {
                 TimeSpan left = TimeSpan.FromMilliseconds(Math.Clamp(LeaderContact.LostMs - contact.AgeMs, 10, LeaderContact.LostMs));
-                await Task.Delay(left, time, cancellation).ConfigureAwait(false);
+                await time.Delay(left, cancellation).ConfigureAwait(false);
             }
 
             _lost.Raise();
@@ -76,7 +78,7 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
         {
             if (waited >= limit)
                 return false;
-            await Task.Delay(s_period, time, cancellation).ConfigureAwait(false);
+            await time.Delay(s_period, cancellation).ConfigureAwait(false);
         }
 
         return true;

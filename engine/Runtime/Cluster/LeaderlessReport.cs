@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Consensus;
 using Praetor.Core.Gossip;
@@ -15,12 +16,13 @@ public sealed class LeaderlessReport(ServerRuntime server, ServerDirectory direc
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             await UntilAsync(hasLeader: false, cancellation).ConfigureAwait(false);
             long since = time.GetTimestamp();
             Task found = UntilAsync(hasLeader: true, cancellation);
-            while (await Task.WhenAny(found, Task.Delay(s_period, time, cancellation)).ConfigureAwait(false) != found)
+            while (await Task.WhenAny(found, time.Delay(s_period, cancellation)).ConfigureAwait(false) != found)
             {
                 cancellation.ThrowIfCancellationRequested();
                 LeaderlessLog.NoLeader(log, server.HasPeers ? Outage(server.Status.Servers, id => server.HasHeardFrom(id, s_period), id => directory.Find(id)?.Name ?? id, ownId, time.GetElapsedTime(since)) : Waiting(directory.All, expect));

@@ -1,6 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.State;
@@ -76,7 +76,7 @@ public sealed class OverdueAgents(
         foreach (Member other in members().Where(static each => each.IsUp && each.Tags.GetValueOrDefault("role") == "consul"))
         {
             if (other.Id != server.Status.ServerId && GoAddress.TryParse(other.Addr, out IPAddress? address))
-                exchange(new IPEndPoint(address, other.Port)).Detach("exchange of members");
+                Duties.OfProcess.Track("exchange of members", exchange(new IPEndPoint(address, other.Port)));
         }
     }
 

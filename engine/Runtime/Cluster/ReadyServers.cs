@@ -1,4 +1,5 @@
 using System.Net;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
@@ -62,7 +63,7 @@ public sealed class ReadyServers(ServerRuntime server, Autopilot autopilot, Time
                 _changed.Raise();
             }
 
-            await Task.Delay(s_period, time, cancellation).ConfigureAwait(false);
+            await time.Delay(s_period, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -71,7 +72,7 @@ public sealed class ReadyServers(ServerRuntime server, Autopilot autopilot, Time
     {
         if (server.LeaderId is null)
             return null;
-        using var timer = new CancellationTokenSource(s_period, time);
+        using var timer = time.Deadline(s_period);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {

@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Consensus;
 using Praetor.Core.Gossip;
@@ -92,7 +93,7 @@ public sealed class VerifiedServers(ServerRuntime server, string ownName, Func<I
             if (!before.Remove(IdentityOf(found), out Claim? claim))
             {
                 claim = new Claim(found) { IsProven = found.Name == ownName };
-                ProveAsync(claim).Detach("server verification");
+                Duties.OfProcess.Track("server verification", ProveAsync(claim));
             }
 
             _claims[IdentityOf(found)] = claim;
@@ -131,7 +132,7 @@ public sealed class VerifiedServers(ServerRuntime server, string ownName, Func<I
             if (failures >= 4 && int.IsPow2(failures))
                 ServerSetLog.Unverified(log, GoQuote.Printable(claim.Server.Name), claim.Server.Address, failure);
             claim.Failure = failures >= 4 ? failure : null;
-            await Task.Delay(s_backoff.After(failures, 0), time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await time.Delay(s_backoff.After(failures, 0), stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

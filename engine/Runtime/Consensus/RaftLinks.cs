@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
@@ -45,7 +45,7 @@ internal sealed class RaftLinks(IRpcClient calls, ISnapshotStore snapshots, Func
                 return;
         }
 
-        SendLatestAsync(serverId, term).Detach("snapshot transfer");
+        Duties.OfProcess.Track("snapshot transfer", SendLatestAsync(serverId, term));
     }
 
     private async Task SendLatestAsync(string serverId, long term)

@@ -1,4 +1,4 @@
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Runtime.Admission;
 
@@ -37,7 +37,7 @@ internal sealed class RowUpkeep(StateMachine state, IManagedHeap heap, TimeProvi
             return;
         _patience = isNew ? s_firstPatience : 2 * _patience < s_mostPatience ? 2 * _patience : s_mostPatience;
         (_lastCollection, _collection) = (_lastStep, heap.CollectAsync());
-        _collection.Detach("collection of rows");
+        Duties.OfProcess.Track("collection of rows", _collection);
     }
 
     /// <summary>For a loop that is never idle.</summary>

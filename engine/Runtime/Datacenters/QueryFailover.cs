@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -41,7 +42,7 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
     {
         string used = query.Token.Length > 0 ? query.Token : token;
         byte[] request = new RemoteQuery(query.Service, isLocalToken(used) ? "" : used, limit, consistency).Encode();
-        using var timer = new CancellationTokenSource(s_patience, time);
+        using var timer = time.Deadline(s_patience);
         using var search = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         bool isOfDns = query.Id.Length == 0;
         List<FailoverTarget> targets = [.. Candidates(query.Service)];
@@ -50,7 +51,7 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
         QueryResult? found = null;
         for (int i = 0; i < targets.Count && found is null && !search.IsCancellationRequested; i++)
         {
-            Task headStart = Task.Delay(isOfDns ? s_dnsHeadStart : s_headStart, time, search.Token);
+            Task headStart = time.Delay(isOfDns ? s_dnsHeadStart : s_headStart, search.Token);
             tries.Add(TryAsync(targets[i], i + 1, query.Service.Name, request, search.Token));
             found = await FirstFoundAsync(tries, Task.WhenAny(tries[i], headStart)).ConfigureAwait(false);
             bool hasAnswered = tries[i].IsCompleted && await tries[i].ConfigureAwait(false) is not null;

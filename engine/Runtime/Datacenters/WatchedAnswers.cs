@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime.Views;
 using Praetor.Runtime.Watches;
 
@@ -34,7 +35,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Target, string Token), WatchedQuery> _queries = [];
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties = new(time);
     private long _bytes;
 
     /// <summary>Memory of all answers with their targets and tokens. Those without readers make room.</summary>
@@ -83,30 +84,23 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     }
 
     /// <summary>Ends all queries.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        Task[] running;
-        lock (_gate)
-            running = [.. _queries.Values.Select(static query => query.Running)];
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(running).ConfigureAwait(false);
-    }
+    public ValueTask DisposeAsync() => _duties.DisposeAsync();
 
     private WatchedQuery Begin((string Target, string Token) key, WatchedQuestion question, out bool isCached)
     {
         lock (_gate)
         {
-            ObjectDisposedException.ThrowIf(_stopping.IsCancellationRequested, this);
+            ObjectDisposedException.ThrowIf(_duties.Stopping.IsCancellationRequested, this);
             if (!_queries.TryGetValue(key, out WatchedQuery? query))
             {
                 if (_queries.Count >= MaxAnswers && !TryMakeRoom())
                     throw new TooManyWaitersException();
-                _queries[key] = query = new WatchedQuery(time, CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token));
-                query.Running = BackgroundLoop.Run("watched answer", async () =>
+                _queries[key] = query = new WatchedQuery(time, CancellationTokenSource.CreateLinkedTokenSource(_duties.Stopping));
+                _duties.Loop("watched answer", async _ =>
                 {
                     await RunAsync(key, query, question).ConfigureAwait(false);
                     query.Stopping.Dispose();
-                }, time, log, null, query.Stopping.Token);
+                });
             }
 
             // A new query cannot publish its answer while the lock is held.
@@ -199,7 +193,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 attempt++;
             }
 
-            await Task.Delay(PauseBefore(attempt), time, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await time.Delay(PauseBefore(attempt), stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -215,7 +209,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 Task<bool> change = watch.ChangeAsync(stopping).AsTask();
                 while (!change.IsCompleted)
                 {
-                    await ((Task)change).WaitAsync(MaxWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await ((Task)change).WithinAsync(MaxWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                     if (TryDrop(key, query))
                         await query.Stopping.CancelAsync().ConfigureAwait(false);
                 }

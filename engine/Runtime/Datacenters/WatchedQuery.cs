@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Runtime.Datacenters;
 
 /// <summary>One query of <see cref="WatchedAnswers"/> with its current answer. The counters of readers belong to the lock of the owner; the rest is thread-safe.</summary>
@@ -14,9 +16,6 @@ internal sealed class WatchedQuery(TimeProvider time, CancellationTokenSource st
 
     /// <summary>Its memory, as the owner has counted it.</summary>
     public long Bytes { get; set; }
-
-    /// <summary>The loop that asks.</summary>
-    public Task Running { get; set; } = Task.CompletedTask;
 
     /// <summary>The current answer; null before the first one.</summary>
     public DatacenterAnswer? Answer => _answer;
@@ -76,7 +75,7 @@ internal sealed class WatchedQuery(TimeProvider time, CancellationTokenSource st
                 return answer;
             try
             {
-                await changed.WaitAsync(left, time, cancellation).ConfigureAwait(false);
+                await changed.WithinAsync(left, time, cancellation).ConfigureAwait(false);
             }
             catch (TimeoutException)
             {

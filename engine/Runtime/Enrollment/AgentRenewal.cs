@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Views;
@@ -71,7 +72,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
                     await EnrollAsync(cancellation).ConfigureAwait(false);
 
                 // Also after a success: with a wrong clock, every new certificate is due at once.
-                await Task.Delay(s_period, time, cancellation).ConfigureAwait(false);
+                await time.Delay(s_period, cancellation).ConfigureAwait(false);
             }
         }
     }
@@ -153,7 +154,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         if (answer.Value is { } roots)
             (_roots, _rootsIndex, _rootsFailures) = (roots, answer.Index, 0);
         else
-            await Task.Delay(Shorter(wait, s_withoutRoots.After(++_rootsFailures)), time, cancellation).ConfigureAwait(false);
+            await time.Delay(Shorter(wait, s_withoutRoots.After(++_rootsFailures)), cancellation).ConfigureAwait(false);
     }
 
     private async Task<bool> TryRenewAsync(string trustDomain, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Praetor.Core.Background;
 using Praetor.Core.Filtering;
 using Praetor.Core.Gossip;
 
@@ -68,7 +69,7 @@ public sealed class UserEvents(string nodeName, Func<IEnumerable<EventService>> 
                 return listed;
             try
             {
-                await changed.WaitAsync(left, time, cancellation).ConfigureAwait(false);
+                await changed.WithinAsync(left, time, cancellation).ConfigureAwait(false);
             }
             catch (TimeoutException)
             {

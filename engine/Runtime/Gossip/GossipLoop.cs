@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Gossip;
 using Praetor.Core.Gossip.Coordinates;
 using Praetor.Core.Ports;
@@ -40,7 +40,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     private readonly ITimer _timer;
     private readonly Channel<object> _happenings = Channel.CreateBounded<object>(new BoundedChannelOptions(MaxQueuedHappenings) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
     private readonly Dictionary<long, TaskCompletionSource<string?>> _joins = [];
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties;
     private readonly IKeyRing? _keyRing;
     private readonly GossipMeters? _meters;
     private IPackets _packets = null!;
@@ -49,7 +49,6 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     private IReadOnlyList<Member> _servers = [];
     private long _armedUs = long.MaxValue;
     private long _nextHeldDeadUs;
-    private Task _telling = Task.CompletedTask;
 
     /// <summary>Creates a pool; start it with <see cref="Start"/>.</summary>
     /// <param name="identity">Identity of this node.</param>
@@ -62,6 +61,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     /// <exception cref="ArgumentException">The tags are too long.</exception>
     public GossipLoop(GossipIdentity identity, GossipProfile profile, IKeyRing? keyRing, int seed, TimeProvider time, ILogger log, GossipMeters? meters = null)
     {
+        _duties = new Duties(time);
         _pool = new GossipPool(identity, profile, new Random(seed));
         _keyRing = keyRing;
         KeyExchange = new KeyRingExchange(keyRing, time, log);
@@ -73,7 +73,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
         Profile = profile;
         _meters = meters;
         meters?.Watch(this);
-        _timer = time.CreateTimer(static loop => ((GossipLoop)loop!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _duties.Timer("gossip", OnTimer, isVital: true);
     }
 
     /// <summary>Type of the pool.</summary>
@@ -135,7 +135,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     {
         _packets = packets;
         Step(static (pool, now, effects, _) => pool.Start(now, effects), 0);
-        _telling = TellAsync(listener).Vital("gossip events", _stopping.Token);
+        _duties.Track("gossip events", TellAsync(listener), isVital: true);
     }
 
     /// <inheritdoc/>
@@ -186,7 +186,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
         Step(static (pool, now, effects, _) => pool.FinishLeave(now, effects), 0);
         await UntilToldAsync(patience, cancellation).ConfigureAwait(false);
         if (Others > 0)
-            await Task.Delay(propagation, _time, cancellation).ConfigureAwait(false);
+            await _time.Delay(propagation, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Marks a failed member as left; false if the name is unknown.</summary>
@@ -225,12 +225,11 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     /// <summary>Stops without notifying other members.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_stopping.IsCancellationRequested)
+        if (_duties.Stopping.IsCancellationRequested)
             return;
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _timer.DisposeAsync().ConfigureAwait(false);
+        ValueTask stopped = _duties.DisposeAsync();
         _happenings.Writer.TryComplete();
-        await _telling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await stopped.ConfigureAwait(false);
         lock (_gate)
         {
             foreach (TaskCompletionSource<string?> join in _joins.Values)
@@ -255,7 +254,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
 
     private void OnTimer()
     {
-        if (!_stopping.IsCancellationRequested)
+        if (!_duties.Stopping.IsCancellationRequested)
         {
             _armedUs = long.MaxValue;
             long begun = Stopwatch.GetTimestamp();
@@ -287,7 +286,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
         foreach (WantedExchange exchange in _effects.Exchanges)
         {
             _meters?.Connected(Kind, exchange.Request.Length);
-            ExchangeAsync(exchange).Detach("gossip exchange");
+            _duties.Track("gossip exchange", ExchangeAsync(exchange));
         }
 
         foreach (JoinEnd join in _effects.Joins)
@@ -339,7 +338,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     private void Arm()
     {
         long nextUs = _pool.NextTickUs;
-        if (nextUs >= _armedUs || _stopping.IsCancellationRequested)
+        if (nextUs >= _armedUs || _duties.Stopping.IsCancellationRequested)
             return;
         _armedUs = nextUs;
         long waitMs = Math.Max(0, (nextUs - NowUs + 999) / 1000);
@@ -353,11 +352,13 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
         try
         {
             long begun = Stopwatch.GetTimestamp();
-            ReadOnlyMemory<byte> answer = await _packets.ExchangeAsync(wanted.To, wanted.Request, TimeSpan.FromMilliseconds(wanted.TimeoutMs), isSecret: false, _stopping.Token).ConfigureAwait(false);
+            TimeSpan limit = TimeSpan.FromMilliseconds(wanted.TimeoutMs);
+            ReadOnlyMemory<byte> answer =
+                await _packets.ExchangeAsync(wanted.To, wanted.Request, limit, isSecret: false, _duties.Stopping).ConfigureAwait(false);
             _meters?.Exchanged(Kind, begun, answer.Length);
             Step(static (pool, now, effects, end) => pool.ExchangeAnswered(now, end.Token, end.Answer.Span, effects), (wanted.Token, Answer: answer));
         }
-        catch (Exception) when (_stopping.IsCancellationRequested)
+        catch (Exception) when (_duties.Stopping.IsCancellationRequested)
         {
             // DisposeAsync ends all waiting joins.
         }
@@ -373,7 +374,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     {
         long start = _time.GetTimestamp();
         while (Others > 0 && Status.QueuedRumours > 0 && _time.GetElapsedTime(start) < patience)
-            await Task.Delay(TimeSpan.FromMilliseconds(Profile.GossipIntervalMs), _time, cancellation).ConfigureAwait(false);
+            await _time.Delay(TimeSpan.FromMilliseconds(Profile.GossipIntervalMs), cancellation).ConfigureAwait(false);
     }
 
     private async Task TellAsync(IPoolListener listener)

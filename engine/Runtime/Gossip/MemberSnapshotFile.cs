@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Storage;
@@ -28,6 +28,7 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
     /// <summary>Delay before a failed write is retried.</summary>
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(30);
 
+    private readonly Duties _duties;
     private readonly string _path;
     private readonly Func<IReadOnlyList<Member>> _members;
     private readonly string _self;
@@ -45,11 +46,12 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
     /// <param name="log">Log.</param>
     public MemberSnapshotFile(string path, string self, Func<IReadOnlyList<Member>> members, TimeProvider time, ILogger log)
     {
+        _duties = new Duties(time);
         _path = path;
         _self = self;
         _members = members;
         _log = log;
-        _timer = time.CreateTimer(_ => FlushAsync().Detach("member file"), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _duties.Timer("member file", () => _duties.Track("member file", FlushAsync()));
     }
 
     /// <summary>
@@ -102,7 +104,7 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _timer.DisposeAsync().ConfigureAwait(false);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         await FlushAsync().ConfigureAwait(false);
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Gossip;
 
 namespace Praetor.Runtime.Gossip;
@@ -110,7 +111,7 @@ public static class RetryJoin
 
             TimeSpan pause = backoff.After(attempt);
             JoinLog.Failed(log, name, pause.TotalSeconds, errors);
-            await Task.Delay(pause, time, cancellation).ConfigureAwait(false);
+            await time.Delay(pause, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -125,10 +126,11 @@ public static class RetryJoin
         var backoff = new Backoff(s_firstInterval, options.Interval > s_firstInterval ? options.Interval : s_firstInterval);
         TimeSpan watch = backoff.Longest < s_watchInterval ? backoff.Longest : s_watchInterval;
         (JoinNeed need, int attempts, long attemptedAt, string logged) = (JoinNeed.None, 0, 0, "");
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             TimeSpan left = backoff.After(attempts) - time.GetElapsedTime(attemptedAt);
-            await Task.Delay(left > TimeSpan.Zero && left < watch ? left : watch, time, cancellation).ConfigureAwait(false);
+            await time.Delay(left > TimeSpan.Zero && left < watch ? left : watch, cancellation).ConfigureAwait(false);
             JoinNeed before = need;
             // A join would announce a member that has just left.
             need = needNow() is not JoinNeed.None and var found && IsAlive(pool) ? found : JoinNeed.None;

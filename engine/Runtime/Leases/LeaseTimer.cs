@@ -1,4 +1,4 @@
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Leases;
 using Praetor.Runtime.Consensus;
@@ -12,25 +12,29 @@ internal sealed class LeaseTimer : IDisposable
 {
     private static readonly TimeSpan s_step = TimeSpan.FromMilliseconds(100);
 
+    private readonly Duties _duties;
     private readonly LeaseClock _clock = new();
     private readonly Lock _gate = new();
     private readonly ILeadership _server;
     private readonly TimeProvider _time;
-    private readonly ITimer _timer;
     private bool _isWriting;
 
     public LeaseTimer(ILeadership server, TimeProvider time)
     {
+        _duties = new Duties(time);
         (_server, _time) = (server, time);
-        _timer = time.CreateTimer(_ => Tick(), null, s_step, s_step);
+        _duties.Timer("leases", Tick, isVital: true).Every(s_step);
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose() => _duties.Dispose();
+
+    /// <summary>Also waits for the writes under way.</summary>
+    public Task StopAsync() => _duties.StopAsync();
 
     private void Tick()
     {
         if (Look() is { } due && !Interlocked.Exchange(ref _isWriting, true))
-            ExpireAsync(due).Detach("lease expiry");
+            _duties.Track("lease expiry", ExpireAsync(due));
     }
 
     private ExpireLeases? Look()

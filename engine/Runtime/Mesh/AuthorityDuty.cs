@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Mesh;
@@ -55,7 +56,8 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
         var replaced = new ChangeSignal();
         var rounds = new DutyRounds(server, time);
         server.StateReplaced += replaced.Raise;
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             Task leadershipChange = server.NextLeadershipChange, restore = replaced.Next;
             List<Task> events = rounds.NextEvents();
@@ -86,7 +88,7 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         // A restore in a secondary datacenter may bring a root that the primary has replaced since.
         Task change = NextRoot is not null && server.IsReadyLeader ? Task.WhenAny(leadershipChange, restore, NextRoot(waiting.Token)) : leadershipChange;
-        await change.WaitAsync(wait, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await change.WithinAsync(wait, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await waiting.CancelAsync().ConfigureAwait(false);
     }
 

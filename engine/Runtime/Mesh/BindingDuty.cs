@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Binding;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State;
@@ -30,7 +31,8 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
     public async Task RunAsync(CancellationToken cancellation)
     {
         using WatchTicket entries = server.Watches.Register(WatchTopic.Table(WatchTable.ConfigEntries));
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             Task leadershipChange = server.NextLeadershipChange;
             if (!server.IsReadyLeader)
@@ -107,7 +109,7 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
             if (i % BurstWrites < BurstWrites - 1)
                 continue;
             // Writes of entries conflict with each other. Without a gap, a client at another server would lose every attempt.
-            await Task.Delay((time.GetElapsedTime(burstStart) / 4) + s_leastGap, time, cancellation).ConfigureAwait(false);
+            await time.Delay((time.GetElapsedTime(burstStart) / 4) + s_leastGap, cancellation).ConfigureAwait(false);
             burstStart = time.GetTimestamp();
         }
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.State.Mesh;
 
@@ -68,7 +69,7 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
             }
             catch (Exception lost) when (lost is AuthorityRefusedException or OperationCanceledException)
             {
-                await Task.Delay(s_pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await time.Delay(s_pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Identities;
 
 namespace Praetor.Runtime.Mesh;
@@ -19,7 +20,7 @@ internal sealed class SigningLimits(TimeProvider time)
     {
         if (settings.MaxPerSecond > 0)
         {
-            await Task.Delay(NextTurn(settings.MaxPerSecond), time, cancellation).ConfigureAwait(false);
+            await time.Delay(NextTurn(settings.MaxPerSecond), cancellation).ConfigureAwait(false);
             return await sign().ConfigureAwait(false);
         }
 
@@ -75,7 +76,7 @@ internal sealed class SigningLimits(TimeProvider time)
                 throw Refusal();
             try
             {
-                await finished.WaitAsync(left, time, cancellation).ConfigureAwait(false);
+                await finished.WithinAsync(left, time, cancellation).ConfigureAwait(false);
             }
             catch (TimeoutException)
             {

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Runtime.Outbound;
 
@@ -39,7 +40,7 @@ public sealed class BoundedHttp : IDisposable
         _failure = failure;
         _time = time;
         _caller = cancellation;
-        _late = new CancellationTokenSource(Limit, time);
+        _late = time.Deadline(Limit);
         _either = CancellationTokenSource.CreateLinkedTokenSource(_late.Token, cancellation);
     }
 
@@ -69,7 +70,7 @@ public sealed class BoundedHttp : IDisposable
     {
         try
         {
-            await Task.Delay(pause, _time, _either.Token).ConfigureAwait(false);
+            await _time.Delay(pause, _either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!_caller.IsCancellationRequested)
         {

@@ -45,7 +45,11 @@ public sealed class HttpClientFactory(ProxyUse proxyUse)
 
     /// <summary>Creates a client that reads whole answers, within these limits.</summary>
     public HttpClient CreateClient(TimeSpan timeout, int maxAnswerBytes = int.MaxValue) =>
-        new(CreateHandler()) { Timeout = timeout, MaxResponseContentBufferSize = maxAnswerBytes };
+        new(CreateHandler()) { Timeout = ClientLimit(timeout), MaxResponseContentBufferSize = maxAnswerBytes };
+
+    /// <summary>A limit that is not positive is none, as in Go. So is one above 24 days, which <see cref="HttpClient"/> refuses.</summary>
+    private static TimeSpan ClientLimit(TimeSpan timeout) =>
+        timeout.TotalMilliseconds is > 0 and <= int.MaxValue ? timeout : Timeout.InfiniteTimeSpan;
 
     private HttpMessageHandler CreateHandler()
     {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Exports;
 using Praetor.Core.Ports;
@@ -79,7 +80,7 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
         PeeringRecord peering, PeeringMessage kind, string secret, [EnumeratorCancellation] CancellationToken cancellation)
     {
         bool hasTriedAll = false;
-        for (long began = time.GetTimestamp(); ; await Task.Delay(s_betweenRounds, time, cancellation).ConfigureAwait(false))
+        for (long began = time.GetTimestamp(); ; await time.Delay(s_betweenRounds, cancellation).ConfigureAwait(false))
         {
             string[] gateways = [.. PeerAddresses.OfLocalGateways(state())];
             bool isLast = gateways.Length == 0
@@ -116,7 +117,7 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
 
     private async Task<Greeted> GreetAsync(string address, PeeringRecord peering, PeeringMessage kind, string secret, CancellationToken cancellation)
     {
-        using var timer = new CancellationTokenSource(s_dialTimeout, time);
+        using var timer = time.Deadline(s_dialTimeout);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         IPeeringConnection? connection = null;
         ReceivedMessage? answer = null;

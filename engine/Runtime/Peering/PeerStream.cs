@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Exports;
 using Praetor.Core.Ports;
@@ -63,7 +64,7 @@ internal sealed class PeerStream(ServerRuntime server, PeerStreams streams, Peer
             Task leadershipChange = server.NextLeadershipChange;
             Current();
             await connection.SendAsync(PeeringMessage.Heartbeat, Encoding.UTF8.GetBytes(_refused), cancellation).ConfigureAwait(false);
-            await leadershipChange.WaitAsync(s_heartbeat, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await leadershipChange.WithinAsync(s_heartbeat, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         throw new IOException(_refused);
@@ -80,7 +81,7 @@ internal sealed class PeerStream(ServerRuntime server, PeerStreams streams, Peer
             for (PeerFacts? sent = null; !Current().HasEnded; await changes.WaitAsync(s_retryRefused, cancellation).ConfigureAwait(false))
             {
                 sent = await ExportRoundAsync(server.Root, difference, sent, cancellation).ConfigureAwait(false);
-                await Task.Delay(s_roundPause, time, cancellation).ConfigureAwait(false);
+                await time.Delay(s_roundPause, cancellation).ConfigureAwait(false);
             }
         }
         finally
@@ -90,7 +91,7 @@ internal sealed class PeerStream(ServerRuntime server, PeerStreams streams, Peer
 
         await SendAsync(PeeringMessage.Terminated, [], cancellation).ConfigureAwait(false);
         // The peer closes first. A close from here could discard the message.
-        await Task.Delay(s_heartbeat, time, cancellation).ConfigureAwait(false);
+        await time.Delay(s_heartbeat, cancellation).ConfigureAwait(false);
     }
 
     private async Task<PeerFacts> ExportRoundAsync(StateRoot root, ExportDifference difference, PeerFacts? sent, CancellationToken cancellation)
@@ -126,7 +127,7 @@ internal sealed class PeerStream(ServerRuntime server, PeerStreams streams, Peer
             // A peer that floods gets at most half of the apply loop, and a bounded share of the disk.
             TimeSpan pause = Moment.Of(time) - started + TimeSpan.FromSeconds(message.Body.Length / BytesPerSecond)
                 + TimeSpan.FromMilliseconds(1);
-            await Task.Delay(pause < s_heartbeat ? pause : s_heartbeat, time, cancellation).ConfigureAwait(false);
+            await time.Delay(pause < s_heartbeat ? pause : s_heartbeat, cancellation).ConfigureAwait(false);
         }
         while (message.Kind != PeeringMessage.Terminated);
     }

@@ -1,4 +1,5 @@
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Peering;
 using Praetor.Runtime.Server;
@@ -25,11 +26,12 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             Task leadershipChange = server.NextLeadershipChange;
             using var leading = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            Task work = server.IsReadyLeader ? LeadAsync(leading.Token) : Task.Delay(Timeout.InfiniteTimeSpan, time, leading.Token);
+            Task work = server.IsReadyLeader ? LeadAsync(leading.Token) : time.Delay(Timeout.InfiniteTimeSpan, leading.Token);
             Task first = await Task.WhenAny(work, leadershipChange).ConfigureAwait(false);
             await leading.CancelAsync().ConfigureAwait(false);
             await first.ConfigureAwait(false);
@@ -43,7 +45,8 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
         var term = new Term(Moment.Of(time));
         Dictionary<string, Task> dialing = [];
         using WatchTicket changes = server.Watches.Register(WatchTopic.Table(WatchTable.Peerings));
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             PeeringTable peerings = server.Root.Peerings;
             streams.Forget(id => peerings.FindById(id) is null);
@@ -53,7 +56,7 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
             foreach (PeeringRecord peering in peerings.All())
             {
                 if (peering.State == PeeringState.Establishing && !dialing.ContainsKey(peering.Id))
-                    (dialing[peering.Id] = DialAsync(peering.Id, cancellation)).Detach("peering dialer");
+                    Duties.OfProcess.Track("peering dialer", dialing[peering.Id] = DialAsync(peering.Id, cancellation));
                 try
                 {
                     await (peering.HasEnded ? CleanUpAsync(peering, term, cancellation) : MarkAsync(peering, term, cancellation))
@@ -93,7 +96,7 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
                 streams.Report(peering, failure.Message);
             }
 
-            await Task.Delay(s_backoff.After(++failures), time, cancellation).ConfigureAwait(false);
+            await time.Delay(s_backoff.After(++failures), cancellation).ConfigureAwait(false);
         }
     }
 

@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.IO.Pipes;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
-using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Runtime.Processes;
 
@@ -58,7 +58,7 @@ internal sealed class LinuxChild : ChildProcess
         }
 
         if (input is { } wanted)
-            FeedAsync(wanted.Write, command.Input!.Value).Detach("input of a child process");
+            Duties.OfProcess.Track("input of a child process", FeedAsync(wanted.Write, command.Input!.Value));
         return new LinuxChild(pid, output?.Read);
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
@@ -23,7 +24,8 @@ public sealed class LeaderWatch(
     public async Task RunAsync(CancellationToken stopping)
     {
         router.IsWatched = true;
-        while (true)
+        var pace = new LoopPace(time, stopping);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             // The first choice of a server counts as a change.
             router.Living();
@@ -48,7 +50,7 @@ public sealed class LeaderWatch(
         DatacenterServer? used = null;
         while (true)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(search.PauseMs), time, cancellation).ConfigureAwait(false);
+            await time.Delay(TimeSpan.FromMilliseconds(search.PauseMs), cancellation).ConfigureAwait(false);
             List<DatacenterServer> living = router.Living();
             DatacenterServer? asked = search.Place < living.Count ? living[search.Place] : null;
             used = search.Place == 0 ? asked : used;

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
@@ -145,7 +146,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             if (elapsed + pause >= limit && !(isFirstAcross && directory.All.Count > 1))
                 throw new IOException(failure);
             // A cancelled Delay would continue on the pool, and runs of the simulator could not be repeated.
-            await Task.Delay(pause, time, CancellationToken.None).WaitAsync(cancellation).ConfigureAwait(false);
+            await time.Delay(pause, CancellationToken.None).WaitAsync(cancellation).ConfigureAwait(false);
         }
     }
 

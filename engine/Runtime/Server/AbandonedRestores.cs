@@ -1,4 +1,4 @@
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Doctor;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -26,13 +26,13 @@ internal sealed class AbandonedRestores : IDisposable
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
+    private readonly Duties _duties;
     private readonly Lock _gate = new();
     private readonly HashSet<string> _running = [];
     private readonly ServerRuntime _server;
     private readonly string _ownId;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
-    private readonly ITimer _uploadTimer;
     private Task _abort = Task.CompletedTask;
     private string? _watched;
 
@@ -44,10 +44,11 @@ internal sealed class AbandonedRestores : IDisposable
 
     public AbandonedRestores(ServerRuntime server, TimeProvider time)
     {
+        _duties = new Duties(time);
         (_server, _ownId, _time) = (server, server.Status.ServerId, time);
-        _timer = time.CreateTimer(_ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _duties.Timer("abandoned restore", Look);
         var uploads = new IdleUploads((command, _) => server.Writes.ProposeHere(command));
-        _uploadTimer = time.CreateTimer(_ => uploads.Sweep(server.IsReadyLeader ? server.Root : null), null, IdleUploads.Interval, IdleUploads.Interval);
+        _duties.Timer("abandoned upload", () => uploads.Sweep(server.IsReadyLeader ? server.Root : null)).Every(IdleUploads.Interval);
         OnApplied(server.Root);
     }
 
@@ -84,11 +85,7 @@ internal sealed class AbandonedRestores : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        _timer.Dispose();
-        _uploadTimer.Dispose();
-    }
+    public void Dispose() => _duties.Dispose();
 
     private void Look()
     {
@@ -111,7 +108,7 @@ internal sealed class AbandonedRestores : IDisposable
                 _abort = AbortStillAsync(staged.Id, sender, isOverdue: still >= s_patience);
             else
                 return;
-            _abort.Detach("abandoned restore");
+            _server.Duties.Track("abandoned restore", _abort);
         }
     }
 

@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -102,7 +103,7 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
                 return false;
             try
             {
-                await applied.WaitAsync(left, time, cancellation).ConfigureAwait(false);
+                await applied.WithinAsync(left, time, cancellation).ConfigureAwait(false);
             }
             catch (TimeoutException)
             {

@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.State;
 
 namespace Praetor.Runtime.Server;
@@ -29,14 +30,15 @@ public sealed class DutyRounds(ServerRuntime server, TimeProvider time, params W
     /// <param name="cancellation">Ends the duty.</param>
     public async Task RunAsync(Func<Task<bool>> round, CancellationToken cancellation)
     {
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             List<Task> events = NextEvents();
             if (server.IsReadyLeader)
             {
                 // The pause counts from before the round, so no time passes unseen between the two.
-                Task pause = Task.Delay(s_pause, time, ended.Token);
+                Task pause = time.Delay(s_pause, ended.Token);
                 if (await round().ConfigureAwait(false))
                     await ended.CancelAsync().ConfigureAwait(false);
                 else

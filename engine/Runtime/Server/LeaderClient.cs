@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 
@@ -97,7 +98,7 @@ internal sealed class LeaderClient(ConsensusView consensus, IRpcClient? calls, S
         if (left <= TimeSpan.Zero || (endedAt != 0 && time.GetElapsedTime(endedAt) < options.RpcHoldTime - left))
             return false;
         TimeSpan pause = IsAlone ? left : RetryPause;
-        using var timer = new CancellationTokenSource(pause < left ? pause : left, time);
+        using var timer = time.Deadline(pause < left ? pause : left);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, consensus.Stopping, timer.Token);
         Task changed = consensus.LeadershipChanged.Next;
         // A leader of several servers pauses, too: it refuses writes while it transfers its leadership.

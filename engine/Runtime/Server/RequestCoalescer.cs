@@ -1,4 +1,4 @@
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 
 namespace Praetor.Runtime.Server;
@@ -20,7 +20,7 @@ internal sealed class RequestCoalescer<TQuestion, TAnswer>(Func<IReadOnlyList<TQ
     {
         Task<TAnswer> answer = _rounds.Add(question, out place, out bool mustAsk).Answer.Task;
         if (mustAsk)
-            AskWhileAnyWaitsAsync().Detach("calls to the leader");
+            Duties.OfProcess.Track("calls to the leader", AskWhileAnyWaitsAsync());
         return answer;
     }
 

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Catalog.Rows;
@@ -12,22 +12,23 @@ internal sealed class ServerGauges : IDisposable
 {
     private static readonly TimeSpan s_contactInterval = TimeSpan.FromSeconds(1);
 
+    private readonly Duties _duties;
     private readonly ServerRuntime _server;
     private readonly KeyValuePair<string, object?> _datacenter;
     private readonly Histogram<double> _lastContact;
-    private readonly ITimer _contacts;
 
     public ServerGauges(Meter meter, ServerRuntime server, TimeProvider time)
     {
+        _duties = new Duties(time);
         _server = server;
         _datacenter = new("datacenter", server.Datacenter);
         // Timer: How long ago the leader last heard from a follower, taken every second.
         _lastContact = meter.CreateHistogram<double>("raft.leader.lastContact", "ms");
         CreateGauges(meter);
-        _contacts = time.CreateTimer(static gauges => ((ServerGauges)gauges!).MeasureContact(), this, s_contactInterval, s_contactInterval);
+        _duties.Timer("contact gauge", MeasureContact).Every(s_contactInterval);
     }
 
-    public void Dispose() => _contacts.Dispose();
+    public void Dispose() => _duties.Dispose();
 
     private void CreateGauges(Meter meter)
     {
@@ -95,7 +96,7 @@ internal sealed class ServerGauges : IDisposable
     {
         if (!_lastContact.Enabled || !_server.IsReadyLeader)
             return;
-        MeasureContactAsync().Detach("contact gauge");
+        _server.Duties.Track("contact gauge", MeasureContactAsync());
     }
 
     private async Task MeasureContactAsync()

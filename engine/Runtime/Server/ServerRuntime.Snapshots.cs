@@ -1,4 +1,4 @@
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Consensus;
 using Praetor.Core.Doctor;
 using Praetor.Core.Ports;
@@ -137,7 +137,7 @@ public sealed partial class ServerRuntime
     {
         RuntimeLog.StateReleased(_logger, snapshotBytes);
         foreach (Action listener in Delegate.EnumerateInvocationList(StateReleased))
-            Task.Run(listener).Detach("release of the state");
+            Duties.Track("release of the state", Task.Run(listener));
     }
 
     private void OnSnapshot(long index, long term, long bytes)
@@ -162,17 +162,18 @@ public sealed partial class ServerRuntime
         if (cause is InvalidDataException)
             _stores.Alarm.Raise(new UnreadableStateException(cause.Message, cause));
         RuntimeLog.SnapshotFailed(_logger, cause.Message);
-        BackgroundLoop.CountFailure(_meter, "snapshot");
+        Duties.Report("snapshot", cause, DutyOutcome.Handled);
         // A cluster without writes must try again, too.
         _snapshotCheck.Change(TimeSpan.FromMilliseconds(SnapshotTaker.RetryMs), s_snapshotCheckPeriod);
     }
 
     /// <summary>Not on the thread of the log, because deleting a large file takes long.</summary>
-    private void OnCompacted(long firstIndex) => Task.Run(() => _stores.Snapshots.RemoveUnreached(firstIndex)).Detach("old snapshot");
+    private void OnCompacted(long firstIndex) =>
+        Duties.Track("old snapshot", Task.Run(() => _stores.Snapshots.RemoveUnreached(firstIndex)));
 
     private void OnCompactionFailed(IOException cause)
     {
         RuntimeLog.CompactionFailed(_logger, cause.Message);
-        BackgroundLoop.CountFailure(_meter, "log compaction");
+        Duties.Report("log compaction", cause, DutyOutcome.Handled);
     }
 }

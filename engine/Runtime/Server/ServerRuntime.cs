@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -31,7 +32,6 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     private readonly AbandonedRestores _abandonedRestores;
     private readonly ServerMeters? _meters;
     private readonly ServerGauges? _gauges;
-    private readonly Meter? _meter;
     private readonly LogWriter _logWriter;
     private readonly ApplyLoop _apply;
     private readonly RaftLoop _raftLoop;
@@ -52,6 +52,9 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     private long _announcedTerm;
     private int _disposed;
 
+    /// <summary>Owns the work beside the loops. It is awaited after they have stopped, when no write waits for them.</summary>
+    internal Duties Duties { get; }
+
     private ServerRuntime(ServerOptions options, ServerStores stores, ServerRecovery recovered, RecentDamage damage, IRpcClient? calls,
         TimeProvider time, ILogger logger, Meter? meter)
     {
@@ -59,7 +62,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _options = options;
         _logger = logger;
         _stores = stores;
-        _meter = meter;
+        Duties = new Duties(time);
         Heap = stores.Heap;
         (_lastSnapshotIndex, _lastSnapshotTerm) = (recovered.Start.SnapshotIndex, recovered.SnapshotTerm);
         Watches = new WatchHub(time);
@@ -79,7 +82,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
             _apply.Pin, OnSnapshot, OnSnapshotFailed, _stopping.Token)
         { Damaged = OnSnapshotDamaged, LookAgain = _apply.Report, BeginsAsCopy = options.BeginsAsCopy };
         _snapshots.OnLoaded(Root, recovered.SnapshotBytes);
-        _snapshotCheck = time.CreateTimer(_ => CheckSnapshot(), null, s_snapshotCheckPeriod, s_snapshotCheckPeriod);
+        _snapshotCheck = Duties.Timer("snapshot", CheckSnapshot).Every(s_snapshotCheckPeriod);
         RaftLoop? raftLoop = null;
         _logWriter = new LogWriter(stores.Log, options.Syncs, write => raftLoop!.Post(RaftEvent.Persisted(raftLoop.NowMs, write)), Fail)
         { Compacted = OnCompacted, CompactionFailed = OnCompactionFailed };
@@ -105,7 +108,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _reads = new ServerReads(_consensus, _leader, _raftLoop, recovered.Start.Log.LastIndex);
         _membership = new ServerMembership(_consensus, _leader, _raftLoop);
         _ = _stopping.Token.UnsafeRegister(static signal => ((ChangeSignal)signal!).Raise(), _consensus.Applied);
-        _abandon = time.CreateTimer(_ => AbandonUnlessLeader(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _abandon = Duties.Timer("abandoned writes", AbandonUnlessLeader, isVital: true);
         _reaper = new TombstoneReaper(this, time);
         _sessionTimers = new SessionTimers(this, time);
         _leaseTimer = new LeaseTimer(this, time);
@@ -348,8 +351,8 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _gauges?.Dispose();
         await _abandon.DisposeAsync().ConfigureAwait(false);
         await Task.Run(StopLoops).ConfigureAwait(false);
-        await _snapshotCheck.DisposeAsync().ConfigureAwait(false);
         FailLeftOver(null);
+        await Task.WhenAll(Duties.StopAsync(), _sessionTimers.StopAsync(), _leaseTimer.StopAsync()).ConfigureAwait(false);
         Watches.Dispose();
         _stopped.TrySetResult();
     }

@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Runtime.Server;
 
 /// <summary>
@@ -71,7 +73,7 @@ public sealed class ServerSetUp(ServerRuntime server, TimeProvider time)
     internal async Task WaitAsync(CancellationToken cancellation)
     {
         TimeSpan left = server.Consensus.Hold().Left;
-        await _ended.Task.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time, cancellation)
+        await _ended.Task.WithinAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time, cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
         End();

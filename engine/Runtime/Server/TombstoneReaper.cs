@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime.Telemetry;
@@ -15,19 +15,20 @@ internal sealed class TombstoneReaper : IDisposable
     private static readonly TimeSpan s_lifetime = TimeSpan.FromMinutes(15);
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(30);
 
+    private readonly Duties _duties;
     private readonly ServerRuntime _server;
     private readonly TimeProvider _time;
     private readonly Queue<(long At, long Index)> _marks = new();
-    private readonly ITimer _timer;
 
     public TombstoneReaper(ServerRuntime server, TimeProvider time)
     {
+        _duties = new Duties(time);
         _server = server;
         _time = time;
-        _timer = time.CreateTimer(static reaper => ((TombstoneReaper)reaper!).Sweep(), this, s_interval, s_interval);
+        _duties.Timer("tombstones", Sweep).Every(s_interval);
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose() => _duties.Dispose();
 
     private void Sweep()
     {
@@ -45,7 +46,7 @@ internal sealed class TombstoneReaper : IDisposable
         while (_marks.Count > 0 && _time.GetElapsedTime(_marks.Peek().At, now) >= s_lifetime)
             reapThrough = _marks.Dequeue().Index;
         if (reapThrough > 0 && root.Kv.HasTombstonesThrough(reapThrough))
-            ReapAsync(reapThrough).Detach("tombstones");
+            _server.Duties.Track("tombstones", ReapAsync(reapThrough));
     }
 
     private async Task ReapAsync(long through)

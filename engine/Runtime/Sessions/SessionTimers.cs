@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Sessions;
 using Praetor.Runtime.Consensus;
@@ -18,6 +18,7 @@ internal sealed class SessionTimers : IDisposable
 
     private static readonly TimeSpan s_longestSleep = TimeSpan.FromHours(1);
 
+    private readonly Duties _duties;
     private readonly ILeadership _server;
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
@@ -32,11 +33,12 @@ internal sealed class SessionTimers : IDisposable
 
     public SessionTimers(ILeadership server, TimeProvider time)
     {
+        _duties = new Duties(time);
         _server = server;
         _time = time;
         // The first look must find the timer.
         lock (_gate)
-            _timer = time.CreateTimer(static timers => ((SessionTimers)timers!).Look(), this, s_step, Timeout.InfiniteTimeSpan);
+            _timer = _duties.Timer("sessions", Look, isVital: true).After(s_step);
     }
 
     /// <summary>Number of sessions in the queue, including renewed and removed ones.</summary>
@@ -51,7 +53,10 @@ internal sealed class SessionTimers : IDisposable
 
     private TimeSpan Now => _time.GetElapsedTime(0);
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose() => _duties.Dispose();
+
+    /// <summary>Also waits for the writes under way.</summary>
+    public Task StopAsync() => _duties.StopAsync();
 
     /// <summary>
     /// Updates the timers after a change of sessions, delays or leadership. Called by the apply loop after it has published the root.
@@ -110,9 +115,9 @@ internal sealed class SessionTimers : IDisposable
         }
 
         foreach (string id in ended)
-            InvalidateAsync(id).Detach("session expiry");
+            _duties.Track("session expiry", InvalidateAsync(id));
         foreach (EndLockDelays command in EndLockDelays.Of(over))
-            EndDelaysAsync(command).Detach("lock delays");
+            _duties.Track("lock delays", EndDelaysAsync(command));
     }
 
     private async Task EndDelaysAsync(EndLockDelays command)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 
 namespace Praetor.Runtime.Telemetry;
@@ -43,13 +44,13 @@ public sealed class MetricStore : IDisposable
 
     private static readonly ConditionalWeakTable<Meter, MetricStore> s_byMeter = [];
 
+    private readonly Duties _duties;
     private readonly Meter _meter;
     private readonly TimeProvider _time;
     private readonly MeterListener _listener = new();
     private readonly Lock _filtering = new();
     private readonly Lock _reading = new();
     private readonly ConcurrentDictionary<Instrument, InstrumentSeries> _instruments = new();
-    private readonly ITimer _timer;
     private readonly ChangeSignal _intervalEnded = new();
     private volatile MetricInterval[] _finished = [];
     private DateTimeOffset _begun;
@@ -58,6 +59,7 @@ public sealed class MetricStore : IDisposable
     /// <summary>Begins to listen.</summary>
     public MetricStore(Meter meter, MetricOptions options, TimeProvider time)
     {
+        _duties = new Duties(time);
         _meter = meter;
         _time = time;
         Options = options;
@@ -70,7 +72,7 @@ public sealed class MetricStore : IDisposable
         _listener.Start();
         // The interval may have ended since the clock was read: a timer takes no time that has passed.
         TimeSpan left = _begun + IntervalLength - time.GetUtcNow();
-        _timer = time.CreateTimer(static store => ((MetricStore)store!).Roll(), this, left > TimeSpan.Zero ? left : TimeSpan.Zero, IntervalLength);
+        _duties.Timer("metrics", Roll).Every(IntervalLength, first: left > TimeSpan.Zero ? left : TimeSpan.Zero);
     }
 
     /// <summary>How metrics are kept.</summary>
@@ -130,7 +132,7 @@ public sealed class MetricStore : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        _timer.Dispose();
+        _duties.Dispose();
         _listener.Dispose();
     }
 

@@ -1,4 +1,4 @@
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Uploads;
 
@@ -22,6 +22,6 @@ internal sealed class IdleUploads(ProposeOnce propose)
         Upload[] before = _seen;
         _seen = root?.Uploads ?? [];
         foreach (Upload idle in _seen.Intersect(before))
-            new UploadSender(propose, idle.Id).AbandonAsync().Detach("abandoned upload");
+            Duties.OfProcess.Track("abandoned upload", new UploadSender(propose, idle.Id).AbandonAsync());
     }
 }

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Tracing;
@@ -64,7 +64,7 @@ internal sealed class UploadSender(ProposeOnce propose, string id, int pieceByte
         }
         catch when (_sentBytes > 0)
         {
-            AbandonAsync().Detach("abandoned upload");
+            Duties.OfProcess.Track("abandoned upload", AbandonAsync());
             throw;
         }
     }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.Views;
@@ -63,7 +64,7 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
         _stopping = stopping;
         lock (_gate)
             _failure = null;
-        using ITimer ticks = time.CreateTimer(_ => OnTick(), null, s_tick, s_tick);
+        using ITimer ticks = new DutyTimer(time, "views", OnTick).Every(s_tick);
         using CancellationTokenRegistration stop = stopping.Register(_work.Raise);
         var tickSwitch = new TickSwitch(ticks, s_tick);
         Task applied = Task.CompletedTask;

@@ -1,4 +1,5 @@
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
@@ -53,7 +54,7 @@ public sealed class ServerTopics(ServerRuntime server, ICallerResolver? callers,
 
     private async ValueTask<bool> CatchUpAsync(CancellationToken cancellation)
     {
-        using var limit = new CancellationTokenSource(_hasCaughtUp ? s_barrierLimit : Timeout.InfiniteTimeSpan, time);
+        using var limit = time.Deadline(_hasCaughtUp ? s_barrierLimit : Timeout.InfiniteTimeSpan);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         Task reading = ReadAsync();
         await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

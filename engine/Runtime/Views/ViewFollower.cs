@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.Views;
@@ -24,14 +25,13 @@ public sealed class ViewFollower : IDisposable
     private readonly RecentQuestions _recent = new();
     private readonly ChangeSignal _progress = new();
     private readonly List<BarrierRead> _reads = [];
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties;
     private readonly ViewBudget _budget;
     private readonly Follower _own;
     private readonly List<Follower> _followers;
     private readonly IViewServers _servers;
     private readonly TimeProvider _time;
     private readonly ViewMeters _meters;
-    private readonly ITimer _ticks;
     private readonly ITimer _retry;
     private EventLoop? _sendingLoop;
     private long _pastResets;
@@ -41,12 +41,13 @@ public sealed class ViewFollower : IDisposable
     /// <summary>Creates a follower without views. It makes no call until it has one.</summary>
     public ViewFollower(IViewServers servers, long maxBytes, TimeProvider time, Meter meter)
     {
+        _duties = new Duties(time);
         (_servers, _time, _budget) = (servers, time, new ViewBudget(maxBytes));
         _followers = [_own = new Follower(_budget, TokenRights.Decode, FollowerCalls.NewStream)];
         _meters = new ViewMeters(meter, () => Figures, () => _pastStreams + Total(static each => each.Streams), () => _followers.Count - 1);
         Watches = new WatchHub(time);
-        _ticks = time.CreateTimer(_ => Run(_own, () => _followers.ForEach(each => each.Tick(NowMs))), null, s_tick, s_tick);
-        _retry = time.CreateTimer(_ => Run(_own, static () => { }), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _duties.Timer("views", () => Run(_own, () => _followers.ForEach(each => each.Tick(NowMs)))).Every(s_tick);
+        _retry = _duties.Timer("views", () => Run(_own, static () => { }));
     }
 
     /// <summary>Wakes the readers of a view when it changes, ends, or is no longer current.</summary>
@@ -145,7 +146,7 @@ public sealed class ViewFollower : IDisposable
     /// <summary>Waits for the first snapshot of a view. Returns null if it does not come in time.</summary>
     public async ValueTask<ViewContent?> BeginAsync(View view, TimeSpan limit)
     {
-        Task late = Task.Delay(limit, _time);
+        Task late = _time.Delay(limit);
         while (true)
         {
             Task next = _progress.Next;
@@ -199,10 +200,8 @@ public sealed class ViewFollower : IDisposable
     /// <summary>Ends all views and their calls.</summary>
     public void Dispose()
     {
-        _stopping.Cancel();
+        _duties.Dispose();
         Run(_own, static () => { });
-        _ticks.Dispose();
-        _retry.Dispose();
         Watches.Dispose();
     }
 
@@ -211,7 +210,7 @@ public sealed class ViewFollower : IDisposable
     private async ValueTask<ViewContent?> ReadOwnWritesAsync(View view, TimeSpan limit)
     {
         Task<ViewContent?> confirming = ReadAfterAsync(view, BarrierKind.Default).AsTask();
-        await ((Task)confirming).WaitAsync(limit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)confirming).WithinAsync(limit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return view.Follower == _own ? view.Content : confirming.IsCompleted ? await confirming.ConfigureAwait(false) : null;
     }
 
@@ -269,7 +268,7 @@ public sealed class ViewFollower : IDisposable
             for (int i = _followers.Count - 1; i >= 0; i--)
             {
                 Follower follower = _followers[i];
-                if (_stopping.IsCancellationRequested)
+                if (_duties.Stopping.IsCancellationRequested)
                     follower.EndAll(ViewEnd.Unsupported);
                 while (follower.NextCall(now) is { } call)
                     (calls ??= []).Add(Tuple.Create(follower, call));
@@ -309,7 +308,6 @@ public sealed class ViewFollower : IDisposable
             Watches.Wake(topic);
     }
 
-    private void Send(Tuple<Follower, ViewCall> call) =>
-        FollowerCalls.MakeAsync(_servers, call.Item1, call.Item2, step => Run(call.Item1, step), _time, _stopping.Token)
-            .Detach("views");
+    private void Send(Tuple<Follower, ViewCall> call) => _duties.Track("views",
+        FollowerCalls.MakeAsync(_servers, call.Item1, call.Item2, step => Run(call.Item1, step), _time, _duties.Stopping));
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
@@ -87,7 +88,7 @@ public sealed class ViewPublisher
     {
         if (_server.LeaderId is null)
             return false;
-        using var limit = new CancellationTokenSource(s_barrierLimit, _time);
+        using var limit = _time.Deadline(s_barrierLimit);
         try
         {
             ReadConsistency consistency = barrier == BarrierKind.Consistent ? ReadConsistency.Consistent : ReadConsistency.Default;

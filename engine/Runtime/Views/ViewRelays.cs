@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
@@ -79,7 +79,7 @@ public sealed class ViewRelays
     {
         _stopping = stopping;
         _budget = new ViewBudget(_maxBytes) { MaxViews = MaxTopics, MaxTokens = MaxTopics };
-        using ITimer ticks = _time.CreateTimer(_ => OnTick(), null, s_tick, s_tick);
+        using ITimer ticks = new DutyTimer(_time, "view relay", OnTick).Every(s_tick);
         using CancellationTokenRegistration stop = stopping.Register(_work.Raise);
         var tickSwitch = new TickSwitch(ticks, s_tick);
         try
@@ -135,7 +135,8 @@ public sealed class ViewRelays
             if (isTick)
                 relay.Tick();
             while (relay.Upstream.NextCall(nowMs) is { } call)
-                FollowerCalls.MakeAsync(_serversOf(datacenter), relay.Upstream, call, OnOutcome, _time, _stopping).Detach("view relay");
+                Duties.OfProcess.Track("view relay",
+                    FollowerCalls.MakeAsync(_serversOf(datacenter), relay.Upstream, call, OnOutcome, _time, _stopping));
             if (relay.IsEmpty)
                 _relays.Remove(datacenter);
             (agents, views, hasMore) = (agents + relay.Agents, views + relay.Views, hasMore || relay.HasBacklog);

@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Runtime.Watches;
 
 /// <summary>A timeout in a <see cref="TimerWheel"/>. The object can be armed and disarmed repeatedly.</summary>
@@ -23,6 +25,7 @@ public sealed class TimerWheel : IDisposable
 {
     private const int Slots = 512;
 
+    private readonly Duties _duties;
     private readonly Lock _gate = new();
     private readonly WheelEntry?[] _heads = new WheelEntry?[Slots];
     private readonly TimeProvider _time;
@@ -36,10 +39,11 @@ public sealed class TimerWheel : IDisposable
     /// <summary>Creates a wheel with this tick length.</summary>
     public TimerWheel(TimeProvider time, TimeSpan tick)
     {
+        _duties = new Duties(time);
         _time = time;
         _tick = tick;
         _start = time.GetTimestamp();
-        _timer = time.CreateTimer(static wheel => ((TimerWheel)wheel!).OnTick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _duties.Timer("end of waits", OnTick);
     }
 
     /// <summary>Number of armed timeouts.</summary>
@@ -67,7 +71,7 @@ public sealed class TimerWheel : IDisposable
     }
 
     /// <summary>Stops the timer. No timeout expires afterwards.</summary>
-    public void Dispose() => _timer.Dispose();
+    public void Dispose() => _duties.Dispose();
 
     private long NowTick() => _time.GetElapsedTime(_start).Ticks / _tick.Ticks;
 
@@ -99,7 +103,17 @@ public sealed class TimerWheel : IDisposable
         }
 
         foreach (WheelEntry entry in due ?? [])
-            entry.OnDue();
+        {
+            try
+            {
+                entry.OnDue();
+            }
+            catch (Exception cause)
+            {
+                // The other entries have left the wheel, too, and would wait for ever.
+                _duties.Report("end of waits", cause, DutyOutcome.Dropped);
+            }
+        }
     }
 
     private void CollectDue(int slot, long now, ref List<WheelEntry>? due)

@@ -5,7 +5,7 @@ using FASTER.core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Win32.SafeHandles;
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Session = FASTER.core.ClientSession<long, FASTER.core.SpanByte, int, Praetor.Storage.Heap.HeapOutput, FASTER.core.Empty, Praetor.Storage.Heap.HeapFunctions>;
 
@@ -236,7 +236,7 @@ public sealed class FasterRecordHeap : IRecordHeap
         piecesTotal = output.PiecesTotal;
         if (status.IsPending)
         {
-            DrainAsync(session).Detach("heap session");
+            Duties.OfProcess.Track("heap session", DrainAsync(session));
             return RecordRead.OnDisk;
         }
 

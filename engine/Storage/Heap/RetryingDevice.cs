@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using FASTER.core;
 using Microsoft.Extensions.Logging;
-using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Storage.Heap;
 
@@ -22,7 +22,7 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
     /// <summary>Maximum number of such pauses for a read. The apply loop may be waiting for it.</summary>
     public const int MaxReadPauses = 3;
 
-    private readonly CancellationTokenSource _closed = new();
+    private readonly Duties _duties = new(time);
     private long _writerSteps;
     private int _isFailing;
     private int _isReadFailing;
@@ -34,7 +34,7 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
     /// <summary>Marks the heap as broken for good, and reports the first cause.</summary>
     public void Fail(IOException cause)
     {
-        if (Interlocked.CompareExchange(ref _failure, cause, null) is null && !_closed.IsCancellationRequested)
+        if (Interlocked.CompareExchange(ref _failure, cause, null) is null && !_duties.Stopping.IsCancellationRequested)
             onStuck(cause);
     }
 
@@ -50,8 +50,10 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
     }
 
     public override void WriteAsync(IntPtr sourceAddress, int segmentId, ulong destinationAddress, uint numBytesToWrite, DeviceIOCompletionCallback callback, object context) =>
-        _ = WriteUntilDoneAsync(sourceAddress, segmentId, destinationAddress, numBytesToWrite, callback, context)
-            .Vital("heap write", _closed.Token);
+        _duties.Track(
+            "heap write",
+            WriteUntilDoneAsync(sourceAddress, segmentId, destinationAddress, numBytesToWrite, callback, context),
+            isVital: true);
 
     public override void ReadAsync(int segmentId, ulong sourceAddress, IntPtr destinationAddress, uint readLength, DeviceIOCompletionCallback callback, object context) =>
         Read(new PendingRead(segmentId, sourceAddress, destinationAddress, readLength, callback, context), pauses: 0);
@@ -66,7 +68,7 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
         }, result);
 
     /// <summary>Stops repeating failed writes and reads, because their memory is about to be released.</summary>
-    public void Close() => _closed.Cancel();
+    public void Close() => _duties.Dispose();
 
     public override void Dispose()
     {
@@ -82,7 +84,7 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
             // A read may end early at the end of the file, but never begins there.
             if (errorCode != 0 || bytes == 0)
             {
-                _ = RepeatAsync(read, pauses).Vital("heap read", _closed.Token);
+                _duties.Track("heap read", RepeatAsync(read, pauses), isVital: true);
                 return;
             }
 
@@ -97,7 +99,7 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
         {
             if (Interlocked.Exchange(ref _isReadFailing, 1) == 0)
                 StorageLog.HeapNotRead(logger, PathOf(read.Segment));
-            await Task.Delay(RetryPause, time, _closed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await time.Delay(RetryPause, _duties.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (IsWanted(read))
             {
                 Read(read, pauses + 1);
@@ -117,7 +119,7 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
     }
 
     /// <summary>False if the heap is broken or closed, or if compaction has removed the segment in the meantime.</summary>
-    private bool IsWanted(PendingRead read) => Failure is null && !_closed.IsCancellationRequested && read.Segment >= StartSegment;
+    private bool IsWanted(PendingRead read) => Failure is null && !_duties.Stopping.IsCancellationRequested && read.Segment >= StartSegment;
 
     private async Task WriteUntilDoneAsync(IntPtr source, int segment, ulong target, uint length, DeviceIOCompletionCallback callback, object context)
     {
@@ -132,8 +134,8 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
                 pauses = 0;
             else if (pauses == MaxPauses)
                 onStuck(new IOException($"the heap's scratch file {FileName} cannot be written and memory for values is used up: free space on its disk"));
-            await Task.Delay(RetryPause, time, CancellationToken.None).ConfigureAwait(false);
-            if (_closed.IsCancellationRequested)
+            await time.Delay(RetryPause, CancellationToken.None).ConfigureAwait(false);
+            if (_duties.Stopping.IsCancellationRequested)
                 return;
         }
 

@@ -1,4 +1,5 @@
 using Praetor.Api.Hosting;
+using Praetor.Core.Background;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Host;
@@ -111,7 +112,8 @@ public sealed class IdleCompactionTests
         Assert.Equal((2, 1), (_compactions, _releases));
     }
 
-    private ITimer Start() => new IdleCompaction(() => _collections, () => _heapBytes, Sweep, Compact, () => _worked, Release).Start(_time);
+    private ITimer Start() =>
+        new IdleCompaction(() => _collections, () => _heapBytes, Sweep, Compact, () => _worked, Release).Start(new Duties(_time));
 
     private void Release() => _releases++;
 

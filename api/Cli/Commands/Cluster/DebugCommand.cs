@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 
@@ -139,7 +140,7 @@ internal sealed class DebugCommand : ClientCommand
             await DebugProxies.CaptureAsync(client, directory, cancellation).ConfigureAwait(false);
         }
 
-        using var limit = new CancellationTokenSource(duration, io.Time);
+        using var limit = io.Time.Deadline(duration);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         var streams = new List<Task>();
         if (targets.Contains("metrics"))
@@ -149,7 +150,7 @@ internal sealed class DebugCommand : ClientCommand
         for (var number = 0; !over.Token.IsCancellationRequested; number++)
         {
             io.Out.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Arrow}Beginning capture interval {io.Time.GetUtcNow():yyyy-MM-dd HH:mm:ss} ({number})"));
-            await Task.Delay(interval, io.Time, over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await io.Time.Delay(interval, over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await Task.WhenAll(streams).ConfigureAwait(false);

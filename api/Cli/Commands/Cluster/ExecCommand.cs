@@ -5,6 +5,7 @@ using Praetor.Api.Cli.Commands.Kv;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Cli.Locks;
 using Praetor.Api.Client;
+using Praetor.Core.Background;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 
@@ -116,7 +117,7 @@ internal sealed class ExecCommand : ClientCommand
                 if (!written.IsTrue)
                     return call.Io.Fail($"Failed to create job file: {written.Error ?? "failed to acquire"}");
                 Tell(call, "Uploaded remote execution spec");
-                await Task.Delay(_replication.Get(call.Flags), call.Io.Time, cancellation).ConfigureAwait(false);
+                await call.Io.Time.Delay(_replication.Get(call.Flags), cancellation).ConfigureAwait(false);
                 var fired = await client.PutAsync(Event(call), CompactJson.ObjectBytesOf(json =>
                 {
                     json.Member("Prefix"u8, _prefix.Get(call.Flags));

@@ -4,6 +4,7 @@ using Praetor.Api.Cli.Flags;
 using Praetor.Api.Cli.Locks;
 using Praetor.Api.Client;
 using Praetor.Api.Watches;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Processes;
 
@@ -178,7 +179,7 @@ internal sealed class LockCommand : ClientCommand
     {
         Tell(call, $"Terminating child pid {child.Id}");
         child.TerminateGroup();
-        if (await Task.WhenAny(exit, Task.Delay(s_grace, call.Io.Time)).ConfigureAwait(false) == exit)
+        if (await Task.WhenAny(exit, call.Io.Time.Delay(s_grace)).ConfigureAwait(false) == exit)
         {
             Tell(call, "Child terminated");
             return;

@@ -5,6 +5,7 @@ using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 using Praetor.Transport.Http1;
 using static Praetor.Api.Cli.CliOutput;
@@ -117,7 +118,7 @@ internal sealed class ConnectExplainCommand : ClientCommand
             using JsonDocument? json = answer.ReadJson(out _);
             if (json is null || pauses == MaxPauses || !new ExplainedCall(json.RootElement).Doubts.Exists(CallSummary.IsOfSilence))
                 return answer;
-            await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false);
+            await time.Delay(s_pause, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -1,4 +1,5 @@
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Core.Background;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
@@ -159,7 +160,7 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
         {
             if (io.Time.GetElapsedTime(begun ??= io.Time.GetTimestamp()) >= patience)
                 return complaint;
-            await Task.Delay(s_poll, io.Time, cancellation);
+            await io.Time.Delay(s_poll, cancellation);
             if (_isNumbered)
                 await Journal.NeedOwnAsync();
         }

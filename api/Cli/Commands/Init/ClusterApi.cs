@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Client;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
@@ -166,7 +167,7 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
         if (ConsulClient.Create(settings, out ConsulClient made) is { } error)
             throw new IOException(error);
         using ConsulClient client = made;
-        using var timer = new CancellationTokenSource(patience, time);
+        using var timer = time.Deadline(patience);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {

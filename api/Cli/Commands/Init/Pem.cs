@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 
 namespace Praetor.Api.Cli.Commands.Init;
@@ -34,7 +35,7 @@ internal static class Pem
     public static async Task<X509Certificate2?> FetchAsync(string address, int port, TimeProvider time, CancellationToken cancellation)
     {
         X509Certificate2? presented = null;
-        using var timer = new CancellationTokenSource(s_patience, time);
+        using var timer = time.Deadline(s_patience);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core.Background;
 using Praetor.Runtime.Processes;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
@@ -81,7 +82,7 @@ internal sealed class RemoteFiles(string ssh, TimeProvider time)
         }
         catch (IOException)
         {
-            await Task.Delay(s_beforeSecondAttempt, time, cancellation);
+            await time.Delay(s_beforeSecondAttempt, cancellation);
             return await RunOnceAsync(command, script, cancellation);
         }
     }
@@ -89,7 +90,7 @@ internal sealed class RemoteFiles(string ssh, TimeProvider time)
     private async Task<string[]> RunOnceAsync(string command, string script, CancellationToken cancellation)
     {
         const string EndMark = "praetor-end";
-        using var timer = new CancellationTokenSource(s_patience, time);
+        using var timer = time.Deadline(s_patience);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         // A shell runs nothing of a block that is cut off. A banner may lack its line break.
         byte[] input = Encoding.UTF8.GetBytes($"{{\nset -e +x\necho\ncd {Installed}\n{script}\necho\necho {EndMark}\n}}\n");

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Doctor;
 
@@ -77,8 +78,8 @@ internal sealed class DoctorCommand : ClientCommand
     {
         try
         {
-            return await client.GetAsync(new ApiQuery("/v1/operator/doctor"), cancellation).WaitAsync(s_patience, cancellation)
-                .ConfigureAwait(false);
+            return await client.GetAsync(new ApiQuery("/v1/operator/doctor"), cancellation)
+                .WithinAsync(s_patience, TimeProvider.System, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

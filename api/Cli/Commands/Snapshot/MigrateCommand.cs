@@ -2,6 +2,7 @@ using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Migration;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Import;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Restore;
@@ -98,7 +99,7 @@ internal sealed class MigrateCommand : ClientCommand
 
             if (attempt == MaxAttempts)
                 throw new MigrationException($"{(isSupported ? "the target keeps changing: stop its writers" : "not all servers of the target run this release")}. Nothing is changed");
-            await Task.Delay(s_backoff.After(attempt), call.Io.Time, cancellation).ConfigureAwait(false);
+            await call.Io.Time.Delay(s_backoff.After(attempt), cancellation).ConfigureAwait(false);
             plan = plan.For(await ReadTargetAsync(call, writer, cancellation).ConfigureAwait(false));
             writing.Dispose();
             Check(call, plan);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Cli.Locks;
 using Praetor.Api.Client;
 using Praetor.Api.Config;
+using Praetor.Core.Background;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Backups;
 
@@ -57,7 +58,7 @@ internal sealed partial class SnapshotAgent(ConsulClient client, BackupSettings 
             if (answer.Status is 400 or 403)
                 return $"cannot register the service {settings.Service}: {error}";
             Retrying(log, error);
-            await Task.Delay(s_pause, io.Time, cancellation).ConfigureAwait(false);
+            await io.Time.Delay(s_pause, cancellation).ConfigureAwait(false);
         }
 
         return null;
@@ -74,7 +75,7 @@ internal sealed partial class SnapshotAgent(ConsulClient client, BackupSettings 
             {
                 if (await CompeteAsync(cancellation).ConfigureAwait(false) is { } error)
                     Retrying(log, error);
-                await Task.Delay(s_pause, io.Time, cancellation).ConfigureAwait(false);
+                await io.Time.Delay(s_pause, cancellation).ConfigureAwait(false);
             }
         }
         finally
@@ -138,7 +139,7 @@ internal sealed partial class SnapshotAgent(ConsulClient client, BackupSettings 
             while (_schedule.UntilDue(newest) is { Ticks: > 0 } wait)
             {
                 wait = wait < s_pause ? wait + TimeSpan.FromMilliseconds(1) : s_pause;
-                await Task.Delay(wait, io.Time, cancellation).ConfigureAwait(false);
+                await io.Time.Delay(wait, cancellation).ConfigureAwait(false);
             }
 
             failures = await TakeAsync(cancellation).ConfigureAwait(false) ? 0 : failures + 1;

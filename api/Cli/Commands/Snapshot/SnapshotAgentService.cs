@@ -1,5 +1,6 @@
 using Praetor.Api.Client;
 using Praetor.Api.Config;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
@@ -37,7 +38,7 @@ internal sealed class SnapshotAgentService(ConsulClient client, BackupSettings s
         {
             while (true)
             {
-                await Task.Delay(s_heartbeat, time, cancellation).ConfigureAwait(false);
+                await time.Delay(s_heartbeat, cancellation).ConfigureAwait(false);
                 // The agent may have lost it. Other errors also end the session, which is logged.
                 if ((await PutAsync($"check/pass/{_id}:alive", null, cancellation).ConfigureAwait(false)).Error is not null)
                     await RegisterAsync(cancellation).ConfigureAwait(false);
@@ -45,7 +46,7 @@ internal sealed class SnapshotAgentService(ConsulClient client, BackupSettings s
         }
         finally
         {
-            using var limit = new CancellationTokenSource(s_heartbeat, time);
+            using var limit = time.Deadline(s_heartbeat);
             await PutAsync($"service/deregister/{_id}", null, limit.Token).ConfigureAwait(false);
         }
     }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Cli.Commands.Troubleshoot;
 
@@ -33,7 +34,7 @@ internal sealed class EnvoyAdmin(ConsulClient client, CliIo io)
     /// <exception cref="IOException">No Envoy has answered.</exception>
     public async Task<JsonElement> GetAsync(string target, CancellationToken cancellation)
     {
-        using var limit = new CancellationTokenSource(s_patience, io.Time);
+        using var limit = io.Time.Deadline(s_patience);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         try
         {

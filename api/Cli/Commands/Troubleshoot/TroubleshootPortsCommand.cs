@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Sockets;
 using Praetor.Api.Cli.Flags;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Cli.Commands.Troubleshoot;
 
@@ -70,7 +71,7 @@ internal sealed class TroubleshootPortsCommand : CliCommand
         if (!int.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number > ushort.MaxValue)
             return false;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(s_patience);
+        patience.SetDeadline(s_patience);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {

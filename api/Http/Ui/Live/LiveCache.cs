@@ -1,5 +1,5 @@
-using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Runtime.Changes;
@@ -75,7 +75,7 @@ internal sealed class LiveCache
             if (!_isSweeping)
             {
                 _isSweeping = true;
-                SweepAsync(time).Detach("UI cache");
+                Duties.OfProcess.Track("UI cache", SweepAsync(time));
             }
         }
 
@@ -112,7 +112,7 @@ internal sealed class LiveCache
     {
         for (long usesBefore = 0; ;)
         {
-            await Task.Delay(s_sweep, time, CancellationToken.None).ConfigureAwait(false);
+            await time.Delay(s_sweep, CancellationToken.None).ConfigureAwait(false);
             lock (_gate)
             {
                 foreach (KeyValuePair<(string Topic, Authorizer Rights), Entry> each in _entries)

@@ -3,6 +3,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Http.Watch;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Runtime.Server;
@@ -89,7 +90,7 @@ internal sealed class LiveEndpoint
 
                 if (request.Query.Has("once"))
                     return;
-                await Task.Delay(s_pause, request.Services.Time, request.Aborted).ConfigureAwait(false);
+                await request.Services.Time.Delay(s_pause, request.Aborted).ConfigureAwait(false);
                 if (!await HasNewsAsync(first!, leader, server, request).ConfigureAwait(false))
                     await events.SendCommentAsync().ConfigureAwait(false);
             }

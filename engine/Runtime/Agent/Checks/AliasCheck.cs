@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Acl;
@@ -24,31 +25,25 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
     private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
     private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(2), s_period);
 
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties = new(parts.Time);
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-    private Task _loop = Task.CompletedTask;
 
     /// <inheritdoc/>
     public void Start() =>
-        _loop = BackgroundLoop.Run($"alias check {spec.CheckId}", spec.AliasNode.Length == 0 ? FollowLocalAsync : FollowNodeAsync, parts.Time, parts.Logger, meter: null, _stopping.Token);
+        _duties.Loop("alias check", _ => spec.AliasNode.Length == 0 ? FollowLocalAsync() : FollowNodeAsync());
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stopping.Dispose();
-    }
+    public ValueTask DisposeAsync() => _duties.DisposeAsync();
 
     private async Task FollowLocalAsync()
     {
         state.Followers.Add(spec.AliasService, Wake);
         Wake();
-        await using ITimer periodic = parts.Time.CreateTimer(_ => Wake(), null, s_period, s_period);
+        await using ITimer periodic = _duties.Timer("alias check", Wake).Every(s_period);
         int failures = 0;
         try
         {
-            while (await _wake.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false))
+            while (await _wake.Reader.WaitToReadAsync(_duties.Stopping).ConfigureAwait(false))
             {
                 _wake.Reader.TryRead(out _);
                 Task news = tokenNews.Next;
@@ -60,8 +55,8 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
                     continue;
                 }
 
-                Task woken = _wake.Reader.WaitToReadAsync(_stopping.Token).AsTask();
-                await ((Task)Task.WhenAny(news, woken)).WaitAsync(BackOff(failures + 1), parts.Time, _stopping.Token)
+                Task woken = _wake.Reader.WaitToReadAsync(_duties.Stopping).AsTask();
+                await ((Task)Task.WhenAny(news, woken)).WithinAsync(BackOff(failures + 1), parts.Time, _duties.Stopping)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (!woken.IsCompleted && ++failures == FailuresBeforeWarning)
                     AgentLog.AliasBlind(parts.Logger, spec.CheckId);
@@ -78,13 +73,14 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
     {
         long index = 0;
         int failures = 0;
-        while (!_stopping.IsCancellationRequested)
+        var pace = new LoopPace(parts.Time, _duties.Stopping);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             Task news = tokenNews.Next;
             try
             {
                 NodeReading reading = await parts.Catalog
-                    .ReadInstanceAsync(spec.AliasNode, spec.AliasService, index, s_period, Token, _stopping.Token).ConfigureAwait(false);
+                    .ReadInstanceAsync(spec.AliasNode, spec.AliasService, index, s_period, Token, _duties.Stopping).ConfigureAwait(false);
                 index = reading.Index;
                 failures = 0;
                 bool isService = reading.View?.Services.Any(service => service.Id == spec.AliasService) == true;
@@ -92,13 +88,13 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
                     AliasRules.Evaluate(spec.AliasService, spec.AliasNode, reading.View?.Checks ?? [], isService);
                 Report(status, output);
             }
-            catch (Exception failure) when (!_stopping.IsCancellationRequested)
+            catch (Exception failure) when (!_duties.Stopping.IsCancellationRequested)
             {
                 AgentLog.AliasFailed(parts.Logger, spec.CheckId, GoQuote.Quote(failure.Message));
                 // An agent that starts has yet to find its servers.
                 if (++failures > (isResumed && index == 0 ? FailuresBeforeWarning : 1))
                     state.Report(spec.CheckId, CheckStatus.Critical, $"Failure checking aliased node or service: {failure.Message}");
-                await news.WaitAsync(BackOff(failures), parts.Time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await news.WithinAsync(BackOff(failures), parts.Time, _duties.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -113,7 +109,7 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
             return Authorizer.Everything;
         try
         {
-            Caller caller = await callers.ResolveAsync(Token, _stopping.Token).ConfigureAwait(false);
+            Caller caller = await callers.ResolveAsync(Token, _duties.Stopping).ConfigureAwait(false);
             return caller is { AccessorId: RemoteCallers.Unresolved, Authorizer.ServiceReadAll: false } ? null : caller.Authorizer;
         }
         catch (UnknownTokenException)

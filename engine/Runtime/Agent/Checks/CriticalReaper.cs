@@ -1,5 +1,5 @@
-using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 
 namespace Praetor.Runtime.Agent.Checks;
 
@@ -7,31 +7,28 @@ namespace Praetor.Runtime.Agent.Checks;
 /// Deregisters services that have been critical for too long (http-agent 3). Looks every 30 s; the clock of a check starts with
 /// its first critical result.
 /// </summary>
-internal sealed class CriticalReaper(LocalAgent agent, TimeProvider time, ILogger logger, Meter? meter) : IAsyncDisposable
+internal sealed class CriticalReaper(LocalAgent agent, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     /// <summary>Shorter limits are raised to this.</summary>
     public static readonly TimeSpan Minimum = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(30);
 
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties = new(time);
     private PeriodicTimer? _timer;
-    private Task _loop = Task.CompletedTask;
 
     /// <summary>Its periods count from here, whenever the loop gets its first thread.</summary>
     public void Start()
     {
-        _timer = new PeriodicTimer(s_period, time);
-        _loop = BackgroundLoop.Run("reaper", () => RunAsync(_timer), time, logger, meter, _stopping.Token);
+        _timer = time.Ticker(s_period);
+        _duties.Loop("reaper", _ => RunAsync(_timer));
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         _timer?.Dispose();
-        _stopping.Dispose();
     }
 
     /// <summary>Services that are due, each with the check that says so.</summary>
@@ -52,12 +49,12 @@ internal sealed class CriticalReaper(LocalAgent agent, TimeProvider time, ILogge
 
     private async Task RunAsync(PeriodicTimer timer)
     {
-        while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false))
+        while (await timer.WaitForNextTickAsync(_duties.Stopping).ConfigureAwait(false))
         {
             foreach ((string service, string check) in Due(agent.Snapshot, time))
             {
                 AgentLog.ReapedService(logger, service, check);
-                await agent.DeregisterServiceAsync(service, _stopping.Token).ConfigureAwait(false);
+                await agent.DeregisterServiceAsync(service, _duties.Stopping).ConfigureAwait(false);
             }
         }
     }

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.State.Catalog;
 
@@ -29,9 +28,8 @@ internal sealed class IntervalRunner : ICheckRunner
     private readonly ICheckReport _report;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly CancellationTokenSource _stop = new();
+    private readonly Duties _duties;
     private readonly Lock _gate = new();
-    private Task _loop = Task.CompletedTask;
     private int _extraRuns;
     private bool _hasDelivered;
     private bool _started;
@@ -39,6 +37,7 @@ internal sealed class IntervalRunner : ICheckRunner
 
     public IntervalRunner(CheckSpec spec, ICheckProbe probe, CheckRunnerOptions options, ICheckReport report, TimeProvider time, Random random, ILogger logger)
     {
+        _duties = new Duties(time);
         _checkId = spec.CheckId;
         _probe = probe;
         _thresholds = new CheckThresholds(spec.SuccessBeforePassing, spec.FailuresBeforeWarning, spec.FailuresBeforeCritical);
@@ -72,25 +71,21 @@ internal sealed class IntervalRunner : ICheckRunner
             if (_started || _isDisposed)
                 return;
             _started = true;
-            _loop = LoopAsync(_stop.Token).Vital("check timer", _stop.Token);
+            _duties.Loop("check", LoopAsync, beginsHere: true);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        Task loop;
         lock (_gate)
         {
             if (_isDisposed)
                 return;
             _isDisposed = true;
-            loop = _loop;
         }
 
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await loop.ConfigureAwait(false);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         _probe.Dispose();
-        _stop.Dispose();
     }
 
     private async Task LoopAsync(CancellationToken stop)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Runtime.Agent.Checks;
@@ -9,6 +10,7 @@ namespace Praetor.Runtime.Agent.Checks;
 /// </summary>
 internal sealed class TtlCheck : ICheckRunner
 {
+    private readonly Duties _duties;
     private readonly Lock _gate = new();
     private readonly string _checkId;
     private readonly TimeSpan _ttl;
@@ -23,13 +25,14 @@ internal sealed class TtlCheck : ICheckRunner
 
     public TtlCheck(string checkId, CheckSpec spec, int maxOutputBytes, ICheckReport report, TimeProvider time, ILogger logger)
     {
+        _duties = new Duties(time);
         _checkId = checkId;
         _ttl = spec.Ttl;
         _maxOutputBytes = spec.OutputMaxSize > 0 ? Math.Min(spec.OutputMaxSize, maxOutputBytes) : maxOutputBytes;
         _report = report;
         _time = time;
         _logger = logger;
-        _timer = time.CreateTimer(static check => ((TtlCheck)check!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _duties.Timer("TTL check", OnTimer);
     }
 
     /// <summary>How long a sign of life counts.</summary>
@@ -79,13 +82,13 @@ internal sealed class TtlCheck : ICheckRunner
     {
         lock (_gate)
             _stopped = true;
-        await _timer.DisposeAsync().ConfigureAwait(false);
+        await _duties.DisposeAsync().ConfigureAwait(false);
     }
 
     private void Restart()
     {
         _lastSign = _time.GetTimestamp();
-        _timer.Change(TimerLimits.Clamp(_ttl), Timeout.InfiniteTimeSpan);
+        _timer.Change(_ttl, Timeout.InfiniteTimeSpan);
     }
 
     private void OnTimer()
@@ -98,7 +101,7 @@ internal sealed class TtlCheck : ICheckRunner
             TimeSpan left = _ttl - _time.GetElapsedTime(_lastSign);
             if (left > TimeSpan.Zero)
             {
-                _timer.Change(TimerLimits.Clamp(left), Timeout.InfiniteTimeSpan);
+                _timer.Change(left, Timeout.InfiniteTimeSpan);
                 return;
             }
 

@@ -170,7 +170,7 @@ public sealed class FileAgentStore : IAgentStore
 
             return null;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure)
         {
             AgentLog.WriteFailed(_logger, path, GoQuote.Quote(failure.Message));
             return !change.Durable ? null : failure as IOException ?? new IOException(failure.Message, failure);

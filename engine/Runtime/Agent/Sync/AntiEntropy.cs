@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Runtime.Agent.Store;
 using Praetor.Runtime.Routing;
 
@@ -26,7 +27,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Meter? _meter;
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties;
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly ITimer _alarm;
     private List<TaskCompletionSource> _waiters = [];
@@ -39,10 +40,10 @@ internal sealed class AntiEntropy : IAsyncDisposable
     private long _startedAt;
     private bool _isHurried;
     private bool _hasAnswer;
-    private Task _loop = Task.CompletedTask;
 
     public AntiEntropy(LocalState state, AgentParts parts, SyncSchedule schedule, StatusCeilings ceilings)
     {
+        _duties = new Duties(parts.Time);
         _state = state;
         _parts = parts;
         Refusals = new SyncRefusals(parts.Logger, parts.Meter, state.TroubleNews);
@@ -51,7 +52,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
         _time = parts.Time;
         _logger = parts.Logger;
         _meter = parts.Meter;
-        _alarm = _time.CreateTimer(static wake => ((Channel<bool>)wake!).Writer.TryWrite(true), _wake, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _alarm = _duties.Timer(Duty, () => _wake.Writer.TryWrite(true));
         _fullDue = _time.GetTimestamp();
         state.SyncNeeded += TriggerChanges;
     }
@@ -72,7 +73,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
     {
         (_startedAt, _isHurried) = (_time.GetTimestamp(), isHurried);
         _wake.Writer.TryWrite(true);
-        _loop = BackgroundLoop.Run(Duty, RunAsync, _time, _logger, _meter, _stopping.Token);
+        _duties.Loop(Duty, _ => RunAsync());
     }
 
     /// <summary>Asks for a partial sync; returns at once.</summary>
@@ -119,17 +120,14 @@ internal sealed class AntiEntropy : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _state.SyncNeeded -= TriggerChanges;
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         _wake.Writer.TryComplete();
-        await _loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         ReleaseWaiters();
-        await _alarm.DisposeAsync().ConfigureAwait(false);
-        _stopping.Dispose();
     }
 
     private async Task RunAsync()
     {
-        while (await _wake.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false))
+        while (await _wake.Reader.WaitToReadAsync(_duties.Stopping).ConfigureAwait(false))
         {
             _wake.Reader.TryRead(out _);
             await RunDueAsync().ConfigureAwait(false);
@@ -190,15 +188,15 @@ internal sealed class AntiEntropy : IAsyncDisposable
         try
         {
             bool isCompared = !full || await TryCompareAsync().ConfigureAwait(false);
-            return await _push.PushAsync(_stopping.Token).ConfigureAwait(false) && isCompared;
+            return await _push.PushAsync(_duties.Stopping).ConfigureAwait(false) && isCompared;
         }
         catch (Exception failure) when (IsEarly(failure))
         {
             return false;
         }
-        catch (Exception failure) when (!_stopping.IsCancellationRequested)
+        catch (Exception failure) when (!_duties.Stopping.IsCancellationRequested)
         {
-            BackgroundLoop.CountFailure(_meter, Duty);
+            _duties.Report(Duty, failure, DutyOutcome.Handled);
             // An election fails one sync. A full one follows every failure, and it is an error if that fails, too.
             if (full)
                 AgentLog.FullSyncFailed(_logger, _hasFailed ? LogLevel.Error : LogLevel.Warning, failure.Message);
@@ -216,9 +214,9 @@ internal sealed class AntiEntropy : IAsyncDisposable
         try
         {
             NodeReading reading =
-                await _parts.Catalog.ReadNodeAsync(node, 0, TimeSpan.Zero, _parts.Tokens.OfAgent, _stopping.Token).ConfigureAwait(false);
+                await _parts.Catalog.ReadNodeAsync(node, 0, TimeSpan.Zero, _parts.Tokens.OfAgent, _duties.Stopping).ConfigureAwait(false);
             if (HasUndecided)
-                _state.Decide(await HeldNode.OfAsync(reading.View, _parts, _stopping.Token).ConfigureAwait(false));
+                _state.Decide(await HeldNode.OfAsync(reading.View, _parts, _duties.Stopping).ConfigureAwait(false));
             _hasAnswer = true;
             _state.Compare(reading.View);
             // If the node still differs, the push that follows is refused again.
@@ -228,7 +226,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
         }
         catch (Exception failure) when (!IsEarly(failure) && failure.ToFailure() is { IsOfToken: true } denial)
         {
-            BackgroundLoop.CountFailure(_meter, Duty);
+            _duties.Report(Duty, failure, DutyOutcome.Handled);
             _state.Decide(HeldNode.Unseen);
             _state.Repeat(Refusals.Lasting);
             Refusals.Handle(new(SyncSubject.Node, node), "registration", denial);
@@ -252,7 +250,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
     private void ArmAlarm()
     {
         TimeSpan left = _time.GetElapsedTime(_time.GetTimestamp(), _fullDue);
-        _alarm.Change(TimerLimits.Clamp(left), Timeout.InfiniteTimeSpan);
+        _alarm.Change(left, Timeout.InfiniteTimeSpan);
     }
 
     private void ReleaseWaiters()

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Runtime.Gossip;
 
 namespace Praetor.Runtime.Datacenters.Gateways;
@@ -24,7 +25,7 @@ public sealed class GatewayJoining(GatewayLocator locator, Func<string, Task<str
         while (true)
         {
             await Task.WhenAll(locator.Missing().Select(JoinAsync)).WaitAsync(cancellation).ConfigureAwait(false);
-            await Task.Delay(s_period, time, cancellation).ConfigureAwait(false);
+            await time.Delay(s_period, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -49,7 +50,7 @@ public sealed class GatewayJoining(GatewayLocator locator, Func<string, Task<str
             }
 
             locator.Configured = [.. given, .. found.Values.SelectMany(static each => each)];
-            await Task.Delay(interval > s_period ? interval : s_period, time, cancellation).ConfigureAwait(false);
+            await time.Delay(interval > s_period ? interval : s_period, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Replication;
 using Praetor.Runtime.Datacenters.Replication;
@@ -46,13 +47,14 @@ public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRun
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             (Task restart, Task reload) = (rounds.NextRestart, _reloaded.Next);
             IReadOnlyList<KeyRule> wanted = rules();
             bool leads = server.IsReadyLeader;
             if (leads && !await SetAsync(wanted).ConfigureAwait(false))
-                await Task.Delay(s_period, time, cancellation).ConfigureAwait(false);
+                await time.Delay(s_period, cancellation).ConfigureAwait(false);
             else if (leads && wanted.Count > 0)
                 await CopyAsync(wanted, restart, cancellation).ConfigureAwait(false);
             else
@@ -84,7 +86,8 @@ public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRun
         Task[] loops = [.. _copies.Select(copy => rounds.RunAsync(copy.Status, static () => true, (_, cancelled) => copy.PassAsync(cancelled), running.Token))];
         Task end = Task.WhenAny([restart, .. loops]);
         for (Task reload = _reloaded.Next; !end.IsCompleted && rules().SequenceEqual(wanted) && AreInForce(wanted); reload = _reloaded.Next)
-            await ((Task)Task.WhenAny(end, reload)).WaitAsync(s_period, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)Task.WhenAny(end, reload)).WithinAsync(s_period, time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _copies = [];
         await running.CancelAsync().ConfigureAwait(false);
         try

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 
 namespace Praetor.Runtime.Datacenters.Replication;
@@ -18,7 +19,8 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
     /// <summary>Runs until cancelled. Nothing is tried while <paramref name="mayRun"/> is false, for example without a token.</summary>
     internal async Task RunAsync(ReplicationStatus status, Func<bool> mayRun, ReplicationRound round, CancellationToken cancellation)
     {
-        while (true)
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             Task restart = server.NextRestart;
             status.Reset();
@@ -47,7 +49,7 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
                 attempt = 1;
             if (isDone && pace.TryTake())
                 continue;
-            await returned.WaitAsync(s_backoff.After(attempt), time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await returned.WithinAsync(s_backoff.After(attempt), time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (isAllowed && !isDone)
                 attempt = returned.IsCompleted ? 1 : attempt + 1;
         }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Datacenters;
@@ -23,7 +24,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ManagedLeaf> _leaves = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _turns = new(MaxRequests);
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly Duties _duties;
     private readonly LogPace _pace = new(1);
     private readonly WatchedAnswers _answers;
     private readonly LeafRequests _requests;
@@ -42,6 +43,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     /// <param name="log">Log.</param>
     public LeafCertificates(DatacenterCall ask, WatchedAnswers answers, string datacenter, TimeProvider time, Random random, ILogger log)
     {
+        _duties = new Duties(time);
         (_answers, _time, _log) = (answers, time, log);
         (_requests, _datacenter) = (new LeafRequests(ask), datacenter);
         _times = new RenewalTimes(random);
@@ -99,14 +101,10 @@ public sealed class LeafCertificates : IAsyncDisposable
     /// <summary>Ends all renewals.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _duties.DisposeAsync().ConfigureAwait(false);
         Task[] running;
         lock (_gate)
-        {
-            running = [_watching ?? Task.CompletedTask, .. _leaves.Values.Select(static leaf => leaf.Renewal).OfType<Task>()];
-            foreach (ManagedLeaf leaf in _leaves.Values)
-                leaf.Timer?.Dispose();
-        }
+            running = [.. _leaves.Values.Select(static leaf => leaf.Renewal).OfType<Task>()];
 
         await Task.WhenAll(running).ConfigureAwait(false);
     }
@@ -118,13 +116,13 @@ public sealed class LeafCertificates : IAsyncDisposable
     {
         lock (_gate)
         {
-            ObjectDisposedException.ThrowIf(_stopping.IsCancellationRequested, this);
+            ObjectDisposedException.ThrowIf(_duties.Stopping.IsCancellationRequested, this);
             if (!_leaves.TryGetValue(service, out ManagedLeaf? leaf))
             {
                 if (_leaves.Count >= MaxLeaves)
                     MakeRoom();
                 _leaves[service] = leaf = new ManagedLeaf(service, _times, Gauges);
-                _watching ??= BackgroundLoop.Run("leaf certificates", WatchRootsAsync, _time, _log, null, _stopping.Token);
+                _watching ??= _duties.Loop("leaf certificates", _ => WatchRootsAsync());
             }
 
             leaf.Readers++;
@@ -185,7 +183,7 @@ public sealed class LeafCertificates : IAsyncDisposable
             TimeSpan left = wait - _time.GetElapsedTime(begun);
             if (leaf.Certificate!.Index > index || left <= TimeSpan.Zero)
                 return;
-            await changed.WaitAsync(left, _time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WithinAsync(left, _time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
         }
     }
@@ -205,7 +203,7 @@ public sealed class LeafCertificates : IAsyncDisposable
         DatacenterAnswer<LeafCertificate> result;
         try
         {
-            await _turns.WaitAsync(_stopping.Token).ConfigureAwait(false);
+            await _turns.WaitAsync(_duties.Stopping).ConfigureAwait(false);
             try
             {
                 result = await RequestInTurnAsync(leaf).ConfigureAwait(false);
@@ -217,13 +215,13 @@ public sealed class LeafCertificates : IAsyncDisposable
         }
         catch (Exception failure)
         {
-            result = new(new DatacenterFailure(_stopping.IsCancellationRequested ? "agent is shutting down" : failure.Message));
+            result = new(new DatacenterFailure(_duties.Stopping.IsCancellationRequested ? "agent is shutting down" : failure.Message));
         }
 
         lock (_gate)
         {
             leaf.Renewal = null;
-            if (_stopping.IsCancellationRequested)
+            if (_duties.Stopping.IsCancellationRequested)
                 return result.Failure;
             if (result.Value is { } renewed)
                 leaf.Replace(renewed);
@@ -242,14 +240,14 @@ public sealed class LeafCertificates : IAsyncDisposable
 
     private async Task<DatacenterAnswer<LeafCertificate>> RequestInTurnAsync(ManagedLeaf leaf)
     {
-        DatacenterAnswer<TrustedRoots> roots = (await RootsAsync(0, _stopping.Token).ConfigureAwait(false)).Answer;
+        DatacenterAnswer<TrustedRoots> roots = (await RootsAsync(0, _duties.Stopping).ConfigureAwait(false)).Answer;
         if (roots.Value is not { } trusted)
             return new(roots.Failure!);
         string token;
         lock (_gate)
             token = leaf.Token;
         var identity = SpiffeId.OfService(trusted.TrustDomain, _datacenter, leaf.Service);
-        return await _requests.SignAsync(identity, [], token, leaf.Certificate?.Index ?? 0, _stopping.Token).ConfigureAwait(false);
+        return await _requests.SignAsync(identity, [], token, leaf.Certificate?.Index ?? 0, _duties.Stopping).ConfigureAwait(false);
     }
 
     /// <summary>Sets the timer to the next renewal, or to the end of the idle time if that is earlier.</summary>
@@ -259,7 +257,7 @@ public sealed class LeafCertificates : IAsyncDisposable
         TimeSpan idle = WatchedAnswers.IdleTime - (leaf.Readers > 0 ? TimeSpan.Zero : now.Monotonic - leaf.LastRead);
         var due = TimeSpan.FromTicks(Math.Max(0, Math.Min(idle.Ticks, now.UntilEither(leaf.Due).Ticks)));
         if (leaf.Timer is null)
-            leaf.Timer = _time.CreateTimer(_ => OnDue(leaf), null, due, Timeout.InfiniteTimeSpan);
+            leaf.Timer = _duties.Timer("leaf renewal", () => OnDue(leaf)).After(due);
         else
             leaf.Timer.Change(due, Timeout.InfiniteTimeSpan);
     }
@@ -268,7 +266,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (_stopping.IsCancellationRequested)
+            if (_duties.Stopping.IsCancellationRequested)
                 return;
             var now = Moment.Of(_time);
             if (leaf is { Readers: 0, Renewal: null } && now.Monotonic - leaf.LastRead >= WatchedAnswers.IdleTime)
@@ -276,7 +274,7 @@ public sealed class LeafCertificates : IAsyncDisposable
             else if (now.UntilEither(leaf.Due) > TimeSpan.Zero)
                 Arm(leaf);
             else
-                RenewAsync(leaf, leaf.Certificate).Detach("leaf renewal");
+                _duties.Track("leaf renewal", RenewAsync(leaf, leaf.Certificate));
         }
     }
 
@@ -284,14 +282,15 @@ public sealed class LeafCertificates : IAsyncDisposable
     private async Task WatchRootsAsync()
     {
         long index = 0;
-        while (!_stopping.IsCancellationRequested)
+        var pace = new LoopPace(_time, _duties.Stopping);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
-            DatacenterAnswer<TrustedRoots> answer = (await RootsAsync(index, _stopping.Token).ConfigureAwait(false)).Answer;
+            DatacenterAnswer<TrustedRoots> answer = (await RootsAsync(index, _duties.Stopping).ConfigureAwait(false)).Answer;
             index = answer.Value is not null ? answer.Index : 0;
             if (index > 0)
                 RenewOthers(answer.Value!.SigningKeyId);
             else
-                await Task.Delay(RenewalTimes.Window, _time, _stopping.Token).ConfigureAwait(false);
+                await _time.Delay(RenewalTimes.Window, _duties.Stopping).ConfigureAwait(false);
         }
     }
 

@@ -1,4 +1,4 @@
-using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Doctor;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Acl;
@@ -137,7 +137,7 @@ internal sealed class SimulatedAgent(AgentWorld world, int number)
         foreach (WantedCheck check in Model.Checks.Where(static check => check.Spec is { Ttl.Ticks: > 0 }))
         {
             if (Programs[check.Program] is not CheckStatus.Critical and var status)
-                Agent.UpdateTtlAsync(check.Id, status, "", CancellationToken.None).Detach("sign of life");
+                Duties.OfProcess.Track("sign of life", Agent.UpdateTtlAsync(check.Id, status, "", CancellationToken.None));
         }
     }
 }

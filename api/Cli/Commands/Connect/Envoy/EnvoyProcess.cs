@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime.Processes;
 
@@ -22,7 +23,7 @@ internal static class EnvoyProcess
     /// <exception cref="FormatException">It is missing or not supported; the message is for the user.</exception>
     public static async Task CheckAsync(string binary, TimeProvider time, CancellationToken cancellation)
     {
-        using var limit = new CancellationTokenSource(s_versionTime, time);
+        using var limit = time.Deadline(s_versionTime);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         byte[] printed = new byte[4096];
         int length;

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Praetor.Api.Config;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Outbound;
 using Praetor.Transport.Sockets;
@@ -64,7 +65,7 @@ internal static class HostLookups
     public static async Task<string?> DialAsync(ListenAddress address, TimeProvider time)
     {
         EndPoint target = address.ToEndPoint();
-        using var limit = new CancellationTokenSource(s_dialTime, time);
+        using var limit = time.Deadline(s_dialTime);
         try
         {
             using var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);

@@ -3,6 +3,7 @@ using Praetor.Api.Client;
 using Praetor.Api.Grpc.Bootstrap;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 
@@ -56,7 +57,7 @@ internal sealed record RegisteredProxy(string Kind, string Service, string Datac
 
         async Task<ApiAnswer?> AskAsync(ApiQuery query, TimeSpan patience)
         {
-            using var limit = new CancellationTokenSource(patience, time);
+            using var limit = time.Deadline(patience);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
             try
             {

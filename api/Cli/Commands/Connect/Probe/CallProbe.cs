@@ -10,6 +10,7 @@ using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans;
@@ -91,7 +92,7 @@ internal sealed class CallProbe(ConsulClient client, ExplainedCall explained, Ti
         if (!IsOwn(_way.Text("Address")) || !IsOwn(host))
             return (null, "is not known to be on this machine");
         string address = Hosts.WithPort(host, port);
-        using var limit = new CancellationTokenSource(ProxyLimits.Connect, time);
+        using var limit = time.Deadline(ProxyLimits.Connect);
         try
         {
             using Link link = await Link.DialAsync(host, port, useLoops: false, limit.Token).ConfigureAwait(false);
@@ -117,7 +118,7 @@ internal sealed class CallProbe(ConsulClient client, ExplainedCall explained, Ti
         {
             PlanQuery = new ApiQuery("").With("node", _way.Text("Node")).ToString(),
         };
-        using var limit = new CancellationTokenSource(s_setupLimit, time);
+        using var limit = time.Deadline(s_setupLimit);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         var inputs = new FollowedInputs(time);
         await using (inputs.ConfigureAwait(false))

@@ -1,5 +1,6 @@
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Cli.Commands.Connect.Probe;
 
@@ -16,7 +17,7 @@ internal sealed class FarEnd(Link link, string address, string allowed, TimeProv
     /// <summary>For a protocol without requests. Nothing is sent.</summary>
     public async Task<ProbeResult> ListenAsync(CancellationToken cancellation)
     {
-        using var limit = new CancellationTokenSource(s_silence, time);
+        using var limit = time.Deadline(s_silence);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         try
         {

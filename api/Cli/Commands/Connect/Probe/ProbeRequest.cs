@@ -5,6 +5,7 @@ using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Requests;
 using Praetor.Api.ProxyFeed;
+using Praetor.Core.Background;
 using Praetor.Runtime.Outbound;
 using Praetor.Transport.Http1;
 
@@ -69,7 +70,7 @@ internal sealed class ProbeRequest(RequestHead request, PlanWay way, bool isDeni
     /// <summary>The result names <paramref name="address"/> as the sender of the response.</summary>
     public async Task<ProbeResult> SendAsync(Link link, string address, CancellationToken cancellation)
     {
-        using var limit = new CancellationTokenSource(s_head, time);
+        using var limit = time.Deadline(s_head);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         using HttpMessageInvoker client = ClientsOf(link).CreateInvoker();
         using HttpRequestMessage message = NewMessage();
@@ -85,7 +86,7 @@ internal sealed class ProbeRequest(RequestHead request, PlanWay way, bool isDeni
                     : new(TroubleCause.LocalService, $"{line} gets status {own.Status} from {address}: {own.Text}");
             }
 
-            limit.CancelAfter(s_body);
+            limit.SetDeadline(s_body);
             Stream body = await response.Content.ReadAsStreamAsync(either.Token).ConfigureAwait(false);
             byte[] start = new byte[MaxTextBytes];
             int length = await body.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, either.Token).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
 using Praetor.Api.ProxyFeed;
 using Praetor.Api.Shapes;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
 
@@ -32,7 +33,7 @@ internal sealed record OwnRegistration(ServiceRecord Service, string DeregisterA
     {
         string id = Uri.EscapeDataString(Service.Id);
         await BeatAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        using var limit = new CancellationTokenSource(s_heartbeat, time);
+        using var limit = time.Deadline(s_heartbeat);
         await DeregisterAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         async Task BeatAsync()
@@ -43,7 +44,7 @@ internal sealed record OwnRegistration(ServiceRecord Service, string DeregisterA
                 ApiAnswer answer = await client.PutAsync(new ApiQuery($"/v1/agent/check/{(serves ? "pass" : "fail")}/{id}-ttl"), null, stopping).ConfigureAwait(false);
                 if (answer.IsNotFound)
                     Log(await RegisterAsync(client, stopping).ConfigureAwait(false));
-                await Task.Delay(serves && answer.Error is null ? s_heartbeat : s_heartbeat / 20, time, stopping).ConfigureAwait(false);
+                await time.Delay(serves && answer.Error is null ? s_heartbeat : s_heartbeat / 20, stopping).ConfigureAwait(false);
             }
         }
 

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Config;
+using Praetor.Api.Hosting;
 using Praetor.Api.Http.Mesh;
 using Praetor.Api.Logging;
 using Praetor.Api.Proxy;
@@ -120,6 +121,8 @@ internal sealed class ProxyCommand : ClientCommand
         using var log = new AgentLog([call.Io.StandardOutput], level, _logJson.Get(call.Flags), call.Io.Time);
         using var meter = new Meter("Praetor");
         log.Start();
+        if (call.Io.OwnsProcess)
+            new AgentFailures(log.CreateLogger("proxy"), call.Io.Time).TakeOverProcess(log);
         var proxy = new FedProxy(ProxyFence.None, call.Io.Time, log, meter, new ProxyOptions(_tcpIdleTimeout.Get(call.Flags)));
         await new ProxyProcess(client, choice, call.Io.Time, log).ServeAsync(proxy, _drainTime.Get(call.Flags), cancellation)
             .ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Outbound;
 
@@ -108,7 +109,7 @@ internal sealed class Dialer(TimeProvider time)
             var stagger = started < addresses.Length ? TimeSpan.FromMilliseconds(StaggerMs) : Timeout.InfiniteTimeSpan;
             // The deadline ends the attempts. If it ended this delay too, the loop would spin until they have ended.
             using var staggerEnd = new CancellationTokenSource();
-            var ended = await Task.WhenAny([.. attempts, Task.Delay(stagger, time, staggerEnd.Token)]).ConfigureAwait(false);
+            var ended = await Task.WhenAny([.. attempts, time.Delay(stagger, staggerEnd.Token)]).ConfigureAwait(false);
             await staggerEnd.CancelAsync().ConfigureAwait(false);
             if (ended is not Task<Socket> attempt)
                 continue;

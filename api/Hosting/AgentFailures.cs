@@ -1,0 +1,143 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
+using Praetor.Core.Background;
+using Praetor.Runtime;
+
+namespace Praetor.Api.Hosting;
+
+/// <summary>Takes the failures of an agent's duties to its log, its metrics and the doctor. Thread-safe.</summary>
+internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
+{
+    private readonly TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Dictionary<string, History> _byDuty = [];
+    private readonly ChangeSignal _failed = new();
+    private volatile Counter<long>? _counter;
+
+    /// <summary>The log for failures. That of a front is replaced when its agent takes over.</summary>
+    public ILogger Log { get; set; } = log;
+
+    /// <summary>Completes with the first failure that must end the agent.</summary>
+    public Task<Exception> Fatal => _fatal.Task;
+
+    /// <summary>Completes at the next failure.</summary>
+    public Task Next => _failed.Next;
+
+    private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
+
+    /// <summary>Takes the failures of the whole process.</summary>
+    /// <param name="output">Writes the queued log lines when it is disposed.</param>
+    public void TakeOverProcess(IDisposable output)
+    {
+        Duties.ProcessReceiver = Report;
+        ILogger ofOutput = Log;
+        // The runtime aborts the process next. It writes only to standard error, which log_file and syslog do not get.
+        AppDomain.CurrentDomain.UnhandledException += (_, unhandled) =>
+        {
+            if (unhandled.ExceptionObject is Exception cause)
+                Died(ofOutput, cause.Message, cause);
+            output.Dispose();
+        };
+    }
+
+    /// <summary>Counts failures from now on. The count begins with 0, so that an alert has a series before the first one.</summary>
+    public void Observe(Meter meter)
+    {
+        // Counter [duty]: Failures of background tasks, which then restart.
+        _counter = meter.CreateCounter<long>("background.failed");
+        _counter.Add(0);
+        // Gauge: Background tasks that keep failing. The doctor names them, and so does the label of `background.failed`.
+        meter.CreateObservableGauge("background.failing", () => (long)Lasting().Count);
+    }
+
+    /// <summary>Returns the names of the duties that keep failing, in order.</summary>
+    public List<string> Lasting()
+    {
+        List<string> names = [];
+        lock (_byDuty)
+        {
+            foreach ((string name, History history) in _byDuty)
+            {
+                if (history.Faults.KeepsFailing(NowMs))
+                    names.Add(name);
+            }
+        }
+
+        names.Sort(StringComparer.Ordinal);
+        return names;
+    }
+
+    /// <summary>Logs and counts a failure.</summary>
+    public void Report(DutyFailure failure)
+    {
+        try
+        {
+            Note(failure);
+        }
+        catch (OutOfMemoryException)
+        {
+            // The report is lost. An exception from here would end the duty's retries, or the process.
+        }
+
+        if (failure.Outcome == DutyOutcome.Fatal)
+            _fatal.TrySetResult(failure.Cause);
+    }
+
+    /// <summary>True for an outage or a refused token. Those have findings of their own, which end as soon as their cause does.</summary>
+    private static bool HasOtherFinding(Exception cause) =>
+        cause is not ObjectDisposedException
+        && (FailureLevel.IsExpected(cause) || FailedWrite.CanRetry(cause) || cause.ToFailure().IsOfToken);
+
+    private void Note(DutyFailure failure)
+    {
+        History? history;
+        lock (_byDuty)
+        {
+            if (!_byDuty.TryGetValue(failure.Name, out history))
+                _byDuty[failure.Name] = history = new History();
+            if (failure.Outcome != DutyOutcome.Handled || !HasOtherFinding(failure.Cause))
+                history.AddUnlessElection(failure.Cause, NowMs);
+        }
+
+        _counter?.Add(1, KeyValuePair.Create<string, object?>("duty", failure.Name));
+        _failed.Raise();
+        if (failure.Outcome != DutyOutcome.Handled)
+            Write(failure, history.Lines);
+    }
+
+    private void Write(DutyFailure failure, LogPace pace)
+    {
+        if (!pace.MayWrite(0, NowMs, out long leftOut) && failure.Outcome != DutyOutcome.Fatal)
+            return;
+        LogLevel level = FailedWrite.LevelOf(failure.Cause);
+        string duty = failure.Name + LogPace.More(leftOut);
+        if (failure.Outcome == DutyOutcome.Restarted)
+            LoopFailed(Log, level, failure.Cause, duty);
+        else
+            TaskFailed(Log, level, failure.Cause, duty);
+    }
+
+    [LoggerMessage(14, LogLevel.Critical, "A part of the agent died; shutting down: error={Error}")]
+    public static partial void Died(ILogger logger, string error, Exception fault);
+
+    [LoggerMessage(EventId = 40, Message = "background task failed: duty={Duty}")]
+    private static partial void TaskFailed(ILogger logger, LogLevel level, Exception cause, string duty);
+
+    [LoggerMessage(EventId = 308, Message = "background duty failed, beginning again: duty={Duty}")]
+    private static partial void LoopFailed(ILogger logger, LogLevel level, Exception cause, string duty);
+
+    private sealed class History
+    {
+        public FailureTimes Faults { get; } = new();
+
+        /// <summary>Limits the log lines, because clients may be able to trigger the fault.</summary>
+        public LogPace Lines { get; } = new(1);
+
+        public void AddUnlessElection(Exception cause, long nowMs)
+        {
+            if (FailedWrite.LevelOf(cause) == LogLevel.Error)
+                Faults.Add(nowMs);
+        }
+    }
+}

@@ -1,0 +1,23 @@
+namespace Praetor.Core.Background;
+
+/// <summary>What follows from the failure of a duty.</summary>
+public enum DutyOutcome
+{
+    /// <summary>A task or a timer's action has broken off. Its next trigger does the work again.</summary>
+    Dropped,
+
+    /// <summary>A loop begins again after a pause.</summary>
+    Restarted,
+
+    /// <summary>The duty has logged the failure, and tries again by itself.</summary>
+    Handled,
+
+    /// <summary>The process must end.</summary>
+    Fatal,
+}
+
+/// <summary>The failure of work that no caller awaits.</summary>
+/// <param name="Name">Name of the duty. It is a label of metrics and is shown by the doctor, so it contains no text of users.</param>
+/// <param name="Cause">The exception.</param>
+/// <param name="Outcome">What follows.</param>
+public sealed record DutyFailure(string Name, Exception Cause, DutyOutcome Outcome);
