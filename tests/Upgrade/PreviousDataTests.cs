@@ -16,7 +16,7 @@ namespace Praetor.Tests.Upgrade;
 /// </summary>
 public sealed class PreviousDataTests
 {
-    public static TheoryData<string> Releases => ["86b87079", "6bfef39f", "da08e1a8", "f3b66dab"];
+    public static TheoryData<string> Releases => ["86b87079", "6bfef39f", "da08e1a8", "f3b66dab", "5ce09f64"];
 
     [Theory]
     [InlineData("86b87079", "primary")]
@@ -33,6 +33,11 @@ public sealed class PreviousDataTests
     [InlineData("f3b66dab", "young")]
     [InlineData("f3b66dab", "peer")]
     [InlineData("f3b66dab", "moved")]
+    [InlineData("5ce09f64", "primary")]
+    [InlineData("5ce09f64", "secondary")]
+    [InlineData("5ce09f64", "young")]
+    [InlineData("5ce09f64", "peer")]
+    [InlineData("5ce09f64", "moved")]
     public async Task A_server_goes_on_with_the_data_directory_of_a_release(string release, string server)
     {
         using var recording = new Recording(release);
