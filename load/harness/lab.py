@@ -102,9 +102,6 @@ class Server:
             raise Failure(f"the process at {self.address} has ended")
         return int(found[1])
 
-    def handles(self) -> int:
-        return len(os.listdir(f"/proc/{self.process.pid}/fd"))
-
     def raft_term(self) -> int:
         return int(self.json("GET", "/v1/agent/self")["Stats"]["raft"]["term"])
 

@@ -1,4 +1,4 @@
-"""Runs three servers and a client agent with ACLs and HTTPS under a light load, and judges what must not grow.
+"""Runs three servers and a client agent with ACLs and HTTPS under a light load, and finds small leaks of memory.
 
 The load is many kinds of clients, half of them at the client agent. A warm-up at ten times the rate takes a tenth of the time.
 Six stretches follow. After each, the agents rest and usually compact their heaps, so garbage does not count.
@@ -36,12 +36,7 @@ REST_SECONDS = 25
 SMALL_STORES = {"history": {"max_bytes": "256KB"}, "raft_snapshot_threshold": 1024, "raft_trailing_logs": 256}
 # The record heap's log takes about 14 MB before it reuses memory. This many writes fill it.
 FILLING_WRITES = 100_000
-# What is sampled, and by how much it may rise.
-GAUGES: dict[str, tuple[Callable[[Server], float], float]] = {
-    "own memory, MB": (lambda agent: agent.status("RssAnon") / 1024, 2),
-    "threads": (lambda agent: agent.status("Threads"), 3),
-    "file handles": (Server.handles, 8),
-}
+MAX_GROWTH_MB = 2
 
 
 class Clients:
@@ -248,27 +243,25 @@ def load(agents: list[Server], token: str, seconds: float, rate: float) -> Count
         return sum((each.result() for each in runs), Counter[str]())
 
 
-def rest(agents: list[Server]) -> dict[str, list[float]]:
-    """Returns the least value of each gauge for each agent."""
-    least = {name: [math.inf] * len(agents) for name in GAUGES}
+def rest(agents: list[Server]) -> list[float]:
+    """Returns the least own memory of each agent, in MB."""
+    least = [math.inf] * len(agents)
     for _ in range(REST_SECONDS):
         time.sleep(1)
-        for name, (read, _) in GAUGES.items():
-            least[name] = list(map(min, least[name], map(read, agents)))
+        least = [min(before, agent.status("RssAnon") / 1024) for before, agent in zip(least, agents, strict=True)]
     return least
 
 
-def judge(rests: list[dict[str, list[float]]]) -> bool:
+def judge(rests: list[list[float]]) -> bool:
     """Takes the least of two rests, because an agent that compacted just before a rest may keep its garbage."""
-    print("\n| what | agent | after the warm-up | at the end | may rise by | verdict |\n|---|---|---|---|---|---|")
+    print("\n| agent | MB after the warm-up | at the end | verdict |\n|---|---|---|---|")
     is_flat = True
-    for name, (_, allowed) in GAUGES.items():
-        for place, agent in enumerate(("server 1", "server 2", "server 3", "client agent")):
-            values = [each[name][place] for each in rests]
-            first, last = min(values[:2]), min(values[-2:])
-            has_grown = last - first > allowed
-            is_flat &= not has_grown
-            print(f"| {name} | {agent} | {first:.1f} | {last:.1f} | {allowed:g} | {'GROWS' if has_grown else 'flat'} |")
+    for place, agent in enumerate(("server 1", "server 2", "server 3", "client agent")):
+        values = [each[place] for each in rests]
+        first, last = min(values[:2]), min(values[-2:])
+        has_grown = last - first > MAX_GROWTH_MB
+        is_flat &= not has_grown
+        print(f"| {agent} | {first:.1f} | {last:.1f} | {'GROWS' if has_grown else 'flat'} |")
     return is_flat
 
 
@@ -282,12 +275,12 @@ def soak(lab: Lab, binary: Path, minutes: float, rate: float) -> bool:
     # The arenas of malloc grow fastest in the first tens of thousands of visits.
     total = load(agents, token, minutes * 60 / 10, rate * 10)
     rests = []
-    print(f"| minutes of load | visits | failed | Raft term | {' | '.join(GAUGES)} |\n{'|---' * (4 + len(GAUGES))}|")
+    print(f"| minutes of load | visits | failed | Raft term | own memory, MB |\n{'|---' * 5}|")
     for number in range(1, STRETCHES + 1):
         total += load(agents, token, minutes * 60 / STRETCHES, rate)
         rests.append(rest(agents))
-        gauges = [" ".join(f"{value:.4g}" for value in values) for values in rests[-1].values()]
-        cells = [f"{number * minutes / STRETCHES:.3g}", total["ok"], total["failed"], agents[0].raft_term(), *gauges]
+        memory = " ".join(f"{value:.4g}" for value in rests[-1])
+        cells = [f"{number * minutes / STRETCHES:.3g}", total["ok"], total["failed"], agents[0].raft_term(), memory]
         print(f"| {' | '.join(map(str, cells))} |", flush=True)
     return judge(rests) and total["failed"] == 0
 

@@ -1,0 +1,105 @@
+"""Processes of the binary. Each must live until the driver ends it, and log no exception."""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import threading
+from pathlib import Path
+
+from calls import PATIENCE_SECONDS, ROOT, Refused, exchange
+from report import violation
+
+UNEXPECTED = re.compile(r"\w+Exception\b|Unhandled|duty=|Object reference|disposed object|catalog row \d+ is missing")
+NO_SPACE = re.compile("no space left|disk (is|was) full", re.IGNORECASE)
+
+
+class Program:
+    def __init__(self, name, host, command):
+        self.name = name
+        self.host = host
+        self.command = host.inside + command
+        self.environment = os.environ | host.shape.environment()
+        self.process = None
+        self.deaths = 0
+        self.may_stop_for_space = False
+        self.log = Path(f"{name}.log")
+        self.judged_bytes = 0
+        self.reported = set()
+        # A fault holds it, so that no second one hits the same program.
+        self.busy = threading.Lock()
+
+    def start(self):
+        self.may_stop_for_space = False
+        with self.log.open("ab") as log:
+            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.environment)
+
+    def is_running(self):
+        return self.process.poll() is None
+
+    def revive(self):
+        """Starts the program again if it has ended by itself. Only a server with a full disk may do that."""
+        if self.is_running():
+            return
+        last = self.log.read_text(errors="replace").splitlines()[-200:]
+        lacked_space = self.may_stop_for_space and self.process.returncode == 1 and any(map(NO_SPACE.search, last))
+        if not lacked_space:
+            self.deaths += 1
+            cause = [line.strip()[:300] for line in last if re.search("Exception|at Praetor|ERROR|==>", line)][-6:]
+            violation("\n    ".join([f"{self.name} died with {self.process.returncode}", *cause]))
+        self.start()
+
+    def stop(self):
+        self.revive()
+        self.process.terminate()
+        try:
+            # As in Consul, a server that stops without leaving ends with 1.
+            if self.process.wait(PATIENCE_SECONDS) not in (0, 1, -signal.SIGTERM) and not self.host.shape.is_previous:
+                violation(f"{self.name} ended with {self.process.returncode} after SIGTERM")
+        except subprocess.TimeoutExpired:
+            violation(f"{self.name} needed kill -9, {PATIENCE_SECONDS} s after SIGTERM")
+            self.kill()
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def judge_log(self, excused=NO_SPACE):
+        """Reports each new kind of line that tells of an exception."""
+        with self.log.open("rb") as log:
+            log.seek(self.judged_bytes)
+            text = log.read().rpartition(b"\n")[0]
+        self.judged_bytes += len(text)
+        for line in filter(UNEXPECTED.search, text.decode(errors="replace").splitlines()):
+            kind = re.sub(r"[0-9a-f-]{36}|\d+", "N", line)
+            is_stack_frame = re.match(r"\s*\|?\s+at ", line)
+            if kind not in self.reported and not is_stack_frame and not excused.search(line):
+                self.reported.add(kind)
+                violation(f"{self.name} logged {line[:400]}")
+
+
+class Agent(Program):
+    def __init__(self, binary, host, datacenter, is_server):
+        super().__init__(host.name, host, [binary, "agent", f"-config-dir={host.name}/conf"])
+        self.address = host.address
+        self.datacenter = datacenter
+        self.is_server = is_server
+        Path(self.name, "conf").mkdir()
+
+    def configure(self, file, settings):
+        draft = Path(self.name, f"draft-{threading.get_ident()}")
+        draft.write_text(json.dumps(settings, indent=1))
+        draft.replace(Path(self.name, "conf", f"{file}.json"))
+
+    def call(self, method, path, body=None, token=ROOT, raw=False):
+        status, data = exchange(self.address, 8500, method, f"/v1/{path}", body, token)
+        if status != 200 and not (status == 404 and not data):
+            raise Refused(f"{self.name} {method} {path}: {status} {data[:200].decode(errors='replace')}")
+        return data if raw else json.loads(data or "null")
+
+    def get(self, path):
+        return self.call("GET", path)
+
+    def put(self, path, body=None):
+        return self.call("PUT", path, body)
