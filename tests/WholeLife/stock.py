@@ -80,7 +80,7 @@ class Stock:
     def churn(self):
         while True:
             for step in [self.flap] + 10 * [self.deploy]:
-                agent = self.dice.choice(self.world.agents_of("dc1"))
+                agent = self.dice.choice([agent for agent in self.world.agents_of("dc1") if not agent.busy.locked()])
                 with self.still, contextlib.suppress(*FAILURES):
                     step(agent)
                 time.sleep(0.4)
