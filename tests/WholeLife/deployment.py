@@ -1,6 +1,5 @@
 """Starts the deployment, and finds its parts."""
 
-import re
 import socket
 
 import settings
@@ -8,7 +7,7 @@ from backends import Backend
 from calls import FAILURES, Refused, exchange, insist, secret, with_port
 from hosts import Host, run
 from layout import DATACENTERS, ENTRIES, FEDERATION, PEER_ENTRIES, POLICIES, SOURCES, intentions
-from programs import NO_SPACE, Agent, Program
+from programs import Agent, Program
 from report import Broken
 from watchers import QUESTIONS, Watcher
 
@@ -88,11 +87,9 @@ class Deployment:
         return Backend.posted.get(settings.watch_path(agent, name, self.watch_generation))
 
     def judge_logs(self):
-        # A stopping agent of 0.4.0 answers with this text, which its callers may log.
-        relayed = re.compile(f"{NO_SPACE.pattern}|(?<!DisposedException: )Cannot access a disposed object", re.IGNORECASE)
         for program in self.programs:
             if not program.host.shape.is_previous:
-                program.judge_log(relayed if self.has_previous else NO_SPACE)
+                program.judge_log(self.has_previous)
 
     def agents_of(self, datacenter):
         return [agent for agent in self.agents.values() if agent.datacenter == datacenter]

@@ -11,7 +11,8 @@ from pathlib import Path
 from calls import PATIENCE_SECONDS, ROOT, Refused, exchange
 from report import violation
 
-UNEXPECTED = re.compile(r"\w+Exception\b|Unhandled|duty=|Object reference|disposed object|catalog row \d+ is missing")
+# A duty that an election or a stop has interrupted logs only a warning.
+UNEXPECTED = re.compile(r"\w+Exception\b|Unhandled|\[ERROR\].*duty=|Object reference|disposed object|catalog row \d+ is missing")
 NO_SPACE = re.compile("no space left|disk (is|was) full", re.IGNORECASE)
 
 
@@ -65,18 +66,20 @@ class Program:
         self.process.kill()
         self.process.wait()
 
-    def judge_log(self, excused=NO_SPACE):
-        """Reports each new kind of line that tells of an exception."""
+    def judge_log(self, has_previous_peers=False):
+        """Reports each new kind of entry that tells of an exception. Indented lines continue an entry."""
         with self.log.open("rb") as log:
             log.seek(self.judged_bytes)
             text = log.read().rpartition(b"\n")[0]
         self.judged_bytes += len(text)
-        for line in filter(UNEXPECTED.search, text.decode(errors="replace").splitlines()):
-            kind = re.sub(r"[0-9a-f-]{36}|\d+", "N", line)
-            is_stack_frame = re.match(r"\s*\|?\s+at ", line)
-            if kind not in self.reported and not is_stack_frame and not excused.search(line):
+        for entry in filter(UNEXPECTED.search, re.split(r"\n(?! )", text.decode(errors="replace"))):
+            lines = [line[:400] for line in entry.strip().splitlines()]
+            kind = re.sub(r"[0-9a-f-]{36}|\d+", "N", lines[0])
+            # A stopping agent of 0.4.0 answers with this text, which its callers log without a stack.
+            is_relayed = has_previous_peers and "disposed object" in entry and "ObjectDisposedException" not in entry
+            if kind not in self.reported and not is_relayed and not NO_SPACE.search(entry):
                 self.reported.add(kind)
-                violation(f"{self.name} logged {line[:400]}")
+                violation(f"{self.name} logged " + "\n".join(lines[:8]))
 
 
 class Agent(Program):
