@@ -28,6 +28,9 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
     /// <summary>The collector needs this much, however small the heap is.</summary>
     private const int LeastFreeBytes = 16 << 20;
 
+    /// <summary>What a replay of the log may take beyond the state that it builds.</summary>
+    private const int ReplayBytes = 4 << 20;
+
     /// <summary>No state takes more memory for a byte of its snapshot.</summary>
     private const int MostBytesPerStoredByte = 24;
 
@@ -94,7 +97,7 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
     }
 
     /// <summary>True if the last collection has found the reserve used up. A small heap has none that it could spare.</summary>
-    public bool LacksReserve(int percent) => _liveBytes >= Math.Min(MarkOf(MemoryNeed.Reserve, percent), MarkBefore(0));
+    public bool LacksReserve(int percent) => _liveBytes >= Math.Min(MarkOf(MemoryNeed.Reserve, percent), MarkBefore(ReplayBytes));
 
     /// <summary>True if the end of all sessions would take more than the setting leaves free.</summary>
     public bool HasManyLocks(int percent) => MarkOf(MemoryNeed.Ordinary, percent) < heap.LimitBytes / 100 * percent;
@@ -128,6 +131,10 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
 
     /// <summary>True if the heap, with its garbage, is above the setting.</summary>
     public bool IsHigh(int percent) => percent > 0 && heap.UsedBytes >= MarkOf(MemoryNeed.Ordinary, percent);
+
+    /// <summary>True if the heap is nearly full, and has used a quarter of the room that a collection has left.</summary>
+    public bool HasGrownFrom(long liveBytes, int percent) =>
+        heap.UsedBytes is var used && used >= EarlyMark(percent) && used > liveBytes && IsFarAbove(used, liveBytes);
 
     /// <summary>True if twice the heap, with its garbage, stays below the setting.</summary>
     public bool FitsTwice(int percent) => 2 * heap.UsedBytes < MarkOf(MemoryNeed.Ordinary, percent > 0 ? percent : 100);

@@ -66,8 +66,11 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
     /// <inheritdoc cref="MemoryGuard.CutOffReadersIfShort"/>
     internal void CutOffReadersIfShort() => _memory.CutOffReadersIfShort(limits().MemoryPercent);
 
+    /// <inheritdoc cref="MemoryGuard.HasGrownFrom"/>
+    internal bool HasGrownFrom(long liveBytes) => _memory.HasGrownFrom(liveBytes, limits().MemoryPercent);
+
     /// <inheritdoc cref="IManagedHeap.CollectAsync"/>
-    internal Task CollectAsync() => heap.CollectAsync();
+    internal Task<long> CollectAsync() => heap.CollectAsync();
 
     /// <summary>Returns why a command is refused, or null. Far from all limits it completes at once and allocates nothing.</summary>
     /// <param name="command">The command. When memory is short, the outputs of its checks are cut in place.</param>

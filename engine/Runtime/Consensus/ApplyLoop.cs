@@ -22,9 +22,6 @@ internal sealed class ApplyLoop : LoopThread
     /// <summary>Maximum number of entries per root. It limits how long a batch delays its first answer.</summary>
     private const int MaxBatch = 1024;
 
-    /// <summary>Maximum number of bytes to read back from the log at once.</summary>
-    private const int MaxReplayBytes = 4 * 1024 * 1024;
-
     /// <summary>Number of deleted keys and changed names of the catalog between two looks at the heap.</summary>
     private const int ChangesPerLook = 256;
 
@@ -103,6 +100,8 @@ internal sealed class ApplyLoop : LoopThread
 
     /// <summary>The newest root.</summary>
     public PublishedState Published { get; }
+
+    private ReplayPace Pace => field ??= new ReplayPace(_state, Admission, _history.ForgetOldRoots);
 
     private long AppliedIndex => Published.Index;
 
@@ -355,7 +354,7 @@ internal sealed class ApplyLoop : LoopThread
     /// </summary>
     private void Replay(long through)
     {
-        IReadOnlyList<LogEntry> entries = _log.Read(AppliedIndex + 1, MaxReplayBytes);
+        IReadOnlyList<LogEntry> entries = _log.Read(AppliedIndex + 1, Pace.ReadBytes);
         if (entries.Count == 0 || entries[0].Index != AppliedIndex + 1)
         {
             if (!IsRestoreDue())
@@ -365,14 +364,13 @@ internal sealed class ApplyLoop : LoopThread
 
         for (int from = 0; from < entries.Count && entries[from].Index <= through;)
         {
-            // A batch frees nothing before its end.
-            int most = Admission?.FitsAnyBatch(_state.Root) == false ? 1 : MaxBatch;
+            int most = Pace.IsTight ? 1 : MaxBatch;
             int count = 0;
             while (count < most && from < entries.Count && entries[from].Index <= through)
                 _batch[count++] = entries[from++];
             Apply(count);
             if (most == 1)
-                FreeMemoryIfShort();
+                Pace.MakeRoom();
         }
     }
 

@@ -139,7 +139,7 @@ public sealed partial class WriteAdmissionTests
 
     [Theory]
     [InlineData(60, "", false)]
-    [InlineData(80, "1", false)]
+    [InlineData(78, "1", false)]
     [InlineData(90, "12", true)]
     public async Task Stalled_readers_are_cut_off_oldest_first_before_a_write_is_refused(int live, string expected, bool isRefused)
     {
@@ -159,7 +159,7 @@ public sealed partial class WriteAdmissionTests
     public async Task Writes_are_refused_if_cutting_off_readers_has_freed_nothing()
     {
         using IDisposable reader = _admission.Readers.Add(begun: 0, TimeSpan.FromMinutes(1), static () => { });
-        _heap.Fill(used: 95, live: 80);
+        _heap.Fill(used: 95, live: 78);
         Assert.Null(await RefusalAsync(Put("new")));
 
         _time.Advance(TimeSpan.FromSeconds(30));

@@ -3,6 +3,7 @@ using System.IO.Compression;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Health;
@@ -11,9 +12,13 @@ using Praetor.Api.Http.Reads;
 using Praetor.Api.Http.Session;
 using Praetor.Api.Http.Ui;
 using Praetor.Api.Http.Watch;
+using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
+using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.State.Coordinates;
+using Praetor.Core.State.Limits;
+using Praetor.Runtime.Admission;
 using Praetor.Tests.Host;
 using Praetor.Tests.Http.Catalog;
 using Praetor.Tests.Support;
@@ -80,6 +85,15 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
             Reply reply = await server.GetAsync($"/v1/health/state/{target}&token=no-web");
             Assert.Equal((200, header), (reply.Status, reply.Header(Filtered)));
         }
+    }
+
+    [Theory]
+    [InlineData("catalog/gateway-services/out?")]
+    [InlineData("internal/ui/service-topology/s1?kind=ingress-gateway")]
+    public async Task The_header_tells_of_a_hidden_instance_behind_a_summary(string target)
+    {
+        Assert.Equal("true", (await twins.Whole.GetAsync($"/v1/{target}&token=all-but-last")).Header(Filtered));
+        Assert.Null((await twins.Whole.GetAsync($"/v1/{target}&token=all-but-none")).Header(Filtered));
     }
 
     [Fact]
@@ -177,6 +191,24 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => served);
         Assert.InRange(rows, 1, Numbers.Count / 10);
+    }
+
+    [Fact]
+    public async Task A_server_that_is_short_of_memory_can_cut_off_a_client_that_reads_nothing()
+    {
+        var time = new ManualTime();
+        var admission = new WriteAdmission(static () => StateLimits.Default, new ProcessHeap(), time, NullLogger.Instance, meter: null);
+        await using TestServer server = await TestServer.StartAsync(new TestServerOptions { Http = s_inPieces, Admission = admission });
+        var pipe = new Pipe(new PipeOptions(useSynchronizationContext: false));
+
+        Task served = StreamAsync(server, new Numbers(static _ => true), pipe.Writer.AsStream());
+        await Wire.UntilAsync(() =>
+        {
+            time.Advance(TimeSpan.FromSeconds(2));
+            return admission.Readers.CutOff(all: true);
+        });
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => served);
     }
 
     [Fact]
@@ -319,6 +351,9 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
             await PutAsync("catalog/register", """{"Node":"n1","SkipNodeUpdate":true,"Check":{"CheckID":"w","Status":"warning"}}""");
             NodeCoordinate[] line = [.. Enumerable.Range(18, 6).Select(static n => new NodeCoordinate($"n{n}", CoordinateLine.At(n * n)))];
             await server.Runtime.ProposeAsync(new UpdateCoordinates(line).Encode(), CancellationToken.None);
+            var gateway = new TerminatingGateway { Name = "out", Services = [new LinkedService { Name = "web" }] };
+            await server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.Mesh).Encode(), CancellationToken.None);
+            await server.Runtime.ProposeAsync(new SetEntry(EntryRecord.Of(gateway), 0).Encode(), CancellationToken.None);
             return server;
 
             Task PutAsync(string path, string body) => server.AssertAsync($"PUT /v1/{path}?token=root|{body}|200|");

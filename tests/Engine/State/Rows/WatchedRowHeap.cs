@@ -15,6 +15,8 @@ internal sealed class WatchedRowHeap : IRowHeap
 
     public int Reads => _reads;
 
+    public Action? OnRead { get; set; }
+
     public long LiveBytes => _heap.LiveBytes;
 
     public long MemoryBytes => _heap.MemoryBytes;
@@ -59,6 +61,7 @@ internal sealed class WatchedRowHeap : IRowHeap
     {
         Assert.True(_filled.ContainsKey(slot), "a freed row is read");
         Interlocked.Increment(ref _reads);
+        OnRead?.Invoke();
         return _heap.Read(slot);
     }
 
