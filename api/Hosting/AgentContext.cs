@@ -75,6 +75,9 @@ internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
     /// <summary>The reports of proxies, which a leader keeps.</summary>
     public LiveProxyEndpoints LiveProxies => field ??= new(Config.DefaultIntention);
 
+    /// <summary>The watches of the configuration.</summary>
+    public ConfiguredWatches? Watches { get; set; }
+
     /// <summary>The duties that follow a Kubernetes cluster.</summary>
     public KubernetesDuties Kubernetes => field ??= new(this);
 

@@ -91,7 +91,8 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         await services.StartAsync(cancellation).ConfigureAwait(false);
 
         IDnsListener? dns = listeners.Dns ?? DnsApi.Start(context, datacenter);
-        var watches = new ConfiguredWatches(context);
+        var watches = new ConfiguredWatches(context, services.Agent);
+        context.Watches = watches;
         var leave = new GracefulLeave(context, datacenter, proxies);
         var reload = new ConfigReload(context, certificates, services, watches);
         AgentDependencies agent = AgentEndpoints.Of(context, datacenter, services.Agent, dns, telemetry.Store, leave, reload);

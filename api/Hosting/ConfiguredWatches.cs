@@ -1,11 +1,13 @@
 using Praetor.Api.Config;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Watches;
+using Praetor.Core.Doctor;
+using Praetor.Runtime.Agent;
 
 namespace Praetor.Api.Hosting;
 
 /// <summary>The configured watches, which use the agent's own HTTP API (cli 11).</summary>
-internal sealed class ConfiguredWatches(AgentContext context) : IAsyncDisposable
+internal sealed class ConfiguredWatches(AgentContext context, LocalAgent agent) : IAsyncDisposable
 {
     private WatchRunner? _running;
 
@@ -39,10 +41,15 @@ internal sealed class ConfiguredWatches(AgentContext context) : IAsyncDisposable
         if (_running is { } running)
             await running.ReplaceAsync(watches).ConfigureAwait(false);
         else if (watches.Count > 0)
-            _running = WatchRunner.Start(watches, () => OwnHttpClient.SettingsOf(context), context.Loggers, context.Time);
+            _running = WatchRunner.Start(
+                watches, () => OwnHttpClient.SettingsOf(context), context.Loggers, context.Time, () => agent.NextAccessChange);
 
         return null;
     }
+
+    /// <summary>Lists the stuck handlers for the doctor. Their commands are left out, because they may hold secrets.</summary>
+    public List<Symptom> Symptoms(string node) => (_running?.StuckHandlers() ?? [])
+        .ConvertAll(stuck => new Symptom(SymptomKind.StuckWatch, node, $"process {stuck.ProcessId}, for the type {stuck.Type}"));
 
     public async ValueTask DisposeAsync()
     {

@@ -36,7 +36,7 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
     public async Task<List<Symptom>> OfClientAsync(Authorizer rights)
     {
         string name = rights.NodeRead(context.Config.NodeName) ? context.Config.NodeName : "";
-        return [.. OfGossip(name, rights), .. await OfTokensAsync(name).ConfigureAwait(false),
+        return [.. OfGossip(name, rights), .. await OfTokensAsync(name).ConfigureAwait(false), .. context.Watches?.Symptoms(name) ?? [],
             .. RegistrationTroubles.Own(context, name, rights), .. context.Kubernetes.Symptoms(name, rights)];
     }
 
@@ -45,6 +45,7 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
         string name = context.Config.NodeName;
         List<Symptom> found =
             [.. OfGossip(name, rights), .. RegistrationTroubles.Own(context, name, rights), .. context.Kubernetes.Symptoms(name, rights)];
+        found.AddRange(context.Watches?.Symptoms(name) ?? []);
         foreach (Member member in _pools.Lan.Loop.Servers)
         {
             if (_pools.Verified!.FailureOf(member) is { } failure)

@@ -1,6 +1,7 @@
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent;
+using Praetor.Runtime.Agent.Checks;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Agent;
@@ -62,6 +63,26 @@ public sealed class RecoveryTests
         await agent.FullSyncAsync();
 
         Assert.Equal("passing", _catalog.Check(Web)!.Status);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("first")]
+    [InlineData("second")]
+    public async Task An_alias_recovers_with_its_service(string? bootOfRestart)
+    {
+        await using AgentHarness first = await WithWebAsync("passing");
+        ServiceDefinition front = AgentHarness.Service("front", new CheckSpec { AliasService = "web" });
+        Assert.Null(await first.Agent.RegisterServiceAsync(front, "own", false, CancellationToken.None));
+        await first.UntilAsync(() => _catalog.Check("service:front")?.Status == "passing");
+        EndToken();
+        await first.TtlAsync(Web, "critical");
+        await first.UntilAsync(() => _catalog.Check("service:front")?.Status == "critical");
+        await using AgentHarness agent = bootOfRestart is null ? first : await StartAsync(first, bootOfRestart);
+
+        await agent.TtlAsync(Web, "passing");
+
+        await agent.UntilAsync(() => _catalog.Check("service:front")?.Status == "passing");
     }
 
     private void EndToken()

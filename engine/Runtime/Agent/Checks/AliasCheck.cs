@@ -19,6 +19,9 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
 {
     private const int FailuresBeforeBackOff = 3;
 
+    /// <summary>This output also marks a failure that the alias may take back. It is stored, so it must not change.</summary>
+    private const string BlindFailure = "An aliased check is failing, and the token of this check cannot be resolved";
+
     /// <summary>Their pauses add up to half a minute, in which an agent that starts has found its servers.</summary>
     private const int FailuresBeforeWarning = 8;
 
@@ -47,8 +50,8 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
             {
                 _wake.Reader.TryRead(out _);
                 Task news = tokenNews.Next;
-                Authorizer? rights = await FindRightsAsync().ConfigureAwait(false);
-                ReportLocal(rights);
+                (Authorizer? rights, bool hasTokenEnded) = await FindRightsAsync().ConfigureAwait(false);
+                ReportLocal(rights, hasTokenEnded);
                 if (rights is not null)
                 {
                     failures = 0;
@@ -103,18 +106,19 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
     private string Token => state.Snapshot.Checks.TryGetValue(spec.CheckId, out LocalCheck? self) ? parts.Tokens.OfRegistration(self.Token, self.Source) : "";
 
     /// <summary>What the token of this check may read; null if that is not known now.</summary>
-    private async ValueTask<Authorizer?> FindRightsAsync()
+    private async ValueTask<(Authorizer? Rights, bool HasTokenEnded)> FindRightsAsync()
     {
         if (parts.Callers is not { } callers)
-            return Authorizer.Everything;
+            return (Authorizer.Everything, false);
         try
         {
             Caller caller = await callers.ResolveAsync(Token, _duties.Stopping).ConfigureAwait(false);
-            return caller is { AccessorId: RemoteCallers.Unresolved, Authorizer.ServiceReadAll: false } ? null : caller.Authorizer;
+            bool isUnresolved = caller is { AccessorId: RemoteCallers.Unresolved, Authorizer.ServiceReadAll: false };
+            return (isUnresolved ? null : caller.Authorizer, false);
         }
         catch (UnknownTokenException)
         {
-            return null;
+            return (null, true);
         }
     }
 
@@ -122,9 +126,10 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
 
     /// <summary>
     /// While its rights or the status of a followed check are unknown, the alias only becomes worse. So a restart while no server answers
-    /// does not make its service critical, and a token that has ended does not keep it healthy.
+    /// does not make its service critical, and a token that has ended does not keep it healthy. With such a token, it also takes back
+    /// the failures that it has reported since, and finds its status again after a reboot.
     /// </summary>
-    private void ReportLocal(Authorizer? rights)
+    private void ReportLocal(Authorizer? rights, bool hasTokenEnded)
     {
         LocalSnapshot local = state.Snapshot;
         Authorizer reader = rights ?? Authorizer.Everything;
@@ -134,11 +139,15 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
             [.. AggregatedHealth.ChecksOf(local, spec.AliasService).Where(check => CatalogRights.MayRead(reader, check))];
         bool isPartial = followed.RemoveAll(check => local.Checks[check.CheckId].IsUndecided && check.CheckId != spec.CheckId) > 0;
         (string status, string output) = AliasRules.Evaluate(spec.AliasService, spec.AliasNode, followed, isService);
+        LocalCheck? self = local.Checks.GetValueOrDefault(spec.CheckId);
+        bool mayRecover = self is { Record.Output: BlindFailure } || (isResumed && self is { HasResult: false });
         if (rights is not null && !isPartial)
             Report(status, output);
-        else if (local.Checks.TryGetValue(spec.CheckId, out LocalCheck? self)
+        else if (hasTokenEnded && !isPartial && mayRecover)
+            Report(status, status == CheckStatus.Passing ? output : BlindFailure);
+        else if (self is not null
             && (CheckStatus.IsWorse(status, self.Record.Status) || (status == CheckStatus.Critical && !self.HasResult)))
-            Report(status, rights is null ? "An aliased check is failing, and the token of this check cannot be resolved" : output);
+            Report(status, rights is null ? BlindFailure : output);
     }
 
     private void Report(string status, string output) =>

@@ -192,7 +192,6 @@ public sealed class ViewWatchTests
         string text = $$"""{"type": "key", "key": "w", "args": ["sh", "-c", "cat >> {{seen}}"]}""";
         Assert.Null(JsonConfigText.Parse(text, out ConfigValue given));
         Assert.Null(ConfiguredWatch.TryRead(given, out ConfiguredWatch watch));
-        // In the agent's configuration it would fail once before the agent has joined, and then pause.
         await using var runner =
             WatchRunner.Start([watch], () => new() { Address = $"{cluster.Client.Address}:8500" },
                 NullLoggerFactory.Instance, TimeProvider.System);
