@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using Praetor.Core;
 using Praetor.Core.Filtering;
 
 namespace Praetor.Api.Http;
@@ -20,8 +21,7 @@ internal sealed class FilterTime(TimeSpan longest)
     [ThreadStatic]
     private static Allowance s_allowance;
 
-    // Half of the processors stay free for all other requests.
-    private readonly SemaphoreSlim _turns = new(Math.Max(1, Environment.ProcessorCount / 2));
+    private readonly SemaphoreSlim _turns = new(HostShape.Current.FilterTurns);
 
     /// <summary>Time limit of the answer that the current thread renders.</summary>
     private struct Allowance

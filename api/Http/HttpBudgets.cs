@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
 using Praetor.Core.State.Uploads;
 
 namespace Praetor.Api.Http;
@@ -39,7 +40,7 @@ internal sealed class HttpBudgets(HttpOptions options)
 
     /// <summary>Limits the processor time of all slow filters together.</summary>
     public FilterPace FilterPace { get; } =
-        new(Environment.ProcessorCount / 8.0, TimeProvider.System, OperatingSystem.IsLinux() ? WorkTimer.UsedUs : null);
+        new(HostShape.Current.FilterCores, TimeProvider.System, OperatingSystem.IsLinux() ? WorkTimer.UsedUs : null);
 
     /// <summary>Answers requests whose caller lacks a right, and limits their log lines.</summary>
     public Denials Denials { get; } = new();

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Praetor.Core;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Tidy;
@@ -89,6 +90,17 @@ public partial class TreeTests
         Assert.Empty(Sources("api", "engine", "transport").Where(static path => WallClockSum().IsMatch(File.ReadAllText(path)))
             .Select(static path => Path.GetFileNameWithoutExtension(path)).Except(allowed));
     }
+
+    /// <summary>A size that follows the host belongs in <c>HostShape</c>. The other listed files show a figure, or pass it on.</summary>
+    [Theory]
+    [InlineData("ProcessorCount", "HostShape")]
+    [InlineData("TotalAvailableMemoryBytes", "HostShape")]
+    [InlineData("HostShape.Current.Cores", "SelfStats")]
+    [InlineData("HostShape.Current.MemoryBytes", "AgentStores DoctorGauges ProcessHeap")]
+    public void Only_HostShape_derives_sizes_from_the_host(string figure, string readers) => Assert.Equal(
+        readers.Split(' '),
+        Sources("api", "engine", "transport").Where(path => File.ReadAllText(path).Contains(figure, StringComparison.Ordinal))
+            .Select(static path => Path.GetFileNameWithoutExtension(path)).Order(StringComparer.Ordinal));
 
     [Fact]
     public void Every_room_has_a_readme()

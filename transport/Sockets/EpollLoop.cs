@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
+using Praetor.Core;
 using Praetor.Core.Ports;
 
 namespace Praetor.Transport.Sockets;
@@ -41,7 +42,7 @@ public sealed class EpollLoop : EventLoop
     public static IReadOnlyList<EventLoop> Running => s_running;
 
     /// <summary>How many loops the proxies of this process may have. They serve nothing else.</summary>
-    public static int MaxOfProxies { get; set; } = Environment.ProcessorCount;
+    public static int MaxOfProxies { get; set; } = HostShape.Current.EventLoops;
 
     /// <summary>One more loop, which serves no requests and so is never busy with them. Raft's messages arrive on it.</summary>
     internal static EpollLoop? Aside
@@ -64,7 +65,7 @@ public sealed class EpollLoop : EventLoop
     {
         lock (s_starting)
         {
-            (EpollLoop[] loops, int most) = ofProxies ? (s_ofProxies, MaxOfProxies) : (s_running, Environment.ProcessorCount);
+            (EpollLoop[] loops, int most) = ofProxies ? (s_ofProxies, MaxOfProxies) : (s_running, HostShape.Current.EventLoops);
             EpollLoop? chosen = null;
             foreach (EpollLoop loop in loops)
                 chosen = chosen is null || loop._connections < chosen._connections ? loop : chosen;

@@ -33,7 +33,7 @@ internal static partial class EnvoyStart
             return ExitCode.Success;
         }
 
-        EpollLoop.MaxOfProxies = Math.Clamp(arguments.Concurrency ?? int.MaxValue, 1, Environment.ProcessorCount);
+        EpollLoop.MaxOfProxies = Math.Clamp(arguments.Concurrency ?? int.MaxValue, 1, HostShape.Current.EventLoops);
         BootstrapFile file;
         ConsulClient client;
         try

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Dns.Lookups;
+using Praetor.Core;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
@@ -33,7 +34,7 @@ internal sealed class DnsListeners(IDnsAnswers answers, Func<int, Responder?> ne
     {
         var endPoint = (IPEndPoint)BoundSocket.PlaceOf(tcp);
         _endPoints.Add(endPoint);
-        _udpLoops.Add(new UdpLoops(udp, SocketPolicy.UdpThreads, NewLoop));
+        _udpLoops.Add(new UdpLoops(udp, HostShape.Current.UdpThreads, NewLoop));
         DnsLog.Started(log.Logger, endPoint.ToString(), "udp");
         _tcpLoops.Add(new TcpListenerLoop(tcp, answers, time, log));
         _tcpLoops[^1].Start();

@@ -53,10 +53,4 @@ internal static class SocketPolicy
 
     /// <summary>When its batches have exceeded that by so many datagrams, a further loop starts. A short burst starts none.</summary>
     public const int UdpBacklog = 4096;
-
-    /// <summary>
-    /// Most UDP threads per address: half of the cores, because clients need the others. Where they share a socket, more than four would
-    /// only wait for its lock.
-    /// </summary>
-    public static int UdpThreads => Math.Clamp(Environment.ProcessorCount / 2, 1, OperatingSystem.IsLinux() ? 32 : 4);
 }

@@ -18,8 +18,8 @@ internal sealed class ArrivingMessages(GrpcOptions options)
     private const int PrefixBytes = 5;
 
     private readonly LinkedList<Body> _unbegun = new();
-    private readonly int _maxBytes = options.MaxArrivingBytes;
-    private readonly int _maxFramedBytes = options.MaxMessageBytes + PrefixBytes;
+    private readonly int _maxBytes = options.Host.GrpcArrivingBytes;
+    private readonly int _maxFramedBytes = options.Host.GrpcMessageBytes + PrefixBytes;
     private long _heldBytes;
 
     /// <summary>Returns a body whose bytes count. Call <see cref="Body.End"/> after the call.</summary>
@@ -32,7 +32,7 @@ internal sealed class ArrivingMessages(GrpcOptions options)
         Body? oldest;
         lock (_unbegun)
         {
-            oldest = _unbegun.Count >= options.MaxUnbegunCalls ? _unbegun.First?.Value : null;
+            oldest = _unbegun.Count >= options.Host.GrpcUnbegunCalls ? _unbegun.First?.Value : null;
             if (oldest is not null)
                 _unbegun.RemoveFirst();
             counted.Place = _unbegun.AddLast(counted);

@@ -35,7 +35,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
         parts.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
         parts.AddGrpc(library =>
         {
-            library.MaxReceiveMessageSize = options.MaxMessageBytes;
+            library.MaxReceiveMessageSize = options.Host.GrpcMessageBytes;
             library.IgnoreUnknownServices = true;
             // A short compressed message could expand beyond the bound on arriving ones.
             library.CompressionProviders.Clear();

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Praetor.Api.Config;
 using Praetor.Api.Http.Connections;
+using Praetor.Core;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Grpc.Serving;
@@ -11,20 +12,8 @@ internal sealed record GrpcOptions(AgentConfig Config)
     private const int MaxStreams = 2048;
     private const int MaxHeaderBytes = 32 * 1024;
 
-    /// <summary>The limit of the heap. Callers need no token to fill the next four bounds, so a small heap lowers them.</summary>
-    public long HeapBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-
-    /// <summary>Longest message that is received. Decoding needs no token, and can take over 20 times its size.</summary>
-    public int MaxMessageBytes => (int)Math.Min(8 << 20, HeapBytes / 64);
-
-    /// <summary>Most bytes that all long messages may hold while they arrive.</summary>
-    public int MaxArrivingBytes => (int)Math.Min(128 << 20, HeapBytes / 16);
-
-    /// <summary>Most calls that wait for their request. Each may hold 64 KB in headers and bytes that do not count.</summary>
-    public int MaxUnbegunCalls => (int)Math.Min(int.MaxValue, HeapBytes / 16 / (64 * 1024));
-
-    /// <summary>Most connections without a successful request. Each takes about 30 KB, and what its window allows.</summary>
-    public int MaxUnprovenConnections => (int)Math.Min(int.MaxValue, HeapBytes / (512 * 1024));
+    /// <summary>Gives the bounds that callers can fill without a token. A small heap lowers them.</summary>
+    public HostShape Host { get; init; } = HostShape.Current;
 
     /// <summary>A connection without traffic is pinged after this time.</summary>
     public TimeSpan KeepAliveInterval { get; init; } = Config.Raft.GrpcKeepaliveInterval;
@@ -46,7 +35,7 @@ internal sealed record GrpcOptions(AgentConfig Config)
     {
         Http2Connection.Limit(limits, MaxHeaderBytes);
         limits.Http2.MaxStreamsPerConnection = MaxStreams;
-        limits.Http2.InitialConnectionWindowSize = (int)Math.Clamp(HeapBytes / 2048, 64 * 1024, 1024 * 1024);
+        limits.Http2.InitialConnectionWindowSize = Host.GrpcWindowBytes;
         limits.Http2.KeepAlivePingDelay = KeepAliveInterval;
         limits.Http2.KeepAlivePingTimeout = KeepAliveTimeout;
     }

@@ -41,7 +41,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     {
         _duties = new Duties(time);
         (_options, _time, _log) = (options, time, new GrpcLog(log, time));
-        _unproven = new UnprovenConnections(options.MaxUnprovenConnections);
+        _unproven = new UnprovenConnections(options.Host.GrpcUnprovenConnections);
         _kestrel = new KestrelHost(options.Limit) { TakesAnyAuthority = true };
         _methods = new(() => new GrpcMethods(_services, options, _calls, _log));
     }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
+using Praetor.Core;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
 using Praetor.Storage.Heap;
@@ -25,7 +26,7 @@ internal static class AgentStores
                 : OpenFiles(directory, context.LogOf("agent.server.storage"), context.Fail, progress);
             context.Keep(stores.Heap);
             context.Keep(stores.Log);
-            return stores with { Rows = FasterRowHeap.SettingsFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) };
+            return stores with { Rows = FasterRowHeap.SettingsFor(HostShape.Current.MemoryBytes) };
         }
         catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
         {
@@ -53,7 +54,7 @@ internal static class AgentStores
         try
         {
             // The log is locked, so no other process uses the directory, and the scratch file may be replaced.
-            var options = RecordHeapOptions.For(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+            var options = RecordHeapOptions.For(HostShape.Current.MemoryBytes);
             var alarm = new StateAlarm();
             var heap = FasterRecordHeap.Open(Path.Combine(directory, "heap"), options, logger, onStuck + alarm.Raise);
             return new ServerStores(log, heap, snapshots) { Alarm = alarm };

@@ -96,9 +96,9 @@ internal sealed class SelfStats(AgentDependencies parts)
             Architecture.X86 => "386",
             Architecture other => other.ToString().ToLowerInvariant(),
         },
-        ["cpu_count"] = Text(Environment.ProcessorCount),
+        ["cpu_count"] = Text(HostShape.Current.Cores),
         ["goroutines"] = Text(ThreadPool.ThreadCount),
-        ["max_procs"] = Text(Environment.ProcessorCount),
+        ["max_procs"] = Text(HostShape.Current.Cores),
         ["os"] = OperatingSystem.IsWindows() ? "windows" : OperatingSystem.IsMacOS() ? "darwin" : "linux",
         ["version"] = RuntimeInformation.FrameworkDescription,
     };

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.ObjectPool;
+using Praetor.Core;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Connections;
@@ -137,7 +138,7 @@ internal sealed class ExchangePools
     /// <summary>More requests at a time allocate their objects.</summary>
     private const int KeptPerPool = 128;
 
-    private readonly ObjectPool<Http1Exchange>[] _pools = new ObjectPool<Http1Exchange>[Environment.ProcessorCount];
+    private readonly ObjectPool<Http1Exchange>[] _pools = new ObjectPool<Http1Exchange>[HostShape.Current.ExchangePools];
 
     public ExchangePools(ApiServices services)
     {

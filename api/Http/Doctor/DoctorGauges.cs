@@ -1,3 +1,5 @@
+using Praetor.Core;
+
 namespace Praetor.Api.Http.Doctor;
 
 /// <summary>What the doctor takes from the machine, and how long it waits. Tests replace it to be independent of both.</summary>
@@ -41,6 +43,6 @@ internal class DoctorGauges
         GCMemoryInfo background = GC.GetGCMemoryInfo(GCKind.Background), blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking);
         GCMemoryInfo last = background.Index > blocking.Index ? background : blocking;
         long live = Math.Min(last.HeapSizeBytes - last.FragmentedBytes, GC.GetTotalMemory(forceFullCollection: false));
-        return (live, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        return (live, HostShape.Current.MemoryBytes);
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Fairness;
 
@@ -40,7 +41,7 @@ internal sealed class ClientTable : IDisposable
         _timer = _duties.Timer("fairness", EndPeriod);
     }
 
-    public FloodLimits Limits { get; set; } = FloodLimits.Of(Environment.ProcessorCount);
+    public FloodLimits Limits { get; set; } = new(HostShape.Current.BusyCores);
 
     /// <summary><c>limits.fairness</c>. If false, clients are only counted, from the next period on.</summary>
     public bool IsEnforcing { get; set; } = true;

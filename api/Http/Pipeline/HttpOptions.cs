@@ -1,5 +1,6 @@
 using System.Net;
 using Praetor.Api.Config;
+using Praetor.Core;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Uploads;
 using Praetor.Transport.Sockets;
@@ -104,14 +105,12 @@ public sealed record HttpOptions(AgentConfig Config)
     /// <summary>A longer list is sent in pieces (http-core 1.9). A buffer of 4 MiB leaves room for one more row.</summary>
     public int WholeListBytes { get; init; } = 4_000_000;
 
-    /// <summary>The same for a list that requests share. The longest still fits into the answer to another agent's call.</summary>
-    public int SharedListBytes { get; init; } = SharedListBytesFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+    /// <summary>The same for a list that requests share.</summary>
+    public int SharedListBytes { get; init; } = HostShape.Current.SharedListBytes;
 
     /// <summary>Maximum time for the filter of one answer.</summary>
     public TimeSpan FilterTime { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>Seed for the jitter of waits. Tests set it.</summary>
     public int JitterSeed { get; init; } = Environment.TickCount;
-
-    internal static int SharedListBytesFor(long heapBytes) => (int)Math.Clamp(heapBytes / 32, 4_000_000, 31_000_000);
 }

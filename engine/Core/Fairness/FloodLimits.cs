@@ -21,7 +21,4 @@ public sealed record FloodLimits(double FullLoad)
 
     /// <summary>Time between two judgements.</summary>
     public TimeSpan Period { get; init; } = TimeSpan.FromSeconds(1);
-
-    /// <summary>Returns the limits for a machine. At most eight processors count, because writes cannot use more.</summary>
-    public static FloodLimits Of(int processors) => new(Math.Min(processors, 8));
 }

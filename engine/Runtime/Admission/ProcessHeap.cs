@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.Background;
 
 namespace Praetor.Runtime.Admission;
@@ -23,7 +24,7 @@ public sealed class ProcessHeap : IManagedHeap
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(10);
 
     /// <inheritdoc/>
-    public long LimitBytes { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    public long LimitBytes { get; } = HostShape.Current.MemoryBytes;
 
     /// <inheritdoc/>
     public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false);

@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.Import;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -60,7 +61,7 @@ public sealed class ArchiveState
     {
         try
         {
-            long memoryBytes = Math.Min(options.MaxMemoryBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2);
+            long memoryBytes = Math.Min(options.MaxMemoryBytes, HostShape.Current.ImportBytes);
             var import = new ConsulImport(state, index, options with { MaxMemoryBytes = memoryBytes }, keys);
             SnapshotPieces.WriteWithoutValues(import.Tables with { CertificateAuthority = ImportedAuthority.Of(import, now) }, tables);
             tables.Position = 0;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Praetor.Core;
 using Praetor.Core.State;
 
 namespace Praetor.Runtime.Consensus;
@@ -26,7 +27,7 @@ internal sealed class ResultDispatcher : IThreadPoolWorkItem
     public static void Queue(ReadOnlySpan<Proposal?> owners, ReadOnlySpan<CommandResult> results)
     {
         // One item per processor, if each has enough results.
-        int perItem = Math.Clamp(owners.Length / Environment.ProcessorCount, 1, Most);
+        int perItem = Math.Clamp(owners.Length / HostShape.Current.ResultWorkers, 1, Most);
         ResultDispatcher? filling = null;
         for (int i = 0; i < owners.Length; i++)
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Ports;
@@ -19,14 +20,14 @@ public sealed class ViewPublisher
     private readonly PublisherShard[] _shards;
 
     /// <summary>Creates a publisher. Calls wait until <see cref="RunAsync"/> runs.</summary>
-    public ViewPublisher(ServerRuntime server, TokenRights rights, PlanRequest settings, TimeProvider time, Meter meter, int? cores = null)
+    public ViewPublisher(
+        ServerRuntime server, TokenRights rights, PlanRequest settings, TimeProvider time, Meter meter, HostShape? host = null)
     {
         (_server, _time) = (server, time);
         // Counter views.server.ended [reason]: Views that a server refused or ended.
         // Counter views.server.dropped [reason]: Streams of views that a server dropped.
         Counter<long> ended = meter.CreateCounter<long>("views.server.ended"), dropped = meter.CreateCounter<long>("views.server.dropped");
-        // Each shard finds and encodes all changes by itself, so one for each core would waste more than it gains.
-        _shards = new PublisherShard[Math.Clamp((cores ?? Environment.ProcessorCount) / 2, 1, 8)];
+        _shards = new PublisherShard[(host ?? HostShape.Current).ViewShards];
         for (int i = 0; i < _shards.Length; i++)
         {
             _shards[i] = new PublisherShard(server, time, Create);

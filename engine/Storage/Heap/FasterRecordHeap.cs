@@ -5,6 +5,7 @@ using FASTER.core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Win32.SafeHandles;
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Session = FASTER.core.ClientSession<long, FASTER.core.SpanByte, int, Praetor.Storage.Heap.HeapOutput, FASTER.core.Empty, Praetor.Storage.Heap.HeapFunctions>;
@@ -18,13 +19,8 @@ namespace Praetor.Storage.Heap;
 /// <param name="IndexBytes">Size of the hash index, most of which stays untouched while there are few records. A power of two.</param>
 public sealed record RecordHeapOptions(long LeastMemoryBytes = 8L << 20, long MostMemoryBytes = 1L << 30, int PageBytes = 256 << 10, int IndexBytes = 4 << 20)
 {
-    /// <summary>Sizes for a process with this much available memory: a quarter of it for records, at most 1 GiB.</summary>
-    public static RecordHeapOptions For(long availableBytes)
-    {
-        var least = new RecordHeapOptions();
-        long quarter = 1L << BitOperations.Log2((ulong)Math.Max(availableBytes, sizeof(int)) / 4);
-        return least with { MostMemoryBytes = Math.Clamp(quarter, least.LeastMemoryBytes, least.MostMemoryBytes) };
-    }
+    /// <summary>Sizes for a process with this much available memory.</summary>
+    public static RecordHeapOptions For(long availableBytes) => new(MostMemoryBytes: new HostShape(availableBytes).ValueMemoryBytes);
 
     /// <summary>
     /// Maximum log size for this many live bytes. Beyond it, dead records are compacted away. The log may be half as large again as the

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using FASTER.core;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Session = FASTER.core.ClientSession<long, FASTER.core.SpanByte, int, Praetor.Storage.Heap.HeapOutput, FASTER.core.Empty,
     Praetor.Storage.Heap.HeapFunctions>;
@@ -46,9 +47,9 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     /// <inheritdoc/>
     public long MemoryBytes => _plainBytes + (_log?.Store.Log.MemorySizeBytes ?? 0);
 
-    /// <summary>Settings for a process with this much memory. Each of the two caches may take a 32nd, at most 128 MiB.</summary>
+    /// <summary>Settings for a process with this much memory.</summary>
     public static RowSettings SettingsFor(long availableBytes) =>
-        new(() => new FasterRowHeap(availableBytes), Math.Min(availableBytes / 32, 128 << 20), RunOnThreads);
+        new(() => new FasterRowHeap(availableBytes), new HostShape(availableBytes).RowCacheBytes, RunOnThreads);
 
     /// <inheritdoc/>
     public void Put(int slot, ReadOnlySpan<byte> row)
@@ -68,7 +69,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
             return;
         }
 
-        (_log ??= new RowLog(availableBytes)).Append(slot, row);
+        (_log ??= new RowLog(new HostShape(availableBytes))).Append(slot, row);
         _log.NoteBoundary();
         _lengths[slot] = row.Length;
         _loggedBytes += row.Length + OverheadBytes;
@@ -162,19 +163,18 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
         private readonly Queue<long> _boundaries = new();
         private long _lastBoundary;
 
-        public RowLog(long availableBytes)
+        public RowLog(HostShape host)
         {
-            // FASTER drops the oldest page when its ring is full, so the ring is larger than the memory. Unused pages cost 40 bytes.
-            int memoryBits = BitOperations.Log2((ulong)Math.Max(availableBytes, 64 << 20));
-            long buckets = 1L << Math.Min(memoryBits - 14, 18);
-            _maxBytes = 1L << (memoryBits + 1);
+            const int BucketBytes = 64;
+            long buckets = host.RowIndexBytes / BucketBytes;
+            _maxBytes = host.RowRingBytes / 2;
             Store = new FasterKV<long, SpanByte>(
                 buckets,
                 new LogSettings
                 {
                     LogDevice = new NullDevice(),
-                    PageSizeBits = Math.Max(17, memoryBits - 15),
-                    MemorySizeBits = memoryBits + 2,
+                    PageSizeBits = BitOperations.Log2((ulong)host.RowPageBytes),
+                    MemorySizeBits = BitOperations.Log2((ulong)host.RowRingBytes),
                     MutableFraction = 0,
                 },
                 NoCheckpoints.Settings,

@@ -27,7 +27,7 @@ public sealed class FairGateTests : IDisposable
     public FairGateTests()
     {
         // A flood consists of few requests with answers of 1 ms each.
-        _clients = new ClientTable(_time, _probe, _log) { Limits = FloodLimits.Of(1) };
+        _clients = new ClientTable(_time, _probe, _log) { Limits = new FloodLimits(FullLoad: 1) };
         var routes = new RouteTable();
         routes.Map("GET", "/read", Empty, RouteRules.None);
         routes.Map("PUT", "/renew", Empty, RouteRules.None.Urgent());

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
 using Praetor.Runtime.Views;
@@ -45,7 +46,7 @@ public sealed class ViewPublisherTests
         using var stopping = new CancellationTokenSource();
         var time = new ManualTime();
         var rights = new TokenRights(null, allowsByDefault: true, needsListRight: false);
-        var publisher = new ViewPublisher(server.Runtime, rights, new("", "", "dc1", true), time, meter, cores)
+        var publisher = new ViewPublisher(server.Runtime, rights, new("", "", "dc1", true), time, meter, new HostShape(0, cores))
         {
             Relays = new ViewRelays(static _ => null, static _ => false, maxBytes: 0, time, meter),
         };

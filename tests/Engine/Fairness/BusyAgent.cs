@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.Fairness;
 
 namespace Praetor.Tests.Fairness;
@@ -70,7 +71,7 @@ internal sealed class BusyAgent
 
     private void Judge(TimeSpan threadWait)
     {
-        _control.Judge([_heavy, _reader], threadWait, FloodLimits.Of(_threadFreeUs.Length));
+        _control.Judge([_heavy, _reader], threadWait, new FloodLimits(new HostShape(0, _threadFreeUs.Length).BusyCores));
         Assert.False(_reader.IsSlowed);
         _isPaced = _heavy.IsSlowed;
         if (_isPaced)

@@ -5,7 +5,7 @@ namespace Praetor.Tests.Fairness;
 /// <summary>Which clients are slowed and what they get, in virtual time (http-core 1.8).</summary>
 public sealed class FloodControlTests
 {
-    private static readonly FloodLimits s_limits = FloodLimits.Of(2);
+    private static readonly FloodLimits s_limits = new(FullLoad: 2);
     private static readonly TimeSpan s_longWait = TimeSpan.FromMilliseconds(500);
 
     private readonly FloodControl _control = new();

@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Storage.Heap;
 using Praetor.Tests.Support;
 
@@ -20,7 +21,7 @@ public sealed class HeapModelTests
         var random = new Random((int)long.Log2(memoryBytes));
         var model = new Dictionary<int, ReadOnlyMemory<byte>>();
         // Compaction begins when the first page is full.
-        long churnBytes = (memoryBytes >> 15) + (16 << 20);
+        long churnBytes = new HostShape(memoryBytes).RowPageBytes + (16 << 20);
         for (long written = 0; written < churnBytes;)
         {
             int slot = random.Next(100) == 0 ? BusySlots + random.Next(200) : random.Next(BusySlots);

@@ -132,7 +132,7 @@ public sealed class GrpcServerTests
     [InlineData(Once, 0)]
     public async Task Messages_that_arrive_share_a_sixteenth_of_a_small_heap(string method, int missingBytes)
     {
-        await using GrpcRig rig = Start(GrpcRig.Defaults with { HeapBytes = 64 << 20 });
+        await using GrpcRig rig = Start(GrpcRig.Defaults with { Host = new(memoryBytes: 64 << 20) });
         byte[] message = Text(new string('x', 1_000_000)).ToByteArray();
         GrpcCall[] calls = [.. Enumerable.Range(0, 8).Select(_ => GrpcCall.Open(rig.Address, method))];
 
@@ -150,7 +150,7 @@ public sealed class GrpcServerTests
     [Fact]
     public async Task A_message_that_has_arrived_no_longer_counts()
     {
-        await using GrpcRig rig = Start(GrpcRig.Defaults with { HeapBytes = 64 << 20 });
+        await using GrpcRig rig = Start(GrpcRig.Defaults with { Host = new(memoryBytes: 64 << 20) });
         StringValue fitting = Text(new string('x', 1_000_000));
         await using GrpcCall call = GrpcCall.Open(rig.Address, Each);
         for (int i = 0; i < 6; i++)
@@ -164,7 +164,7 @@ public sealed class GrpcServerTests
     [Fact]
     public async Task A_connection_whose_calls_were_refused_makes_way_for_new_ones_and_one_that_was_answered_stays()
     {
-        await using GrpcRig rig = Start(GrpcRig.Defaults with { HeapBytes = 512 * 1024 });
+        await using GrpcRig rig = Start(GrpcRig.Defaults with { Host = new(memoryBytes: 512 * 1024) });
         await using GrpcCall running = await OpenStreamAsync(rig);
         await using GrpcCall refused = GrpcCall.Open(rig.Address, Once);
         await refused.SendAsync(Text("deny"));
@@ -181,7 +181,7 @@ public sealed class GrpcServerTests
     [Fact]
     public async Task Calls_that_send_no_request_make_way_for_new_ones_and_end_no_running_stream()
     {
-        await using GrpcRig rig = Start(GrpcRig.Defaults with { HeapBytes = 2 << 20 });
+        await using GrpcRig rig = Start(GrpcRig.Defaults with { Host = new(memoryBytes: 2 << 20) });
         await using GrpcCall running = await OpenStreamAsync(rig);
         GrpcCall[] silent = [.. Enumerable.Range(0, 3).Select(_ => GrpcCall.Open(rig.Address, Each))];
 

@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Tests.Support;
 
@@ -16,7 +17,7 @@ public sealed class SharedListTests
     [InlineData(64, 4_000_000)]
     [InlineData(512, 16_777_216)]
     [InlineData(4096, 31_000_000)]
-    public void The_limit_follows_the_heap(long heapMiB, int bytes) => Assert.Equal(bytes, HttpOptions.SharedListBytesFor(heapMiB << 20));
+    public void The_limit_follows_the_heap(long heapMiB, int bytes) => Assert.Equal(bytes, new HostShape(heapMiB << 20).SharedListBytes);
 
     [Fact]
     public async Task A_list_within_the_limit_is_rendered_once_for_each_change()

@@ -1,8 +1,11 @@
 using System.Runtime.CompilerServices;
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Txn;
+using Praetor.Storage.Heap;
 using Praetor.Tests.Simulation;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.State.Rows;
 
@@ -35,13 +38,45 @@ public class CatalogModelTests
         Assert.Equal(0, WatchedRowHeap.Collect(state.Machine).Names.Count);
     }
 
+    [Theory]
+    [ClassData(typeof(EveryMemory))]
+    public void With_any_memory_the_catalog_answers_as_the_model_after_compaction(long memoryBytes)
+    {
+        // The catalog frees rows only after a collection, so the churn goes straight to a slot that it does not reach.
+        const int SpareSlot = 10_000;
+        var heap = new FasterRowHeap(memoryBytes, plainBytes: 0);
+        var state = new StateHarness(FasterRowHeap.SettingsFor(memoryBytes) with { OpenHeap = () => heap, CacheBytes = 0 });
+        var random = new Random((int)long.Log2(memoryBytes));
+        var model = new CatalogModel();
+        byte[] row = [.. Enumerable.Repeat((byte)'o', 7500)];
+        long churnRows = (new HostShape(memoryBytes).RowPageBytes + (16 << 20)) / row.Length;
+        for (int i = 0; i < churnRows; i++)
+        {
+            if (i % 60 == 0)
+                model = Step(state, model, random);
+            heap.Put(SpareSlot, row);
+            heap.Free(SpareSlot);
+        }
+
+        while (heap.Compact())
+        {
+        }
+
+        Assert.Equal(model.Answers(), CatalogModel.AnswersOf(state.Catalog));
+    }
+
+    [Theory]
+    [ClassData(typeof(EveryMemory))]
+    public void With_the_caches_of_any_memory_every_root_answers_as_the_model(long memoryBytes) =>
+        Play(new StateHarness(FasterRowHeap.SettingsFor(memoryBytes)), new Random((int)long.Log2(memoryBytes)), steps: 40);
+
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static CatalogModel Play(StateHarness state, Random random)
+    private static CatalogModel Play(StateHarness state, Random random, int steps = Steps)
     {
         var model = new CatalogModel();
         var held = new (CatalogTables Catalog, CatalogModel Model)[5];
         Array.Fill(held, (state.Catalog, model));
-        for (int step = 1; step <= Steps; step++)
+        for (int step = 1; step <= steps; step++)
         {
             model = Step(state, model, random);
             Assert.Equal(model.Answers(), CatalogModel.AnswersOf(state.Catalog));

@@ -1,0 +1,93 @@
+using System.Numerics;
+
+namespace Praetor.Core;
+
+/// <summary>
+/// Every size that follows the host's memory or cores, so that tests can try each with any host. The sizing guide lists them in this
+/// order. The marks of admission also follow a setting, and <c>MemoryGuard</c> derives them from <see cref="MemoryBytes"/>.
+/// </summary>
+/// <param name="memoryBytes">The limit of the managed heap.</param>
+/// <param name="cores">The processors that the process may use.</param>
+public sealed class HostShape(long memoryBytes, int cores = 1)
+{
+    private const int KiB = 1024;
+    private const int MiB = 1024 * KiB;
+
+    /// <summary>This process. The runtime takes both figures from a setting, the cgroup or the machine.</summary>
+    public static HostShape Current { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, Environment.ProcessorCount);
+
+    /// <summary>The limit of the managed heap.</summary>
+    public long MemoryBytes => memoryBytes;
+
+    /// <summary>Most memory for the values of keys. The rest is in a scratch file.</summary>
+    public long ValueMemoryBytes => Math.Clamp(RoundedBytes / 4, 8 * MiB, 1024 * MiB);
+
+    /// <summary>Old roots are kept over so many written bytes. The upper bound is a whole window of values of the default limit.</summary>
+    public long HistoryWindowBytes => Math.Clamp(memoryBytes / 16, 16 * MiB, 512 * MiB);
+
+    /// <summary>Limit for decoded rows of the catalog, and again for the instances of services that were asked for.</summary>
+    public long RowCacheBytes => Math.Min(memoryBytes / 32, 128 * MiB);
+
+    /// <summary>Addresses in the ring of the catalog's log. It exceeds the memory, because FASTER drops a page of a full ring.</summary>
+    public long RowRingBytes => 4 * Math.Max(RoundedBytes, 64 * MiB);
+
+    /// <summary>A page of that log. It grows with the ring, because each unused page costs 40 bytes.</summary>
+    public long RowPageBytes => Math.Max(RowRingBytes >> 17, 128 * KiB);
+
+    /// <summary>The hash index of that log.</summary>
+    public long RowIndexBytes => Math.Min(RowRingBytes / 1024, 16 * MiB);
+
+    /// <summary>Longest list that requests share. It still fits into the answer to another agent's call.</summary>
+    public int SharedListBytes => (int)Math.Clamp(memoryBytes / 32, 4_000_000, 31_000_000);
+
+    /// <summary>Most memory for converting a snapshot of Consul.</summary>
+    public long ImportBytes => memoryBytes / 2;
+
+    /// <summary>Longest gRPC message that is received. Decoding needs no token, and can take over 20 times its size.</summary>
+    public int GrpcMessageBytes => (int)Math.Min(memoryBytes / 64, 8 * MiB);
+
+    /// <summary>Most bytes that all long gRPC messages may hold while they arrive.</summary>
+    public int GrpcArrivingBytes => (int)Math.Min(memoryBytes / 16, 128 * MiB);
+
+    /// <summary>The flow-control window of a gRPC connection.</summary>
+    public int GrpcWindowBytes => (int)Math.Clamp(memoryBytes / 2048, 64 * KiB, MiB);
+
+    /// <summary>Most gRPC calls that wait for their request. Each may hold 64 KB in headers and bytes that do not count.</summary>
+    public int GrpcUnbegunCalls => (int)Math.Min(memoryBytes / 16 / (64 * KiB), int.MaxValue);
+
+    /// <summary>Most gRPC connections without a successful request. Each takes about 30 KB, and what its window allows.</summary>
+    public int GrpcUnprovenConnections => (int)Math.Min(memoryBytes / (512 * KiB), int.MaxValue);
+
+    /// <summary>The processors that the process may use.</summary>
+    public int Cores => cores;
+
+    /// <summary>Most event loops for requests, and again for proxies.</summary>
+    public int EventLoops => cores;
+
+    /// <summary>Pools of HTTP exchanges, so that processors share none.</summary>
+    public int ExchangePools => cores;
+
+    /// <summary>Work items that deliver the results of one batch of writes, if it has enough for each.</summary>
+    public int ResultWorkers => cores;
+
+    /// <summary>
+    /// Most UDP threads for an address of DNS. Clients need the other cores. Where the threads share a socket, more than four would only
+    /// wait for its lock.
+    /// </summary>
+    public int UdpThreads => Math.Clamp(cores / 2, 1, OperatingSystem.IsLinux() ? 32 : 4);
+
+    /// <summary>Publishers of views. Each encodes all changes by itself, so one for each core would waste more than it gains.</summary>
+    public int ViewShards => Math.Clamp(cores / 2, 1, 8);
+
+    /// <summary>Slow filters that run at once. Half of the processors stay free for all other requests.</summary>
+    public int FilterTurns => Math.Max(cores / 2, 1);
+
+    /// <summary>The processor time of all slow filters together.</summary>
+    public double FilterCores => cores / 8.0;
+
+    /// <summary>The load that fairness counts as a busy agent. Writes cannot use more than eight processors.</summary>
+    public int BusyCores => Math.Min(cores, 8);
+
+    /// <summary>The memory, rounded down to a power of two, as FASTER needs its sizes.</summary>
+    private long RoundedBytes => 1L << BitOperations.Log2((ulong)memoryBytes);
+}
