@@ -1,4 +1,5 @@
 using Praetor.Api.Config;
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
@@ -101,6 +102,7 @@ internal static class ServerStart
             () => context.Current.Limits.State, new ProcessHeap(), context.Time, context.LogOf("agent.server.limits"), context.Meter),
         Raft = RaftOf(context.Config),
         Snapshots = SnapshotsOf(context.Config),
+        History = new(MaxBytes: HostShape.Current.HistoryWindowBytes),
         Seed = Environment.TickCount ^ context.Config.NodeId.GetHashCode(StringComparison.Ordinal),
     };
 
