@@ -41,6 +41,7 @@ def main(binary: Path) -> int:
     with open_lab(choose_network()) as lab:
         leader, follower, _ = lab.cluster(binary)
         agents = {"lone server": lab.server(binary), "leader of three": leader, "follower": follower, "client agent": lab.client(leader)}
+        agents["-dev"] = lab.agent(binary, "-dev")
         time.sleep(SETTLING_SECONDS)
         before = {role: switches(agent) for role, agent in agents.items()}
         time.sleep(MEASURED_SECONDS)

@@ -6,7 +6,6 @@ using Praetor.Core.State.Catalog;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Sessions;
 using Praetor.Runtime.Server;
-using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Changes;
 
@@ -46,12 +45,6 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
 
     /// <summary>Several writes in this time cause one comparison.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
-
-    private static readonly WatchTopic[] s_topics =
-    [
-        WatchTopic.Table(WatchTable.Nodes), WatchTopic.Table(WatchTable.Services), WatchTopic.Table(WatchTable.Checks), WatchTopic.Table(WatchTable.Sessions),
-        WatchTopic.Table(WatchTable.ConfigEntries), WatchTopic.Table(WatchTable.AclTokens), WatchTopic.Table(WatchTable.AclPolicies), WatchTopic.Table(WatchTable.AclRoles), WatchTopic.KvPrefix([]),
-    ];
 
     private readonly Lock _comparing = new();
     private readonly Lock _gate = new();
@@ -159,24 +152,15 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     /// <summary>Compares states until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using WatchTicket first = server.Watches.Register(s_topics[0]);
-        WatchTicket[] others = [.. s_topics.Skip(1).Select(topic => server.Watches.Register(topic, first))];
-        try
+        while (true)
         {
-            while (true)
-            {
-                await CatchUpAsync(cancellation).ConfigureAwait(false);
-                await first.WaitAsync(Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
-                cancellation.ThrowIfCancellationRequested();
-                await time.Delay(s_pause, cancellation).ConfigureAwait(false);
-                if (server.LoadedRoot is { } root)
-                    Follow(root);
-            }
-        }
-        finally
-        {
-            foreach (WatchTicket ticket in others)
-                ticket.Dispose();
+            // Every batch counts, also one without a listed change, so that no old state stays in memory.
+            Task applied = server.NextApplied;
+            await CatchUpAsync(cancellation).ConfigureAwait(false);
+            if (server.LoadedRoot is { } root)
+                Follow(root);
+            await applied.WaitAsync(cancellation).ConfigureAwait(false);
+            await time.Delay(s_pause, cancellation).ConfigureAwait(false);
         }
     }
 

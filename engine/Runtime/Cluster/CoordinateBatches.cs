@@ -22,6 +22,7 @@ public sealed class CoordinateBatches(Func<StateRoot> root, Func<CommandBuffer, 
     private const int MaxPendingBytes = 16 * 1024 * 1024, UpdateBytes = 256;
 
     private readonly Lock _gate = new();
+    private readonly ChangeSignal _added = new();
     private long _pendingBytes;
     private Dictionary<string, NodeCoordinate> _pending = new(StringComparer.OrdinalIgnoreCase);
 
@@ -35,14 +36,26 @@ public sealed class CoordinateBatches(Func<StateRoot> root, Func<CommandBuffer, 
             if (_pendingBytes <= MaxPendingBytes)
                 _pending[update.Node] = update;
         }
+
+        _added.Raise();
     }
 
-    /// <summary>Writes until cancelled.</summary>
+    /// <summary>Writes until cancelled. After a period without updates, it sleeps until the next one.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var timer = time.Ticker(period);
+        Task added = _added.Next;
         while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false))
+        {
+            bool isIdle = !added.IsCompleted;
+            added = _added.Next;
             await FlushAsync(cancellation).ConfigureAwait(false);
+            if (!isIdle)
+                continue;
+            timer.Period = Timeout.InfiniteTimeSpan;
+            await added.WaitAsync(cancellation).ConfigureAwait(false);
+            timer.Period = period;
+        }
     }
 
     private async Task FlushAsync(CancellationToken cancellation)

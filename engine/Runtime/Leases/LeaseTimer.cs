@@ -17,19 +17,29 @@ internal sealed class LeaseTimer : IDisposable
     private readonly Lock _gate = new();
     private readonly ILeadership _server;
     private readonly TimeProvider _time;
+    private readonly TickSwitch _ticks;
     private bool _isWriting;
 
     public LeaseTimer(ILeadership server, TimeProvider time)
     {
         _duties = new Duties(time);
         (_server, _time) = (server, time);
-        _duties.Timer("leases", Tick, isVital: true).Every(s_step);
+        _ticks = new TickSwitch(_duties.Timer("leases", Tick, isVital: true), s_step);
     }
 
     public void Dispose() => _duties.Dispose();
 
     /// <summary>Also waits for the writes under way.</summary>
     public Task StopAsync() => _duties.StopAsync();
+
+    /// <summary>Starts the timer if this server leads and has leases. Called by the apply loop after it has published the root.</summary>
+    public void OnApplied(StateRoot root)
+    {
+        if (root.Leases.Count == 0 || _server.ReadyTerm is null)
+            return;
+        lock (_gate)
+            _ticks.Set(isOn: true);
+    }
 
     private void Tick()
     {
@@ -42,7 +52,9 @@ internal sealed class LeaseTimer : IDisposable
         lock (_gate)
         {
             long? term = _server.ReadyTerm;
-            return _clock.Look(term, term is null ? StateRoot.Empty : _server.Root, _time.GetElapsedTime(0));
+            StateRoot root = term is null ? StateRoot.Empty : _server.Root;
+            _ticks.Set(isOn: root.Leases.Count > 0);
+            return _clock.Look(term, root, _time.GetElapsedTime(0));
         }
     }
 

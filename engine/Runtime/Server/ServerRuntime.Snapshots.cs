@@ -95,6 +95,7 @@ public sealed partial class ServerRuntime
     {
         _snapshots.OnPublished(root);
         _abandonedRestores.OnApplied(root);
+        _leaseTimer.OnApplied(root);
         _options.Progress?.OnApplied(root.Index);
     }
 

@@ -64,7 +64,7 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
         _stopping = stopping;
         lock (_gate)
             _failure = null;
-        using ITimer ticks = new DutyTimer(time, "views", OnTick).Every(s_tick);
+        using var ticks = new DutyTimer(time, "views", OnTick);
         using CancellationTokenRegistration stop = stopping.Register(_work.Raise);
         var tickSwitch = new TickSwitch(ticks, s_tick);
         Task applied = Task.CompletedTask;

@@ -79,7 +79,7 @@ public sealed class ViewRelays
     {
         _stopping = stopping;
         _budget = new ViewBudget(_maxBytes) { MaxViews = MaxTopics, MaxTokens = MaxTopics };
-        using ITimer ticks = new DutyTimer(_time, "view relay", OnTick).Every(s_tick);
+        using var ticks = new DutyTimer(_time, "view relay", OnTick);
         using CancellationTokenRegistration stop = stopping.Register(_work.Raise);
         var tickSwitch = new TickSwitch(ticks, s_tick);
         try

@@ -42,7 +42,7 @@ public sealed class WatchTicket : WheelEntry, IDisposable, IValueTaskSource<Wake
     /// <summary>
     /// Completes when the topic has changed since the registration, or since the last wait that reported a change. Also completes after
     /// <paramref name="timeout"/>, or throws <see cref="OperationCanceledException"/>. A wait that begins on an event loop
-    /// continues there, any other on the thread pool.
+    /// continues there, any other on the thread pool. A negative timeout counts as zero, also <see cref="Timeout.InfiniteTimeSpan"/>.
     /// </summary>
     public ValueTask<WakeReason> WaitAsync(TimeSpan timeout, CancellationToken cancellation)
     {

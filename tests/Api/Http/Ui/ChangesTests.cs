@@ -43,8 +43,8 @@ public sealed class ChangesTests : IAsyncLifetime
         await ProposeAsync(new LimitHistory(1 << 20));
         await ProposeAsync(new SetPolicy(AclPolicyRecord.Of(AclBuiltIn.GlobalManagement), AclWrite.Put));
         await ProposeAsync(new SetToken(new AclToken { AccessorId = Manager, SecretId = Manager, PolicyIds = [AclBuiltIn.GlobalManagement.Id] }, AclWrite.Put));
+        await _server.Services.Changes.CatchUpAsync(_stop.Token);
         _ = _server.Services.Changes.RunAsync(_stop.Token);
-        await _server.WaitForWaitersAsync(9);
         foreach ((string path, string body) in new[]
         {
             ("catalog/register", $$$"""{"Node": "n1", "Address": "a", "Service": {"Service": "web", "Meta": {"password": "{{{Hidden}}}"}}, "Check": {"Name": "c", "Status": "critical", "ServiceID": "web", "Output": "{{{Hidden}}}"}}"""),

@@ -81,8 +81,8 @@ public sealed class RecentChangesTests : IAsyncLifetime
     {
         var changes = new RecentChanges(_server.Runtime, TimeProvider.System);
         using var stop = new CancellationTokenSource();
+        await changes.CatchUpAsync(TestContext.Current.CancellationToken);
         Task running = changes.RunAsync(stop.Token);
-        await _server.WaitForWaitersAsync(9);
         Task next = changes.Next;
 
         await _server.Runtime.ProposeAsync(new SetKey("a"u8, 0, null, "secret"u8).Encode(), CancellationToken.None);
@@ -91,7 +91,6 @@ public sealed class RecentChangesTests : IAsyncLifetime
         Assert.Equal("a", Assert.Single(changes.After(0)).Change.Name);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
-        Assert.Equal(0, _server.Runtime.Watches.Count);
     }
 
     [Theory]
