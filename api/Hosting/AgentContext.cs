@@ -100,7 +100,7 @@ internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
     public AgentFailures Failures { get; } = failures;
 
     /// <summary>Owns the background work that uses several parts. It stops before all of them.</summary>
-    public Duties Duties { get; } = new(setup.Time, failures.Report);
+    public Duties Duties { get; } = new(setup.Time, failure => failures.Report(failure, setup.Loggers.CreateLogger("agent")));
 
     /// <summary>Maximum time to wait for a server's answer.</summary>
     public TimeSpan CallTimeout => Current.Limits.RpcClientTimeout.OrLongest();

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core;
@@ -69,11 +70,14 @@ internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
     }
 
     /// <summary>Logs and counts a failure.</summary>
-    public void Report(DutyFailure failure)
+    public void Report(DutyFailure failure) => Report(failure, Log);
+
+    /// <summary>The same with another log, such as the quiet one of an agent that waits for its switch.</summary>
+    public void Report(DutyFailure failure, ILogger target)
     {
         try
         {
-            Note(failure);
+            Note(failure, target);
         }
         catch (OutOfMemoryException)
         {
@@ -86,10 +90,10 @@ internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
 
     /// <summary>True for an outage or a refused token. Those have findings of their own, which end as soon as their cause does.</summary>
     private static bool HasOtherFinding(Exception cause) =>
-        cause is not ObjectDisposedException
+        cause is not (ObjectDisposedException or SocketException)
         && (FailureLevel.IsExpected(cause) || FailedWrite.CanRetry(cause) || cause.ToFailure().IsOfToken);
 
-    private void Note(DutyFailure failure)
+    private void Note(DutyFailure failure, ILogger target)
     {
         History? history;
         lock (_byDuty)
@@ -103,19 +107,19 @@ internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
         _counter?.Add(1, KeyValuePair.Create<string, object?>("duty", failure.Name));
         _failed.Raise();
         if (failure.Outcome != DutyOutcome.Handled)
-            Write(failure, history.Lines);
+            Write(failure, history.Lines, target);
     }
 
-    private void Write(DutyFailure failure, LogPace pace)
+    private void Write(DutyFailure failure, LogPace pace, ILogger target)
     {
         if (!pace.MayWrite(0, NowMs, out long leftOut) && failure.Outcome != DutyOutcome.Fatal)
             return;
         LogLevel level = FailedWrite.LevelOf(failure.Cause);
         string duty = failure.Name + LogPace.More(leftOut);
         if (failure.Outcome == DutyOutcome.Restarted)
-            LoopFailed(Log, level, failure.Cause, duty);
+            LoopFailed(target, level, failure.Cause, duty);
         else
-            TaskFailed(Log, level, failure.Cause, duty);
+            TaskFailed(target, level, failure.Cause, duty);
     }
 
     [LoggerMessage(14, LogLevel.Critical, "A part of the agent died; shutting down: error={Error}")]

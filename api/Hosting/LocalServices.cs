@@ -43,6 +43,7 @@ internal sealed class LocalServices : IAsyncDisposable
             Callers = datacenter.Callers,
             LanMembers = () => datacenter.Pools.LanMembers.Count,
             Meter = context.Meter,
+            Failures = context.Duties.Receiver,
             BootId = HostIdentity.BootId(),
         };
         Agent = new LocalAgent(IdentityOf(_config), parts);

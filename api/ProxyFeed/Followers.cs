@@ -72,7 +72,9 @@ internal sealed class Followers(
         var plan = new FollowedPlan(source, time, changed.Raise);
         await using (plan.ConfigureAwait(false))
         {
-            for (Followed<ProxyPlan> last = Followed<ProxyPlan>.Pending; ;)
+            Followed<ProxyPlan> last = Followed<ProxyPlan>.Pending;
+            var pace = new LoopPace(time, stopping);
+            while (await pace.NextRoundAsync().ConfigureAwait(false))
             {
                 (Task change, Followed<ProxyPlan> next) = (changed.Next, plan.Whole());
                 if (!next.IsPending)

@@ -167,7 +167,11 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
             Task receiving = _datagrams.ReceiveAllAsync(receiver);
             await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (receiving.Exception?.InnerException is { } fault && !stopping.IsCancellationRequested)
+            {
                 GossipLog.SocketFailed(_log, _pool, fault);
+                _duties.Report("gossip port", fault, DutyOutcome.Handled);
+            }
+
             await _time.Delay(TimeSpan.FromSeconds(1), stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

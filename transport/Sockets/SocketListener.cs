@@ -126,7 +126,11 @@ public sealed class SocketListener : IDisposable
             {
                 unserved?.Dispose();
                 if (!_duties.Stopping.IsCancellationRequested && failures.MayWrite(0, Environment.TickCount64, out long leftOut))
+                {
                     SocketLog.AcceptFailed(log, EndPoint.ToString() ?? "", failure.Message, LogPace.More(leftOut));
+                    _duties.Report("listener", failure, DutyOutcome.Handled);
+                }
+
                 await time.Delay(s_retryPause, _duties.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

@@ -23,7 +23,7 @@ internal sealed class LockSession : IAsyncDisposable
         (_client, _time, Id) = (client, time, id);
         // A timer of its own, because a call to a frozen agent never fails, while the servers give the lock to another client.
         _lost = time.Deadline(s_timeToLive);
-        _duties.Loop("session renewal", _ => RenewAsync(), beginsHere: true);
+        _duties.Track("session renewal", RenewAsync());
     }
 
     /// <summary>Its id.</summary>

@@ -33,7 +33,8 @@ internal static class RegistrationTroubles
             {
                 Task[] news = [agent.NextTrouble, context.Failures.Next];
                 List<string> entries = [.. agent.Troubles().Select(EntryOf).Distinct().Take(MaxInTag)];
-                if (entries.Count < MaxInTag && context.Failures.Lasting() is [var duty, ..])
+                // A tag that does not fit is left out whole, so a name must not lengthen one with troubles.
+                if (entries.Count == 0 && context.Failures.Lasting() is [var duty, ..])
                     entries.Add($"{CodeOf(SymptomKind.FailingDuty)}:{duty}");
                 pools.PublishTroubles(string.Join(',', entries));
                 if (entries.Count == 0)

@@ -51,7 +51,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
 
     private AgentProxies(AgentContext context, SocketHandover? handover, List<Socket> inherited)
     {
-        _duties = new Duties(context.Time, context.Failures.Report);
+        _duties = new Duties(context.Time, context.Duties.Receiver);
         (_context, _available) = (context, context.Config.Mesh.HandoverTime > TimeSpan.Zero ? handover : null);
         _options = new(context.Config.Mesh.TcpIdleTimeout) { Inherited = inherited, UseEventLoops = context.Config.Http.UseEventLoops };
         _kept = new KeptSetups(context.Config.DataDirectory, context.LogOf("proxy"));
@@ -85,11 +85,11 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
         _agent = agent;
         agent.ServiceChanged += Wake;
         _context.Tokens.Changed += WakeForAll;
-        _duties.Loop("proxies", async stopping =>
+        _duties.Loop("proxies", async _ =>
         {
             // Also after a failure, which has lost the ids of its match.
             WakeForAll();
-            while (await _changes.Reader.WaitToReadAsync().ConfigureAwait(false) && _changes.Reader.TryRead(out _))
+            await foreach (var change in _changes.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
                 await MatchAsync(agent, followers).ConfigureAwait(false);
         });
     }

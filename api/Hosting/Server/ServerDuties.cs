@@ -59,6 +59,7 @@ internal sealed class ServerDuties
             Verified = pools.Verified,
             MembersChanged = _levels.OnServerChanged,
             Meter = context.Meter,
+            Failures = context.Duties.Receiver,
             Registered = () => MemberReconciliation.NeedingMembers(server.Root.Catalog, context.Time.GetUtcNow()),
             Servers = new ServerSetDuties(server, config.NodeId, config.NodeName, _log),
         }, context.Time, context.LogOf("agent.leader")));

@@ -26,7 +26,7 @@ internal sealed class RequestTimers(HttpTimeouts limits, TimeProvider time, ILog
 /// <summary>Applies the time-outs to a connection of HTTP/1.1, or to one stream of HTTP/2 (http-core 1.1). Thread-safe.</summary>
 internal sealed class RequestTimer : IDisposable
 {
-    /// <summary>A timer takes no more than 49 days.</summary>
+    /// <summary>The wait of a phase without a limit.</summary>
     private static readonly TimeSpan s_longestWait = TimeSpan.FromDays(1);
 
     private readonly Lock _gate = new();

@@ -33,7 +33,8 @@ public sealed class Duties(TimeProvider time, Action<DutyFailure>? receiver = nu
     /// <summary>Cancelled by the stop.</summary>
     public CancellationToken Stopping => _stopping.Token;
 
-    internal Action<DutyFailure>? Receiver => receiver ?? ProcessReceiver;
+    /// <summary>Takes the failures of this owner. Null only in tests.</summary>
+    public Action<DutyFailure>? Receiver => receiver ?? ProcessReceiver;
 
     /// <summary>
     /// Runs a duty until it returns or the part stops. After an exception it begins again, with growing pauses. The task never faults.

@@ -10,7 +10,7 @@ public sealed class FailureTimes
     private const long BurstMs = 900;
 
     /// <summary>Three failures that are spread over more than this are unrelated.</summary>
-    private const long WindowMs = 10 * 60_000;
+    private const long WindowMs = 15 * 60_000;
 
     private const long SlackMs = 5000;
     private const long Never = long.MinValue / 2;
@@ -30,5 +30,6 @@ public sealed class FailureTimes
     }
 
     /// <summary>True from the third failure on, until twice the last pause has passed without one: a backoff doubles its pauses.</summary>
-    public bool KeepsFailing(long nowMs) => nowMs - _firstMs <= WindowMs && nowMs - _lastMs <= (2 * (_lastMs - _secondMs)) + SlackMs;
+    public bool KeepsFailing(long nowMs) =>
+        _lastMs - _firstMs <= WindowMs && nowMs - _lastMs <= (2 * (_lastMs - _secondMs)) + SlackMs;
 }

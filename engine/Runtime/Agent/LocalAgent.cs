@@ -28,8 +28,11 @@ public sealed record AgentParts(ICatalogAccess Catalog, IAgentStore Store, Check
     /// <summary>Resolves tokens of registrations; null while access control is off.</summary>
     public ICallerResolver? Callers { get; init; }
 
-    /// <summary>Counts failures of background duties; optional.</summary>
+    /// <summary>Counts refused registrations; optional.</summary>
     public Meter? Meter { get; init; }
+
+    /// <summary>Takes the failures of duties in place of the process. Optional.</summary>
+    public Action<DutyFailure>? Failures { get; init; }
 
     /// <summary>Changes with each boot of the host. Without it, a reboot looks like a restart of the agent.</summary>
     public string? BootId { get; init; }

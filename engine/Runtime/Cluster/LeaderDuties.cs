@@ -55,6 +55,9 @@ public sealed record LeaderDutyDependencies
 
     /// <summary>Records the duration of each pass and each member. Optional.</summary>
     public Meter? Meter { get; init; }
+
+    /// <summary>Takes the failures of duties in place of the process. Optional.</summary>
+    public Action<DutyFailure>? Failures { get; init; }
 }
 
 /// <summary>
@@ -98,7 +101,7 @@ public sealed class LeaderDuties : IAsyncDisposable
     /// <summary>Creates the duties of one server.</summary>
     public LeaderDuties(LeaderDutyDependencies parts, TimeProvider time, ILogger logger)
     {
-        _duties = new Duties(time);
+        _duties = new Duties(time, parts.Failures);
         _parts = parts;
         // Timer: One pass in which the leader brings the catalog in line with the gossip pool.
         _passes = parts.Meter?.CreateHistogram<double>("leader.reconcile", "ms");

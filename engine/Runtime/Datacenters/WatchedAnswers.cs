@@ -84,7 +84,12 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     }
 
     /// <summary>Ends all queries.</summary>
-    public ValueTask DisposeAsync() => _duties.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        // Under the lock, so that each query that was admitted also runs, and ends its readers.
+        lock (_gate)
+            return _duties.DisposeAsync();
+    }
 
     private WatchedQuery Begin((string Target, string Token) key, WatchedQuestion question, out bool isCached)
     {

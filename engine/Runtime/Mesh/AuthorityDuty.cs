@@ -79,7 +79,6 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
             else
                 failures = 0;
             await WaitAsync(leadershipChange, restore, wait, cancellation).ConfigureAwait(false);
-            cancellation.ThrowIfCancellationRequested();
         }
     }
 

@@ -47,7 +47,6 @@ public sealed class DutyRounds(ServerRuntime server, TimeProvider time, params W
 
             await Task.WhenAny(events).WaitAsync(cancellation).ConfigureAwait(false);
             await ended.CancelAsync().ConfigureAwait(false);
-            cancellation.ThrowIfCancellationRequested();
         }
     }
 }

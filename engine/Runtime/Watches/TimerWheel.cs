@@ -108,7 +108,7 @@ public sealed class TimerWheel : IDisposable
             {
                 entry.OnDue();
             }
-            catch (Exception cause)
+            catch (Exception cause) when (_duties.Receiver is not null)
             {
                 // The other entries have left the wheel, too, and would wait for ever.
                 _duties.Report("end of waits", cause, DutyOutcome.Dropped);

@@ -28,7 +28,7 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
     private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
     private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(2), s_period);
 
-    private readonly Duties _duties = new(parts.Time);
+    private readonly Duties _duties = new(parts.Time, parts.Failures);
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
     /// <inheritdoc/>
@@ -46,9 +46,10 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
         int failures = 0;
         try
         {
-            while (await _wake.Reader.WaitToReadAsync(_duties.Stopping).ConfigureAwait(false))
+            var pace = new LoopPace(parts.Time, _duties.Stopping);
+            while (await pace.NextRoundAsync().ConfigureAwait(false))
             {
-                _wake.Reader.TryRead(out _);
+                await _wake.Reader.ReadAsync(_duties.Stopping).ConfigureAwait(false);
                 Task news = tokenNews.Next;
                 (Authorizer? rights, bool hasTokenEnded) = await FindRightsAsync().ConfigureAwait(false);
                 ReportLocal(rights, hasTokenEnded);

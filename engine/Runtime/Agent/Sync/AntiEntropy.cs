@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
@@ -26,7 +25,6 @@ internal sealed class AntiEntropy : IAsyncDisposable
     private readonly SyncSchedule _schedule;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly Meter? _meter;
     private readonly Duties _duties;
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly ITimer _alarm;
@@ -43,7 +41,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
 
     public AntiEntropy(LocalState state, AgentParts parts, SyncSchedule schedule, StatusCeilings ceilings)
     {
-        _duties = new Duties(parts.Time);
+        _duties = new Duties(parts.Time, parts.Failures);
         _state = state;
         _parts = parts;
         Refusals = new SyncRefusals(parts.Logger, parts.Meter, state.TroubleNews);
@@ -51,7 +49,6 @@ internal sealed class AntiEntropy : IAsyncDisposable
         _schedule = schedule;
         _time = parts.Time;
         _logger = parts.Logger;
-        _meter = parts.Meter;
         _alarm = _duties.Timer(Duty, () => _wake.Writer.TryWrite(true));
         _fullDue = _time.GetTimestamp();
         state.SyncNeeded += TriggerChanges;
@@ -250,7 +247,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
     private void ArmAlarm()
     {
         TimeSpan left = _time.GetElapsedTime(_time.GetTimestamp(), _fullDue);
-        _alarm.Change(left, Timeout.InfiniteTimeSpan);
+        _alarm.Change(left > TimeSpan.Zero ? left : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
     private void ReleaseWaiters()
