@@ -82,9 +82,9 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     [Setting("Accepts only changes of the keyring for which a server has checked a token.")]
     public bool EncryptVerifyChanges { get; } = Keys.Flag("encrypt_verify_changes");
     [Setting("How long a blocking query without `wait` waits.", Shown = "DefaultQueryTime")]
-    public TimeSpan DefaultQueryTime { get; } = Keys.Duration("default_query_time", TimeSpan.FromSeconds(300));
+    public TimeSpan DefaultQueryTime { get; } = Keys.DurationFromZero("default_query_time", TimeSpan.FromSeconds(300));
     [Setting("Longest wait of a blocking query.", Shown = "MaxQueryTime")]
-    public TimeSpan MaxQueryTime { get; } = Keys.Duration("max_query_time", TimeSpan.FromSeconds(600));
+    public TimeSpan MaxQueryTime { get; } = Keys.DurationFromZero("max_query_time", TimeSpan.FromSeconds(600));
     [Setting("Above 0, any server whose state is no older answers reads of catalog and health.", Shown = "DiscoveryMaxStale")]
     public TimeSpan DiscoveryMaxStale { get; } = Keys.Duration("discovery_max_stale");
     [Setting("Shortest TTL of a session.", Shown = "SessionTTLMin")]

@@ -80,6 +80,9 @@ public sealed class ConfigReader(ConfigValue root, bool devMode, HostFacts host,
         return TimeSpan.Zero;
     }
 
+    /// <summary>A duration for which a negative value means the same as zero.</summary>
+    public TimeSpan DurationFromZero(string path, TimeSpan unset) => TimeSpan.FromTicks(Math.Max(0, Duration(path, unset).Ticks));
+
     /// <summary>A duration with a lower limit.</summary>
     public TimeSpan DurationAtLeast(string path, TimeSpan unset, TimeSpan least)
     {

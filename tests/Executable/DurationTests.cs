@@ -8,9 +8,12 @@ namespace Praetor.Tests.Executable;
 public sealed class DurationTests : IDisposable
 {
     /// <summary>These have a lower limit, which the tests of the configuration try.</summary>
-    private static readonly string[] s_withMinimum = ["server_rejoin_age_max", "performance.grpc_keepalive_"];
+    private static readonly string[] s_withMinimum = ["server_rejoin_age_max", "performance.grpc_keepalive_", "connect.tcp_idle_timeout"];
 
-    /// <summary>Requests with all durations of the API. Each has <c>@</c> in their place.</summary>
+    /// <summary>Servers refuse the first, the second has a range, and the last would fail members. The WAN stands for it.</summary>
+    private static readonly string[] s_leftOut = ["advertise_reconnect_timeout", "connect.handover_time", "gossip_lan."];
+
+    /// <summary>Requests with durations. Each has <c>@</c> in their place.</summary>
     private static readonly (string Path, string Body)[] s_writes =
     [
         ("agent/check/register", """{"Name": "a", "TCP": "127.0.0.1:0", "Interval": "@"}"""),
@@ -86,9 +89,11 @@ public sealed class DurationTests : IDisposable
         return settings;
     }
 
-    /// <summary>Lists the keys from the generated page. The WAN's gossip stands for the LAN's, whose members would fail.</summary>
+    /// <summary>Lists the keys from the generated page.</summary>
     private static IEnumerable<string> DurationKeys() =>
         from line in File.ReadLines(Repository.PathOf("api/Manual/settings.md"))
-        where line.Contains("` | duration |", StringComparison.Ordinal) && !line.Contains("`gossip_lan.", StringComparison.Ordinal)
-        select line.Split('`')[1];
+        where line.Contains("` | duration |", StringComparison.Ordinal)
+        let key = line.Split('`')[1]
+        where !s_leftOut.Any(key.StartsWith)
+        select key;
 }

@@ -373,8 +373,9 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     private async Task UntilToldAsync(TimeSpan patience, CancellationToken cancellation)
     {
         long start = _time.GetTimestamp();
+        TimeSpan pause = TimeSpan.FromMilliseconds(Math.Min(Profile.GossipIntervalMs, patience.TotalMilliseconds));
         while (Others > 0 && Status.QueuedRumours > 0 && _time.GetElapsedTime(start) < patience)
-            await _time.Delay(TimeSpan.FromMilliseconds(Profile.GossipIntervalMs), cancellation).ConfigureAwait(false);
+            await _time.Delay(pause, cancellation).ConfigureAwait(false);
     }
 
     private async Task TellAsync(IPoolListener listener)

@@ -91,6 +91,8 @@ public static class RetryJoin
         string name = NameOf(pool);
         JoinLog.Trying(log, name, string.Join(' ', options.Addresses.Concat(options.Sources.Select(source => source.Name))));
         var backoff = new Backoff(s_firstInterval, options.Interval);
+        // The interval may be zero.
+        var pace = new LoopPace(time, cancellation);
         for (int attempt = 1; ; attempt++)
         {
             JoinResult result = await JoinAllAsync(pool, options, resolve, log, cancellation).ConfigureAwait(false);
@@ -112,6 +114,7 @@ public static class RetryJoin
             TimeSpan pause = backoff.After(attempt);
             JoinLog.Failed(log, name, pause.TotalSeconds, errors);
             await time.Delay(pause, cancellation).ConfigureAwait(false);
+            await pace.NextRoundAsync().ConfigureAwait(false);
         }
     }
 

@@ -98,7 +98,8 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
                 // An agent that starts has yet to find its servers.
                 if (++failures > (isResumed && index == 0 ? FailuresBeforeWarning : 1))
                     state.Report(spec.CheckId, CheckStatus.Critical, $"Failure checking aliased node or service: {failure.Message}");
-                await news.WithinAsync(BackOff(failures), parts.Time, _duties.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await news.WithinAsync(BackOff(failures), parts.Time, _duties.Stopping)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
