@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Names;
@@ -18,7 +17,7 @@ namespace Praetor.Api.Dns.Lookups;
 /// Answers one request. Requests and replies are bytes. It owns the buffers, so answering allocates nothing for names that are in its
 /// cache. One per answering loop; not thread-safe.
 /// </summary>
-public sealed class Responder
+public sealed partial class Responder
 {
     /// <summary>Result of <see cref="Answer"/>: forward the request to a recursor.</summary>
     public const int Recurse = -1;
@@ -43,9 +42,6 @@ public sealed class Responder
 
     /// <summary>Answers from an older state count as stale in the metrics (dns 10).</summary>
     private static readonly TimeSpan s_staleAge = TimeSpan.FromSeconds(5);
-
-    /// <summary>The caches keep a whole state in memory, also what was deleted since. An idle responder would do so for ever.</summary>
-    private static readonly TimeSpan s_cacheTime = TimeSpan.FromSeconds(10);
 
     private static readonly Authorizer s_noRights = new([], allowsByDefault: false);
 
@@ -249,34 +245,6 @@ public sealed class Responder
         _reply.IsAuthoritative = false;
         length = _encoder.Encode(_reply, request, _question.Parts, _backend.Zone, settings.Options, transport, reply);
         return true;
-    }
-
-    /// <summary>Empties the caches. Any thread.</summary>
-    internal void ForgetState()
-    {
-        lock (_gate)
-        {
-            CreateLookups();
-            _scope?.See(StateRoot.Empty, Authorizer.Everything);
-            _keepsState = false;
-        }
-    }
-
-    /// <summary>No answer depends on it, so it runs in real time, whatever clock the agent has.</summary>
-    private async Task ForgetLaterAsync()
-    {
-        _keepsState = true;
-        await _backend.State.NextRelease().WithinAsync(s_cacheTime, TimeProvider.System)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        ForgetState();
-    }
-
-    [MemberNotNull(nameof(_catalog), nameof(_authority), nameof(_reverse))]
-    private void CreateLookups()
-    {
-        _catalog = new CatalogLookup(_backend, _shuffler);
-        _authority = new AuthorityLookup(_backend.Zone, _catalog.Hosts, _shuffler, _backend.Time, _backend.Logger);
-        _reverse = new ReverseLookup(_backend.Zone);
     }
 
     private void Fill(in DnsRequest request, in DnsClientInfo asker, AnswerSettings settings, in ResolvedInputs gathered)

@@ -134,7 +134,7 @@ internal sealed class InertAgent(ConsulApi consul, ChildHttp http, Func<ChildDns
     public async Task<byte[]> EndRehearsalAsync()
     {
         Sample(null);
-        await Task.WhenAll(_comparing, _parts?.Sampler.Settled ?? _comparing).WaitAsync(s_filesLimit)
+        await Task.WhenAll(_comparing, _parts?.Sampler.Settled ?? _comparing).WithinAsync(s_filesLimit, TimeProvider.System)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _parts?.Sampler.End() ?? [];
     }
