@@ -33,6 +33,7 @@ class Deeds:
         self.archives = {}
         self.faults = threading.Semaphore(2)
         self.rotations = None
+        self.plays_all_faults = True
 
     def play(self, seconds):
         self.rotations = threading.Semaphore(1)
@@ -40,7 +41,8 @@ class Deeds:
             insist(self.do_save, None, self.world.servers_of(datacenter)[0])
         names = self.dice.choices(self.names, [WEIGHTS[name] for name in self.names], k=seconds * 2 // 3)
         # Even a life of one round has each kind of fault.
-        if not self.done:
+        self.plays_all_faults = not self.done
+        if self.plays_all_faults:
             for number, fault in enumerate(name for name in FAULTS if name in self.names):
                 names.insert(number * 5, fault)
         threads = []
@@ -60,10 +62,10 @@ class Deeds:
         return list(self.world.agents.values()) if name in (*FAULTS, "reload") else self.world.federated
 
     def hit(self, name, dice, agent):
-        """Plays a fault, unless the agent or two others have one already."""
+        """Plays a fault. If the agent or two others have one already, it waits in the first round, and is left out in later ones."""
         with contextlib.ExitStack() as held:
             for lock in (self.faults, agent.busy):
-                if not lock.acquire(blocking=False):
+                if not lock.acquire(blocking=self.plays_all_faults):
                     return
                 held.callback(lock.release)
             agent.revive()

@@ -45,7 +45,7 @@ class Deployment:
         insist(establish_peering, primary, peer)
         self.launch(self.agents["t1"], *self.clients)
         beside = self.agents["c2"]
-        insist(beside.get, "agent/service/batch-5-sidecar-proxy")
+        insist(lambda: beside.call("GET", "agent/service/batch-5-sidecar-proxy", token=secret("services")))
         command = [self.binary, "connect", "proxy", "-sidecar-for=batch-5", f"-token={secret('services')}"]
         self.launch(Program("proxy", beside.host, command))
         for agent in (*self.clients, self.agents["s2"]):
