@@ -6,6 +6,7 @@ from pathlib import Path
 
 from calls import PATIENCE_SECONDS
 from report import say, violation
+from shapes import MIB
 
 SAMPLE_SECONDS = 5
 # Processor time in ms a second. An idle agent takes a fraction of it, and a loop that spins takes all that it gets.
@@ -14,7 +15,9 @@ MAX_CPU = 80
 
 def slack_of(shape):
     """How far each figure may rise above that of the first rest. An agent opens a loop for each core as connections come."""
-    return {"threads": 12 + 2 * shape.cores, "files": 30 + 4 * shape.cores, "MB": 100}
+    # A page of the catalog grows with the host, and a server that has just restarted has fewer of them.
+    page_mb = (shape.memory_bytes >> 15) // MIB
+    return {"threads": 12 + 2 * shape.cores, "files": 30 + 4 * shape.cores, "MB": 100 + 3 * page_mb}
 
 
 def figures_of(program):
