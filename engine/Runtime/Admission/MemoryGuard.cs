@@ -86,10 +86,11 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
         }
     }
 
-    /// <summary>Returns why a write is refused, or null. Unless <paramref name="waits"/>, a heap with room left gets the doubt.</summary>
-    public async ValueTask<string?> RefusalAsync(MemoryNeed need, int percent, bool waits = false)
+    /// <summary>Returns why a write is refused, or null. A heap with room left gets the doubt.</summary>
+    public async ValueTask<string?> RefusalAsync(MemoryNeed need, int percent)
     {
-        if (need == MemoryNeed.None || await RefusalAboveAsync(MarkOf(need, percent), waits).ConfigureAwait(false) is not { } refusal)
+        if (need == MemoryNeed.None
+            || await RefusalAboveAsync(MarkOf(need, percent), waits: false).ConfigureAwait(false) is not { } refusal)
             return null;
         // Writes use the reserve until the memory of the readers is back.
         bool hasReserve = !LacksReserve(percent);
@@ -116,6 +117,9 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
             readers.CutOff(all: LacksReserve(percent));
     }
 
+    /// <summary>Returns why the heap has no room for a new key, or null. Unlike a write, it cuts off no reader.</summary>
+    public ValueTask<string?> ShortageAsync(int percent) => RefusalAboveAsync(MarkOf(MemoryNeed.Ordinary, percent), waits: true);
+
     /// <summary>A restore grows faster than a collection runs, and a share of a small heap leaves the collector too little.</summary>
     public ValueTask<string?> RestoreRefusalAsync() => RefusalAboveAsync(MarkBefore(0), waits: true);
 
@@ -129,8 +133,9 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
             + "delete data or give the servers more memory (limits.state.memory_percent)";
     }
 
-    /// <summary>True if the heap, with its garbage, is above the setting.</summary>
-    public bool IsHigh(int percent) => percent > 0 && heap.UsedBytes >= MarkOf(MemoryNeed.Ordinary, percent);
+    /// <summary>True if the heap is above the setting with its garbage, or nearly full without. Old roots then give way first.</summary>
+    public bool IsHigh(int percent) => percent > 0 && heap.UsedBytes is var used
+        && (used >= MarkOf(MemoryNeed.Ordinary, percent) || Math.Min(used, _liveBytes) >= EarlyMark(percent));
 
     /// <summary>True if the heap is nearly full, and has used a quarter of the room that a collection has left.</summary>
     public bool HasGrownFrom(long liveBytes, int percent) =>

@@ -44,7 +44,7 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
     public ValueTask<string?> ShortageAsync(StateRoot root)
     {
         _memory.Notice(root);
-        return limits().MemoryPercent is > 0 and int percent ? _memory.RefusalAsync(MemoryNeed.Ordinary, percent, waits: true) : default;
+        return limits().MemoryPercent is > 0 and int percent ? _memory.ShortageAsync(percent) : default;
     }
 
     /// <summary>Returns why this server must end a restore that it sends, or null. It may wait for a collection.</summary>
@@ -72,7 +72,7 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
     /// <inheritdoc cref="IManagedHeap.CollectAsync"/>
     internal Task<long> CollectAsync() => heap.CollectAsync();
 
-    /// <summary>Returns why a command is refused, or null. Far from all limits it completes at once and allocates nothing.</summary>
+    /// <summary>Returns why a command is refused, or null. Far from all limits it completes at once.</summary>
     /// <param name="command">The command. When memory is short, the outputs of its checks are cut in place.</param>
     /// <param name="root">The newest state.</param>
     /// <param name="uploadBytes">Length of a value that follows in pieces.</param>

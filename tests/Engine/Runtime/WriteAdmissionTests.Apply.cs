@@ -64,6 +64,16 @@ public sealed partial class WriteAdmissionTests
     }
 
     [Fact]
+    public async Task Some_locks_with_long_keys_do_not_set_the_price_of_all()
+    {
+        for (int i = 0; i < 1500; i++)
+            Hold(i < 256 ? $"a{i}{new string('k', 2000)}" : $"b{i}");
+        _heap.Fill(used: 95, live: 70);
+
+        Assert.Null(await RefusalAsync(Put("new")));
+    }
+
+    [Fact]
     public async Task The_room_for_the_end_of_all_locks_stays_free()
     {
         _state.Put("free", "1");

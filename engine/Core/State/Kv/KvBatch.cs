@@ -20,6 +20,7 @@ internal sealed class KvBatch(StateBatch state)
     private OrderedIndexBatch<long>? _tombstones;
     private OrderedIndexBatch<long>? _treeTombstones;
     private OrderedIndexBatch<byte>? _held;
+    private long _heldKeyBytes = state.Root.Kv.HeldKeyBytes;
     private bool _isPurging;
     private KvIndexes _indexes = state.Root.Kv.Indexes;
 
@@ -32,7 +33,15 @@ internal sealed class KvBatch(StateBatch state)
     /// <summary>The client whose command is applied, if a history is kept.</summary>
     private Writer Writer => state.History.IsOn ? state.Writer ?? default : default;
 
-    public KvTable Commit() => new(_entries.Commit(), _tombstones?.Commit() ?? _table.Tombstones, _treeTombstones?.Commit() ?? _table.TreeTombstones, _held?.Commit() ?? _table.Held, _indexes);
+    public KvTable Commit() => new(
+        _entries.Commit(),
+        _tombstones?.Commit() ?? _table.Tombstones,
+        _treeTombstones?.Commit() ?? _table.TreeTombstones,
+        _held?.Commit() ?? _table.Held,
+        _indexes)
+    {
+        HeldKeyBytes = _heldKeyBytes,
+    };
 
     /// <summary>Returns the current entries with a prefix. A write invalidates the scan.</summary>
     public OrderedIndexScan<KvEntry> Scan(byte[] prefix) => _entries.Scan(prefix);
@@ -180,7 +189,7 @@ internal sealed class KvBatch(StateBatch state)
             return new CommandResult(index, CommandOutcome.Applied);
         Put(key, NewEntry(index, old, value, flags, (old?.LockIndex ?? 0) + (isHolder ? 0 : 1), session), old, isSame);
         if (!isHolder)
-            Held.Set(HeldKeys.Of(session, key), 0);
+            AddHeld(session, key);
         return new CommandResult(index, CommandOutcome.Applied);
     }
 
@@ -192,7 +201,7 @@ internal sealed class KvBatch(StateBatch state)
         if (!_entries.TryGet(key, out KvEntry? old) || old.Session != session)
             return new CommandResult(index, CommandOutcome.NotApplied);
         Put(key, old with { Version = Keep(value), ModifyIndex = index, Flags = flags, Session = null, ValueLength = value.Length, ValueSum = SumOf(value), Writer = Writer }, old, IsSame(old, value, flags));
-        Held.Remove(HeldKeys.Of(session, key));
+        RemoveHeld(session, key);
         return new CommandResult(index, CommandOutcome.Applied);
     }
 
@@ -213,7 +222,7 @@ internal sealed class KvBatch(StateBatch state)
                 continue;
             }
 
-            Held.Remove(HeldKeys.Of(session, key));
+            RemoveHeld(session, key);
             KvEntry released = entry with { Session = null, ModifyIndex = index };
             _entries.Set(key, released);
             _indexes = _indexes with { Entries = index };
@@ -239,7 +248,7 @@ internal sealed class KvBatch(StateBatch state)
     {
         _entries.Set(key, WithValue(entry, value));
         if (entry.Session is { } holder)
-            Held.Set(HeldKeys.Of(holder, key), 0);
+            AddHeld(holder, key);
     }
 
     public void RestoreTombstone(byte[] key, long index, bool tree) => (tree ? TreeTombstones : Tombstones).Set(key, index);
@@ -345,7 +354,7 @@ internal sealed class KvBatch(StateBatch state)
         _entries.Remove(key);
         ReplaceLease(key, entry, default);
         if (entry.Session is { } holder)
-            Held.Remove(HeldKeys.Of(holder, key));
+            RemoveHeld(holder, key);
         state.Changes.KvChanged(new KvChange(key, null, index), Retire(key, entry, index));
     }
 
@@ -359,5 +368,19 @@ internal sealed class KvBatch(StateBatch state)
             tombstones.Remove(key.Span);
             _indexes = _indexes with { Reaped = Math.Max(_indexes.Reaped, deleted) };
         }
+    }
+
+    private void AddHeld(string session, ReadOnlySpan<byte> key)
+    {
+        byte[] held = HeldKeys.Of(session, key);
+        if (!Held.TryGet(held, out _))
+            _heldKeyBytes += key.Length;
+        Held.Set(held, 0);
+    }
+
+    private void RemoveHeld(string session, ReadOnlySpan<byte> key)
+    {
+        if (Held.Remove(HeldKeys.Of(session, key)))
+            _heldKeyBytes -= key.Length;
     }
 }

@@ -96,6 +96,9 @@ public sealed class KvTable
     /// <summary>Key: (session, KV key), for every key that is held.</summary>
     internal OrderedIndex<byte> Held { get; }
 
+    /// <summary>Total length of the keys that are held, for admission. It is 0 outside the state of a server.</summary>
+    internal long HeldKeyBytes { get; init; }
+
     internal KvIndexes Indexes { get; }
 
     /// <summary>Number of keys.</summary>

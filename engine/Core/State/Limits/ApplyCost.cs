@@ -24,7 +24,7 @@ public static class ApplyCost
     /// <summary>Each of those has the key.</summary>
     private const int CopiesOfLockKey = 6;
 
-    /// <summary>This many locks cost nothing that matters. Of more, they are the sample for the length of keys.</summary>
+    /// <summary>This many locks cost nothing that matters.</summary>
     private const int FewLocks = 256;
 
     /// <summary>What a transaction reads is copied from the heap, into a buffer, and into the result.</summary>
@@ -49,21 +49,8 @@ public static class ApplyCost
     };
 
     /// <summary>The end of all sessions. That cannot be refused, so admission keeps the room free.</summary>
-    public static long OfLosingLocks(KvTable kv)
-    {
-        if (kv.Held.Count <= FewLocks)
-            return 0;
-        long keyBytes = 0;
-        int seen = 0;
-        foreach ((ReadOnlyMemory<byte> held, _) in kv.Held.Scan([]))
-        {
-            keyBytes += held.Length - held.Span.IndexOf((byte)0);
-            if (++seen == FewLocks)
-                break;
-        }
-
-        return kv.Held.Count * (LockBytes + (CopiesOfLockKey * keyBytes / FewLocks));
-    }
+    public static long OfLosingLocks(KvTable kv) =>
+        kv.Held.Count <= FewLocks ? 0 : ((long)kv.Held.Count * LockBytes) + (CopiesOfLockKey * kv.HeldKeyBytes);
 
     /// <summary>The removal of a node with all that is on it.</summary>
     internal static long OfRemoval(CatalogTables catalog, string node)

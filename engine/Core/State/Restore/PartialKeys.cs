@@ -44,7 +44,10 @@ public static class PartialKeys
                 return;
             changes.Dropped(old?.Version ?? 0);
         });
-        return new KvTable(entries.Commit(), part.Tombstones, part.TreeTombstones, part.Held, part.Indexes);
+        return new KvTable(entries.Commit(), part.Tombstones, part.TreeTombstones, part.Held, part.Indexes)
+        {
+            HeldKeyBytes = part.HeldKeyBytes,
+        };
     }
 
     /// <summary>Sessions and leases are replaced as a whole, and their keys with them.</summary>

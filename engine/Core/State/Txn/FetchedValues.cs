@@ -24,7 +24,7 @@ internal sealed class FetchedValues
     }
 
     /// <summary>Loads all missing values at the same time.</summary>
-    /// <exception cref="InvalidDataException">A value is damaged or no longer exists.</exception>
+    /// <exception cref="InvalidDataException">A value no longer exists.</exception>
     public async Task FetchAsync(IRecordHeap heap, CancellationToken cancellation)
     {
         var readings = _wanted.ToDictionary(static version => version, version => heap.ReadAsync(version, cancellation).AsTask());

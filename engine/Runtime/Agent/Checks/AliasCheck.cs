@@ -142,7 +142,8 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
         bool isPartial = followed.RemoveAll(check => local.Checks[check.CheckId].IsUndecided && check.CheckId != spec.CheckId) > 0;
         (string status, string output) = AliasRules.Evaluate(spec.AliasService, spec.AliasNode, followed, isService);
         LocalCheck? self = local.Checks.GetValueOrDefault(spec.CheckId);
-        bool mayRecover = self is { Record.Output: BlindFailure } || (isResumed && self is { HasResult: false });
+        bool hasFailedBlindly = self?.Record.Output == CheckOutput.Shorten(BlindFailure, parts.CheckOptions.OutputMaxSizeBytes);
+        bool mayRecover = hasFailedBlindly || (isResumed && self is { HasResult: false });
         if (rights is not null && !isPartial)
             Report(status, output);
         else if (hasTokenEnded && !isPartial && mayRecover)

@@ -93,14 +93,14 @@ internal sealed class Demotion(AgentParts parts, SyncRefusals refusals, StatusCe
         }
         else if (!takesServiceOut && CatalogRights.OfCheck(held.Rights, check) is null)
         {
-            // This token would add the check if the catalog lacks it. Any other token leaves the comparison to the server.
+            // This token would add the check if the catalog lacks it. With any other, the server only updates one that exists.
             return null;
         }
 
         var refusal = await WriteStatusAsync(node, check, cancellation).ConfigureAwait(false);
         if (refusal is null)
             AgentLog.CheckDemoted(parts.Logger, check.CheckId, check.Status);
-        // Servers of earlier releases demand service:write for the status, but not for this.
+        // Servers before 0.4.0 demand service:write for the status, but not for this.
         return refusal is not null && takesServiceOut
             ? await WithdrawAsync(node, check.ServiceId, cancellation).ConfigureAwait(false) : refusal;
     }
@@ -117,7 +117,7 @@ internal sealed class Demotion(AgentParts parts, SyncRefusals refusals, StatusCe
         }
         else if (check.Status == CheckStatus.Passing && !held.WouldShow(check) && CatalogRights.OfCheck(held.Rights, check) is not null)
         {
-            // The check is hidden, so the server compares. A warning has already gone there as a demotion.
+            // The check is hidden, so only the server knows if it differs. A warning has already gone there as a demotion.
             await WriteStatusAsync(node, check, cancellation).ConfigureAwait(false);
         }
     }
