@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        script: [neighbours, move, upgrade, long]
+        script: [neighbours, move, long]
     uses: ./.github/workflows/script.yml
     with:
       script: ${{ matrix.script }}

@@ -28,7 +28,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          # .ci/upgrade builds the previous release from the history.
+          # .ci/previous builds the last release from the history.
           fetch-depth: 0
           persist-credentials: false
       - run: .ci/prepare
