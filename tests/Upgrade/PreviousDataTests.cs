@@ -195,6 +195,10 @@ public sealed class PreviousDataTests
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
+    /// <summary>The peer does not run. After some seconds the leader stores that it is lost, which raises this index.</summary>
+    private static bool IsIndexOfPeering(string path) =>
+        path.StartsWith("peering", StringComparison.Ordinal) && path.EndsWith(" .ModifyIndex", StringComparison.Ordinal);
+
     /// <summary>A newer release may add members to an object, and nothing else.</summary>
     private static IEnumerable<string> Differences(string path, JsonElement was, JsonElement now) => (was.ValueKind, now.ValueKind) switch
     {
@@ -204,6 +208,7 @@ public sealed class PreviousDataTests
                 : [$"{path} .{member.Name} is missing"]),
         (JsonValueKind.Array, JsonValueKind.Array) when was.GetArrayLength() == now.GetArrayLength() =>
             was.EnumerateArray().SelectMany((item, at) => Differences($"{path} [{at}]", item, now[at])),
+        _ when IsIndexOfPeering(path) && now.GetInt64() > was.GetInt64() => [],
         _ => JsonElement.DeepEquals(was, now) ? [] : [$"{path}: was {was}, is {now}"],
     };
 }
