@@ -72,7 +72,8 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         string directory = OpenDirectory(config.Keys.Text("data_dir"));
         List<(Socket Udp, Socket Tcp)> dns = BindDns(config);
         dns.ForEach(bound => _ = (_context.Keep(bound.Udp), _context.Keep(bound.Tcp)));
-        _plan = new ChildPlan(config, directory, FreePort());
+        ReservedPort ofChild = _context.Keep(ReservedPort.Draw(GoAddress.Parse(OwnAddresses.Loopback()), Random.Shared));
+        _plan = new ChildPlan(config, directory, ofChild.Place);
         string data = config.Keys.Text("data_dir") is [_, ..] given ? Path.GetFullPath(given) : directory;
         var standIns = new CheckStandIns(data, Path.Join(data, OwnFolder));
         standIns.Withdraw();
@@ -179,26 +180,6 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         {
             HostLog.ConfigWarning(_context.Log, $"only reloads that pass Praetor are followed, such as its SIGHUP: {refused.Message}");
             return [];
-        }
-    }
-
-    /// <summary>Below the ports that are given out without asking: to Envoy's admin API, by Nomad, and to connections.</summary>
-    private static IPEndPoint FreePort()
-    {
-        for (int left = 100; ; left--)
-        {
-            var place = new IPEndPoint(GoAddress.Parse(OwnAddresses.Loopback()), Random.Shared.Next(12_000, 19_000));
-            try
-            {
-                (Socket udp, Socket tcp) = BoundSockets.Bind(place);
-                using (udp)
-                using (tcp)
-                    return place;
-            }
-            catch (SocketException) when (left > 0)
-            {
-                // It is taken.
-            }
         }
     }
 
