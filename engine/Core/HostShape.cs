@@ -1,4 +1,5 @@
 using System.Numerics;
+using Praetor.Core.Caching;
 
 namespace Praetor.Core;
 
@@ -16,6 +17,9 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     /// <summary>This process. The runtime takes both figures from a setting, the cgroup or the machine.</summary>
     public static HostShape Current { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, Environment.ProcessorCount);
 
+    /// <summary>The one budget of this process for all that is decoded or rendered.</summary>
+    public static ReadBudget ReadBudget { get; } = new(Current.ReadBytes);
+
     /// <summary>The limit of the managed heap.</summary>
     public long MemoryBytes => memoryBytes;
 
@@ -25,8 +29,8 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     /// <summary>Old roots are kept over so many written bytes. The upper bound is a whole window of values of the default limit.</summary>
     public long HistoryWindowBytes => Math.Clamp(memoryBytes / 16, 16 * MiB, 512 * MiB);
 
-    /// <summary>Limit for decoded rows of the catalog, and again for the instances of services that were asked for.</summary>
-    public long RowCacheBytes => Math.Min(memoryBytes / 32, 128 * MiB);
+    /// <summary>The size of <see cref="ReadBudget"/>.</summary>
+    public long ReadBytes => Math.Min(memoryBytes / 8, 512 * MiB);
 
     /// <summary>Addresses in the ring of the catalog's log. It exceeds the memory, because FASTER drops a page of a full ring.</summary>
     public long RowRingBytes => 4 * Math.Max(RoundedBytes, 64 * MiB);

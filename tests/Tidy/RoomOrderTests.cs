@@ -13,6 +13,7 @@ public class RoomOrderTests
         // The HTTP/1.1 parser comes first, because it must depend on nothing.
         ("transport", "Http1"),
 
+        ("engine/Core", "Caching"),
         ("engine/Core", "Codec Fairness Mvcc Ports"),
         ("engine/Core", ". Filtering Hcl Json"),
         ("engine/Core", "Acl Background Consensus Gossip"),

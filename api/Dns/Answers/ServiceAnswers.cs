@@ -113,7 +113,7 @@ public sealed class ServiceAnswers
     {
         if (view.Derived.Find<ServiceAnswers>(DerivedKey) is { } kept && ReferenceEquals(kept.Zone, zone))
             return kept;
-        ServiceAnswers fresh = new(view.Instances, zone);
+        ServiceAnswers fresh = new([.. view.Instances], zone);
         ServiceAnswers shared = view.Derived.Keep(DerivedKey, fresh);
         return ReferenceEquals(shared.Zone, zone) ? shared : fresh;
     }

@@ -182,7 +182,7 @@ public sealed class ServiceLookup
 
     private static long BytesOf(NamedAnswers named) => named.Answers.Bytes;
 
-    private static ServiceAnswers? AnswersOf(ServiceView view, DnsZone zone) => view.Instances.Length == 0 ? null : ServiceAnswers.Of(view, zone);
+    private static ServiceAnswers? AnswersOf(ServiceView view, DnsZone zone) => view.Count == 0 ? null : ServiceAnswers.Of(view, zone);
 
     private static NamedAnswers? Load(NamedAnswers? previous, string lowerName, ServiceAnswers? answers) =>
         answers is null ? null

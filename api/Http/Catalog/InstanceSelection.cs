@@ -1,5 +1,6 @@
 using Praetor.Core.Filtering;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rosters;
 
 namespace Praetor.Api.Http.Catalog;
 
@@ -13,6 +14,12 @@ namespace Praetor.Api.Http.Catalog;
 public sealed class InstanceSelection(IReadOnlyList<string> tags, NodeMetaFilter nodeMeta, Predicate<ServiceInstance> filter, bool onlyPassing)
 {
     private readonly TagSelection _tags = new(tags);
+
+    /// <summary>Returns the entries that may stay, in order.</summary>
+    public IEnumerable<RosterEntry> Candidates(ServiceView view) => view.Roster.Entries.Scan([]).Values();
+
+    /// <summary>True if an entry of a view stays.</summary>
+    public bool Keeps(ServiceView view, RosterEntry entry) => (!onlyPassing || entry.AllPassing) && Keeps(view.InstanceOf(entry));
 
     /// <summary>True if the instance stays.</summary>
     public bool Keeps(ServiceInstance instance) =>

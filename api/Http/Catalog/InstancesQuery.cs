@@ -90,12 +90,12 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
     public override DerivedAnswers? Shared(StateRoot root)
     {
         ServiceView view = ViewOf(root);
-        return view.Instances.Length == 0 || Near is not null || IsMerged || IsForWan ? null : view.Derived;
+        return view.Count == 0 || Near is not null || IsMerged || IsForWan ? null : view.Derived;
     }
 
     public override RowList Rows(StateRoot root)
     {
-        ServiceInstance[] instances = ViewOf(root).Instances;
+        IEnumerable<ServiceInstance> instances = ViewOf(root).Instances;
         IEnumerable<ServiceInstance> ordered = Near?.Apply(root, instances, static instance => instance.Node.Name) ?? instances;
         return RowList.Of(ordered, selection.Keeps, (json, instance) =>
         {
@@ -107,10 +107,10 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
     public override ReadOutcome RenderShared(Func<int, bool> isTooLong, StateRoot root, ApiRequest request)
     {
         if (request.State is not { Carried: { } carried, Rendered: { } budget } || request.IsPretty
-            || ViewOf(root).Instances is not { Length: >= RenderedInstances.MinCount } instances)
+            || ViewOf(root) is not { Count: >= RenderedInstances.MinCount } view)
             return RenderUpTo(isTooLong, root, request);
         return carried.Keep(WithChecks ? "health" : "catalog", new RenderedInstances(form))
-            .Write(request.BeginJson(), instances, selection.Keeps, budget, isTooLong);
+            .Write(request.BeginJson(), [.. view.Instances], selection.Keeps, budget, isTooLong);
     }
 
     private long IndexOf(ServiceView view) => WithChecks ? view.Index : view.IndexWithoutChecks;

@@ -32,7 +32,7 @@ internal sealed class ServiceChecksQuery(string service, NodeMetaFilter nodeMeta
     public override DerivedAnswers? Shared(StateRoot root)
     {
         ServiceView view = root.Catalog.Service(service);
-        return view.Instances.Length == 0 || Near is not null || !root.Catalog.InstancesOwnAllChecks(service) ? null : view.Derived;
+        return view.Count == 0 || Near is not null || !root.Catalog.InstancesOwnAllChecks(service) ? null : view.Derived;
     }
 
     public override RowList Rows(StateRoot root) => RowList.Of(InOrder(root), check => IsWanted(root, check), CatalogJson.HealthCheck);

@@ -145,7 +145,7 @@ public sealed class HttpMeters
                 return;
             KeyValuePair<string, object?> service = KeyValuePair.Create<string, object?>("service", request.Tail);
             _queries.Add(1, service);
-            if (request.State.Root.Catalog.Service(request.Tail).Instances.Length == 0)
+            if (request.State.Root.Catalog.Service(request.Tail).Count == 0)
                 _notFound.Add(1, service);
             if (!request.Query.HasValue("tag"))
                 return;

@@ -18,7 +18,7 @@ internal sealed class UiGatewayServicesQuery(string gateway, string datacenter, 
         json.BeginArray();
         foreach (IGrouping<string, GatewayService> rows in GatewayServices.Of(root, gateway).Where(row => root.Viewer?.Sees(row) != false).GroupBy(static row => row.Service))
         {
-            var summary = new ServiceSummary(root.Catalog, rows.Key, root.Catalog.Service(rows.Key).Instances)
+            var summary = new ServiceSummary(root.Catalog, rows.Key, [.. root.Catalog.Service(rows.Key).Instances])
             {
                 Datacenter = datacenter,
                 GatewayAddresses = [.. rows.SelectMany(row => row.AddressesIn(datacenter, domains))],
@@ -63,7 +63,7 @@ internal sealed class GatewayCounts
         {
             string[] services = [.. GatewayServices.Of(root, gateway).Select(static row => row.Service).Distinct(StringComparer.OrdinalIgnoreCase)];
             counts._services[gateway] = services.Length;
-            if (root.Catalog.Service(gateway).Instances.Length > 0)
+            if (root.Catalog.Service(gateway).Count > 0)
                 counts._reached.UnionWith(services);
         }
 

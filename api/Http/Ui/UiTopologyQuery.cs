@@ -112,7 +112,7 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
         json.BeginArray();
         foreach ((string name, string source) in found)
         {
-            ServiceInstance[] instances = catalog.Service(name).Instances;
+            ServiceInstance[] instances = [.. catalog.Service(name).Instances];
             if (instances.Length > 0)
                 new ServiceSummary(catalog, name, instances).Write(json, more => WriteDecision(more, source, decide(name)));
         }

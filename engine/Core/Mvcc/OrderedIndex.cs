@@ -24,7 +24,7 @@ public sealed class OrderedIndex<T>
     /// <summary>Number of keys.</summary>
     public int Count { get; }
 
-    /// <summary>Starts the next version. Only one batch may be open at a time. Readers are not affected.</summary>
+    /// <summary>Starts the next version. Readers and other batches are not affected.</summary>
     public OrderedIndexBatch<T> Begin() => new(this);
 
     /// <summary>Finds a key. O(log n), no allocation.</summary>

@@ -5,7 +5,7 @@ namespace Praetor.Core.Mvcc;
 
 /// <summary>
 /// Builds the next version of an <see cref="OrderedIndex{T}"/>. Each node is copied at most once, however many writes follow. Reads see the
-/// batch's own writes. Not thread-safe; use it only on the apply loop.
+/// batch's own writes. Not thread-safe.
 /// </summary>
 public sealed class OrderedIndexBatch<T>
 {

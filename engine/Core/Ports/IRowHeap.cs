@@ -1,3 +1,5 @@
+using Praetor.Core.Caching;
+
 namespace Praetor.Core.Ports;
 
 /// <summary>
@@ -24,12 +26,15 @@ public interface IRowHeap
 
 /// <summary>How a server keeps its catalog.</summary>
 /// <param name="OpenHeap">Opens an empty heap. A restored catalog gets a new one.</param>
-/// <param name="CacheBytes">Limit for decoded rows, and again for the instances of services that were asked for.</param>
+/// <param name="Budget">Counts what readers keep of it.</param>
 /// <param name="RunAll">Runs jobs side by side, and returns when all have ended.</param>
-public sealed record RowSettings(Func<IRowHeap> OpenHeap, long CacheBytes, Action<Action[]> RunAll)
+public sealed record RowSettings(Func<IRowHeap> OpenHeap, ReadBudget Budget, Action<Action[]> RunAll)
 {
     /// <summary>Replaced rows are freed in groups of about this size.</summary>
     public int EpochBytes { get; init; } = 32 * 1024;
+
+    /// <summary>Called for each row that is decoded, so that tests can count them. Any thread. Optional.</summary>
+    public Action? Decoding { get; init; }
 
     /// <summary>Receives the failure of a row that is missing or undecodable, before its reader does. Any thread. Optional.</summary>
     public Action<UnreadableStateException>? Unreadable { get; init; }

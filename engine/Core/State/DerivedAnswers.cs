@@ -1,10 +1,10 @@
-using System.Collections.Concurrent;
+using Praetor.Core.Caching;
 
 namespace Praetor.Core.State;
 
 /// <summary>
-/// A bounded cache of answers that were derived from one immutable object. It is part of that object, so entries never need invalidation.
-/// When it is full, new answers are not stored. Thread-safe.
+/// A few answers that were derived from one object. It is part of that object, so entries never need invalidation. When it is full, new
+/// answers are not stored. An answer that may be large is a <see cref="ReadCache"/>. Thread-safe, without a lock.
 /// </summary>
 public sealed class DerivedAnswers
 {
@@ -14,24 +14,62 @@ public sealed class DerivedAnswers
     /// <summary>An answer with a longer key is not stored. Keys contain what clients have sent.</summary>
     public const int MaxKeyLength = 4096;
 
-    private ConcurrentDictionary<string, object>? _answers;
+    private volatile Entry[] _entries = [];
 
     /// <summary>Number of answers.</summary>
-    public int Count => _answers?.Count ?? 0;
+    public int Count => _entries.Length;
 
     /// <summary>Returns the answer stored under <paramref name="key"/>, or null.</summary>
-    public T? Find<T>(string key) where T : class =>
-        _answers is { } answers && answers.TryGetValue(key, out object? kept) ? kept as T : null;
+    public T? Find<T>(string key) where T : class => Find(_entries, key) as T;
 
     /// <summary>Stores an answer. If another thread was faster, returns that thread's answer, so that all share one copy.</summary>
     public T Keep<T>(string key, T answer) where T : class
     {
-        ConcurrentDictionary<string, object> answers = _answers ?? Interlocked.CompareExchange(ref _answers, new(), null) ?? _answers!;
-        if (key.Length > MaxKeyLength || answers.Count >= Capacity)
-            return Find<T>(key) ?? answer;
-        return answers.GetOrAdd(key, answer) as T ?? answer;
+        while (true)
+        {
+            Entry[] entries = _entries;
+            if (Find(entries, key) is { } known)
+                return known as T ?? answer;
+            if (key.Length > MaxKeyLength || entries.Length >= Capacity || TryReplace(entries, [.. entries, new(key, answer)]))
+                return answer;
+        }
     }
 
     /// <summary>Drops an answer, to free its memory.</summary>
-    public void Remove(string key) => _answers?.TryRemove(key, out _);
+    public void Remove(string key)
+    {
+        Entry[] entries;
+        do
+            entries = _entries;
+        while (!TryReplace(entries, Array.FindAll(entries, entry => entry.Key != key)));
+    }
+
+    /// <summary>Stops counting the answers of an object that only its present readers hold.</summary>
+    internal void Release()
+    {
+        foreach (Entry entry in _entries)
+            (entry.Answer as ReadCache)?.Release();
+    }
+
+    /// <summary>Drops all answers.</summary>
+    internal void Evict()
+    {
+        foreach (Entry entry in Interlocked.Exchange(ref _entries, []))
+            (entry.Answer as ReadCache)?.Evict();
+    }
+
+    private static object? Find(Entry[] entries, string key)
+    {
+        foreach (Entry entry in entries)
+        {
+            if (entry.Key == key)
+                return entry.Answer;
+        }
+
+        return null;
+    }
+
+    private bool TryReplace(Entry[] before, Entry[] after) => Interlocked.CompareExchange(ref _entries, after, before) == before;
+
+    private sealed record Entry(string Key, object Answer);
 }

@@ -58,11 +58,6 @@ public sealed class Visibility(Authorizer rights)
     /// <summary>The name of a service, without its instances.</summary>
     public bool SeesName(string service) => Note(SeesService(service));
 
-    /// <summary>The view itself if all its instances are visible: what was derived from it stays shared. Mostly one decision tells that.</summary>
-    internal ServiceView Of(ServiceView view) => (Rights.NodeReadAll && view.CommonName is { } name && SeesService(name)) || Array.TrueForAll(view.Instances, Sees)
-        ? view
-        : new ServiceView(view.Index, view.IndexWithoutChecks, Array.FindAll(view.Instances, Sees));
-
     private bool SeesIntentionsOf(string service) => Rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, service));
 
     /// <summary>Keeps the last decision, because most instances of a service follow one another.</summary>

@@ -88,7 +88,7 @@ public sealed class Peerings(ServerRuntime server, PeerCalls calls, PeerStreams 
 
     /// <summary>The first leader creates the authority and registers the servers just after its election.</summary>
     private static bool IsSetUp(StateRoot root) =>
-        root.CertificateAuthority.ActiveRoot is not null && root.Catalog.Service(ServiceRecord.OfServers).Instances.Length > 0;
+        root.CertificateAuthority.ActiveRoot is not null && root.Catalog.Service(ServiceRecord.OfServers).Count > 0;
 
     private static PeeringRecord New(string name, IReadOnlyDictionary<string, string>? meta) => new() { Id = Guid.NewGuid().ToString(), Name = name, Meta = meta };
 

@@ -49,7 +49,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
 
     /// <summary>Settings for a process with this much memory.</summary>
     public static RowSettings SettingsFor(long availableBytes) =>
-        new(() => new FasterRowHeap(availableBytes), new HostShape(availableBytes).RowCacheBytes, RunOnThreads);
+        new(() => new FasterRowHeap(availableBytes), HostShape.ReadBudget, RunOnThreads);
 
     /// <inheritdoc/>
     public void Put(int slot, ReadOnlySpan<byte> row)

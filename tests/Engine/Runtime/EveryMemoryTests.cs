@@ -51,8 +51,8 @@ public sealed class EveryMemoryTests
     [ClassData(typeof(EveryMemory))]
     public void The_cache_of_rows_fills_its_limit_and_never_gives_a_replaced_row(long memoryBytes)
     {
-        long limit = new HostShape(memoryBytes).RowCacheBytes;
-        var cache = new DecodedRows(limit);
+        long limit = new HostShape(memoryBytes).ReadBytes / 4;
+        var cache = new DecodedRows(new(4 * limit));
         var random = new Random((int)long.Log2(memoryBytes));
         object?[] model = new object?[4000];
         int rowBytes = (int)(limit / 1000);
@@ -62,10 +62,10 @@ public sealed class EveryMemoryTests
             Assert.True(cache.Find(slot) is not { } found || found == model[slot]);
             cache.Remove(slot, rowBytes);
             cache.Keep(slot, model[slot] = new object(), rowBytes);
-            Assert.InRange(cache.Bytes, rowBytes, limit);
+            Assert.InRange(cache.KeptBytes, rowBytes, limit);
         }
 
-        Assert.InRange(cache.Bytes, limit / 2, limit);
+        Assert.InRange(cache.KeptBytes, limit / 2, limit);
     }
 
     [Theory]

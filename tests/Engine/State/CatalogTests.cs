@@ -68,8 +68,8 @@ public class CatalogTests
         long index = _state.Register(StateHarness.Node("n1") with { Checks = [StateHarness.Check("serfHealth", "critical")] }).Index;
         ServiceView web = _state.Catalog.Service("web");
         Assert.Equal(index, web.Index);
-        Assert.Equal(["serfHealth", "web-check"], web.Instances[0].Checks.Select(c => c.CheckId));
-        Assert.False(web.Instances[0].NotCritical);
+        Assert.Equal(["serfHealth", "web-check"], web.Instances.First().Checks.Select(c => c.CheckId));
+        Assert.False(web.Instances.First().NotCritical);
         Assert.Contains((WatchKind.Service, "web"), _state.Changes.Names);
     }
 
@@ -98,9 +98,9 @@ public class CatalogTests
         _state.Register(Web("n1"));
         ServiceView first = _state.Catalog.Service("web");
         _state.Register(StateHarness.Node("n2") with { Service = StateHarness.Service("db") });
-        Assert.Same(first, _state.Catalog.Service("web"));
+        Assert.Same(first.Roster, _state.Catalog.Service("web").Roster);
         _state.Register(Web("n1", port: 8080));
-        Assert.NotSame(first, _state.Catalog.Service("web"));
+        Assert.NotSame(first.Roster, _state.Catalog.Service("web").Roster);
     }
 
     [Fact]

@@ -71,12 +71,12 @@ public sealed class InstanceChecksTests
         Register("other", "two");
         Register("new", "one");
         ServiceView before = _state.Catalog.Service("new");
-        Assert.Single(before.Instances[0].Checks);
+        Assert.Single(before.Instances.First().Checks);
 
         _ = isRemoved ? _state.Deregister("n1", check: "check") : RegisterCheck(StateHarness.Check("check", "passing", "two"));
 
         ServiceView after = _state.Catalog.Service("new");
-        Assert.Empty(after.Instances[0].Checks);
+        Assert.Empty(after.Instances.First().Checks);
         Assert.Equal((_state.Index, before.IndexWithoutChecks), (after.Index, after.IndexWithoutChecks));
         Assert.Contains((WatchKind.Service, "new"), _state.Changes.Names);
     }

@@ -89,7 +89,7 @@ public class SnapshotTests
             Assert.True(after.Service(name).IndexWithoutChecks >= before.Service(name).IndexWithoutChecks, name);
             Assert.True(after.EndpointsOf(name).Index >= before.EndpointsOf(name).Index, name);
             Assert.True(after.EndpointsOf(name).Index <= state.Index, name);
-            Assert.Equal(before.EndpointsOf(name).Instances.Length, after.EndpointsOf(name).Instances.Length);
+            Assert.Equal(before.EndpointsOf(name).Count, after.EndpointsOf(name).Count);
         }
 
         Assert.True(after.NodeIndexWithoutChecks("n1") >= before.NodeIndexWithoutChecks("n1"));

@@ -13,7 +13,7 @@ internal sealed class ServiceDetailsTopic : CatalogTopic
     protected override IEnumerable<string> Changed(CatalogTables before, CatalogTables now) => now.ServicesChangedSince(before);
 
     protected override Action<GoJsonWriter>? ColumnsOf(string name, StateRoot root, RecentChanges changes) =>
-        root.Catalog.Service(name) is { Instances.Length: > 0 } service ? json => Write(json, service) : null;
+        root.Catalog.Service(name) is { Count: > 0 } service ? json => Write(json, service) : null;
 
     private static void Write(GoJsonWriter json, ServiceView service)
     {

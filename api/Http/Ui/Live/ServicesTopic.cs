@@ -32,7 +32,8 @@ internal sealed class ServicesTopic : CatalogTopic
                 continue;
             foreach (ServiceInstance instance in before.Service(name).Instances.Concat(now.Service(name).Instances))
             {
-                if (instance.Service.Proxy?.DestinationServiceName is { } destination && now.Service(destination).Instances is [var first, ..] && first.Service.Name == destination)
+                if (instance.Service.Proxy?.DestinationServiceName is { } destination
+                    && now.Service(destination).Instances.FirstOrDefault()?.Service.Name == destination)
                     names.Add(destination);
             }
         }
@@ -41,13 +42,13 @@ internal sealed class ServicesTopic : CatalogTopic
     }
 
     protected override Action<GoJsonWriter>? ColumnsOf(string name, StateRoot root, RecentChanges changes) =>
-        root.Catalog.Service(name) is { Instances.Length: > 0 } service && (!IsOnlyTroubled || IsTroubled(service, root))
+        root.Catalog.Service(name) is { Count: > 0 } service && (!IsOnlyTroubled || IsTroubled(service, root))
             ? json => Write(json, service, root, changes)
             : null;
 
     private static bool IsTroubled(ServiceView service, StateRoot root)
     {
-        ServiceRecord first = service.Instances[0].Service;
+        ServiceRecord first = service.Instances.First().Service;
         return first.Kind != ServiceKinds.ConnectProxy
             && service.Instances.SelectMany(InstanceStatus.ChecksOf(first.Name, root))
                 .Any(static check => check.Status != CheckStatus.Passing);
@@ -57,7 +58,7 @@ internal sealed class ServicesTopic : CatalogTopic
     {
         int[] counts = new int[4];
         CheckRecord? worst = null;
-        Func<ServiceInstance, IEnumerable<CheckRecord>> checksOf = InstanceStatus.ChecksOf(service.Instances[0].Service.Name, root);
+        Func<ServiceInstance, IEnumerable<CheckRecord>> checksOf = InstanceStatus.ChecksOf(service.Instances.First().Service.Name, root);
         foreach (ServiceInstance instance in service.Instances)
         {
             CheckRecord? worstHere = InstanceStatus.WorstOf(checksOf(instance));
@@ -66,10 +67,10 @@ internal sealed class ServicesTopic : CatalogTopic
                 worst = worstHere;
         }
 
-        ServiceRecord first = service.Instances[0].Service;
+        ServiceRecord first = service.Instances.First().Service;
         json.String(first.Kind);
         json.String(first.PeerName);
-        json.Number(service.Instances.Length);
+        json.Number(service.Count);
         json.Number(counts[1]);
         json.Number(counts[3]);
         json.Number(counts[2]);
@@ -79,7 +80,7 @@ internal sealed class ServicesTopic : CatalogTopic
         json.StringListOrEmpty([.. FlagsOf(first, root)]);
         json.Number(service.Index);
         json.Number(InstanceStatus.SinceOf(worst, changes));
-        json.String(InstanceStatus.WhyOf(worst, service.Instances[0].Checks));
+        json.String(InstanceStatus.WhyOf(worst, service.Instances.First().Checks));
     }
 
     private static IEnumerable<string> FlagsOf(ServiceRecord service, StateRoot root)

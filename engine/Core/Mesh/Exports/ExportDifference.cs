@@ -20,7 +20,6 @@ public sealed class ExportDifference
     private readonly string _datacenter;
     private readonly Dictionary<string, Known> _known = [];
     private PeerExports? _exports;
-    private ServiceInstance[] _gateways = [];
 
     /// <summary>Begins a stream with the result of the peer's <see cref="DigestsOf"/>.</summary>
     /// <exception cref="InvalidDataException">The digests are malformed.</exception>
@@ -70,9 +69,7 @@ public sealed class ExportDifference
     {
         if (_exports?.IsOf(root) != true)
             _exports = new PeerExports(root, _peer, _datacenter);
-        if (_exports.GatewaysIn(root) is var gateways && !gateways.SequenceEqual(_gateways))
-            _gateways = gateways;
-        Dictionary<string, ExportSource> sources = _exports.SourcesIn(root, _gateways);
+        Dictionary<string, ExportSource> sources = _exports.SourcesIn(root);
         foreach (string gone in _known.Keys.Where(name => !sources.ContainsKey(name)).ToArray())
         {
             _known.Remove(gone);
@@ -82,7 +79,7 @@ public sealed class ExportDifference
         foreach ((string name, ExportSource source) in sources)
         {
             Known before = _known.GetValueOrDefault(name) ?? new Known(null, 0, []);
-            foreach (ServiceUpdate update in before.Source == source ? [] : Compare(name, source, before))
+            foreach (ServiceUpdate update in source.Identity.Equals(before.Source) ? [] : Compare(name, source, before))
                 yield return update;
         }
     }
@@ -104,7 +101,7 @@ public sealed class ExportDifference
                 changed.Add(instance);
         }
 
-        _known[name] = new Known(source, sum, digests);
+        _known[name] = new Known(source.Identity, sum, digests);
         if (sum == before.Digest)
             return [];
         // Removals come last, so that a service whose instances are all replaced is never empty in between.
@@ -117,5 +114,5 @@ public sealed class ExportDifference
     private static long DigestOf(byte[] instance) => BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(instance));
 
     /// <summary>A service as the peer has it. At the start of a stream, only the digest of the whole is known.</summary>
-    private sealed record Known(ExportSource? Source, long Digest, Dictionary<string, long>? Instances);
+    private sealed record Known(object? Source, long Digest, Dictionary<string, long>? Instances);
 }

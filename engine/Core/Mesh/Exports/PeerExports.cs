@@ -27,7 +27,7 @@ public sealed class PeerExports
             return;
         foreach (string name in Names)
         {
-            if (root.ConfigEntries.Compile(new ChainRequest(name, datacenter, trustDomain)).Chain is { } chain && (!chain.IsDefault || MeshView.Endpoints(root, name).View.Instances.Length > 0))
+            if (root.ConfigEntries.Compile(new ChainRequest(name, datacenter, trustDomain)).Chain is { } chain && (!chain.IsDefault || MeshView.Endpoints(root, name).View.Count > 0))
                 _proxies[name + ProxySuffix] = new ServiceProxy { DestinationServiceName = name, PeerMeta = MetaOf(chain, peer, trustDomain) };
         }
     }
@@ -48,17 +48,19 @@ public sealed class PeerExports
     /// <summary>True if a newer state exports the same.</summary>
     internal bool IsOf(StateRoot root) => _version == VersionOf(root);
 
-    /// <summary>The instances of all mesh gateways.</summary>
-    internal ServiceInstance[] GatewaysIn(StateRoot root) => PeerAddresses.Gateways(root, _gateways);
-
     /// <summary>All services that the peer gets, by lower-case name.</summary>
-    internal Dictionary<string, ExportSource> SourcesIn(StateRoot root, ServiceInstance[] gateways)
+    internal Dictionary<string, ExportSource> SourcesIn(StateRoot root)
     {
         var sources = new Dictionary<string, ExportSource>();
         foreach (string name in Names)
-            sources[CatalogKey.Lower(name)] = new ExportSource(name, root.Catalog.Service(name).Instances, null);
+        {
+            ServiceView view = root.Catalog.Service(name);
+            sources[CatalogKey.Lower(name)] = new ExportSource(name, view.Version, () => view.Instances, null);
+        }
+
+        var ofGateways = new Sequence<object>(Array.ConvertAll(_gateways, name => root.Catalog.Service(name).Version));
         foreach ((string name, ServiceProxy proxy) in _proxies)
-            sources[CatalogKey.Lower(name)] = new ExportSource(name, gateways, proxy);
+            sources[CatalogKey.Lower(name)] = new ExportSource(name, ofGateways, () => PeerAddresses.Gateways(root, _gateways), proxy);
         return sources;
     }
 
@@ -74,13 +76,19 @@ public sealed class PeerExports
     }
 }
 
-/// <summary>What an exported service is made from. Equal sources give equal instances.</summary>
+/// <summary>What an exported service is made from. It pins a catalog.</summary>
 /// <param name="Name">Its name at the peer.</param>
-/// <param name="Instances">Its local instances, or the mesh gateways.</param>
+/// <param name="Version">Equal for the same instances.</param>
+/// <param name="Instances">Reads its local instances, or the mesh gateways.</param>
 /// <param name="Proxy">What each gateway stands for; null for a typical service.</param>
-internal sealed record ExportSource(string Name, ServiceInstance[] Instances, ServiceProxy? Proxy)
+internal sealed record ExportSource(string Name, object Version, Func<IEnumerable<ServiceInstance>> Instances, ServiceProxy? Proxy)
 {
-    public IEnumerable<SharedInstance> Shared() => (Proxy is null ? Instances.Where(static instance => instance.Service.Kind.Length == 0) : Instances.Select(AsProxy)).Select(SharedInstance.Of);
+    /// <summary>Equal for sources that share equal instances. It pins nothing.</summary>
+    public object Identity => (Name, Version, Proxy);
+
+    public IEnumerable<SharedInstance> Shared() =>
+        (Proxy is null ? Instances().Where(static instance => instance.Service.Kind.Length == 0) : Instances().Select(AsProxy))
+        .Select(SharedInstance.Of);
 
     private ServiceInstance AsProxy(ServiceInstance gateway, int number)
     {

@@ -177,7 +177,7 @@ public sealed class CallExplainer
     {
         if (_root.CertificateAuthority.TrustDomain.Length == 0)
             Hinder("the certificate authority of the mesh is not set up");
-        ServiceInstance[] proxies = _root.Catalog.EndpointsOf(_call.Source).Instances;
+        ServiceInstance[] proxies = [.. _root.Catalog.EndpointsOf(_call.Source).Instances];
         List<ServiceRecord> gateways = [.. _root.Catalog.Service(_call.Source).Instances.Select(static instance => instance.Service)
             .Where(static each => each.Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway)];
         _proxies = _call.SourcePeer.Length > 0 ? [] : gateways.Count > 0 ? gateways
@@ -219,7 +219,8 @@ public sealed class CallExplainer
     }
 
     /// <summary>True if the caller's proxies reach a peer through the local mesh gateways.</summary>
-    private bool UsesLocalGateways() => Array.Exists(_root.Catalog.EndpointsOf(_call.Source).Instances, proxy => new CentralConfig(proxy.Service, _root.ConfigEntries)
+    private bool UsesLocalGateways() => _root.Catalog.EndpointsOf(_call.Source).Instances
+        .Any(proxy => new CentralConfig(proxy.Service, _root.ConfigEntries)
         .CallsTo(UpstreamOf(proxy.Service) ?? new ServiceUpstream { DestinationName = _call.Destination, DestinationPeer = _call.DestinationPeer }).Overrides.MeshGatewayMode == "local");
 
     private bool Leads(ServiceRecord proxy) => proxy.ConnectNative || new CentralConfig(proxy, _root.ConfigEntries).Proxy.Mode == CentralConfig.Transparent

@@ -35,7 +35,7 @@ internal static class EndpointPlans
     private static EndpointSet Shared(
         ServiceView? view, string key, Func<ServiceView, IEnumerable<ServiceInstance>> select, ResolverSubset? subset = null) =>
         view is null ? EndpointSet.Empty
-        : view.Derived.Find<EndpointSet>(key) ?? view.Derived.Keep(key, EndpointSet.Of([.. select(view)], each => Of(each, subset)));
+        : view.Derived.Find<EndpointSet>(key) ?? view.Derived.Keep(key, EndpointSet.Of(select(view), each => Of(each, subset)));
 
     private static bool IsGateway(ServiceInstance instance) => instance.Service.Kind == ServiceKinds.TerminatingGateway;
 

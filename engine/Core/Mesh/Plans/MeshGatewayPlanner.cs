@@ -70,7 +70,7 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
     /// <summary>Calls and gossip of other datacenters (datacenters 5). A named server is tried whatever the catalog says: without a leader that is out of date.</summary>
     private void AddFederatedServers()
     {
-        ServiceInstance[] servers = builder.Instances(ServiceRecord.OfServers, inMesh: false)?.Instances ?? [];
+        ServiceInstance[] servers = [.. builder.Instances(ServiceRecord.OfServers, inMesh: false)?.Instances ?? []];
         Pass(ServerGateways.NameOf(null, builder.Request.Datacenter, builder.Request.Domain), servers.Select(static server => EndpointPlans.Of(server, null)));
         foreach (ServiceInstance server in servers)
             Pass(ServerGateways.NameOf(server.Node.Name, builder.Request.Datacenter, builder.Request.Domain), [EndpointPlans.Of(server, null) with { IsHealthy = true }]);

@@ -25,7 +25,7 @@ internal sealed class PeerService
         else if (!IsWithin(meta, trust.Facts.TrustDomain))
             Problem = $"peer {name.Peer} gives {name.Service} a server name or an identity outside its trust domain";
         else
-            (Meta, Instances) = (meta, Array.FindAll(view?.Instances ?? [], IsOnNetwork));
+            (Meta, Instances) = (meta, view?.Instances.Where(IsOnNetwork).ToArray() ?? []);
     }
 
     public TargetName Name { get; }

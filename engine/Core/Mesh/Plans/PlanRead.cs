@@ -21,6 +21,9 @@ internal abstract class PlanRead(ulong bit = 0)
     /// <summary>The answer.</summary>
     public abstract object? Ask(StateRoot root);
 
+    /// <summary>Returns what a plan keeps of an answer, and later passes to the other members.</summary>
+    public virtual object? KeptOf(object? answer) => answer;
+
     /// <summary>True if another state gives the same answer, with the same topics.</summary>
     public virtual bool Holds(object? answer, StateRoot root) => Equals(Ask(root), answer);
 
@@ -80,20 +83,12 @@ internal class PlanReads(StateRoot root)
     public object? Ask(PlanRead read)
     {
         object? answer = read.Ask(root);
-        _answers.Add(new PlanAnswer(read, answer));
+        _answers.Add(new PlanAnswer(read, read.KeptOf(answer)));
         return answer;
     }
 
     /// <summary>Returns the instances of a service, or its endpoints in the mesh. Null if there are none.</summary>
     public ServiceView? Instances(string service, bool inMesh) => (ServiceView?)Ask(new InstancesRead(service, inMesh));
-}
-
-/// <summary>A list as an answer, compared item by item.</summary>
-internal sealed record Sequence<T>(T[] Items) where T : class
-{
-    public bool Equals(Sequence<T>? other) => ReferenceEquals(this, other) || (other is not null && Items.SequenceEqual(other.Items));
-
-    public override int GetHashCode() => Items.Length;
 }
 
 /// <summary>The registration of the proxy. One that the caller may not know of is missing, with the index of a missing one.</summary>
@@ -144,12 +139,18 @@ internal sealed class InstancesRead : PlanRead
     public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(Topic);
 
     public override object? Ask(StateRoot root) =>
-        ViewOf(root) is not { Instances.Length: > 0 } view ? null : _fact is null ? view : _fact(view);
+        ViewOf(root) is not { Count: > 0 } view ? null : _fact is null ? view : _fact(view);
+
+    /// <summary>A view would pin its whole catalog.</summary>
+    public override object? KeptOf(object? answer) => (answer as ServiceView)?.Version ?? answer;
+
+    public override bool Holds(object? answer, StateRoot root) =>
+        _fact is null && answer is not null ? ViewOf(root).Version == answer : base.Holds(answer, root);
 
     public override long IndexOf(StateRoot root) => ViewOf(root).Index;
 
     private ServiceView ViewOf(StateRoot root) =>
-        _isInMesh ? root.OfPeer(_peer).Catalog.EndpointsOf(_key) : root.OfPeer(_peer).Catalog.Service(_service);
+        _isInMesh ? root.OfPeer(_peer).Catalog.EndpointsOf(_key) : root.OfPeer(_peer).Catalog.Service(_key);
 }
 
 /// <summary>What is computed from config entries. A deleted entry leaves no index, so all have that of the table.</summary>

@@ -258,6 +258,18 @@ internal sealed partial class CatalogBatch
         }
     }
 
+    /// <summary>Tells the readers of a service which of its instances a restored or forgotten node, service or check concerns.</summary>
+    public void Touch(string name, object record)
+    {
+        (string node, string serviceId) = record switch
+        {
+            ServiceRecord service => (service.Node, service.Id),
+            CheckRecord check => (check.Node, check.ServiceId),
+            _ => (((NodeRecord)record).Name, ""),
+        };
+        _groups.Touch(index: 0, name, node, serviceId);
+    }
+
     /// <summary>Restores the table indexes from a snapshot.</summary>
     public void RestoreIndexes(CatalogIndexes indexes)
     {

@@ -290,15 +290,15 @@ internal sealed partial class CatalogBatch
             return;
         // A check keeps its ServiceName when its instance is registered again under another name.
         if (service.Name != check.ServiceName)
-            _groups.Touch(index, service.Name, checksOnly: true);
+            _groups.Touch(index, service.Name, service.Node, service.Id, checksOnly: true);
         if (service.MeshDestination is { } destination)
-            _endpoints.Touch(index, destination, checksOnly: true);
+            _endpoints.Touch(index, destination, service.Node, service.Id, checksOnly: true);
     }
 
     /// <summary>Updates the name that a service check carries. Without instances, the name has the index of vanished services.</summary>
     private void TouchNameOf(long index, CheckRecord check)
     {
-        if (check.ServiceName.Length == 0 || _groups.Touch(index, check.ServiceName, checksOnly: true))
+        if (check.ServiceName.Length == 0 || _groups.Touch(index, check.ServiceName, check.Node, check.ServiceId, checksOnly: true))
             return;
         _indexes = _indexes with { ServiceVanished = index };
         _changes.NameChanged(WatchKind.Service, CatalogKey.Lower(check.ServiceName));
@@ -314,9 +314,9 @@ internal sealed partial class CatalogBatch
         _lastTouched = (index, node, checksOnly);
         foreach (ServiceRecord service in ServicesOn(node))
         {
-            _groups.Touch(index, service.Name, checksOnly);
+            _groups.Touch(index, service.Name, service.Node, service.Id, checksOnly);
             if (service.MeshDestination is { } destination)
-                _endpoints.Touch(index, destination, checksOnly);
+                _endpoints.Touch(index, destination, service.Node, service.Id, checksOnly);
         }
     }
 

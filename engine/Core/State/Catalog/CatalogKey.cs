@@ -33,6 +33,9 @@ internal static class CatalogKey
     /// <summary>Common prefix of all keys that begin with these two names.</summary>
     public static byte[] Below(string first, string second) => Join([first, second], separatorAtEnd: true);
 
+    /// <summary>Common prefix of all keys that begin with the names of this key.</summary>
+    public static byte[] Below(ReadOnlySpan<byte> key) => [.. key, .. Separator];
+
     /// <summary>Key of a check among those of its instance.</summary>
     public static byte[] InInstance(CheckRecord check) => Of(check.Node, Folded(check.ServiceId), check.CheckId);
 
@@ -52,6 +55,9 @@ internal static class CatalogKey
 
     /// <summary>Returns the part of a key that <see cref="Below(string)"/> gives for its first name.</summary>
     public static ReadOnlySpan<byte> FirstOf(ReadOnlySpan<byte> key) => key[..(key.IndexOf(Separator) + Separator.Length)];
+
+    /// <summary>Returns the first name of a key, as <see cref="Of(string)"/> gives it.</summary>
+    public static ReadOnlySpan<byte> FirstNameOf(ReadOnlySpan<byte> key) => key[..key.IndexOf(Separator)];
 
     /// <summary>Returns a stored service id as <see cref="InInstance"/> uses it.</summary>
     public static ReadOnlySpan<byte> Folded(ReadOnlySpan<byte> serviceId) =>

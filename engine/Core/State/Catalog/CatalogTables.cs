@@ -1,4 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
+using Praetor.Core.Caching;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State.Catalog.Rows;
 
@@ -31,6 +31,9 @@ public sealed class CatalogTables
 
     /// <summary>The rows of all indexes.</summary>
     internal CatalogRows Rows { get; init; } = ObjectRows.Empty;
+
+    /// <summary>Counts what readers keep of this catalog.</summary>
+    public ReadBudget Budget => Rows.Budget;
 
     /// <summary>The limits of a caller; null without any.</summary>
     internal Visibility? Viewer => _viewer;
@@ -142,19 +145,29 @@ public sealed class CatalogTables
         return Visible(checks);
     }
 
-    /// <summary>Adds the checks of an instance to a list, and returns their decoded size.</summary>
-    internal long AddChecksOfInstance(string node, string serviceId, List<CheckRecord> checks, bool keep = true)
+    /// <summary>Adds the checks of an instance to a list.</summary>
+    internal void AddChecksOfInstance(string node, string serviceId, List<CheckRecord> checks, bool keep = true)
     {
-        long bytes = 0;
         foreach ((_, long version) in CheckTable.ByInstance.Scan(CatalogKey.BelowInstance(node, serviceId)))
         {
-            if ((CheckRecord)Rows.Read(version, keep) is var check && !CheckTable.IsOfInstance(check, serviceId))
-                continue;
-            checks.Add(check);
-            bytes += Rows.DecodedBytesOf(version);
+            if ((CheckRecord)Rows.Read(version, keep) is var check && CheckTable.IsOfInstance(check, serviceId))
+                checks.Add(check);
+        }
+    }
+
+    /// <summary>Returns the checks of an instance's node, then its own.</summary>
+    internal List<long> CheckVersionsOf(ServiceRecord service)
+    {
+        List<long> versions = CheckTable.ByInstance.Scan(CatalogKey.BelowInstance(service.Node, "")).CopyValues();
+        if (service.Id.Length == 0)
+            return versions;
+        foreach ((_, long version) in CheckTable.ByInstance.Scan(CatalogKey.BelowInstance(service.Node, service.Id)))
+        {
+            if (CheckTable.IsOfInstance((CheckRecord)Rows.Read(version, keep: false), service.Id))
+                versions.Add(version);
         }
 
-        return bytes;
+        return versions;
     }
 
     /// <summary>Finds a service instance, or returns null.</summary>
@@ -216,7 +229,10 @@ public sealed class CatalogTables
     public bool InstancesOwnAllChecks(string service)
     {
         ServiceView view = Complete.Service(service);
-        return view.OwnsAllChecks ??=
+        // All names without instances share one roster.
+        return view.Count == 0 ? Compare() : view.Roster.OwnsAllChecks ??= Compare();
+
+        bool Compare() =>
             view.Instances.Sum(OwnChecks) == Complete.ChecksOfService(service).Count(static check => check.ServiceId.Length > 0);
 
         static int OwnChecks(ServiceInstance instance) => instance.Checks.Count(check => check.ServiceId.Length > 0
@@ -249,15 +265,15 @@ public sealed class CatalogTables
     /// Returns the instances of a service. Without instances, the view is empty. Its index is then that of the last time any service lost
     /// its last instance, otherwise the highest index of the catalog tables (http-core 2.3).
     /// </summary>
-    public ServiceView Service(string name)
-    {
-        if (TryGetService(CatalogKey.Of(name, stackalloc byte[64]), out ServiceView? view))
-            return view;
-        long index = Indexes.ServiceVanished > 0
-            ? Indexes.ServiceVanished
-            : Math.Max(Indexes.Nodes, Math.Max(Indexes.Services, Indexes.Checks));
-        return new ServiceView(index, index, []);
-    }
+    public ServiceView Service(string name) => Service(CatalogKey.Of(name, stackalloc byte[64]));
+
+    /// <summary>The same by the lower-case UTF-8 name.</summary>
+    public ServiceView Service(ReadOnlySpan<byte> lowerName) => ByName.Groups.TryGet(lowerName, out ServiceGroup? group)
+        ? new ServiceView(this, group, isInMesh: false)
+        : new ServiceView(IndexOfMissingService, IndexOfMissingService, []);
+
+    internal long IndexOfMissingService =>
+        Indexes.ServiceVanished > 0 ? Indexes.ServiceVanished : Math.Max(Indexes.Nodes, Math.Max(Indexes.Services, Indexes.Checks));
 
     /// <summary>
     /// Returns the mesh endpoints of a service: its proxies and native instances. Without any, the view is empty. Its index is then that of
@@ -266,22 +282,9 @@ public sealed class CatalogTables
     public ServiceView EndpointsOf(string service) => EndpointsOf(CatalogKey.Of(service));
 
     /// <summary>The same by the lower-case UTF-8 name.</summary>
-    internal ServiceView EndpointsOf(ReadOnlySpan<byte> lowerName) => Endpoints.TryGetView(lowerName, Complete, out ServiceView? view)
-        ? _viewer?.Of(view) ?? view
+    public ServiceView EndpointsOf(ReadOnlySpan<byte> lowerName) => Endpoints.Groups.TryGet(lowerName, out ServiceGroup? group)
+        ? new ServiceView(this, group, isInMesh: true)
         : new ServiceView(Indexes.EndpointsVanished, Indexes.EndpointsVanished, []);
-
-    /// <summary>
-    /// Returns the instances of a service by its lower-case UTF-8 name. For hot paths: it allocates only when the view is first built.
-    /// </summary>
-    public bool TryGetService(ReadOnlySpan<byte> lowerName, [MaybeNullWhen(false)] out ServiceView view)
-    {
-        if (!ByName.TryGetView(lowerName, Complete, out view))
-            return false;
-        if (_viewer is null)
-            return true;
-        view = _viewer.Of(view);
-        return view.Instances.Length > 0;
-    }
 
     /// <summary>Index of a node with its services and checks. For an unknown node: index of the last node removal, or 0.</summary>
     public long NodeIndex(string node) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State.Catalog.Rows;
 
@@ -10,13 +9,6 @@ namespace Praetor.Core.State.Catalog;
 internal sealed record InstanceGroups(OrderedIndex<long> Members, OrderedIndex<ServiceGroup> Groups)
 {
     public static readonly InstanceGroups Empty = new(OrderedIndex<long>.Empty, OrderedIndex<ServiceGroup>.Empty);
-
-    /// <summary>Returns the instances of a lower-case UTF-8 name. Allocates only when the view is first built.</summary>
-    public bool TryGetView(ReadOnlySpan<byte> lowerName, CatalogTables tables, [MaybeNullWhen(false)] out ServiceView view)
-    {
-        view = Groups.TryGet(lowerName, out ServiceGroup? group) ? group.View(tables, this) : null;
-        return view is not null;
-    }
 }
 
 /// <summary>The changes of one apply batch to the groups.</summary>
@@ -30,7 +22,6 @@ internal sealed class InstanceGroupsBatch(
 {
     private readonly OrderedIndexBatch<ServiceGroup> _groups = table.Groups.Begin();
     private OrderedIndexBatch<long> _members = table.Members.Begin();
-    private long _firstIndex = long.MaxValue;
 
     public InstanceGroups Commit()
     {
@@ -46,8 +37,9 @@ internal sealed class InstanceGroupsBatch(
     public void Put(long index, string name, ServiceRecord member, long version)
     {
         RestoreMember(name, member, version);
-        byte[] key = CatalogKey.Of(name);
-        _groups.Set(key, new ServiceGroup(Take(index, key)?.Name ?? name, index, index));
+        if (Touch(index, name, member.Node, member.Id))
+            return;
+        _groups.Set(CatalogKey.Of(name), new ServiceGroup(name, index, index));
         Changed(name, checksOnly: false);
     }
 
@@ -57,25 +49,24 @@ internal sealed class InstanceGroupsBatch(
         ForgetMember(name, member);
         if (_members.Scan(CatalogKey.Below(name)).Any())
         {
-            Touch(index, name);
+            Touch(index, name, member.Node, member.Id);
             return true;
         }
 
-        Take(index, CatalogKey.Of(name));
         _groups.Remove(CatalogKey.Of(name));
         Changed(name, checksOnly: false);
         return false;
     }
 
-    /// <summary>Records a change of a name's instances, their nodes or their checks. False if it has no instance.</summary>
-    public bool Touch(long index, string name, bool checksOnly = false)
+    /// <summary>
+    /// Records a change of an instance, its node or their checks. An empty id is all on the node. False if the name has no instance.
+    /// </summary>
+    public bool Touch(long index, string name, string node, string serviceId, bool checksOnly = false)
     {
         byte[] key = CatalogKey.Of(name);
-        if (Take(index, key) is not { } group)
+        if (!_groups.TryGet(key, out ServiceGroup? group))
             return false;
-        _groups.Set(key, checksOnly
-            ? new ServiceGroup(group.Name, index, group.IndexWithoutChecks) { VariantsInOrder = group.VariantsInOrder }
-            : new ServiceGroup(group.Name, index, index));
+        _groups.Set(key, group.After(index, node, serviceId, checksOnly));
         Changed(name, checksOnly);
         return true;
     }
@@ -110,17 +101,12 @@ internal sealed class InstanceGroupsBatch(
     /// Restores a name from a snapshot. Snapshots do not distinguish changes of checks. The index without checks may therefore be too high,
     /// which wakes a watch once without need.
     /// </summary>
-    public void RestoreGroup(string name, long lastChange, long? withoutChecks = null) =>
-        _groups.Set(CatalogKey.Of(name), new ServiceGroup(name, lastChange, withoutChecks ?? lastChange));
-
-    /// <summary>Returns a group that is about to be replaced or removed; null if there is none.</summary>
-    private ServiceGroup? Take(long index, byte[] key)
+    public void RestoreGroup(string name, long lastChange, long? withoutChecks = null)
     {
-        _firstIndex = Math.Min(_firstIndex, index);
-        // Groups of this batch are not noted: they have no view, and each touched instance makes one.
-        if (_groups.TryGet(key, out ServiceGroup? group) && group.Index < _firstIndex)
-            rows.Replace(group);
-        return group;
+        byte[] key = CatalogKey.Of(name);
+        _groups.Set(key, _groups.TryGet(key, out ServiceGroup? group) && group.Name == name
+            ? group.At(lastChange, withoutChecks ?? lastChange)
+            : new ServiceGroup(name, lastChange, withoutChecks ?? lastChange));
     }
 
     private void Changed(string name, bool checksOnly)

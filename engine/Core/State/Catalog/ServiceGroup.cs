@@ -1,21 +1,18 @@
+using Praetor.Core.State.Catalog.Rosters;
 using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.State.Catalog;
 
 /// <summary>
 /// A name with at least one instance. Replaced when an instance, its node or one of its checks changes. All roots with this object
-/// therefore share the same view, which is built on first use. After <see cref="ViewBudget"/> has let go of it, readers still get that
-/// object while one of them holds it.
+/// therefore share the same <see cref="Roster"/>, which is built on first use.
 /// </summary>
 internal sealed class ServiceGroup(string name, long index, long indexWithoutChecks)
 {
-    /// <summary>Memory of an instance in a view, besides its records.</summary>
-    private const int InstanceBytes = 200;
-
-    private ServiceView? _view;
-    private WeakReference<ServiceView>? _released;
+    private RosterKeeper? _keeper;
+    private volatile InstanceChange? _lastChange;
+    private WeakReference<Roster>? _released;
     private Summaries? _summaries;
-    private bool _isUsed;
 
     /// <summary>Name as first registered.</summary>
     public string Name { get; } = name;
@@ -29,79 +26,42 @@ internal sealed class ServiceGroup(string name, long index, long indexWithoutChe
     /// <summary>Kept by <see cref="CatalogSummaries"/>, and handed on while no instance changes.</summary>
     public ServiceVariant[]? VariantsInOrder { get; set; }
 
-    /// <summary>Estimated memory of the view.</summary>
-    public long ViewBytes { get; private set; }
+    /// <summary>Made by the first reader, and handed on to all later groups.</summary>
+    public RosterKeeper Keeper => _keeper ?? Interlocked.CompareExchange(ref _keeper, new(), null) ?? _keeper;
 
-    /// <summary>Belongs to <see cref="ViewBudget"/>: the group's place in its list.</summary>
-    public LinkedListNode<ServiceGroup>? Place { get; set; }
+    /// <summary>The change that has made this group; null if changes are not noted.</summary>
+    public InstanceChange? LastChange => _lastChange;
 
-    /// <summary>Belongs to <see cref="ViewBudget"/>: true if the newest catalog lacks this group.</summary>
-    public bool IsReplaced { get; set; }
-
-    public ServiceView View(CatalogTables tables, InstanceGroups owner)
+    /// <summary>Its roster after the keeper has let go of it, while a reader holds it.</summary>
+    public Roster? Released
     {
-        if (Volatile.Read(ref _view) is not { } view)
-            return Keep(tables, owner);
-        // All readers of a busy service share this cache line.
-        if (!_isUsed)
-            _isUsed = true;
-        return view;
+        get => _released is { } weak && weak.TryGetTarget(out Roster? roster) ? roster : null;
+        set => _released = value is null ? null : new(value);
     }
 
-    /// <summary>True if the view was used since the last call.</summary>
-    public bool TakeUse() => Interlocked.Exchange(ref _isUsed, false);
+    /// <summary>Returns the group after a change of an instance, or with an empty id of all on a node.</summary>
+    public ServiceGroup After(long changed, string node, string serviceId, bool checksOnly) =>
+        new(Name, changed, checksOnly ? IndexWithoutChecks : changed)
+        {
+            VariantsInOrder = checksOnly ? VariantsInOrder : null,
+            _keeper = _keeper,
+            _lastChange = _lastChange?.Then(node, serviceId),
+        };
 
-    public void LetGoOfView()
+    /// <summary>Returns the same instances with other indexes.</summary>
+    public ServiceGroup At(long changed, long withoutChecks) =>
+        new(Name, changed, withoutChecks) { _keeper = _keeper, _lastChange = _lastChange };
+
+    /// <summary>Lets the writer note so many further changes. Only the keeper calls it, under its lock.</summary>
+    public void NoteChanges(int room)
     {
-        if (_view is { } view)
-            _released = new(view);
-        Volatile.Write(ref _view, null);
+        if (room > 0)
+            (_lastChange ??= new([], isWholeNode: true)).Room = room;
     }
 
     /// <summary>Returns the answers that were derived from this group and from its mesh endpoints at an index.</summary>
     public DerivedAnswers SummariesWith(long endpointsIndex) =>
         (_summaries is { } known && known.EndpointsIndex == endpointsIndex ? known : _summaries = new(endpointsIndex, new())).Answers;
-
-    private ServiceView Keep(CatalogTables tables, InstanceGroups owner)
-    {
-        if (_released is null || !_released.TryGetTarget(out ServiceView? view))
-            view = new(Index, IndexWithoutChecks, Build(tables, owner));
-        view = Interlocked.CompareExchange(ref _view, view, null) ?? view;
-        tables.Rows.Views?.Add(this);
-        return view;
-    }
-
-    private ServiceInstance[] Build(CatalogTables tables, InstanceGroups owner)
-    {
-        var instances = new List<ServiceInstance>();
-        var checks = new List<CheckRecord>();
-        NodeRecord? node = null;
-        int nodeChecks = 0;
-        long bytes = 0;
-        foreach ((_, long version) in owner.Members.Scan(CatalogKey.Below(Name)))
-        {
-            var service = (ServiceRecord)tables.Rows.Read(version, keep: true);
-            // Instances come node by node, so the node's own checks stay at the start of the list.
-            if (node is null || node.Name != service.Node)
-            {
-                if (!tables.NodesByName.TryGet(CatalogKey.Of(service.Node), out NodeEntry entry))
-                    continue;
-                node = (NodeRecord)tables.Rows.Read(entry.Version, keep: true);
-                checks.Clear();
-                bytes += tables.Rows.DecodedBytesOf(entry.Version) + tables.AddChecksOfInstance(service.Node, "", checks);
-                nodeChecks = checks.Count;
-            }
-
-            checks.RemoveRange(nodeChecks, checks.Count - nodeChecks);
-            if (service.Id.Length > 0)
-                bytes += tables.AddChecksOfInstance(service.Node, service.Id, checks);
-            bytes += InstanceBytes + tables.Rows.DecodedBytesOf(version);
-            instances.Add(new ServiceInstance(node, service, [.. checks]));
-        }
-
-        ViewBytes = bytes;
-        return [.. instances];
-    }
 
     private sealed record Summaries(long EndpointsIndex, DerivedAnswers Answers);
 }

@@ -67,7 +67,7 @@ public static class GatewayServices
         EntryTable entries = root.ConfigEntries;
         GatewayLinks links = entries.IngressGateways;
         bool isBehindWildcard = links.ToAll.Count > 0 && service != ServiceRecord.OfServers
-            && root.Catalog.Service(service).Instances.Length > 0 && root.Catalog.EndpointsOf(service).Instances.Length > 0;
+            && root.Catalog.Service(service).Count > 0 && root.Catalog.EndpointsOf(service).Count > 0;
         string protocol = ChainCompiler.ProtocolOf(entries, service);
         return links.To(service).Concat(links.ToAll.Where(link => isBehindWildcard && link.Protocol == protocol))
             .Select(static link => link.Gateway).Where(gateway => entries.Find(BoundApiGateway.Description, gateway) is null)
@@ -85,7 +85,7 @@ public static class GatewayServices
 
     /// <summary>True if a service has an instance that is not a part of the mesh itself.</summary>
     internal static bool IsOutsideMesh(ServiceView instances) =>
-        Array.Exists(instances.Instances, static instance => IsOutsideMesh(ServiceVariant.Of(instance.Service)));
+        instances.Instances.Any(static instance => IsOutsideMesh(ServiceVariant.Of(instance.Service)));
 
     /// <summary>True for an instance that is not a part of the mesh itself.</summary>
     internal static bool IsOutsideMesh(ServiceVariant instance) =>
@@ -96,7 +96,7 @@ public static class GatewayServices
         foreach (IngressService service in listener.Services ?? [])
         {
             IEnumerable<string> names = service.Name == HostNames.Wildcard
-                ? root.Catalog.ServiceNames().Where(name => name != ServiceRecord.OfServers && root.Catalog.EndpointsOf(name).Instances.Length > 0 && ChainCompiler.ProtocolOf(root.ConfigEntries, name) == listener.Protocol)
+                ? root.Catalog.ServiceNames().Where(name => name != ServiceRecord.OfServers && root.Catalog.EndpointsOf(name).Count > 0 && ChainCompiler.ProtocolOf(root.ConfigEntries, name) == listener.Protocol)
                 : [service.Name];
             foreach (string name in names)
             {

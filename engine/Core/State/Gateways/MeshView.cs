@@ -2,6 +2,7 @@ using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rosters;
 
 namespace Praetor.Core.State.Gateways;
 
@@ -51,7 +52,7 @@ public readonly record struct MeshView(ServiceView View, IReadOnlyList<string> G
             ServiceView endpoints = root.Catalog.EndpointsOf(service);
             long protocols = Math.Max(root.ConfigEntries.IndexOf(ServiceDefaults.Description.Name), root.ConfigEntries.IndexOf(ProxyDefaults.Description.Name));
             changed = Math.Max(changed, Math.Max(protocols, endpoints.IndexWithoutChecks));
-            if (endpoints.Instances.Length > 0)
+            if (endpoints.Count > 0)
             {
                 string protocol = ChainCompiler.ProtocolOf(root.ConfigEntries, service);
                 found = found.Concat(links.ToAll.Where(link => link.Protocol == protocol));
@@ -96,8 +97,9 @@ public readonly record struct MeshView(ServiceView View, IReadOnlyList<string> G
         if (gateways.Length == 0)
             return new MeshView(own, [], changed);
         ServiceView[] views = [own, .. gateways.Select(root.Catalog.Service)];
-        ServiceInstance[] instances = [.. own.Instances, .. views.Skip(1).SelectMany(static view => view.Instances).Select(select).OfType<ServiceInstance>()];
-        return new MeshView(new ServiceView(views.Max(static view => view.Index), views.Max(static view => view.IndexWithoutChecks), instances), gateways, changed);
+        Roster all = own.Roster.Append(views.Skip(1).SelectMany(static view => view.Instances).Select(select).OfType<ServiceInstance>());
+        long index = views.Max(static view => view.Index);
+        return new MeshView(new ServiceView(own.Tables, index, views.Max(static view => view.IndexWithoutChecks), all), gateways, changed);
     }
 
     /// <summary>The catalog has a virtual address for each service that the gateway's entry names. This adds that of a service behind a wildcard.</summary>

@@ -82,10 +82,10 @@ public static class QueryExecution
         ServiceView view = wanted.Connect ? MeshView.Endpoints(root, wanted.Name).View : root.Catalog.Service(wanted.Name);
         TagSelection? tags = wanted.Tags is { Count: > 0 } ? TagSelection.WithNegations(wanted.Tags) : null;
         HashSet<string>? ignored = wanted.IgnoreCheckIds is { Count: > 0 } ? new(wanted.IgnoreCheckIds, StringComparer.Ordinal) : null;
-        return Array.FindAll(view.Instances, instance => IsHealthy(wanted, ignored, instance)
+        return [.. view.Instances.Where(instance => IsHealthy(wanted, ignored, instance)
             && HasAll(wanted.NodeMeta, instance.Node.Meta)
             && HasAll(wanted.ServiceMeta, instance.Service.Meta)
-            && tags?.Matches(instance.Service.Tags) != false);
+            && tags?.Matches(instance.Service.Tags) != false)];
     }
 
     private static bool IsHealthy(QueriedService wanted, HashSet<string>? ignored, ServiceInstance instance)

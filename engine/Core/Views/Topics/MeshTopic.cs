@@ -146,7 +146,7 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
         ServiceView view = mesh.Found.View;
         CatalogTables nothing = CatalogTables.Empty.With(tables.Catalog);
         if (IndexOf(mesh.OfInstances) is var index && index > view.IndexWithoutChecks)
-            view = new ServiceView(Math.Max(index, view.Index), index, view.Instances);
+            view = new ServiceView(view.Tables, Math.Max(index, view.Index), index, view.Roster);
         // The head keeps the highest index of all servers. They differ only by loaded snapshots, which raise both indexes.
         long linksIndex = Math.Max(head.IndexWithoutChecks, IndexOf(mesh.OfLinks));
         return built with { ComputedMesh = mesh with { Found = mesh.Found with { View = view, LinksIndex = linksIndex } } };

@@ -61,7 +61,13 @@ internal sealed class ServiceTopic : CatalogTopic
             return null;
         var batch = new CatalogBatch(built.Catalog, new ChangeSet());
         foreach ((_, object row) in removed)
+        {
             batch.Forget(row);
+            batch.Touch(head.Name, row);
+        }
+
+        foreach ((_, object row) in added)
+            batch.Touch(head.Name, row);
         return RootOf(BatchOf(added, batch), head);
     }
 

@@ -93,7 +93,8 @@ public sealed class GatewayReports(ServerRuntime server, Federation federation, 
     private byte[] LocalGateways()
     {
         CatalogTables catalog = server.Root.Catalog;
-        ServiceInstance[] GatewaysOf(string name) => Array.FindAll(catalog.Service(name).Instances, static instance => instance.Service.Kind == ServiceKinds.MeshGateway);
+        ServiceInstance[] GatewaysOf(string name) =>
+            [.. catalog.Service(name).Instances.Where(static instance => instance.Service.Kind == ServiceKinds.MeshGateway)];
         _names.UnionWith(catalog.ServicesChangedSince(_seen));
         _names.RemoveWhere(name => GatewaysOf(name).Length == 0);
         _seen = catalog;

@@ -12,7 +12,7 @@ public class ProxyLivesTests
     private static readonly Moment s_now = new(DateTimeOffset.UnixEpoch, TimeSpan.Zero);
 
     // Without a cache, each read of the proxy gives another object.
-    private readonly StateHarness _state = new(FasterRowHeap.SettingsFor(1L << 30) with { CacheBytes = 0 });
+    private readonly StateHarness _state = new(FasterRowHeap.SettingsFor(1L << 30) with { Budget = new(0) });
     private readonly ProxyLives _lives = new();
 
     public ProxyLivesTests()

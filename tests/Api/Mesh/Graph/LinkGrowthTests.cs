@@ -66,7 +66,7 @@ public sealed class LinkGrowthTests
         }
 
         Func<ServiceInstance, IEnumerable<CheckRecord>> checksOf = InstanceStatus.ChecksOf("web", state.Root);
-        ServiceInstance[] instances = state.Catalog.Service("web").Instances;
+        ServiceInstance[] instances = [.. state.Catalog.Service("web").Instances];
         Assert.Equal(["n1-a", "n1-b", "n2-a"], instances.Select(each => Assert.Single(checksOf(each)).CheckId));
     }
 

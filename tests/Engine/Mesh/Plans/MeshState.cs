@@ -34,7 +34,8 @@ internal sealed class MeshState
         var other = new MeshState();
         foreach (ServiceRecord gateway in gateways)
             other.Register(gateway);
-        Assert.True(_state.Apply(new SetFederationState(new FederationState(datacenter, other.Root.Catalog.Service("gw").Instances, DateTime.UnixEpoch)).Encode()).IsApplied);
+        var federation = new FederationState(datacenter, [.. other.Root.Catalog.Service("gw").Instances], DateTime.UnixEpoch);
+        Assert.True(_state.Apply(new SetFederationState(federation).Encode()).IsApplied);
     }
 
     /// <summary>A mesh gateway, which other datacenters reach at the same port of wan.example.</summary>

@@ -36,7 +36,7 @@ public sealed class TopicCostTests
             stream.Settle();
         }
 
-        ServiceInstance[] instances = stream.RootOf(view).ComputedMesh!.Found.View.Instances;
+        ServiceInstance[] instances = [.. stream.RootOf(view).ComputedMesh!.Found.View.Instances];
         Assert.Equal((1001, 999), (instances.Length, instances.Count(static instance => instance.NotCritical)));
     }
 

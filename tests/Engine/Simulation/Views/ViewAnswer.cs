@@ -46,7 +46,7 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
             ViewKind.Key or ViewKind.Prefix => OfKeys(root, heap, topic, rights),
             ViewKind.Endpoints or ViewKind.Ingress => OfMesh(root, visible, topic),
             ViewKind.ServiceTags => OfRows(TagsOf(visible), catalog.ServicesIndex),
-            ViewKind.ServiceNames => OfNames(each => catalog.Service(each).Instances.Length > 0),
+            ViewKind.ServiceNames => OfNames(each => catalog.Service(each).Count > 0),
             ViewKind.NodeNames => OfNames(each => catalog.FindNode(each) is not null),
             ViewKind.Node => OfRows([TextOf(catalog.FindNode(name))], 0),
             ViewKind.Nodes => OfRows(catalog.Nodes().Select(TextOf), catalog.NodesIndex),
@@ -91,7 +91,7 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
             [root.Catalog.NameOfService(name), .. view.Instances.Select(TextOf), .. root.Catalog.ChecksOfService(name).Select(TextOf)];
         return new(string.Join("; ", rows), hasHidden, view.Index, view.IndexWithoutChecks)
         {
-            IsAllHidden = hasHidden && view.Instances.Length == 0,
+            IsAllHidden = hasHidden && view.Count == 0,
         };
     }
 

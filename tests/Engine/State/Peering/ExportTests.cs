@@ -111,7 +111,7 @@ public sealed class ExportTests
 
         _both.West.Apply(new SetVirtualRanges(new(VirtualRange.Parse("100.64.0.0/10", isIPv6: false), VirtualRange.Default6)).Encode());
 
-        Assert.Equal("100.64.0.1", _both.Imported.EndpointsOf("web").Instances[0].Service.TaggedAddresses![VirtualIps.Tag].Address);
+        Assert.Equal("100.64.0.1", _both.Imported.EndpointsOf("web").Instances.First().Service.TaggedAddresses![VirtualIps.Tag].Address);
         Assert.Equal(1, _both.West.Catalog.VirtualIps.Find(PeeringTable.Qualified("east", "web"))?.Uses);
     }
 
@@ -121,7 +121,7 @@ public sealed class ExportTests
         _both.West.Register(Node("n1") with { Service = Service("web") with { ConnectNative = true } });
         RegisterMesh();
         _both.Send();
-        Assert.Equal("240.0.0.2", _both.Imported.EndpointsOf("web").Instances[0].Service.TaggedAddresses![VirtualIps.Tag].Address);
+        Assert.Equal("240.0.0.2", _both.Imported.EndpointsOf("web").Instances.First().Service.TaggedAddresses![VirtualIps.Tag].Address);
 
         _both.East.Deregister("edge");
         _both.Send();

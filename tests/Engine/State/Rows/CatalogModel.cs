@@ -31,7 +31,7 @@ internal sealed record CatalogModel
         foreach (string name in ServiceNames)
         {
             ServiceView view = catalog.Service(name);
-            lines.Add($"{(view.Instances.Length > 0 ? view.Index : 0)} {Text(view.Instances)} {Text(catalog.ChecksOfService(name))}");
+            lines.Add($"{(view.Count > 0 ? view.Index : 0)} {Text(view.Instances)} {Text(catalog.ChecksOfService(name))}");
             lines.Add(Text(catalog.EndpointsOf(name).Instances));
         }
 

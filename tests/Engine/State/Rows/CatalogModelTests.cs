@@ -45,7 +45,7 @@ public class CatalogModelTests
         // The catalog frees rows only after a collection, so the churn goes straight to a slot that it does not reach.
         const int SpareSlot = 10_000;
         var heap = new FasterRowHeap(memoryBytes, plainBytes: 0);
-        var state = new StateHarness(FasterRowHeap.SettingsFor(memoryBytes) with { OpenHeap = () => heap, CacheBytes = 0 });
+        var state = new StateHarness(FasterRowHeap.SettingsFor(memoryBytes) with { OpenHeap = () => heap, Budget = new(0) });
         var random = new Random((int)long.Log2(memoryBytes));
         var model = new CatalogModel();
         byte[] row = [.. Enumerable.Repeat((byte)'o', 7500)];

@@ -77,47 +77,6 @@ public class HeapRowsTests
     }
 
     [Fact]
-    public void Decoded_rows_and_views_stay_within_their_limit()
-    {
-        StateHarness state = Filled(instances: 1000, cacheBytes: 100_000);
-        foreach (string name in state.Catalog.ServiceNames())
-            Assert.Equal(20, state.Catalog.Service(name).Instances.Length);
-        Assert.InRange(((RowStore)state.Machine.RowGarbage!).CachedBytes, 100_000, 200_000);
-    }
-
-    [Fact]
-    public void A_busy_service_is_not_decoded_again_while_others_pass_through_the_cache()
-    {
-        StateHarness state = Filled(instances: 1000, cacheBytes: 200_000);
-        state.Catalog.Service("s0");
-        for (int other = 1; other < 50; other++)
-        {
-            int before = _heap.Reads;
-            state.Catalog.Service("s0");
-            Assert.Equal(before, _heap.Reads);
-            state.Catalog.Service($"s{other}");
-        }
-    }
-
-    [Fact]
-    public void A_view_stays_the_same_object_while_a_reader_holds_it()
-    {
-        StateHarness state = Filled(instances: 200, cacheBytes: 1);
-        ServiceView view = state.Catalog.Service("s0");
-        state.Catalog.Service("s1");
-        Assert.Same(view, state.Catalog.Service("s0"));
-    }
-
-    [Fact]
-    public void After_a_change_a_service_decodes_only_the_changed_row()
-    {
-        StateHarness state = Filled(instances: 1000);
-        state.Catalog.Service("s0");
-        Register(state, 0, port: 1);
-        Assert.Equal(1, ReadsOf(() => state.Catalog.Service("s0")));
-    }
-
-    [Fact]
     public void The_list_of_services_and_the_counts_read_no_row()
     {
         CatalogTables catalog = Filled(instances: 1000, cacheBytes: 0).Catalog;

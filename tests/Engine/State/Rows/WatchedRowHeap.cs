@@ -24,7 +24,7 @@ internal sealed class WatchedRowHeap : IRowHeap
     /// <summary>Settings under which each change begins an epoch.</summary>
     public static RowSettings Settings(long cacheBytes, Action<WatchedRowHeap>? onOpened = null) => FasterRowHeap.SettingsFor(64 << 20) with
     {
-        CacheBytes = cacheBytes,
+        Budget = new(cacheBytes),
         EpochBytes = 1,
         OpenHeap = () =>
         {

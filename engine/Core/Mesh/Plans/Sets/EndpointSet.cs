@@ -55,11 +55,20 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>, IComputed
     }
 
     /// <summary>Returns the set of some instances, which are in the order of the catalog.</summary>
-    internal static EndpointSet Of(ServiceInstance[] instances, Converter<ServiceInstance, PlanEndpoint> make) => instances is [] ? Empty
-        : new(Array.ConvertAll(instances, make))
+    internal static EndpointSet Of(IEnumerable<ServiceInstance> instances, Converter<ServiceInstance, PlanEndpoint> make)
+    {
+        List<PlanEndpoint> endpoints = [];
+        List<string> nodes = [], ids = [];
+        foreach (ServiceInstance instance in instances)
         {
-            Keys = instances.Select(static each => Encoding.Latin1.GetString(CatalogKey.Of(each.Service.Node, each.Service.Id))),
-        };
+            endpoints.Add(make(instance));
+            nodes.Add(instance.Service.Node);
+            ids.Add(instance.Service.Id);
+        }
+
+        return endpoints.Count == 0 ? Empty
+            : new([.. endpoints]) { Keys = nodes.Zip(ids, static (node, id) => Encoding.Latin1.GetString(CatalogKey.Of(node, id))) };
+    }
 
     /// <summary>Returns the endpoints of several sets. If only one has any, it stays shared.</summary>
     internal static EndpointSet Join(IEnumerable<EndpointSet> sets)

@@ -1,3 +1,4 @@
+using Praetor.Core.Caching;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 
@@ -9,13 +10,20 @@ namespace Praetor.Core.State.Catalog.Rows;
 /// </summary>
 internal abstract class CatalogRows
 {
-    /// <summary>Limits the views of services; null if they cost little beside their records.</summary>
-    public virtual ViewBudget? Views => null;
+    /// <summary>Counts what readers keep of these rows.</summary>
+    public virtual ReadBudget Budget => HostShape.ReadBudget;
 
     /// <summary>
     /// Returns a record. A reader that will not ask again, such as a scan of a table, does not <paramref name="keep"/> it.
     /// </summary>
     public abstract object Read(long version, bool keep);
+
+    /// <summary>Returns the names that the rights to an instance depend on.</summary>
+    public virtual (string Node, string Service) NamesOfInstance(long version)
+    {
+        var service = (ServiceRecord)Read(version, keep: false);
+        return (service.Node, service.Name);
+    }
 
     /// <summary>Writes a record as snapshots have it.</summary>
     public virtual void Write(long version, FieldWriter to) => RowCodec.WriteRecord(to, Read(version, keep: false));
@@ -42,11 +50,6 @@ internal abstract class RowBatch
 
     /// <summary>Notes that the next catalog lacks a row; 0 is none.</summary>
     public abstract void Drop(long version);
-
-    /// <summary>Notes that the next catalog lacks a group.</summary>
-    public virtual void Replace(ServiceGroup group)
-    {
-    }
 
     /// <summary>Returns the rows of the next catalog.</summary>
     public abstract CatalogRows Commit();

@@ -1,43 +1,42 @@
+using Praetor.Core.Caching;
+
 namespace Praetor.Core.State.Catalog.Rows;
 
 /// <summary>
-/// Keeps decoded rows by their slot, up to a number of bytes, so that a change of one instance does not decode its whole service again.
-/// When it is full, blocks of slots are emptied in turn. Thread-safe; finding takes no lock.
+/// Keeps decoded rows by their slot, for the readers that keep nothing of their own. It takes at most a quarter of the budget, so that a
+/// scan evicts no roster; then blocks of slots are emptied in turn. Thread-safe; finding takes no lock.
 /// </summary>
-internal sealed class DecodedRows(long maxBytes)
+internal sealed class DecodedRows(ReadBudget budget) : ReadCache
 {
     private const int BlockSlots = 32;
     private const int BlockBytes = (BlockSlots * 8) + 56;
 
     private readonly Lock _gate = new();
-    private volatile Block?[] _blocks = [];
-    private int _nextToEmpty;
-
-    /// <summary>The estimated memory of all that is kept.</summary>
-    public long Bytes { get; private set; }
+    private volatile Table _table = new();
 
     /// <summary>Estimates the memory of a decoded row: its texts take twice their bytes, and each is an object.</summary>
     public static int BytesFor(int rowBytes) => 400 + (3 * rowBytes);
 
-    public object? Find(int slot) => _blocks is var blocks && slot / BlockSlots < blocks.Length
-        ? blocks[slot / BlockSlots]?.Records[slot % BlockSlots]
-        : null;
+    public object? Find(int slot) => _table.Find(slot)?.Records[slot % BlockSlots];
 
     /// <summary>Keeps a record. If another thread was faster, returns that thread's record, so that all share one.</summary>
     public object Keep(int slot, object record, int bytes)
     {
+        long room = (budget.MaxBytes / 4) - bytes - BlockBytes;
+        if (room < 0)
+            return record;
         lock (_gate)
         {
             if (Find(slot) is { } known)
                 return known;
-            if (bytes + BlockBytes > maxBytes)
-                return record;
-            while (Bytes + bytes + BlockBytes > maxBytes)
-                Empty(_nextToEmpty = (_nextToEmpty + 1) % _blocks.Length);
-            Block block = BlockAt(slot / BlockSlots);
+            Table table = _table;
+            while (table.Bytes > room)
+                table.EmptyNext();
+            Block block = table.Find(slot) ?? table.Add(slot);
             Volatile.Write(ref block.Records[slot % BlockSlots], record);
             block.Bytes += bytes;
-            Bytes += bytes;
+            table.Bytes += bytes;
+            budget.TryKeep(this, table.Bytes);
             return record;
         }
     }
@@ -49,33 +48,48 @@ internal sealed class DecodedRows(long maxBytes)
             return;
         lock (_gate)
         {
-            if (_blocks[slot / BlockSlots] is not { } block || Interlocked.Exchange(ref block.Records[slot % BlockSlots], null) is null)
+            Table table = _table;
+            if (table.Find(slot) is not { } block || Interlocked.Exchange(ref block.Records[slot % BlockSlots], null) is null)
                 return;
-            Bytes -= bytes;
+            table.Bytes -= bytes;
             if ((block.Bytes -= bytes) == BlockBytes)
-                Empty(slot / BlockSlots);
+                table.Empty(slot / BlockSlots);
+            budget.TryKeep(this, table.Bytes);
         }
     }
 
-    private Block BlockAt(int at)
+    protected override void Drop() => _table = new();
+
+    private sealed class Table
     {
-        Block?[] blocks = _blocks;
-        if (at >= blocks.Length)
+        private volatile Block?[] _blocks = [];
+        private int _nextToEmpty;
+
+        public long Bytes { get; set; }
+
+        public Block? Find(int slot) => _blocks is var blocks && slot / BlockSlots < blocks.Length ? blocks[slot / BlockSlots] : null;
+
+        public Block Add(int slot)
         {
-            Array.Resize(ref blocks, at + (at / 2) + 1);
-            _blocks = blocks;
+            int at = slot / BlockSlots;
+            Block?[] blocks = _blocks;
+            if (at >= blocks.Length)
+            {
+                Array.Resize(ref blocks, at + (at / 2) + 1);
+                _blocks = blocks;
+            }
+
+            Bytes += BlockBytes;
+            return blocks[at] = new Block();
         }
 
-        if (blocks[at] is { } block)
-            return block;
-        Bytes += BlockBytes;
-        return blocks[at] = new Block();
-    }
+        public void EmptyNext() => Empty(_nextToEmpty = (_nextToEmpty + 1) % _blocks.Length);
 
-    private void Empty(int at)
-    {
-        Bytes -= _blocks[at]?.Bytes ?? 0;
-        _blocks[at] = null;
+        public void Empty(int at)
+        {
+            Bytes -= _blocks[at]?.Bytes ?? 0;
+            _blocks[at] = null;
+        }
     }
 
     private sealed class Block

@@ -1,3 +1,5 @@
+using System.Text;
+using Praetor.Core.Caching;
 using Praetor.Core.Codec;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
@@ -11,15 +13,25 @@ internal sealed class HeapRows(RowStore store) : CatalogRows
 {
     public RowStore Store => store;
 
-    public override ViewBudget Views => store.Views;
+    public override ReadBudget Budget => store.Budget;
 
     public override object Read(long version, bool keep) => Held(store.Read(version, keep));
 
-    public override void Write(long version, FieldWriter to)
+    /// <summary>Returns a record as <see cref="NodeRow"/> and its like read it. It is valid until this thread reads another.</summary>
+    public ReadOnlySpan<byte> BytesOf(long version)
     {
-        to.Raw(store.RecordOf(version, out _));
+        ReadOnlySpan<byte> record = store.RecordOf(version, out _);
         GC.KeepAlive(this);
+        return record;
     }
+
+    public override (string Node, string Service) NamesOfInstance(long version)
+    {
+        var service = new ServiceRow(BytesOf(version));
+        return (Encoding.UTF8.GetString(service.Node), Encoding.UTF8.GetString(service.Name));
+    }
+
+    public override void Write(long version, FieldWriter to) => to.Raw(BytesOf(version));
 
     public override int LeaseOf(long version)
     {
@@ -45,7 +57,6 @@ internal sealed class HeapRowBatch(HeapRows rows) : RowBatch
 {
     private readonly List<long> _added = [];
     private readonly List<long> _dropped = [];
-    private readonly List<ServiceGroup> _groups = [];
 
     // A command asks for its node, service and check several times.
     private (long Version, object? Record) _node, _service, _check;
@@ -72,13 +83,9 @@ internal sealed class HeapRowBatch(HeapRows rows) : RowBatch
             _dropped.Add(version);
     }
 
-    public override void Replace(ServiceGroup group) => _groups.Add(group);
-
     public override CatalogRows Commit()
     {
-        _groups.ForEach(Store.Views.Remove);
         rows = Store.Commit(rows, _dropped);
-        _groups.Clear();
         _dropped.Clear();
         _added.Clear();
         return rows;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Praetor.Core.Caching;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 
@@ -56,18 +57,15 @@ internal sealed class RowStore : IRowGarbage
     private RowStore(RowSettings settings)
     {
         (_settings, _heap) = (settings, settings.OpenHeap());
-        (_decoded, Views) = (new DecodedRows(settings.CacheBytes), new ViewBudget(settings.CacheBytes));
+        _decoded = new DecodedRows(settings.Budget);
     }
 
-    public ViewBudget Views { get; }
+    public ReadBudget Budget => _settings.Budget;
 
     public SharedNames Names { get; } = new();
 
     /// <summary>Number of rows in the heap, with the dropped ones that wait for their readers.</summary>
     public int Count => _slots - _freeSlots.Count;
-
-    /// <summary>Memory of the decoded rows and views that are kept.</summary>
-    public long CachedBytes => _decoded.Bytes + Views.Bytes;
 
     public bool IsMuch => _waitingBytes >= GarbageBytes || _unreachable.Count > 0;
 
@@ -192,6 +190,7 @@ internal sealed class RowStore : IRowGarbage
 
     private object Decode(long version)
     {
+        _settings.Decoding?.Invoke();
         try
         {
             return RowCodec.Read(BytesOf(version));
