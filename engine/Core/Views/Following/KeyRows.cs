@@ -13,7 +13,7 @@ internal static class KeyRows
     /// <param name="head">The state of the new head, without keys.</param>
     /// <param name="changed">The keys that were set or removed since.</param>
     /// <param name="rows">The new rows.</param>
-    public static StateRoot Update(KvTable before, StateRoot head, string[] changed, ViewRows rows)
+    public static StateRoot Update(KvTable before, StateRoot head, IEnumerable<string> changed, ViewRows rows)
     {
         OrderedIndexBatch<KvEntry> entries = before.Entries.Begin();
         foreach (string key in changed)

@@ -16,11 +16,13 @@ internal sealed class ViewRows
 
     private const int EmptyBytes = 2048;
 
-    /// <summary>An unread view forgets its earlier state after so many changed rows.</summary>
+    /// <summary>An unread view forgets its earlier state after so many changed rows, or an eighth of all if that is more.</summary>
     private const int MaxUpdatedRows = 64;
 
     private static readonly ImmutableSortedDictionary<string, Row> s_noRows =
         ImmutableSortedDictionary.Create<string, Row>(StringComparer.Ordinal);
+
+    private static readonly ImmutableSortedSet<string> s_noKeys = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
     private readonly Lock _gate = new();
     private readonly TopicKind? _kind;
@@ -76,10 +78,10 @@ internal sealed class ViewRows
             changedKeys?.Add(key);
         }
 
-        Earlier? earlier = _built is not null ? new Earlier(this, []) : _earlier;
-        bool isUpdate = _kind is ServiceTopic or PrefixTopic && replaced.Length == 0
-            && (long)count + earlier?.Keys.Length <= MaxUpdatedRows;
-        HashSet<string>? updated = isUpdate ? [.. earlier!.Keys] : null;
+        Earlier? earlier = _built is not null ? new Earlier(this, s_noKeys) : _earlier;
+        bool isUpdate = _kind is ServiceTopic or MeshTopic or PrefixTopic && replaced.Length == 0
+            && (long)count + earlier?.Keys.Count <= Math.Max(MaxUpdatedRows, _rows.Count / 8);
+        ImmutableSortedSet<string>.Builder? updated = isUpdate ? earlier!.Keys.ToBuilder() : null;
         while (count-- > 0)
         {
             string key = reader.Text();
@@ -93,7 +95,7 @@ internal sealed class ViewRows
                 bytes += (rows[key] = Decode(key, value)).Bytes;
         }
 
-        earlier = updated is null ? null : earlier! with { Keys = [.. updated] };
+        earlier = updated is null ? null : earlier! with { Keys = updated.ToImmutable() };
         return new ViewRows(_kind, _name, head, rows.ToImmutable(), bytes) { _earlier = earlier };
     }
 
@@ -121,9 +123,10 @@ internal sealed class ViewRows
 
     private StateRoot? Update() => _earlier is not { } earlier ? null
         : _kind is PrefixTopic ? KeyRows.Update(earlier.Rows._built!.Kv, _kind.Build(_name, Head, []), earlier.Keys, this)
+        : _kind is MeshTopic ? MeshTopic.Update(earlier.Rows._built!, earlier.Keys, Find)
         : ServiceTopic.Update(earlier.Rows._built!, Head, earlier.Rows.ValuesOf(earlier.Keys), ValuesOf(earlier.Keys));
 
-    private IEnumerable<KeyValuePair<string, object>> ValuesOf(string[] keys)
+    private IEnumerable<KeyValuePair<string, object>> ValuesOf(ImmutableSortedSet<string> keys)
     {
         foreach (string key in keys)
         {
@@ -141,7 +144,7 @@ internal sealed class ViewRows
     }
 
     /// <summary>The last version whose state was built, and the keys of the rows that differ from it.</summary>
-    private sealed record Earlier(ViewRows Rows, string[] Keys);
+    private sealed record Earlier(ViewRows Rows, ImmutableSortedSet<string> Keys);
 
     private sealed record Row(object Value, ulong KeyHash, ulong Hash, int Bytes);
 }

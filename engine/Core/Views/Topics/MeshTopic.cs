@@ -8,6 +8,7 @@ using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rosters;
 using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.State.Gateways;
@@ -125,17 +126,16 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
 
     public override StateRoot Build(string name, ViewHead head, IEnumerable<KeyValuePair<string, object>> rows)
     {
-        var summary = new Summary(0, 0, MissingParts.None, MissingParts.None, "");
-        var instances = new List<ServiceInstance>();
-        foreach ((_, object row) in rows)
-        {
-            if (row is ServiceInstance instance)
-                instances.Add(instance);
-            else
-                summary = (Summary)row;
-        }
+        var byKey = new Dictionary<string, object>(rows);
+        return Update(StateRoot.Empty, byKey.Keys.Order(StringComparer.Ordinal), key => byKey.GetValueOrDefault(key));
+    }
 
-        var view = new ServiceView(summary.Index, summary.IndexWithoutChecks, [.. instances]);
+    /// <summary>Makes the result of <see cref="Build"/> from an earlier one, and the sorted keys of the rows that differ.</summary>
+    public static StateRoot Update(StateRoot built, IEnumerable<string> keys, Func<string, object?> find)
+    {
+        Summary summary = find(SummaryKey) as Summary ?? new(0, 0, MissingParts.None, MissingParts.None, "");
+        Roster roster = (built.ComputedMesh?.Found.View.Roster ?? Roster.Empty).With(keys, key => find(key) as ServiceInstance);
+        var view = new ServiceView(CatalogTables.Empty, summary.Index, summary.IndexWithoutChecks, roster);
         var found = new MeshView(view, [summary.Gateways], LinksIndex: 0);
         return StateRoot.Empty with { ComputedMesh = new ComputedMesh(found, summary.OfInstances, summary.OfLinks) };
     }

@@ -1,5 +1,6 @@
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rosters;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
@@ -38,6 +39,31 @@ public sealed class TopicCostTests
 
         ServiceInstance[] instances = [.. stream.RootOf(view).ComputedMesh!.Found.View.Instances];
         Assert.Equal((1001, 999), (instances.Length, instances.Count(static instance => instance.NotCritical)));
+    }
+
+    [Theory]
+    [InlineData(ViewKind.Service, 1)]
+    [InlineData(ViewKind.Service, 100)]
+    [InlineData(ViewKind.Endpoints, 1)]
+    [InlineData(ViewKind.Endpoints, 100)]
+    public void An_agent_follows_changes_among_a_thousand_instances_by_their_difference(ViewKind kind, int changes)
+    {
+        var stream = new DirectStream();
+        for (int i = 0; i < 1000; i++)
+            stream.State.Register(Proxy(i, CheckStatus.Passing));
+        string name = kind == ViewKind.Service ? Proxy(0, CheckStatus.Passing).Service!.Name : "web";
+        View view = stream.Follow(kind, name);
+        stream.Settle();
+        Roster before = Read();
+
+        for (int i = 0; i < changes; i++)
+            stream.State.Register(Proxy(i, CheckStatus.Critical));
+        stream.Settle();
+
+        Assert.Equal(changes, Read().ChangesSince(before).Count());
+        Assert.Same(before.Carried, Read().Carried);
+
+        Roster Read() => (stream.RootOf(view).ComputedMesh?.Found.View ?? stream.RootOf(view).Catalog.Service(name)).Roster;
     }
 
     [Theory]

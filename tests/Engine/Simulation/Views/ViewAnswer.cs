@@ -86,9 +86,9 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
     private static ViewAnswer OfService(StateRoot root, string name)
     {
         ServiceView view = root.Catalog.Service(name);
+        string[] instances = [.. view.Instances.Select(TextOf)];
         bool hasHidden = root.Viewer?.HasHidden == true;
-        string?[] rows =
-            [root.Catalog.NameOfService(name), .. view.Instances.Select(TextOf), .. root.Catalog.ChecksOfService(name).Select(TextOf)];
+        string?[] rows = [root.Catalog.NameOfService(name), .. instances, .. root.Catalog.ChecksOfService(name).Select(TextOf)];
         return new(string.Join("; ", rows), hasHidden, view.Index, view.IndexWithoutChecks)
         {
             IsAllHidden = hasHidden && view.Count == 0,

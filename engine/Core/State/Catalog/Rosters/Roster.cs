@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Praetor.Core.Mvcc;
 
 namespace Praetor.Core.State.Catalog.Rosters;
@@ -73,6 +74,17 @@ public sealed class Roster
             next.Set(key, new RosterEntry(instance));
         }
 
+        return next.Finish(UsualName, Count > 0 ? Carried : new());
+    }
+
+    /// <summary>Returns a roster in which computed instances are set, or for null removed.</summary>
+    /// <param name="names">Their lasting names, in ordinal order. That is also their order in the roster.</param>
+    /// <param name="find">Returns the instance of a name.</param>
+    internal Roster With(IEnumerable<string> names, Func<string, ServiceInstance?> find)
+    {
+        var next = new Builder(this);
+        foreach (string name in names)
+            next.Set([ComputedMark, .. Encoding.BigEndianUnicode.GetBytes(name)], find(name) is { } instance ? new(instance) : default);
         return next.Finish(UsualName, Count > 0 ? Carried : new());
     }
 
