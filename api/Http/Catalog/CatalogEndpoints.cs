@@ -6,6 +6,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Selecting;
 
 namespace Praetor.Api.Http.Catalog;
 
@@ -85,8 +86,7 @@ public static class CatalogEndpoints
             || !RowFilters.TryRead(request.Query, CatalogSelectors.ServiceNode, out Filter<ServiceNodeRow>? filter, out refusal))
             return null;
         IReadOnlyList<string> tags = source == InstanceSource.Service ? request.Query.All("tag") : [];
-        var selection = new InstanceSelection(tags, NodeMetaFilter.Read(request.Query),
-            instance => filter.Matches(new ServiceNodeRow(instance.Node, instance.Service)), onlyPassing: false);
+        var selection = new InstanceSelection(tags, NodeMetaFilter.Read(request.Query), RowSelection.Of(filter), onlyPassing: false);
         return new InstancesQuery(service, Form, selection, endpoint, request) { Source = source, WithChecks = false };
     }
 

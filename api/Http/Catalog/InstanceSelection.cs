@@ -1,6 +1,7 @@
 using Praetor.Core.Filtering;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Catalog.Rosters;
+using Praetor.Core.State.Catalog.Selecting;
 
 namespace Praetor.Api.Http.Catalog;
 
@@ -11,20 +12,19 @@ namespace Praetor.Api.Http.Catalog;
 /// <param name="nodeMeta">Metadata its node must have.</param>
 /// <param name="filter">The compiled filter.</param>
 /// <param name="onlyPassing">Whether instances with a check that is not passing go.</param>
-public sealed class InstanceSelection(IReadOnlyList<string> tags, NodeMetaFilter nodeMeta, Predicate<ServiceInstance> filter, bool onlyPassing)
+public sealed class InstanceSelection(IReadOnlyList<string> tags, NodeMetaFilter nodeMeta, RowSelection filter, bool onlyPassing)
 {
-    private readonly TagSelection _tags = new(tags);
+    private readonly RowSelection _rows = nodeMeta.And(tags.Count == 0 ? filter : filter.WithTags(new TagSelection(tags)));
+
+    /// <summary>Returns the names of the services of which an instance may stay, in order.</summary>
+    public IEnumerable<string> ServiceNames(CatalogTables catalog) => _rows.ServiceNames(catalog);
 
     /// <summary>Returns the entries that may stay, in order.</summary>
-    public IEnumerable<RosterEntry> Candidates(ServiceView view) => view.Roster.Entries.Scan([]).Values();
+    public IEnumerable<RosterEntry> Candidates(ServiceView view) => _rows.Candidates(view);
 
     /// <summary>True if an entry of a view stays.</summary>
-    public bool Keeps(ServiceView view, RosterEntry entry) => (!onlyPassing || entry.AllPassing) && Keeps(view.InstanceOf(entry));
+    public bool Keeps(ServiceView view, RosterEntry entry) => (!onlyPassing || entry.AllPassing) && _rows.Keeps(view, entry);
 
-    /// <summary>True if the instance stays.</summary>
-    public bool Keeps(ServiceInstance instance) =>
-        _tags.Matches(instance.Service.Tags)
-        && nodeMeta.Matches(instance.Node)
-        && filter(instance)
-        && (!onlyPassing || instance.AllPassing);
+    /// <summary>True if a decoded instance stays.</summary>
+    public bool Keeps(ServiceInstance instance) => (!onlyPassing || instance.AllPassing) && _rows.Keeps(instance);
 }

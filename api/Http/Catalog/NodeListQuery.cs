@@ -4,6 +4,7 @@ using Praetor.Api.Shapes;
 using Praetor.Core.Filtering;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Selecting;
 
 namespace Praetor.Api.Http.Catalog;
 
@@ -26,10 +27,12 @@ internal sealed class NodeListQuery(NodeMetaFilter nodeMeta, Filter<NodeRecord> 
 
     public override RowList Rows(StateRoot root)
     {
-        IEnumerable<NodeRecord> nodes = root.Catalog.Nodes();
+        RowSelection selection = nodeMeta.And(RowSelection.Of(filter));
+        var scan = new CatalogScan(root.Catalog, RowKind.Node);
+        IEnumerable<LazyRow> nodes = scan.Rows(selection);
         return RowList.Of(
-            Near?.ByNode(root, nodes, static node => node.Name, name => new[] { root.Catalog.FindNode(name)! }) ?? nodes,
-            node => nodeMeta.Matches(node) && filter.Matches(node),
-            (json, node) => CatalogJson.Node(json, IsForWan ? WanAddresses.Of(node) : node));
+            Near?.ByNode(root, nodes, static node => node.NodeName, name => (scan with { Node = name }).Rows()) ?? nodes,
+            selection.Keeps,
+            (json, row) => CatalogJson.Node(json, row.Decode<NodeRecord>() is var node && IsForWan ? WanAddresses.Of(node) : node));
     }
 }

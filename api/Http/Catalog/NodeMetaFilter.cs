@@ -1,4 +1,4 @@
-using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Selecting;
 
 namespace Praetor.Api.Http.Catalog;
 
@@ -11,12 +11,12 @@ public sealed class NodeMetaFilter
     /// <summary>Keeps every node.</summary>
     public static readonly NodeMetaFilter None = new([]);
 
-    private readonly KeyValuePair<string, string>[] _pairs;
+    private readonly Dictionary<string, string> _pairs;
 
-    private NodeMetaFilter(KeyValuePair<string, string>[] pairs) => _pairs = pairs;
+    private NodeMetaFilter(Dictionary<string, string> pairs) => _pairs = pairs;
 
     /// <summary>True if every node stays.</summary>
-    public bool IsEmpty => _pairs.Length == 0;
+    public bool IsEmpty => _pairs.Count == 0;
 
     /// <summary>Reads the parameters of a request.</summary>
     public static NodeMetaFilter Read(QueryParameters query)
@@ -33,18 +33,9 @@ public sealed class NodeMetaFilter
                 pairs[given[..colon]] = given[(colon + 1)..];
         }
 
-        return new NodeMetaFilter([.. pairs]);
+        return new NodeMetaFilter(pairs);
     }
 
-    /// <summary>True if the node stays; an unknown node stays only without pairs.</summary>
-    public bool Matches(NodeRecord? node)
-    {
-        foreach ((string key, string value) in _pairs)
-        {
-            if (node?.Meta is not { } meta || !meta.TryGetValue(key, out string? found) || found != value)
-                return false;
-        }
-
-        return true;
-    }
+    /// <summary>Returns a selection that asks for these pairs, too.</summary>
+    public RowSelection And(RowSelection selection) => IsEmpty ? selection : selection.WithNodeMeta(_pairs);
 }

@@ -5,6 +5,7 @@ using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Selecting;
 
 namespace Praetor.Api.Http.Catalog;
 
@@ -59,18 +60,26 @@ internal sealed class NodeServicesQuery(string nodeOrIdPrefix, bool asList, Filt
     {
         if (root.Catalog.FindNodeByNameOrId(nodeOrIdPrefix) is not { } node)
             return null;
-        IEnumerable<ServiceRecord> services = root.Catalog.ServicesOfNode(node.Name);
+        var selection = RowSelection.Of(filter);
+        IEnumerable<LazyRow> services = new CatalogScan(root.Catalog, RowKind.Service) { Node = node.Name }.Rows(selection);
         if (asList && filter.IsEmpty && !services.Any() && root.Viewer?.HasHidden != true)
             return null;
-        var rows = RowList.Of(asList ? services : services.OrderBy(static s => s.Id, StringComparer.Ordinal), filter.Matches, Write);
+        if (!asList)
+        {
+            services = services.Select(static row => new KeyedRow(row.ServiceId, row))
+                .OrderBy(static row => row.Key, StringComparer.Ordinal).Select(static row => row.Open());
+        }
+
+        var rows = RowList.Of(services, selection.Keeps, Write);
         rows.Open = json => WriteHead(json, node);
         rows.Open += asList ? static json => json.BeginArray() : static json => json.BeginObject();
         rows.Close = asList ? static json => json.EndArray() : static json => json.EndObject();
         rows.Close += static json => json.EndObject();
         return rows;
 
-        void Write(GoJsonWriter json, ServiceRecord service)
+        void Write(GoJsonWriter json, LazyRow row)
         {
+            ServiceRecord service = row.Decode<ServiceRecord>();
             if (!asList)
                 json.Name(service.Id);
             else if (IsMerged)

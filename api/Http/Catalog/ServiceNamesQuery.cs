@@ -4,6 +4,7 @@ using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Catalog.Rows;
+using Praetor.Core.State.Catalog.Selecting;
 
 namespace Praetor.Api.Http.Catalog;
 
@@ -47,14 +48,8 @@ internal sealed class ServiceNamesQuery(QueryParameters parameters, Filter<Servi
 
     private IEnumerable<ServiceVariant> Selected(CatalogTables catalog)
     {
-        NodeRecord? node = null;
-        foreach (ServiceRecord service in catalog.Services())
-        {
-            // Services come node by node.
-            if (node is null || node.Name != service.Node)
-                node = catalog.FindNode(service.Node);
-            if (node is not null && _nodeMeta.Matches(node) && filter.Matches(new ServiceNodeRow(node, service)))
-                yield return ServiceVariant.Of(service);
-        }
+        RowSelection selection = _nodeMeta.And(RowSelection.Of(filter));
+        var scan = new CatalogScan(catalog, RowKind.Service) { WithNodes = true };
+        return scan.Rows(selection).Where(selection.Keeps).Select(static row => row.Variant);
     }
 }

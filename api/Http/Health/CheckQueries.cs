@@ -4,8 +4,17 @@ using Praetor.Api.Shapes;
 using Praetor.Core.Filtering;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Selecting;
 
 namespace Praetor.Api.Http.Health;
+
+/// <summary>Lists of checks.</summary>
+internal static class CheckList
+{
+    /// <summary>Returns a list that decodes only the checks that stay.</summary>
+    public static RowList Of(IEnumerable<LazyRow> checks, RowSelection selection) =>
+        RowList.Of(checks, selection.Keeps, static (json, row) => CatalogJson.HealthCheck(json, row.Decode<CheckRecord>()));
+}
 
 /// <summary>health/node: the checks of one node, named in full, at the index of the node.</summary>
 internal sealed class NodeChecksQuery(string node, Filter<CheckRecord> filter) : BlockingQuery
@@ -14,12 +23,19 @@ internal sealed class NodeChecksQuery(string node, Filter<CheckRecord> filter) :
 
     public override long IndexOf(StateRoot root) => root.Catalog.NodeIndex(node);
 
-    public override RowList Rows(StateRoot root) => RowList.Of(root.Catalog.ChecksOfNode(node), filter.Matches, CatalogJson.HealthCheck);
+    public override RowList Rows(StateRoot root)
+    {
+        var selection = RowSelection.Of(filter);
+        return CheckList.Of(new CatalogScan(root.Catalog, RowKind.Check) { Node = node }.Rows(selection), selection);
+    }
 }
 
 /// <summary>health/checks: the service-level checks of one service name, at the index of the service.</summary>
 internal sealed class ServiceChecksQuery(string service, NodeMetaFilter nodeMeta, Filter<CheckRecord> filter, string shareKey) : CatalogList
 {
+    private readonly RowSelection _selection = nodeMeta.And(RowSelection.Of(filter));
+    private readonly bool _needsNodes = !nodeMeta.IsEmpty;
+
     /// <summary>The order of the rows; null for that of the catalog. An order depends on coordinates, so such an answer is never shared.</summary>
     public NearOrder? Near { get; init; }
 
@@ -31,24 +47,26 @@ internal sealed class ServiceChecksQuery(string service, NodeMetaFilter nodeMeta
 
     public override DerivedAnswers? Shared(StateRoot root)
     {
+        // The checks of one node cost less than to find out whether they can be shared.
+        if (Near is not null || _selection.Node is not null)
+            return null;
         ServiceView view = root.Catalog.Service(service);
-        return view.Count == 0 || Near is not null || !root.Catalog.InstancesOwnAllChecks(service) ? null : view.Derived;
+        return view.Count == 0 || !root.Catalog.InstancesOwnAllChecks(service) ? null : view.Derived;
     }
 
-    public override RowList Rows(StateRoot root) => RowList.Of(InOrder(root), check => IsWanted(root, check), CatalogJson.HealthCheck);
+    public override RowList Rows(StateRoot root) => CheckList.Of(InOrder(root), _selection);
 
     /// <summary>Returns the wanted checks in order.</summary>
-    public IEnumerable<CheckRecord> ChecksIn(StateRoot root) => InOrder(root).Where(check => IsWanted(root, check));
+    public IEnumerable<CheckRecord> ChecksIn(StateRoot root) =>
+        InOrder(root).Where(_selection.Keeps).Select(static row => row.Decode<CheckRecord>());
 
-    private IEnumerable<CheckRecord> InOrder(StateRoot root)
+    private IEnumerable<LazyRow> InOrder(StateRoot root)
     {
-        IEnumerable<CheckRecord> checks = root.Catalog.ChecksOfService(service);
-        return Near?.Apply(root, checks, static check => check.Node) ?? checks;
+        var scan = new CatalogScan(root.Catalog, RowKind.Check) { Service = service, OnlyOfInstances = true, WithNodes = _needsNodes };
+        IEnumerable<LazyRow> checks = scan.Rows(_selection);
+        return Near?.Apply(root, checks.Select(static row => new KeyedRow(row.NodeName, row)), static row => row.Key)
+            .Select(static row => row.Open()) ?? checks;
     }
-
-    /// <summary>A node-level check may carry the name of a service, but it is not one of its checks.</summary>
-    private bool IsWanted(StateRoot root, CheckRecord check) =>
-        check.ServiceId.Length > 0 && (nodeMeta.IsEmpty || nodeMeta.Matches(root.Catalog.FindNode(check.Node))) && filter.Matches(check);
 }
 
 /// <summary>health/state: the checks in one state, or in any, at the index of the checks table.</summary>
@@ -79,21 +97,17 @@ internal sealed class StateChecksQuery(string state, NodeMetaFilter nodeMeta, Fi
             return null;
         string key = $"content of {state}";
         DerivedAnswers shared = root.Catalog.ChecksDerived;
-        return shared.Find<object>(key) ?? shared.Keep<object>(key, RowList.Of(InState(root), CatalogJson.HealthCheck).Hash());
+        return shared.Find<object>(key)
+            ?? shared.Keep<object>(key, RowList.Of(root.Catalog.ChecksInState(state), CatalogJson.HealthCheck).Hash());
     }
 
     public override RowList Rows(StateRoot root)
     {
-        IEnumerable<CheckRecord> checks = InState(root);
-        // A node's checks are read with a viewer of their own, because a hidden one in another state is not reported.
-        CatalogTables again = Near is not null && root.Viewer is { } viewer ? root.VisibleTo(viewer.Rights).Catalog : root.Catalog;
-        return RowList.Of(
-            Near?.ByNode(root, checks, static check => check.Node, node => again.ChecksOfNode(node).Where(IsInState)) ?? checks,
-            check => (nodeMeta.IsEmpty || nodeMeta.Matches(root.Catalog.FindNode(check.Node))) && filter.Matches(check),
-            CatalogJson.HealthCheck);
+        RowSelection selection = nodeMeta.And(RowSelection.Of(filter));
+        var scan = new CatalogScan(root.Catalog, RowKind.Check) { State = _isAny ? null : state, WithNodes = !nodeMeta.IsEmpty };
+        IEnumerable<LazyRow> checks = scan.Rows(selection);
+        return CheckList.Of(
+            Near?.ByNode(root, checks, static check => check.NodeName, node => (scan with { Node = node }).Rows(selection)) ?? checks,
+            selection);
     }
-
-    private IEnumerable<CheckRecord> InState(StateRoot root) => _isAny ? root.Catalog.Checks() : root.Catalog.ChecksInState(state);
-
-    private bool IsInState(CheckRecord check) => _isAny || string.Equals(check.Status, state, StringComparison.OrdinalIgnoreCase);
 }

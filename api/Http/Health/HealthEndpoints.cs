@@ -8,6 +8,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Selecting;
 
 namespace Praetor.Api.Http.Health;
 
@@ -148,7 +149,7 @@ public static class HealthEndpoints
         selection = null;
         if (!RowFilters.TryRead(query, CatalogSelectors.CheckServiceNode, out Filter<ServiceInstance>? filter, out refusal))
             return false;
-        selection = new InstanceSelection(useTags ? query.All("tag") : [], NodeMetaFilter.Read(query), filter.Matches, onlyPassing);
+        selection = new(useTags ? query.All("tag") : [], NodeMetaFilter.Read(query), RowSelection.Of(filter), onlyPassing);
         return true;
     }
 

@@ -8,6 +8,7 @@ using Praetor.Api.Shapes;
 using Praetor.Core.Filtering;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Selecting;
 
 namespace Praetor.Api.Http.Watch;
 
@@ -94,7 +95,8 @@ internal abstract class WatchTarget
 
     private static bool TryReadService(ApiRequest request, string service, [NotNullWhen(true)] out WatchTarget? target, out Refusal refusal) =>
         TryMake(request, CatalogSelectors.CheckServiceNode, filter => new InstancesQuery(service, CatalogJson.CheckServiceNode,
-            new InstanceSelection(request.Query.All("tag"), NodeMetaFilter.Read(request.Query), filter.Matches, onlyPassing: request.Query.Get("passingonly") is "true" or "1" || request.Query.Has("passing")),
+            new InstanceSelection(request.Query.All("tag"), NodeMetaFilter.Read(request.Query), RowSelection.Of(filter),
+                onlyPassing: request.Query.Get("passingonly") is "true" or "1" || request.Query.Has("passing")),
             ShareKeys.Of("watch/service", request.Query.Get("passingonly"), request.Query))
         { Source = InstanceSource.Service, WithChecks = true }, out target, out refusal);
 

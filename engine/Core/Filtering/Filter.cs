@@ -38,53 +38,46 @@ public static class Filter
             refusal = new FilterRefusal(syntaxError!, IsSyntax: true);
             return false;
         }
-        if (!TryBind(parsed, schema, regexes ?? RegexUse.Plain, out var test, out var bindingError))
+        Predicate<T> test = Bind(parsed, schema, regexes ?? RegexUse.Plain, out string? error);
+        if (error is not null)
         {
-            refusal = new FilterRefusal(bindingError, IsSyntax: false);
+            refusal = new FilterRefusal(error, IsSyntax: false);
             return false;
         }
-        filter = new Filter<T>(test);
+        filter = new Filter<T>(test, parsed);
         return true;
     }
 
-    private static bool TryBind<T>(
-        FilterNode node, SelectorSchema<T> schema, RegexUse regexes, [NotNullWhen(true)] out Predicate<T>? test, [NotNullWhen(false)] out string? error)
+    /// <summary>Returns the test of an expression from those of its matches, which it asks for from left to right.</summary>
+    internal static Predicate<T> Combine<T>(FilterNode node, Func<FilterNode.Match, Predicate<T>> bind)
     {
-        test = null;
         switch (node)
         {
             case FilterNode.Match match:
-                return schema.TryBind(match with { Regexes = regexes }, 0, out test, out error);
+                return bind(match);
             case FilterNode.Not not:
-                if (!TryBind(not.Operand, schema, regexes, out var operand, out error))
-                    return false;
-                test = item => !operand(item);
-                return true;
+                Predicate<T> operand = Combine(not.Operand, bind);
+                return item => !operand(item);
             case FilterNode.And and:
-                if (!TryBindAll(and.Terms, schema, regexes, out var all, out error))
-                    return false;
-                test = item => AllMatch(all, item);
-                return true;
+                Predicate<T>[] all = Array.ConvertAll(and.Terms, term => Combine(term, bind));
+                return item => AllMatch(all, item);
             default:
-                if (!TryBindAll(((FilterNode.Or)node).Terms, schema, regexes, out var any, out error))
-                    return false;
-                test = item => AnyMatches(any, item);
-                return true;
+                Predicate<T>[] any = Array.ConvertAll(((FilterNode.Or)node).Terms, term => Combine(term, bind));
+                return item => AnyMatches(any, item);
         }
     }
 
-    private static bool TryBindAll<T>(
-        FilterNode[] terms, SelectorSchema<T> schema, RegexUse regexes, out Predicate<T>[] tests, [NotNullWhen(false)] out string? error)
+    /// <summary>Only the first error counts. With one, the test must not be used.</summary>
+    private static Predicate<T> Bind<T>(FilterNode parsed, SelectorSchema<T> schema, RegexUse regexes, out string? error)
     {
-        tests = new Predicate<T>[terms.Length];
-        error = null;
-        for (var i = 0; i < terms.Length; i++)
+        string? first = null;
+        Predicate<T> test = Combine<T>(parsed, match =>
         {
-            if (!TryBind(terms[i], schema, regexes, out var test, out error))
-                return false;
-            tests[i] = test;
-        }
-        return true;
+            match.Regexes = regexes;
+            return first is null && schema.TryBind(match, 0, out Predicate<T>? bound, out first) ? bound : static _ => false;
+        });
+        error = first;
+        return test;
     }
 
     private static bool AllMatch<T>(Predicate<T>[] tests, T item)
@@ -122,7 +115,10 @@ public sealed class Filter<T>
 {
     private readonly Predicate<T> _test;
 
-    internal Filter(Predicate<T> test) => _test = test;
+    internal Filter(Predicate<T> test, FilterNode? expression = null) => (_test, Expression) = (test, expression);
+
+    /// <summary>The valid expression, to bind it to another form of the items; null if it is empty.</summary>
+    internal FilterNode? Expression { get; }
 
     /// <summary>The filter of the empty expression, which matches all items.</summary>
     internal static Filter<T> MatchesAll { get; } = new(static _ => true);

@@ -34,9 +34,17 @@ internal static class FilterOperators
         match is not (FilterOperator.Equal or FilterOperator.In or FilterOperator.IsNotEmpty);
 }
 
-/// <summary>A parsed expression. Immutable.</summary>
+/// <summary>A parsed expression. Immutable once it is compiled.</summary>
 internal abstract record FilterNode
 {
+    /// <summary>Returns a value that some selector must equal for the whole expression to be true, or null. It is never empty.</summary>
+    internal string? RequiredValue(Predicate<string[]> isSelector) => this switch
+    {
+        Match { Operator: FilterOperator.Equal, Value.Length: > 0 } match when isSelector(match.Selector) => match.Value,
+        And all => all.Terms.Select(term => term.RequiredValue(isSelector)).FirstOrDefault(static value => value is not null),
+        _ => null,
+    };
+
     /// <summary>True if any term is true.</summary>
     internal sealed record Or(FilterNode[] Terms) : FilterNode;
 
@@ -50,7 +58,10 @@ internal abstract record FilterNode
     internal sealed record Match(string[] Selector, FilterOperator Operator, string Value) : FilterNode
     {
         /// <summary>How to match regular expressions.</summary>
-        internal RegexUse Regexes { get; init; } = RegexUse.Plain;
+        internal RegexUse Regexes { get; set; } = RegexUse.Plain;
+
+        /// <summary>The test of its regular expression, with its negation. It is compiled once, however often the match is bound.</summary>
+        internal Predicate<string>? RegexTest { get; set; }
 
         /// <summary>The first parts of the selector, quoted for error texts.</summary>
         internal string QuotedSelector(int parts) => Codec.GoQuote.Quote(string.Join('.', Selector, 0, parts));

@@ -7,7 +7,7 @@ namespace Praetor.Core.Filtering;
 /// Collects parsing errors. Errors of rules are kept in order, even if another alternative succeeds. If there are none, the refusal lists
 /// the tokens expected at the farthest position (http-core 4.3).
 /// </summary>
-internal sealed class FilterFailures(string text)
+internal sealed class FilterFailures(string text, bool listsExpected)
 {
     private const string EndOfText = "EOF";
 
@@ -57,7 +57,7 @@ internal sealed class FilterFailures(string text)
 
     private void Expected(int position, (string Symbol, bool IsLiteral) terminal)
     {
-        if (Reach(position) && !_expected.Contains(terminal))
+        if (listsExpected && Reach(position) && !_expected.Contains(terminal))
             _expected.Add(terminal);
     }
 

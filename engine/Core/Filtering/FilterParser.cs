@@ -5,22 +5,27 @@ namespace Praetor.Core.Filtering;
 /// and restores the position if it does not fit. Chains of and, or and not are loops, and nesting is limited, which protects the stack.
 /// Inside parentheses no rule is tried twice, so parsing time is linear in the length.
 /// </summary>
-internal sealed partial class FilterParser(string text)
+internal sealed partial class FilterParser(string text, bool listsExpected)
 {
     /// <summary>Maximum nesting of parentheses. Far beyond real expressions, and far below the limit of the stack.</summary>
     internal const int MaxNesting = 200;
 
-    private readonly FilterFailures _failures = new(text);
+    private readonly FilterFailures _failures = new(text, listsExpected);
     private int _position;
     private int _nesting;
 
     /// <summary>Parses an expression; null with the reason if it is refused.</summary>
     internal static FilterNode? Parse(string text, out string? refusal)
     {
-        var parser = new FilterParser(text);
-        var parsed = parser.Input();
-        refusal = parsed is null || parser._failures.HasErrors ? parser._failures.Describe() : null;
-        return refusal is null ? parsed : null;
+        refusal = null;
+        var parser = new FilterParser(text, listsExpected: false);
+        if (parser.Input() is { } parsed && !parser._failures.HasErrors)
+            return parsed;
+        // Only a refusal needs the expected tokens, so only it pays for them.
+        parser = new FilterParser(text, listsExpected: true);
+        parser.Input();
+        refusal = parser._failures.Describe();
+        return null;
     }
 
     private FilterNode? Input()

@@ -76,15 +76,17 @@ internal static class ScalarKinds
 
         private static bool TryBindRegex(FilterNode.Match match, out Predicate<string>? test, out string? error)
         {
-            test = null;
+            test = match.RegexTest;
             error = null;
+            if (test is not null)
+                return true;
             if (!GoRegex.TryCompile(match.Value, out var regex, out var cause, match.Regexes.MaxMatchTime))
             {
                 error = $"Failed to compile regular expression {GoQuote.Quote(match.Value)}: {cause}";
                 return false;
             }
             var matches = match.Regexes.Bind(regex);
-            test = match.Operator == FilterOperator.Matches ? matches : value => !matches(value);
+            test = match.RegexTest = match.Operator == FilterOperator.Matches ? matches : value => !matches(value);
             return true;
         }
     }

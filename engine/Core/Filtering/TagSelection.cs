@@ -1,3 +1,6 @@
+using System.Text;
+using Praetor.Core.Codec;
+
 namespace Praetor.Core.Filtering;
 
 /// <summary>
@@ -45,6 +48,24 @@ public sealed class TagSelection
         for (int i = 0; i < _required.Count; i++)
         {
             if (!tags.Contains(_required[i], StringComparer.OrdinalIgnoreCase))
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>The same for a stored list of tags. The usual one is not decoded.</summary>
+    internal bool MatchesStored(ReadOnlySpan<byte> tags)
+    {
+        if (_forbidden is not null || _required.Count > FewTags || !Ascii.IsValid(tags))
+            return Matches(new FieldReader(tags).TextList());
+        for (int i = 0; i < _required.Count; i++)
+        {
+            var from = new FieldReader(tags);
+            int left = from.OptionalCount(1);
+            while (left > 0 && !Ascii.EqualsIgnoreCase(from.Bytes(), _required[i]))
+                left--;
+            if (left <= 0)
                 return false;
         }
 

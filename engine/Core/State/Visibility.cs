@@ -31,7 +31,9 @@ public sealed class Visibility(Authorizer rights)
     /// <summary>Rules for local names say nothing about a peer's, so the caller sees all imports or none (datacenters 6.8).</summary>
     public bool SeesImports() => Note(SeesCatalog || Rights.Allows(new AclRight(AclResource.Service, AclLevel.Write, Scope: AclScope.Any)));
 
-    internal bool Sees(NodeRecord node) => Note(Rights.NodeRead(node.Name));
+    internal bool Sees(NodeRecord node) => SeesNode(node.Name);
+
+    internal bool SeesNode(string name) => Note(Rights.NodeRead(name));
 
     internal bool Sees(ServiceRecord service) => Note(Rights.NodeRead(service.Node) && SeesService(service.Name));
 

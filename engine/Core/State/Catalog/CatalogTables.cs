@@ -1,6 +1,8 @@
 using Praetor.Core.Caching;
 using Praetor.Core.Mvcc;
+using Praetor.Core.State.Catalog.Rosters;
 using Praetor.Core.State.Catalog.Rows;
+using Praetor.Core.State.Catalog.Selecting;
 
 namespace Praetor.Core.State.Catalog;
 
@@ -125,15 +127,15 @@ public sealed class CatalogTables
     }
 
     /// <summary>All nodes by lower-case name.</summary>
-    public IEnumerable<NodeRecord> Nodes() =>
-        Visible(Values(NodesByName.Scan([]), entry => (NodeRecord)Rows.Read(entry.Version, keep: false)));
+    public IEnumerable<NodeRecord> Nodes() => new CatalogScan(this, RowKind.Node).Records<NodeRecord>();
 
     /// <summary>Services of a node, sorted by lower-case id.</summary>
     public IEnumerable<ServiceRecord> ServicesOfNode(string node) =>
-        Visible(Read<ServiceRecord>(ServiceTable.ByNode, CatalogKey.Below(node)));
+        new CatalogScan(this, RowKind.Service) { Node = node }.Records<ServiceRecord>();
 
     /// <summary>Checks of a node and of its services, sorted by lower-case check id.</summary>
-    public IEnumerable<CheckRecord> ChecksOfNode(string node) => Visible(Read<CheckRecord>(CheckTable.ByNode, CatalogKey.Below(node)));
+    public IEnumerable<CheckRecord> ChecksOfNode(string node) =>
+        new CatalogScan(this, RowKind.Check) { Node = node }.Records<CheckRecord>();
 
     /// <summary>
     /// Checks of one instance, or for an empty id the node's own checks, sorted by lower-case check id. Costs only its result.
@@ -181,42 +183,23 @@ public sealed class CatalogTables
     /// <summary>
     /// All service instances by (lower-case node, lower-case id). It decodes the table: <see cref="CatalogSummaries"/> may do.
     /// </summary>
-    public IEnumerable<ServiceRecord> Services() => Visible(Read<ServiceRecord>(ServiceTable.ByNode, [], keep: false));
+    public IEnumerable<ServiceRecord> Services() => new CatalogScan(this, RowKind.Service).Records<ServiceRecord>();
 
     /// <summary>All checks by (lower-case node, lower-case check id). It decodes the table.</summary>
-    public IEnumerable<CheckRecord> Checks() => Visible(Read<CheckRecord>(CheckTable.ByNode, [], keep: false));
+    public IEnumerable<CheckRecord> Checks() => new CatalogScan(this, RowKind.Check).Records<CheckRecord>();
 
     /// <summary>The checks whose status is not <c>passing</c>, in the same order. Costs only its result.</summary>
-    public IEnumerable<CheckRecord> FailingChecks() => Visible(Read<CheckRecord>(CheckTable.Failing, []));
+    public IEnumerable<CheckRecord> FailingChecks() =>
+        IndexedRow.In(this, RowKind.Check, CheckTable.Failing, node: null, service: null, RowKeeping.Record)
+            .Where(static row => row.IsVisible()).Select(static row => row.Decode<CheckRecord>());
 
     /// <summary>The checks with a status, whose case does not count, in the same order.</summary>
-    public IEnumerable<CheckRecord> ChecksInState(string status)
-    {
-        bool IsWanted(string other) => string.Equals(status, other, StringComparison.OrdinalIgnoreCase);
-        return Visible((IsWanted(CheckStatus.Passing) ? Complete.Checks() : Complete.FailingChecks())
-            .Where(check => IsWanted(check.Status)));
-    }
+    public IEnumerable<CheckRecord> ChecksInState(string status) =>
+        new CatalogScan(this, RowKind.Check) { State = status }.Records<CheckRecord>();
 
     /// <summary>Checks of one service name by (lower-case node, lower-case check id).</summary>
-    public IEnumerable<CheckRecord> ChecksOfService(string service)
-    {
-        byte[] below = CatalogKey.Below(service);
-        string name = CatalogKey.Lower(service);
-        OrderedIndexBatch<long> found = OrderedIndex<long>.Empty.Begin();
-        foreach ((ReadOnlyMemory<byte> key, long version) in CheckTable.Strays.Scan(below))
-            found.Set(key.Span[CatalogKey.FirstOf(key.Span).Length..], version);
-        foreach (ServiceRecord instance in Read<ServiceRecord>(ByName.Members, below))
-        {
-            foreach ((_, long version) in CheckTable.ByInstance.Scan(CatalogKey.BelowInstance(instance.Node, instance.Id)))
-            {
-                if ((CheckRecord)Rows.Read(version, keep: true) is { ServiceName.Length: > 0 } check
-                    && CatalogKey.Lower(check.ServiceName) == name)
-                    found.Set(CatalogKey.Of(check.Node, check.CheckId), version);
-            }
-        }
-
-        return Visible(Read<CheckRecord>(found.Commit(), []));
-    }
+    public IEnumerable<CheckRecord> ChecksOfService(string service) =>
+        new CatalogScan(this, RowKind.Check) { Service = service }.Records<CheckRecord>();
 
     /// <summary>The instances whose own Address equals the text, by (lower-case node, lower-case id) (reverse DNS).</summary>
     public IEnumerable<ServiceRecord> ServicesByAddress(string address) =>
@@ -232,11 +215,13 @@ public sealed class CatalogTables
         // All names without instances share one roster.
         return view.Count == 0 ? Compare() : view.Roster.OwnsAllChecks ??= Compare();
 
-        bool Compare() =>
-            view.Instances.Sum(OwnChecks) == Complete.ChecksOfService(service).Count(static check => check.ServiceId.Length > 0);
-
-        static int OwnChecks(ServiceInstance instance) => instance.Checks.Count(check => check.ServiceId.Length > 0
-            && check.ServiceName == instance.Service.Name && check.Node == instance.Service.Node && check.Node == instance.Node.Name);
+        bool Compare()
+        {
+            int owned = 0;
+            foreach ((_, RosterEntry entry) in view.Roster.Entries.Scan([]))
+                owned += new InstanceRow(view, entry, RowKeeping.Nothing).CountOwnChecks();
+            return owned == new CatalogScan(Complete, RowKind.Check) { Service = service, OnlyOfInstances = true }.Rows().Count();
+        }
     }
 
     /// <summary>Number of nodes.</summary>
@@ -256,6 +241,15 @@ public sealed class CatalogTables
     {
         IEnumerable<string> names = Values(ByName.Groups.Scan([]), static group => group.Name);
         return _viewer is null ? names : names.Where(this.HasVisibleInstance);
+    }
+
+    /// <summary>Returns some services as <see cref="ServiceNames"/> spells and sorts them, each once.</summary>
+    internal IEnumerable<string> NamesInOrder(IEnumerable<string> services)
+    {
+        OrderedIndexBatch<string> sorted = OrderedIndex<string>.Empty.Begin();
+        foreach (string name in services.Select(NameOfService).OfType<string>())
+            sorted.Set(CatalogKey.Of(name), name);
+        return sorted.Scan([]).Values();
     }
 
     /// <summary>Returns the name of a service as it was first registered, or null if there is no instance.</summary>

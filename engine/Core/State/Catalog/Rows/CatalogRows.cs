@@ -18,6 +18,12 @@ internal abstract class CatalogRows
     /// </summary>
     public abstract object Read(long version, bool keep);
 
+    /// <summary>Returns a record if it is at hand, otherwise its stored row as an array. It decodes nothing.</summary>
+    public virtual object Peek(long version, bool keep) => Read(version, keep: false);
+
+    /// <summary>True if <see cref="Peek"/> has room to keep so many usual rows.</summary>
+    public virtual bool CanKeepBytesOf(int rows) => false;
+
     /// <summary>Returns the names that the rights to an instance depend on.</summary>
     public virtual (string Node, string Service) NamesOfInstance(long version)
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core.State.Catalog.Selecting;
 
 namespace Praetor.Core.State.Catalog.Rows;
 
@@ -18,7 +19,7 @@ public static class CatalogSummaries
             return Counted(catalog, service);
         return viewer.Rights.NodeReadAll
             ? Counted(catalog, service).Where(variant => viewer.SeesName(variant.Name))
-            : Members(catalog, service).Where(viewer.Sees).Select(ServiceVariant.Of);
+            : Visible(catalog, service).Select(ServiceVariant.Of);
     }
 
     /// <summary>Returns the number of instances whose variant is wanted.</summary>
@@ -27,7 +28,7 @@ public static class CatalogSummaries
 
     /// <summary>Returns the number of nodes that the caller may read.</summary>
     public static int CountNodes(this CatalogTables catalog) =>
-        catalog.Viewer is { Rights.NodeReadAll: false } ? catalog.Nodes().Count() : catalog.NodeCount;
+        catalog.Viewer is { Rights.NodeReadAll: false } ? new CatalogScan(catalog, RowKind.Node).Rows().Count() : catalog.NodeCount;
 
     /// <summary>Returns the instances whose variant is wanted, service by service. It reads no row of other services.</summary>
     public static IEnumerable<ServiceRecord> InstancesWhere(this CatalogTables catalog, Func<ServiceVariant, bool> isWanted) =>
@@ -41,7 +42,7 @@ public static class CatalogSummaries
     public static Dictionary<string, List<string>> TagsByName(this CatalogTables catalog, string? service = null)
     {
         if (catalog.Viewer is { Rights.NodeReadAll: false })
-            return TagsOf(Members(catalog, service).Where(each => IsVisibleWithNode(catalog, each)).Select(ServiceVariant.Of));
+            return TagsOf(Visible(catalog, service).Where(each => HasVisibleNode(catalog, each)).Select(ServiceVariant.Of));
         return TagsOf(InOrder(catalog, service).Where(variant => catalog.Viewer?.SeesName(variant.Name) != false));
     }
 
@@ -137,9 +138,9 @@ public static class CatalogSummaries
         if (!seesName)
             return false;
         bool isFound = viewer.Rights.NodeReadAll;
-        foreach (ServiceRecord instance in isFound ? [] : Members(catalog, service))
+        foreach (LazyRow instance in isFound ? [] : Undecided(catalog, service))
         {
-            if ((isFound |= viewer.Sees(instance)) && viewer.HasHidden)
+            if ((isFound |= instance.IsVisible()) && viewer.HasHidden)
                 break;
         }
 
@@ -149,8 +150,7 @@ public static class CatalogSummaries
     /// <summary>
     /// The node's name may have changed its case since the instance was written, and the caller may read only the old one.
     /// </summary>
-    private static bool IsVisibleWithNode(CatalogTables catalog, ServiceRecord service) =>
-        catalog.Viewer!.Sees(service) && catalog.FindNode(service.Node) is not null;
+    private static bool HasVisibleNode(CatalogTables catalog, ServiceRecord service) => catalog.FindNode(service.Node) is not null;
 
     private static IEnumerable<ServiceVariant> Counted(CatalogTables catalog, string? service)
     {
@@ -208,6 +208,17 @@ public static class CatalogSummaries
     /// <summary>A caller with limited rights reads them at each request.</summary>
     private static IEnumerable<ServiceRecord> Members(CatalogTables catalog, string? service) =>
         catalog.Read<ServiceRecord>(catalog.ByName.Members, PrefixOf(service), keep: catalog.Viewer is not null);
+
+    /// <summary>Decodes only the members that the caller may read.</summary>
+    private static IEnumerable<ServiceRecord> Visible(CatalogTables catalog, string? service) =>
+        Undecided(catalog, service).Where(static row => row.IsVisible()).Select(static row => row.Decode<ServiceRecord>());
+
+    private static IEnumerable<LazyRow> Undecided(CatalogTables catalog, string? service)
+    {
+        RowKeeping keeping = catalog.Rows.CanKeepBytesOf(catalog.ServiceCount) ? RowKeeping.Bytes : RowKeeping.Record;
+        foreach ((_, long version) in catalog.ByName.Members.Scan(PrefixOf(service)))
+            yield return new LazyRow(catalog, RowKind.Service, version, keeping);
+    }
 
     private static byte[] PrefixOf(string? service) => service is null ? [] : CatalogKey.Below(service);
 }

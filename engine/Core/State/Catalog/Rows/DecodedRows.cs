@@ -3,10 +3,10 @@ using Praetor.Core.Caching;
 namespace Praetor.Core.State.Catalog.Rows;
 
 /// <summary>
-/// Keeps decoded rows by their slot, for the readers that keep nothing of their own. It takes at most a quarter of the budget, so that a
+/// Keeps decoded rows by their slot, for the readers that keep nothing of their own. It takes at most a share of the budget, so that a
 /// scan evicts no roster; then blocks of slots are emptied in turn. Thread-safe; finding takes no lock.
 /// </summary>
-internal sealed class DecodedRows(ReadBudget budget) : ReadCache
+internal sealed class DecodedRows(ReadBudget budget, int share = 4) : ReadCache
 {
     private const int BlockSlots = 32;
     private const int BlockBytes = (BlockSlots * 8) + 56;
@@ -22,7 +22,7 @@ internal sealed class DecodedRows(ReadBudget budget) : ReadCache
     /// <summary>Keeps a record. If another thread was faster, returns that thread's record, so that all share one.</summary>
     public object Keep(int slot, object record, int bytes)
     {
-        long room = (budget.MaxBytes / 4) - bytes - BlockBytes;
+        long room = (budget.MaxBytes / share) - bytes - BlockBytes;
         if (room < 0)
             return record;
         lock (_gate)

@@ -17,6 +17,13 @@ internal sealed class HeapRows(RowStore store) : CatalogRows
 
     public override object Read(long version, bool keep) => Held(store.Read(version, keep));
 
+    public override object Peek(long version, bool keep) => Held(store.Peek(version, keep));
+
+    public override bool CanKeepBytesOf(int rows) => store.CanKeepBytesOf(rows);
+
+    /// <summary>Decodes a row that <see cref="Peek"/> has given.</summary>
+    public object Decode(long version, byte[] row, bool keep) => Held(store.Read(version, keep, row));
+
     /// <summary>Returns a record as <see cref="NodeRow"/> and its like read it. It is valid until this thread reads another.</summary>
     public ReadOnlySpan<byte> BytesOf(long version)
     {

@@ -38,9 +38,18 @@ internal sealed class RowStore : IRowGarbage
     /// <summary>Freeing a row reads it, and writes wait meanwhile.</summary>
     private const int RowsFreedAtOnce = 2048;
 
+    /// <summary>Unpacked rows take at most an eighth of the budget.</summary>
+    private const int UnpackedShare = 8;
+
+    /// <summary>A longer row is not kept unpacked. A usual one takes half of this, with its place in the cache.</summary>
+    private const int MaxUnpackedBytes = 1024;
+
     private readonly RowSettings _settings;
     private readonly IRowHeap _heap;
     private readonly DecodedRows _decoded;
+
+    // The bytes of rows that are tested again and again. To find one in the heap costs more than the test.
+    private readonly DecodedRows _unpacked;
     private readonly Stack<int> _freeSlots = new();
     private readonly List<Epoch> _epochs = [];
     private readonly Queue<long> _unreachable = new();
@@ -58,6 +67,7 @@ internal sealed class RowStore : IRowGarbage
     {
         (_settings, _heap) = (settings, settings.OpenHeap());
         _decoded = new DecodedRows(settings.Budget);
+        _unpacked = new DecodedRows(settings.Budget, UnpackedShare);
     }
 
     public ReadBudget Budget => _settings.Budget;
@@ -89,12 +99,23 @@ internal sealed class RowStore : IRowGarbage
 
     public int DecodedBytesOf(long version) => DecodedRows.BytesFor(LengthOf(version));
 
-    public object Read(long version, bool keep)
+    public object Read(long version, bool keep, byte[]? row = null)
     {
         if (_decoded.Find(SlotOf(version)) is { } known)
             return known;
-        object record = Decode(version);
+        object record = Decode(version, row);
         return keep ? _decoded.Keep(SlotOf(version), record, DecodedBytesOf(version)) : record;
+    }
+
+    public bool CanKeepBytesOf(int rows) => rows * (MaxUnpackedBytes / 2L) <= Budget.MaxBytes / UnpackedShare;
+
+    /// <summary>Returns a record if it is kept, otherwise its row.</summary>
+    public object Peek(long version, bool keep)
+    {
+        if ((_decoded.Find(SlotOf(version)) ?? _unpacked.Find(SlotOf(version))) is { } known)
+            return known;
+        byte[] row = Copy(version);
+        return keep && row.Length <= MaxUnpackedBytes ? _unpacked.Keep(SlotOf(version), row, UnpackedBytesOf(version)) : row;
     }
 
     public long Add(object record)
@@ -131,6 +152,7 @@ internal sealed class RowStore : IRowGarbage
     public void Free(long version)
     {
         _decoded.Remove(SlotOf(version), DecodedBytesOf(version));
+        _unpacked.Remove(SlotOf(version), UnpackedBytesOf(version));
         try
         {
             Names.Release(_heap.Read(SlotOf(version)));
@@ -188,12 +210,26 @@ internal sealed class RowStore : IRowGarbage
 
     private ReadOnlySpan<byte> BytesOf(long version) => Names.Unpack(_heap.Read(SlotOf(version)), LengthOf(version));
 
-    private object Decode(long version)
+    private int UnpackedBytesOf(long version) => LengthOf(version) + 32;
+
+    private byte[] Copy(long version)
+    {
+        try
+        {
+            return BytesOf(version).ToArray();
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            throw ReportUnreadable(version, cause);
+        }
+    }
+
+    private object Decode(long version, byte[]? row)
     {
         _settings.Decoding?.Invoke();
         try
         {
-            return RowCodec.Read(BytesOf(version));
+            return RowCodec.Read(row is null ? BytesOf(version) : row);
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {

@@ -1,3 +1,4 @@
+using System.Text;
 using Praetor.Core.Codec;
 
 namespace Praetor.Core.State.Catalog.Rows;
@@ -12,6 +13,14 @@ public sealed record ServiceVariant(string Name, string Kind, bool ConnectNative
 {
     /// <summary>The variant of a single instance.</summary>
     public static ServiceVariant Of(ServiceRecord service) => new(service.Name, service.Kind, service.ConnectNative, service.Tags ?? [], 1);
+
+    /// <summary>The same from stored bytes.</summary>
+    internal static ServiceVariant Of(ServiceRow service) => new(
+        Encoding.UTF8.GetString(service.Name),
+        Encoding.UTF8.GetString(service.Kind),
+        service.ConnectNative,
+        new FieldReader(service.Tags).TextList() ?? [],
+        Count: 1);
 
     internal bool Describes(ServiceRecord service) =>
         Name == service.Name && Kind == service.Kind && ConnectNative == service.ConnectNative && Tags.AsSpan().SequenceEqual(service.Tags);
