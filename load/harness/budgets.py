@@ -12,7 +12,6 @@ import itertools
 import json
 import os
 import socket
-import struct
 import sys
 import time
 import uuid
@@ -21,9 +20,12 @@ from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
+import busy_costs
 import data
 import rivals
+from busy_catalog import MIN_INSTANCES, Catalog, skewed
 from callgrind import counted, instructions_of_one, profiles_of
+from generators import dns_question
 from lab import HTTP_PORT, PATIENCE_SECONDS, Answer, Failure, Lab, Server, acl_config, choose_network, create_token, open_lab, run
 from speed import HEALTH
 
@@ -34,6 +36,8 @@ REQUESTS, SAMPLES = 400, 2
 WARM_UP = 1100
 KEYS, SERVICES = data.KEYS[:100], data.SERVICES[:2]
 GETS, PUTS = ([f"{method} /v1/kv/{key}" for key in KEYS] for method in ("GET", "PUT"))
+INSTANCES = 5000
+CHANGE = "a changed check"
 # Under valgrind, an agent is too slow for the usual time-outs.
 PATIENT = {"performance": {"raft_multiplier": 10}, "gossip_lan": {"probe_interval": "20s", "probe_timeout": "10s"}}
 
@@ -46,6 +50,10 @@ class Way:
     send: Callable[[], object]
     counted: list[str]
     prepare: Callable[[], object] = lambda: None
+    requests: int = REQUESTS
+    warm_up: int = WARM_UP
+    # Above 0, `send` makes one change and then gets so many answers.
+    answers: int = 0
 
 
 def over_http(server: Server, requests: Sequence[str]) -> Callable[[], None]:
@@ -78,8 +86,7 @@ def over_dns(server: Server) -> Callable[[], None]:
 
     def send() -> None:
         service, kind = next(endless)
-        name = b"".join(bytes([len(label)]) + label.encode() for label in (service, "service", "consul", ""))
-        asker.send(struct.pack(">6H", 1, 0, 1, 0, 0, 0) + name + struct.pack(">2H", kind, 1))
+        asker.send(dns_question(service, kind))
         if asker.recv(4096)[6:8] == bytes(2):
             raise Failure(f"{server.address} has no DNS answer for {service}")
 
@@ -139,7 +146,27 @@ def sidecars(lab: Lab, binary: Path) -> tuple[dict[str, Server], list[Way]]:
     return both, [Way("HTTP through two sidecars", over_http(caller, GETS), list(both))]
 
 
-GROUPS = {group.__name__: group for group in (agents, cluster, sidecars)}
+def changes(lab: Lab, binary: Path, instances: int) -> tuple[dict[str, Server], list[Way]]:
+    server = lab.server(counted(lab, binary), acl_config(str(uuid.uuid4())) | PATIENT)
+    catalog = Catalog(server, skewed(instances))
+    catalog.fill()
+    data.restrict(server)
+    # The long warm-up comes before the counting starts, when it is several times as fast.
+    cases, ask = busy_costs.cases(server, catalog, busy_costs.QUESTIONS), over_http(server, [f"GET /v1/health/service/{catalog.smallest}"])
+    for _ in range(WARM_UP):
+        ask()
+    for _ in range(WARM_UP // busy_costs.QUESTIONS + 1):
+        cases[busy_costs.DNS_MANY].turn()
+    ways = [Way(CHANGE, lambda: catalog.flip_in(catalog.largest), ["server"], requests=40, warm_up=10)]
+    for what, case in cases.items():
+        turns = 2 if case.answers == busy_costs.QUESTIONS else 10
+        ways.append(Way(f"under changes, {what}", case.turn, ["server"], case.prepare, turns, warm_up=2, answers=case.answers))
+    return {"server": server}, ways
+
+
+AT_REST = {group.__name__: group for group in (agents, cluster, sidecars)}
+# For each group its core: the first or the last. The groups of one core run in turn.
+GROUPS = {"agents": 0, "cluster": -1, "sidecars": -1, "changes": -1}
 
 
 def run_last(servers: Sequence[Server], core: int) -> None:
@@ -155,25 +182,28 @@ def repeat(way: Way, times: int) -> None:
         way.send()
 
 
-def measure(group: str, binary: Path, profiles: Path | None) -> dict[str, int]:
-    """Needs a process of its own, because it cannot take back its priority."""
-    counts, cores = {}, sorted(os.sched_getaffinity(0))
+def measure(group: str, binary: Path, profiles: Path | None, instances: int) -> dict[str, tuple[int, str]]:
+    """Returns counts, each with a remark. Needs a process of its own, because it cannot take back its priority."""
+    counts: dict[str, tuple[int, str]] = {}
+    cores = sorted(os.sched_getaffinity(0))
     with open_lab(choose_network()) as lab:
-        servers, ways = GROUPS[group](lab, binary)
+        servers, ways = AT_REST[group](lab, binary) if group in AT_REST else changes(lab, binary, instances)
         profiles_of(lab, list(servers.values()), lambda: time.sleep(3))
-        run_last(lab.servers, cores[0 if group == "agents" else -1])
+        run_last(lab.servers, cores[GROUPS[group]])
         idle = dict(zip(servers, profiles_of(lab, list(servers.values()), lambda: time.sleep(5)), strict=True))
         for way in ways:
             way.prepare()
-            repeat(way, WARM_UP)
+            repeat(way, way.warm_up)
             samples = []
             for _ in range(SAMPLES):
                 way.prepare()
-                samples.append(profiles_of(lab, [servers[name] for name in way.counted], functools.partial(repeat, way, REQUESTS)))
+                samples.append(profiles_of(lab, [servers[name] for name in way.counted], functools.partial(repeat, way, way.requests)))
             for name, *own in zip(way.counted, *samples, strict=True):
                 if profiles:
                     (profiles / f"{way.what}: {name}").write_text(min((each.text for each in own), key=len))
-                counts[f"{way.what}: {name}"] = instructions_of_one(own, idle[name], REQUESTS)
+                count = instructions_of_one(own, idle[name], way.requests)
+                remark = f"; {(count - counts[f'{CHANGE}: {name}'][0]) // way.answers:,} without the change" if way.answers else ""
+                counts[f"{way.what}: {name}"] = count // max(1, way.answers), remark
     return counts
 
 
@@ -181,19 +211,23 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="load/budgets.sh", description=__doc__)
     parser.add_argument("binary", type=lambda text: Path(text).resolve())
     parser.add_argument("--only", choices=GROUPS, action="append", help="a group to measure; may be repeated")
-    parser.add_argument("--profiles", type=Path, help=f"a folder that gets the profiles of {REQUESTS} requests, for callgrind_annotate")
+    parser.add_argument("--profiles", type=Path, help="a folder that gets the profiles, for callgrind_annotate")
+    parser.add_argument("--instances", type=int, default=INSTANCES, help=f"for the group changes; the budgets are for {INSTANCES}")
     arguments = parser.parse_args()
+    if arguments.instances < MIN_INSTANCES:
+        parser.error(f"--instances must be at least {MIN_INSTANCES}")
     budgets, is_kept = json.loads(BUDGETS.read_text()), True
     # A wait for a disk would let the next request in.
     os.environ.setdefault("TMPDIR", "/dev/shm")
-    work = functools.partial(measure, binary=arguments.binary, profiles=arguments.profiles)
+    work = functools.partial(measure, binary=arguments.binary, profiles=arguments.profiles, instances=arguments.instances)
     try:
-        with ProcessPoolExecutor(2, max_tasks_per_child=1) as pool:
-            for counts in pool.map(work, arguments.only or GROUPS):
-                for what, count in counts.items():
+        with ProcessPoolExecutor(1, max_tasks_per_child=1) as first, ProcessPoolExecutor(1, max_tasks_per_child=1) as last:
+            for counts in [(first, last)[GROUPS[group]].submit(work, group) for group in arguments.only or GROUPS]:
+                for what, (count, remark) in counts.result().items():
                     share = count / budgets[what]
                     is_kept &= share <= TOLERANCE
-                    print(f"{what:52} {count:9,} {share:5.0%} of its budget{'' if share <= TOLERANCE else ': TOO MANY'}", flush=True)
+                    verdict = "" if share <= TOLERANCE else ": TOO MANY"
+                    print(f"{what:58} {count:11,} {share:5.0%} of its budget{verdict}{remark}", flush=True)
     except (Failure, OSError, ValueError, http.client.HTTPException) as error:
         print(error, file=sys.stderr)
         return 2

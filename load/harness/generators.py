@@ -1,11 +1,13 @@
-"""Runs wrk, h2load and dnsperf. A run with a wrong status, a socket error or a lost query is a failure."""
+"""Runs wrk, h2load, dnsperf and dns_loop.c. A run with a wrong status, a socket error or a lost query is a failure."""
 
 import contextlib
 import re
 import signal
+import struct
 import subprocess
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
 from lab import HTTP_PORT, HTTPS_PORT, Failure, Lab, Server, run
 
@@ -117,3 +119,27 @@ class Dnsperf:
         if answered != sent or not sent:
             raise Failure(f"{self._server.address} answered {answered:.0f} of {sent:.0f} DNS queries without an error")
         return Sample(int(sent), number("Queries per second:"), used / sent * 1e6)
+
+
+def dns_question(service: str, kind: int = 1) -> bytes:
+    name = b"".join(bytes([len(label)]) + label.encode() for label in (service, "service", "consul", ""))
+    return struct.pack(">6H", 1, 0, 1, 0, 0, 0) + name + struct.pack(">2H", kind, 1)
+
+
+class DnsLoop:
+    """Asks for the addresses of the services in turn, in a closed loop. Only answers within the time count, and each must have records."""
+
+    def __init__(self, lab: Lab, server: Server, services: Sequence[str], in_flight: int) -> None:
+        program = lab.folder / "dns_loop"
+        if not program.exists():
+            run(["cc", "-O2", "-o", program, Path(__file__).with_name("dns_loop.c")])
+        questions = lab.write(b"".join(bytes([len(packet)]) + packet for packet in map(dns_question, services)))
+        self._server = server
+        self._command = [program, server.address, questions, in_flight]
+
+    def __call__(self, seconds: int) -> Sample:
+        before = self._server.processor_seconds()
+        answers = int(run([*self._command, seconds]))
+        if not answers:
+            raise Failure(f"{self._server.address} answered no DNS question within {seconds} s")
+        return Sample(answers, answers / seconds, (self._server.processor_seconds() - before) / answers * 1e6)

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import NotRequired, TypedDict
 
 TOP = Path(__file__).resolve().parents[2]
+FIGURES = TOP / "load/figures.json"
 PAGES = ["README.md", "api/Manual/performance.md", "api/Guides/sizing.md", "load/README.md", "bench/README.md"]
 BLOCK = re.compile(r"^(<!-- (figures|ratios): ([^\n]+) -->\n).*?^(?=<!-- end -->)", re.DOTALL | re.MULTILINE)
 
@@ -22,6 +23,8 @@ class Figure(TypedDict):
     unit: str
     value: NotRequired[Decimal]
     against: NotRequired[dict[str, Decimal]]
+    # The lowest and the highest round, for "measured" and for each name in `against`.
+    ranges: NotRequired[dict[str, list[Decimal]]]
     # In place of `value`, in a run with columns. None was not measured.
     values: NotRequired[list[Decimal | None]]
 
@@ -37,9 +40,14 @@ def amount(value: Decimal | None, unit: str) -> str:
     return "" if value is None else f"{value:,}{'' if unit.startswith('/') else ' '}{unit}".rstrip()
 
 
+def with_range(figure: Figure, name: str, value: Decimal | None) -> str:
+    ends = figure.get("ranges", {}).get(name)
+    return amount(value, figure["unit"]) + (f" ({ends[0]:,} to {ends[1]:,})" if ends else "")
+
+
 def ratio(value: Decimal, other: Decimal) -> str:
     quotient = value / other
-    return f"{quotient:.{0 if quotient >= 10 else 1 if quotient >= 2 else 2}f}"
+    return f"{quotient:,.{0 if quotient >= 10 else 1 if quotient >= 2 else 2 if quotient * 10 >= 1 else 3}f}"
 
 
 def markdown(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
@@ -48,10 +56,10 @@ def markdown(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
 
 
 def cells(figure: Figure, is_compared: bool) -> list[str]:
-    unit, others = figure["unit"], figure.get("against", {})
-    row = [figure["what"], *(amount(value, unit) for value in figure.get("values") or [figure["value"]])]
+    others = figure.get("against", {})
+    row = [figure["what"], *(with_range(figure, "measured", value) for value in figure.get("values") or [figure["value"]])]
     if is_compared:
-        row.append("; ".join(f"{name}: {amount(value, unit)}" for name, value in others.items()))
+        row.append("; ".join(f"{name}: {with_range(figure, name, value)}" for name, value in others.items()))
         row.append("; ".join(ratio(figure["value"], value) for value in others.values()))
     return row
 
@@ -74,10 +82,25 @@ def ratios(tables: dict[str, list[Run]], name: str) -> str:
     return markdown([figure["what"] for figure in figures], [row])
 
 
+def record(name: str, run: Run) -> None:
+    """Replaces or adds one table, and writes the pages. The rest of the file keeps its layout."""
+
+    def text(value: object) -> str:
+        return json.dumps(value, ensure_ascii=False, default=lambda number: json.loads(str(number)))
+
+    rows = ",\n".join(f"      {text(figure)}" for figure in run["figures"])
+    source = f'    "command": {text(run["command"])},\n    "hardware": {text(run["hardware"])},\n'
+    start, old = f"  {text(name)}: [{{\n", FIGURES.read_text(encoding="utf-8")
+    entry = f'{start}{source}    "figures": [\n{rows}\n    ]\n  }}]'
+    new, count = re.subn(re.escape(start) + r".*?\n  }]", lambda _: entry, old, flags=re.DOTALL)
+    FIGURES.write_text(new if count else old.replace("{\n", f"{{\n{entry},\n", 1), encoding="utf-8")
+    main([])
+
+
 def main(arguments: list[str]) -> int:
     if arguments not in ([], ["--check"]):
         sys.exit(__doc__)
-    tables: dict[str, list[Run]] = json.loads((TOP / "load/figures.json").read_bytes(), parse_float=Decimal, parse_int=Decimal)
+    tables: dict[str, list[Run]] = json.loads(FIGURES.read_bytes(), parse_float=Decimal, parse_int=Decimal)
     pages = {page: (TOP / page).read_text(encoding="utf-8") for page in PAGES}
     shown = [block[3] for text in pages.values() for block in BLOCK.finditer(text) if block[2] == "figures"]
     if wrong := sorted(name for name in {*shown, *tables} if name not in tables or shown.count(name) != 1):

@@ -64,13 +64,14 @@ def verified(server: Server, answer: Answer) -> Server:
     return server
 
 
-def consul(lab: Lab) -> Server:
-    """Starts one server of the Consul in PATH, with ACLs and its default durability."""
-    address, secret = lab.free_address(), str(uuid.uuid4())
+def consul(lab: Lab, binary: Path = Path("consul"), client_of: Server | None = None) -> Server:
+    """Starts a lone server of Consul or a client agent, with ACLs and its default durability."""
+    address, secret = lab.free_address(), client_of.token if client_of else str(uuid.uuid4())
     acl = {"enabled": True, "default_policy": "deny", "tokens": {"master": secret, "agent": secret}}
     config = lab.write(json.dumps({"acl": acl, "disable_update_check": True, "performance": {"raft_multiplier": 1}}), ".json")
     flags = [f"-bind={address}", f"-client={address}", f"-data-dir={lab.folder / address}", f"-config-file={config}", "-log-level=warn"]
-    server = lab.start(address, ["consul", "agent", "-server", "-bootstrap-expect=1", *flags], {"CHECKPOINT_DISABLE": "1"})
+    role = ["-node=client", f"-retry-join={client_of.address}"] if client_of else ["-server", "-bootstrap-expect=1"]
+    server = lab.start(address, [binary, "agent", *role, *flags], {"CHECKPOINT_DISABLE": "1"})
     server.token = secret
     server.until_writable()
     return server

@@ -40,6 +40,11 @@ def starved_since(before: list[tuple[int, int]]) -> float:
     return idle[CORES[0]] if os.sched_getaffinity(0) == {CORES[-1]} and idle[CORES[-1]] < 0.1 else 0
 
 
+def alternating(names: list[str], rounds: int) -> list[str]:
+    """Every second round runs backwards, so that a drift of the machine favours no target."""
+    return [name for number in range(rounds) for name in (reversed(names) if number % 2 else names)]
+
+
 @dataclass(frozen=True)
 class Plan:
     ours: Path
@@ -54,7 +59,7 @@ class Plan:
     def alternate(self, targets: Mapping[str, Target], measure: Callable[[Target], float]) -> dict[str, list[float]]:
         """Measures each target once in a round."""
         results: dict[str, list[float]] = {name: [] for name in targets}
-        for name in self._order(list(targets)):
+        for name in alternating(list(targets), self.rounds):
             results[name].append(measure(targets[name]))
         return results
 
@@ -63,7 +68,7 @@ class Plan:
         for generate in generators.values():
             generate(1)
         results = {name: Series([], [], [], []) for name in generators}
-        for name in self._order(list(generators)):
+        for name in alternating(list(generators), self.rounds):
             before = idle_ticks()
             sample = generators[name](self.seconds * stretch)
             results[name].starved.append(starved_since(before))
@@ -73,7 +78,3 @@ class Plan:
             p99 = f"  p99 {sample.p99_ms:.2f} ms" if sample.p99_ms else ""
             print(f"  {name:10} {sample.rate:9,.0f}/s {sample.processor_us:7.1f} us{p99}", file=sys.stderr)
         return results
-
-    def _order(self, names: list[str]) -> list[str]:
-        """Every second round runs backwards, so that a drift of the machine favours no target."""
-        return [name for number in range(self.rounds) for name in (reversed(names) if number % 2 else names)]
