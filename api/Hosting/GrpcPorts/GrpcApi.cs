@@ -112,7 +112,8 @@ internal sealed class GrpcApi
     {
         try
         {
-            return await _meshCertificate!().WithinAsync(Config.Limits.HttpsHandshakeTimeout.OrLongest(), _context.Time).ConfigureAwait(false);
+            return await _meshCertificate!().WithinAsync(Config.Limits.HttpsHandshakeTimeout.OrLongest(), _context.Time)
+                .ConfigureAwait(false);
         }
         catch (Exception cause)
         {

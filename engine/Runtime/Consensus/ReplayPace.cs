@@ -26,6 +26,7 @@ internal sealed class ReplayPace(StateMachine state, WriteAdmission? admission, 
         if (admission?.HasGrownFrom(_liveBytes) != true)
             return;
         forgetOldRoots();
+        // It blocks the apply thread, which is not of the pool and must apply nothing until there is room.
         _liveBytes = admission.CollectAsync().GetAwaiter().GetResult();
         while (state.RowGarbage?.Reclaim() == true)
         {

@@ -51,11 +51,23 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
+        var replaced = new ChangeSignal();
+        server.StateReplaced += replaced.Raise;
+        try
+        {
+            await RepeatAsync(replaced, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            server.StateReplaced -= replaced.Raise;
+        }
+    }
+
+    private async Task RepeatAsync(ChangeSignal replaced, CancellationToken cancellation)
+    {
         var backoff = new Backoff(TimeSpan.FromSeconds(2), LongestPause);
         int failures = 0;
-        var replaced = new ChangeSignal();
         var rounds = new DutyRounds(server, time);
-        server.StateReplaced += replaced.Raise;
         var pace = new LoopPace(time, cancellation);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
