@@ -41,9 +41,16 @@ internal static class AclRequests
     /// <summary>Deletes a record, or answers 404 if it does not exist.</summary>
     public static async ValueTask DeleteAsync(ApiRequest request, CommandBuffer command, string kind)
     {
-        if (await request.ApplyAsync(command).ConfigureAwait(false) is not { } result)
-            return;
-        if (result.IsApplied)
+        CommandResult result = await request.Services.Runtime.ProposeAsync(command, CancellationToken.None).ConfigureAwait(false);
+        await AnswerDeleteAsync(request, result, kind).ConfigureAwait(false);
+    }
+
+    /// <summary>Answers with the result of a delete.</summary>
+    public static async ValueTask AnswerDeleteAsync(ApiRequest request, CommandResult result, string kind)
+    {
+        if (result.Outcome == CommandOutcome.Refused)
+            await request.RespondErrorAsync(500, result.Refusal!).ConfigureAwait(false);
+        else if (result.IsApplied)
             await request.RespondTrueAsync().ConfigureAwait(false);
         else
             await request.RefuseAsync(NothingToDelete(kind)).ConfigureAwait(false);

@@ -2,10 +2,12 @@ using System.Text.RegularExpressions;
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Shapes;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
+using Praetor.Runtime.Admission;
 
 namespace Praetor.Api.Http.Acl;
 
@@ -30,12 +32,24 @@ internal sealed partial class AuthMethodEndpoints(LoginMethods logins)
         // PUT /v1/acl/auth-method/: Replaces an auth method.
         routes.Map("PUT", "/v1/acl/auth-method/", SetAsync, write);
         // DELETE /v1/acl/auth-method/: Deletes an auth method.
-        routes.Map("DELETE", "/v1/acl/auth-method/", static request =>
-            WithName(request, static (request, name) => AclRequests.DeleteAsync(request, request.Authorized(new DeleteAuthMethod(name)), Kind)), AclRequests.Deleting(write, Kind));
+        routes.Map("DELETE", "/v1/acl/auth-method/", static request => WithName(request, DeleteAsync), AclRequests.Deleting(write, Kind));
     }
 
     private static ValueTask WithName(ApiRequest request, Func<ApiRequest, string, ValueTask> answer) =>
         request.Tail.Length == 0 ? request.RespondErrorAsync(400, "Missing auth method name") : answer(request, request.Tail);
+
+    private static async ValueTask DeleteAsync(ApiRequest request, string name)
+    {
+        CommandBuffer whole = request.Authorized(new DeleteAuthMethod(name));
+        CommandResult result = await request.Services.Runtime.ProposeAsync(whole, CancellationToken.None).ConfigureAwait(false);
+        if (result.Kind == FailureKind.Limit)
+        {
+            result = await LargeRemovals.DeleteAuthMethodAsync(request.Services.Runtime, name, request.Caller.AccessorId)
+                .ConfigureAwait(false);
+        }
+
+        await AclRequests.AnswerDeleteAsync(request, result, Kind).ConfigureAwait(false);
+    }
 
     private async ValueTask SetAsync(ApiRequest request)
     {

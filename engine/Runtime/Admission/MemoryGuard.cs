@@ -53,7 +53,7 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
     private int _bytesUntilLook;
     private long _seenBytes;
 
-    // What the end of all sessions would take, at the last look.
+    // What the end of all sessions and the loss of all peers would take, at the last look.
     private long _lockBytes;
 
     /// <summary>They are cut off before a write is refused.</summary>
@@ -70,7 +70,7 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
     {
         if (percent == 0 || (_bytesUntilLook -= commandBytes + WriteBytes) > 0)
             return false;
-        _lockBytes = ApplyCost.OfLosingLocks(root.Kv);
+        _lockBytes = ApplyCost.OfLosingLocks(root.Kv) + ApplyCost.OfLosingPeers(root.Peerings);
         bool isHigh = (_seenBytes = heap.UsedBytes) >= EarlyMark(percent);
         _bytesUntilLook = isHigh ? 0 : LookBytes;
         return isHigh;

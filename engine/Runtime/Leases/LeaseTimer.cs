@@ -1,6 +1,8 @@
 using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Leases;
+using Praetor.Core.State.Limits;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Consensus;
 
 namespace Praetor.Runtime.Leases;
@@ -16,14 +18,15 @@ internal sealed class LeaseTimer : IDisposable
     private readonly LeaseClock _clock = new();
     private readonly Lock _gate = new();
     private readonly ILeadership _server;
+    private readonly WriteAdmission? _admission;
     private readonly TimeProvider _time;
     private readonly TickSwitch _ticks;
     private bool _isWriting;
 
-    public LeaseTimer(ILeadership server, TimeProvider time)
+    public LeaseTimer(ILeadership server, WriteAdmission? admission, TimeProvider time)
     {
         _duties = new Duties(time);
-        (_server, _time) = (server, time);
+        (_server, _admission, _time) = (server, admission, time);
         _ticks = new TickSwitch(_duties.Timer("leases", Tick, isVital: true), s_step);
     }
 
@@ -64,10 +67,14 @@ internal sealed class LeaseTimer : IDisposable
         {
             for (ExpireLeases? due = first; due is not null; due = Look())
             {
+                CommandBuffer? step = null;
+                if (_admission is { FitsTwice: false })
+                    due = RemovalSteps.OfExpiry(_server.Root, due, out step);
                 // After a failure the leases stay in the state, where the next tick or the next leader finds them.
-                if (await _server.TryProposeAsLeaderAsync(due.Encode()).ConfigureAwait(false) is not { IsApplied: true } result)
+                if (await _server.TryProposeAsLeaderAsync(step ?? due.Encode()).ConfigureAwait(false) is not { IsApplied: true } result)
                     return;
-                _server.Meters?.LeasesExpired.Add(ExpireLeases.CountOf(result));
+                if (step is null)
+                    _server.Meters?.LeasesExpired.Add(ExpireLeases.CountOf(result));
             }
         }
         finally

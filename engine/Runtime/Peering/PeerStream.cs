@@ -161,9 +161,18 @@ internal sealed class PeerStream(ServerRuntime server, PeerStreams streams, Peer
     private async Task TakeServicesAsync(ServiceUpdate[] updates)
     {
         IReadOnlyList<ServiceUpdate> admitted = ImportRules.Admit(server.Root, opened.Name, updates, out string? problem);
+        var import = new ImportServices(opened.Name, opened.Id, admitted);
+        if (await ShortageAsync(import).ConfigureAwait(false) is { } shortage)
+            (import, problem) = (import.WithoutGrowth(server.Root), $"new and larger instances are not imported: {shortage}");
         if (problem is not null && _refused.Length == 0)
             streams.Report(opened, _refused = problem);
-        await server.Writes.ProposeAsLeaderAsync(new ImportServices(opened.Name, opened.Id, admitted).Encode()).ConfigureAwait(false);
+        await server.Writes.ProposeAsLeaderAsync(import.Encode()).ConfigureAwait(false);
+    }
+
+    private async Task<string?> ShortageAsync(ImportServices import)
+    {
+        using CommandBuffer command = import.Encode();
+        return server.Admission is { } admission ? await admission.RefusalAsync(command, server.Root).ConfigureAwait(false) : null;
     }
 
     /// <summary>Facts follow the services, so the imports are current again.</summary>

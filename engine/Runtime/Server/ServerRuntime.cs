@@ -111,7 +111,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _abandon = Duties.Timer("abandoned writes", AbandonUnlessLeader, isVital: true);
         _reaper = new TombstoneReaper(this, time);
         _sessionTimers = new SessionTimers(this, time);
-        _leaseTimer = new LeaseTimer(this, time);
+        _leaseTimer = new LeaseTimer(this, options.Admission, time);
         _abandonedRestores = new AbandonedRestores(this, time);
         _renewals = new SessionRenewals(_consensus, _leader, _reads, _sessionTimers);
         _promises = new BootstrapPromises(_consensus, options.ServerId, BootstrapAsync, time);

@@ -1,6 +1,8 @@
 using Praetor.Core.Mvcc;
+using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Peering;
 using Praetor.Core.State.Txn;
 using Praetor.Core.State.Uploads;
 
@@ -36,6 +38,15 @@ public static class ApplyCost
     /// <summary>The virtual addresses of a linked service, in the row of a gateway.</summary>
     private const int LinkBytes = 200;
 
+    /// <summary>A deleted token among the changes of its batch.</summary>
+    private const int TokenBytes = 200;
+
+    /// <summary>A token or binding rule in the copied pages of its indexes. Ids are random, so one removal copies a whole page.</summary>
+    private const int AclIndexBytes = 250, RecordsOfPage = 32;
+
+    /// <summary>The check that an imported node gets when its peer is lost, and its name among the changes.</summary>
+    private const int ImportedNodeBytes = 800;
+
     /// <summary>Apply stops reading at the limit of a transaction.</summary>
     internal const long MostReadBytes = (long)CopiesOfRead * UploadLimits.MaxTxnReadBytes;
 
@@ -51,6 +62,32 @@ public static class ApplyCost
     /// <summary>The end of all sessions. That cannot be refused, so admission keeps the room free.</summary>
     public static long OfLosingLocks(KvTable kv) =>
         kv.Held.Count <= FewLocks ? 0 : ((long)kv.Held.Count * LockBytes) + (CopiesOfLockKey * kv.HeldKeyBytes);
+
+    /// <summary>The loss of all peers, or the removal of their imports. Neither can be refused, so admission keeps the room free.</summary>
+    public static long OfLosingPeers(PeeringTable peerings)
+    {
+        if (peerings.Count == 0)
+            return 0;
+        long bytes = 0;
+        foreach ((_, Peer peer) in peerings.ByName.Scan([]))
+        {
+            CatalogTables imports = peer.Catalog;
+            bytes += ((long)imports.NodeCount * ImportedNodeBytes) + ((long)imports.ServiceCount * InstanceBytes)
+                + OfRemoval(imports, imports.ServiceCount, imports.CheckCount);
+        }
+
+        return bytes;
+    }
+
+    /// <summary>The removal of an auth method with its tokens and binding rules.</summary>
+    internal static long OfAuthMethod(AclTables acl, string name)
+    {
+        long tokens = acl.ByMethod.Scan(CatalogKey.Below(name)).Values().Count();
+        long records = tokens + acl.BindingRules.All().Count(rule => rule.AuthMethod.Equals(name, StringComparison.OrdinalIgnoreCase));
+        // No more than a step must always pass, or the steps would lead nowhere.
+        return records < RemovalSteps.StepSize ? 0
+            : (tokens * TokenBytes) + (AclIndexBytes * Math.Min(records * RecordsOfPage, acl.Tokens.Count + acl.BindingRules.Count));
+    }
 
     /// <summary>The removal of a node with all that is on it.</summary>
     internal static long OfRemoval(CatalogTables catalog, string node)

@@ -10,6 +10,7 @@ using Praetor.Core.State.Kv;
 using Praetor.Core.State.Leases;
 using Praetor.Core.State.Peering;
 using Praetor.Core.State.PreparedQueries;
+using Praetor.Core.State.Replication;
 using Praetor.Core.State.Txn;
 
 namespace Praetor.Core.State.Limits;
@@ -192,6 +193,12 @@ public sealed class Growth
             case CommandKind.PeeringSet when _root.Peerings.Find(SetPeering.Read(ref from).Peering.Name) is null:
                 Add(StateLimit.Peerings, _root.Peerings.Count);
                 break;
+            case CommandKind.PeeringImport when ImportServices.Read(ref from).Grows(_root):
+                Needs(MemoryNeed.Ordinary);
+                break;
+            case CommandKind.KeysCopy:
+                Copy(CopyKeys.Read(ref from), uploadBytes);
+                break;
             case CommandKind.RestorePiece:
                 Needs(MemoryNeed.Reserve);
                 break;
@@ -222,6 +229,8 @@ public sealed class Growth
             Record(StateLimit.AuthMethods, acl.AuthMethods, SetAuthMethod.Read(ref from).Method);
         else if (kind == SetBindingRule.Kind)
             Record(StateLimit.BindingRules, acl.BindingRules, SetBindingRule.Read(ref from).Rule);
+        else if (kind == DeleteAuthMethod.Kind)
+            Works(ApplyCost.OfAuthMethod(acl, DeleteAuthMethod.Read(ref from).Name), "all tokens and rules of this auth method at once");
     }
 
     /// <summary>Returns the replaced record. A change may use the reserve, because it may lock out the client that fills memory.</summary>
@@ -255,7 +264,29 @@ public sealed class Growth
     private void Tree(ReadOnlySpan<byte> prefix)
     {
         (long keys, long bytes) = KeysBelow(prefix);
-        DeletingBytes += bytes + (keys * ChangeBytes) + Math.Min((2 * bytes) + (keys * PastBytes), 2 * _root.History.MaxBytes);
+        DeletingBytes += bytes + (keys * ChangeBytes) + PastOf(keys, bytes);
+        FillsHistory |= keys > 0 && HistoryHasRoom();
+    }
+
+    private long PastOf(long keys, long bytes) => Math.Min((2 * bytes) + (keys * PastBytes), 2 * _root.History.MaxBytes);
+
+    /// <summary>Only memory limits a copy. Unlike the delete of a prefix, it leaves a tombstone for each key.</summary>
+    private void Copy(CopyKeys copy, int uploadBytes)
+    {
+        if (KeyReplica.Of(_root, copy.Rule) is not { Destination: var prefix })
+            return;
+        foreach (KeyRange range in copy.Piece.Ranges.Where(static range => range.Value is not null))
+        {
+            if (_root.Kv.TryGet([.. prefix, .. range.From], out KvEntry? stored))
+                Resize(stored.ValueLength, range.Value!.Length + uploadBytes);
+            else
+                Needs(MemoryNeed.Ordinary);
+        }
+
+        (long keys, long bytes) = (0, 0);
+        foreach (byte[] key in copy.DeletedKeys(_root))
+            (keys, bytes) = (keys + 1, bytes + prefix.Length + key.Length);
+        Works((2 * (bytes + (keys * ChangeBytes))) + PastOf(keys, bytes), "deleting so many copied keys at once");
         FillsHistory |= keys > 0 && HistoryHasRoom();
     }
 

@@ -1,4 +1,6 @@
 using Praetor.Core.Codec;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Limits;
 
 namespace Praetor.Core.State.Peering;
 
@@ -57,5 +59,30 @@ public sealed record ImportServices(string Name, string Id, IReadOnlyList<Servic
             return new CommandResult(index, CommandOutcome.NotApplied);
         peer.Import(index, Updates);
         return new CommandResult(index, CommandOutcome.Applied);
+    }
+
+    /// <summary>Leaves out what needs memory. Of an instance that has grown, the health still arrives.</summary>
+    public ImportServices WithoutGrowth(StateRoot root)
+    {
+        CatalogTables imports = root.OfPeer(Name).Catalog;
+        return this with { Updates = [.. Updates.Select(update => update with { Changed = [.. Fitting(imports, update)] })] };
+    }
+
+    /// <summary>True if it adds an instance, or makes a large one larger.</summary>
+    internal bool Grows(StateRoot root)
+    {
+        CatalogTables imports = root.OfPeer(Name).Catalog;
+        return Updates.Any(update => !Fitting(imports, update).SequenceEqual(update.Changed));
+    }
+
+    private static IEnumerable<SharedInstance> Fitting(CatalogTables imports, ServiceUpdate update)
+    {
+        foreach (SharedInstance sent in update.Changed)
+        {
+            if (imports.FindService(sent.Node.Name, sent.Service.Id) is not { } service || imports.FindNode(sent.Node.Name) is not { } node)
+                continue;
+            var stored = new SharedInstance(node, service, sent.Health);
+            yield return sent.SizeBytes <= Math.Max(stored.SizeBytes, 2 * Growth.SmallBytes) ? sent : stored;
+        }
     }
 }

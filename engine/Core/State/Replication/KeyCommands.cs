@@ -1,3 +1,4 @@
+using System.Text;
 using Praetor.Core.Codec;
 
 namespace Praetor.Core.State.Replication;
@@ -48,5 +49,21 @@ public sealed record CopyKeys(KeyRule Rule, KeyPosition Before, KeyPiece Piece) 
             state.Kv.Copy(index, replica.Destination, range);
         state.Root = state.Root with { KeyReplicas = Array.ConvertAll(state.Root.KeyReplicas, each => each == replica ? new KeyReplica(Rule, Piece.Position) : each) };
         return new CommandResult(index, CommandOutcome.Applied);
+    }
+
+    /// <summary>The local keys that the source no longer has, without their prefix.</summary>
+    internal IEnumerable<byte[]> DeletedKeys(StateRoot root)
+    {
+        byte[] prefix = Encoding.UTF8.GetBytes(Rule.Destination);
+        foreach (KeyRange range in Piece.Ranges)
+        {
+            byte[] first = range.Value is null ? [.. prefix, .. range.From] : [.. prefix, .. range.From, 0];
+            foreach ((ReadOnlyMemory<byte> key, _) in root.Kv.ScanFrom(prefix, first))
+            {
+                if (!KeyRange.IsBefore(key.Span[prefix.Length..], range.Until))
+                    break;
+                yield return key[prefix.Length..].ToArray();
+            }
+        }
     }
 }

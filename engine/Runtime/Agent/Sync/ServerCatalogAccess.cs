@@ -4,6 +4,8 @@ using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Leases;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Admission;
+using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
 
@@ -15,6 +17,7 @@ namespace Praetor.Runtime.Agent.Sync;
 public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? callers = null) : ICatalogAccess
 {
     /// <summary>True for the duties of the leader. Their writes never wait for another leader, which knows the members better.</summary>
+    /// <remarks>Of a node they read only <see cref="MemberReconciliation.ViewOf"/>.</remarks>
     public bool WritesAsLeader { get; init; }
 
     /// <inheritdoc/>
@@ -22,6 +25,8 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     {
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
         Authorizer rights = (await callers.CallerAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
+        if (WritesAsLeader)
+            return new NodeReading(Math.Max(1, root.Catalog.NodeIndex(node)), MemberReconciliation.ViewOf(root.Catalog, node));
         if (afterIndex <= 0)
             return Reading(root, rights, node);
         using WatchTicket ticket = server.Watches.Register(WatchTopic.Node(node));
@@ -103,6 +108,8 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     {
         if (WritesAsLeader)
         {
+            if (command is DeregisterRequest { ServiceId: "", CheckId: "" } removal)
+                await LargeRemovals.ShrinkNodeAsync(server, removal.Node).ConfigureAwait(false);
             return isUnchanged(server.Root.Catalog) ? null : FailureOf((await server.Writes
                 .ProposeAsLeaderAsync(server.Root.Encode(command, Caller.Unrestricted.AccessorId)).ConfigureAwait(false)).Refusal);
         }

@@ -1,8 +1,10 @@
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Replication;
 using Praetor.Core.State.Uploads;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Server;
 
@@ -49,7 +51,8 @@ public sealed class KeyCopy(KeyRule rule, ServerRuntime server, Federation feder
             KeyPiece piece = Decode(stream is null ? answer : await stream.ReadPieceAsync().ConfigureAwait(false), before);
             if (Danger(before, piece) is { } danger && server.Root.Kv.Scan(replica.Destination).GetEnumerator().MoveNext())
                 throw new IOException(danger);
-            bool isWritten = piece.Position.IsSame(before) || (await WriteAsync(new CopyKeys(rule, before, piece).Encode(), stream, cancellation).ConfigureAwait(false)).IsApplied;
+            bool isWritten = piece.Position.IsSame(before)
+                || await WriteAsync(new CopyKeys(rule, before, piece), stream, cancellation).ConfigureAwait(false);
             _isCurrent = isWritten && !before.IsInPass && !piece.Position.IsInPass;
             if (isWritten && !piece.Position.IsInPass)
             {
@@ -69,8 +72,21 @@ public sealed class KeyCopy(KeyRule rule, ServerRuntime server, Federation feder
             : null;
     }
 
-    private ValueTask<CommandResult> WriteAsync(CommandBuffer copy, KeyStream? stream, CancellationToken cancellation) =>
-        stream is null ? server.ProposeAsync(copy, cancellation) : server.ProposeWithValueAsync(copy, stream.Rest, UploadLimits.MaxValueBytes, cancellation);
+    /// <summary>Writes a piece. False if the source must be asked again.</summary>
+    /// <exception cref="IOException">Memory is short. A later round tries again.</exception>
+    internal async Task<bool> WriteAsync(CopyKeys copy, KeyStream? stream, CancellationToken cancellation)
+    {
+        CommandResult result = stream is null
+            ? await server.ProposeAsync(copy.Encode(), cancellation).ConfigureAwait(false)
+            : await server.ProposeWithValueAsync(copy.Encode(), stream.Rest, UploadLimits.MaxValueBytes, cancellation)
+                .ConfigureAwait(false);
+        if (result.Kind != FailureKind.Limit)
+            return result.IsApplied;
+        _isCurrent = false;
+        if (!await LargeRemovals.ShrinkCopyAsync(server, copy, cancellation).ConfigureAwait(false))
+            throw new IOException(result.Refusal);
+        return false;
+    }
 
     private ValueTask<ReadOnlyMemory<byte>> AskAsync(KeyRequest request, CancellationToken cancellation)
     {
