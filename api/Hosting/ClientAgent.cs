@@ -115,7 +115,7 @@ internal sealed class ClientAgent : IDatacenter
         var streams = new StreamForwarder(StreamAsync, RequestToken.AddDefault);
         AclSettings acl = _context.Config.Acl;
         TimeSpan maxBlindTime = acl is { Enabled: true, DownPolicy: "deny" } ? acl.TokenTtl : TimeSpan.MaxValue;
-        ViewAnswers? views = _views is null ? null : new ViewAnswers(_views, maxBlindTime, _context.Config.ViewsMaxBytes);
+        ViewAnswers? views = _views is null ? null : new ViewAnswers(_views, maxBlindTime);
         ViewWatches? watches = views is null ? null : new ViewWatches(_views!, views, state, streams, new KeyWrites(AskAsync));
         routes.AddAll(state, route =>
         {

@@ -24,7 +24,7 @@ public sealed partial class ApiRequest
     private const int MaxPieceBytes = 256 * 1024;
 
     /// <summary>Longest body that an event loop sends. It takes about as long as ten short answers.</summary>
-    private const int MaxLoopBytes = 128 * 1024;
+    internal const int MaxLoopBytes = 128 * 1024;
 
     private PipeWriter? _output;
     private PooledBuffer? _rendering;
@@ -250,9 +250,30 @@ public sealed partial class ApiRequest
         return WriteAsync(body);
     }
 
+    /// <summary>The same for JSON in several parts, with status 200. Not for a call.</summary>
+    internal async ValueTask SendPartsAsync(ReadOnlySequence<byte> body)
+    {
+        SetHead(200, ContentTypes.Json, (int)body.Length);
+        if (Method == "HEAD")
+            return;
+        using UnreadAnswers.Hold? hold = Hold(body, mayWait: _room is null && Method == "GET");
+        if (hold is null && body.Length >= UnreadAnswers.MinBytes)
+            throw new NoRoomException((int)body.Length);
+        _room?.Dispose();
+        if (body.Length > MaxLoopBytes && EventLoop.Current is not null)
+            await Task.Yield();
+        foreach (ReadOnlyMemory<byte> part in body)
+            await WriteLongAsync(part, hold).ConfigureAwait(false);
+    }
+
     /// <summary>Counts a body as unread. Returns null if it is too short to count, or if it may wait and there is no room.</summary>
     internal UnreadAnswers.Hold? Hold(ReadOnlyMemory<byte> body, bool mayWait) =>
         body.Length < UnreadAnswers.MinBytes ? null : Services.Budgets.Unread.TryHold(this, body, mayWait);
+
+    /// <summary>The same for a body that may have several parts.</summary>
+    internal UnreadAnswers.Hold? Hold(ReadOnlySequence<byte> body, bool mayWait) => body.IsSingleSegment ? Hold(body.First, mayWait)
+        : body.Length < UnreadAnswers.MinBytes ? null
+        : Services.Budgets.Unread.TryHold(this, body.Start.GetObject()!, body.Length, mayWait);
 
     /// <summary>Drops an answer that found no room, waits for room, and answers the read again.</summary>
     internal async ValueTask RepeatAsync(int bytes, Func<ApiRequest, ValueTask> answer)

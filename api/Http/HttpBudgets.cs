@@ -29,11 +29,8 @@ internal sealed class HttpBudgets(HttpOptions options)
     /// <summary>The same for large answers. They are apart, because a client needs no token to begin a request and never end it.</summary>
     public SemaphoreSlim LargeAnswers { get; } = new(32);
 
-    /// <summary>Limits a server's shared answers beyond the usual forms of each service, such as those with filters.</summary>
-    public RenderedBudget FurtherForms { get; } = new(64 * 1024 * 1024);
-
-    /// <summary>Limits the shared answers above <see cref="HttpOptions.WholeListBytes"/>.</summary>
-    public SharedLists SharedLists { get; } = new(options.SharedListBytes);
+    /// <summary>The lists that were too long to be shared.</summary>
+    public LongForms LongForms { get; } = new();
 
     /// <summary>Limits the time of slow filters.</summary>
     public FilterTime Filters { get; } = new(options.FilterTime);

@@ -23,12 +23,6 @@ internal interface IReadState
     /// <summary>Time since the state was known to be a leader's.</summary>
     TimeSpan SinceLeaderContact { get; }
 
-    /// <summary>Limits the rendered answers that the state keeps. Optional.</summary>
-    RenderedBudget? Rendered { get; }
-
-    /// <summary>What the readers of a view keep from one state for the next; null on a server.</summary>
-    DerivedAnswers? Carried => null;
-
     /// <summary>Returns a state that satisfies the consistency.</summary>
     ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation);
 
@@ -50,8 +44,6 @@ internal sealed class ServerState(ServerRuntime server) : IReadState
     public bool KnowsLeader => LeaderContact.Of(server.LeaderId, SinceLeaderContact).IsKnown;
 
     public TimeSpan SinceLeaderContact => server.SinceLeaderContact;
-
-    public RenderedBudget? Rendered => null;
 
     public ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation) =>
         server.ReadAsync(consistency, cancellation);

@@ -1,6 +1,6 @@
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Reads;
-using Praetor.Core.Json;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Gateways;
@@ -20,12 +20,9 @@ internal enum InstanceSource
     Ingress,
 }
 
-/// <summary>How an instance is shown.</summary>
-internal delegate void InstanceForm(GoJsonWriter json, ServiceInstance instance);
-
 /// <summary>
 /// The instances of one service name, its endpoints in the mesh, or ingress gateways that lead to it. Index and waiters are those of
-/// the service alone, and what is rendered is kept with the service's view until anything of it changes.
+/// the service alone, and what is rendered is kept with its roster.
 /// </summary>
 internal sealed class InstancesQuery(string service, InstanceForm form, InstanceSelection selection, string shareKey) : CatalogList
 {
@@ -69,6 +66,9 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
 
     public override string ShareKey => shareKey;
 
+    public override bool IsQuick(StateRoot root) =>
+        Source == InstanceSource.Service || !MeshView.MayHaveGateways(root, service, Source == InstanceSource.Ingress);
+
     public override long IndexOf(StateRoot root)
     {
         long merged = IsMerged ? CentralConfigRead.IndexOf(root) : 0;
@@ -87,31 +87,27 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
         return (IndexOf(found.View), string.Join('/', found.Gateways));
     }
 
+    /// <summary>An event loop finds nothing while the roster would take long. It then leaves the request to the pool.</summary>
     public override DerivedAnswers? Shared(StateRoot root)
     {
+        if (Near is not null || IsMerged || IsForWan)
+            return null;
         ServiceView view = ViewOf(root);
-        return view.Count == 0 || Near is not null || IsMerged || IsForWan ? null : view.Derived;
+        return (view.IsQuick || EventLoop.Current is null) && view.Count > 0 ? view.Derived : null;
     }
 
     public override RowList Rows(StateRoot root)
     {
-        IEnumerable<ServiceInstance> instances = ViewOf(root).Instances;
-        IEnumerable<ServiceInstance> ordered = Near?.Apply(root, instances, static instance => instance.Node.Name) ?? instances;
-        return RowList.Of(ordered, selection.Keeps, (json, instance) =>
+        InstanceList list = Instances(root);
+        return list.RowsOf(Near?.Apply(root, list.All(), static row => row.View.NodeOf(row.Entry).Name) ?? list.All(), instance =>
         {
             ServiceInstance shown = IsMerged ? instance with { Service = CentralConfigRead.Merge(root, instance.Service) } : instance;
-            form(json, IsForWan ? WanAddresses.Of(shown) : shown);
+            return IsForWan ? WanAddresses.Of(shown) : shown;
         });
     }
 
-    public override ReadOutcome RenderShared(Func<int, bool> isTooLong, StateRoot root, ApiRequest request)
-    {
-        if (request.State is not { Carried: { } carried, Rendered: { } budget } || request.IsPretty
-            || ViewOf(root) is not { Count: >= RenderedInstances.MinCount } view)
-            return RenderUpTo(isTooLong, root, request);
-        return carried.Keep(WithChecks ? "health" : "catalog", new RenderedInstances(form))
-            .Write(request.BeginJson(), [.. view.Instances], selection.Keeps, budget, isTooLong);
-    }
+    internal override InstanceList Instances(StateRoot root) =>
+        new([ViewOf(root)], selection.Candidates, selection.Keeps, form, WithChecks);
 
     private long IndexOf(ServiceView view) => WithChecks ? view.Index : view.IndexWithoutChecks;
 

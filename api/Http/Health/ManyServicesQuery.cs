@@ -38,10 +38,17 @@ internal sealed class ManyServicesQuery(IReadOnlyList<string> names, InstanceFor
 
     public override DerivedAnswers? Shared(StateRoot root) => IsForWan ? null : root.Catalog.Derived;
 
-    public override RowList Rows(StateRoot root) => RowList.Of(
-        (_names.Length == 0 ? root.Catalog.ServiceNames() : _names).SelectMany(name => root.Catalog.Service(name).Instances),
-        selection.Keeps,
-        (json, instance) => form(json, IsForWan ? WanAddresses.Of(instance) : instance));
+    public override RowList Rows(StateRoot root)
+    {
+        InstanceList list = Instances(root);
+        return list.RowsOf(list.All(), instance => IsForWan ? WanAddresses.Of(instance) : instance);
+    }
+
+    internal override InstanceList Instances(StateRoot root)
+    {
+        IEnumerable<string> services = _names.Length == 0 ? selection.ServiceNames(root.Catalog) : _names;
+        return new(services.Select(root.Catalog.Service), selection.Candidates, selection.Keeps, form, WithChecks: true);
+    }
 
     private static WatchTopic TopicOf(string service) => WatchTopic.Named(WatchKind.Service, service);
 }

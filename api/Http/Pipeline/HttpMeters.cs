@@ -145,7 +145,8 @@ public sealed class HttpMeters
                 return;
             KeyValuePair<string, object?> service = KeyValuePair.Create<string, object?>("service", request.Tail);
             _queries.Add(1, service);
-            if (request.State.Root.Catalog.Service(request.Tail).Count == 0)
+            // This may be an event loop. A service that is not quick to count has instances.
+            if (request.State.Root.Catalog.Service(request.Tail) is var view && view.IsQuick && view.Count == 0)
                 _notFound.Add(1, service);
             if (!request.Query.HasValue("tag"))
                 return;

@@ -24,7 +24,7 @@ internal sealed class UnreadAnswers(long limitBytes)
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<byte[], List<Hold>> _readers = [];
+    private readonly Dictionary<object, List<Hold>> _readers = [];
     private readonly PriorityQueue<Room, long> _waiting = new();
     private long _heldBytes;
     private uint _arrivals;
@@ -48,6 +48,12 @@ internal sealed class UnreadAnswers(long limitBytes)
     {
         // A pooled buffer can be twice as long as its content.
         byte[] memory = MemoryMarshal.TryGetArray(body, out ArraySegment<byte> segment) ? segment.Array! : body.ToArray();
+        return TryHold(request, memory, memory.Length, mayWait);
+    }
+
+    /// <summary>The same for any object that stands for so many bytes.</summary>
+    public Hold? TryHold(ApiRequest request, object memory, long bytes, bool mayWait)
+    {
         lock (_gate)
         {
             if (!_readers.TryGetValue(memory, out List<Hold>? readers))
@@ -55,10 +61,10 @@ internal sealed class UnreadAnswers(long limitBytes)
                 if (mayWait && _heldBytes >= limitBytes)
                     return null;
                 _readers[memory] = readers = [];
-                _heldBytes += memory.Length;
+                _heldBytes += bytes;
             }
 
-            var hold = new Hold(this, request, memory) { Position = readers.Count };
+            var hold = new Hold(this, request, memory, bytes) { Position = readers.Count };
             readers.Add(hold);
             if (_heldBytes >= limitBytes)
                 SweepWhileFull(request.Services);
@@ -134,7 +140,7 @@ internal sealed class UnreadAnswers(long limitBytes)
     }
 
     /// <summary>One client's use of the memory of an answer. Dispose it before its request ends.</summary>
-    internal sealed class Hold(UnreadAnswers owner, ApiRequest request, byte[] memory) : IDisposable
+    internal sealed class Hold(UnreadAnswers owner, ApiRequest request, object memory, long bytes) : IDisposable
     {
         private readonly Socket? _socket = request.OwnSocket;
         private long _writes;
@@ -174,7 +180,7 @@ internal sealed class UnreadAnswers(long limitBytes)
                 if (readers.Count > 0)
                     return;
                 owner._readers.Remove(memory);
-                owner._heldBytes -= memory.Length;
+                owner._heldBytes -= bytes;
                 owner.Admit();
             }
         }

@@ -17,6 +17,9 @@ public abstract class WatchableQuery
     /// <summary>For further topics that change during a wait: an object that is replaced when they may have changed. Optional.</summary>
     public virtual object? TopicsVersion(StateRoot root) => null;
 
+    /// <summary>False if index, topics or content may take long to find, so that an event loop must not ask for them.</summary>
+    public virtual bool IsQuick(StateRoot root) => true;
+
     /// <summary>X-Consul-Index of the result (0 is shown as 1).</summary>
     public abstract long IndexOf(StateRoot root);
 
@@ -63,9 +66,8 @@ public abstract class BlockingQuery : WatchableQuery
     public ReadOutcome RenderUpTo(Func<int, bool> isTooLong, StateRoot root, ApiRequest request) =>
         Rows(root)?.Render(request.BeginJson(), () => isTooLong(request.JsonBytes())) ?? Render(root, request.BeginJson());
 
-    /// <summary>The same for an answer that is <see cref="Shared"/>. It may reuse parts of an earlier one.</summary>
-    public virtual ReadOutcome RenderShared(Func<int, bool> isTooLong, StateRoot root, ApiRequest request) =>
-        RenderUpTo(isTooLong, root, request);
+    /// <summary>The rows, if they are instances. An answer that is <see cref="Shared"/> is then put together from pieces.</summary>
+    internal virtual InstanceList? Instances(StateRoot root) => null;
 
     /// <summary>Refuses callers who may not make this read at all, whatever its rows are. Optional.</summary>
     public Action<ApiRequest>? Guard { get; init; }

@@ -16,6 +16,8 @@ internal static class BlockingQueryRunner
     /// <summary>Answers a query.</summary>
     public static async ValueTask AnswerAsync(ApiRequest request, BlockingQuery query, QueryOptions options)
     {
+        if (options.Index > 0 && MustLeaveLoop(query, request.State.Root))
+            await Task.Yield();
         if (IsTooStale(request, query, options))
             options = options with { Consistency = ReadConsistency.Default };
         StateRoot root = options.Index > 0 && (request.State as ICallerResolver ?? request.Services.Callers) is { } callers
@@ -27,10 +29,14 @@ internal static class BlockingQueryRunner
             root = await request.State.ReadAsync(options.Consistency, request.Aborted).ConfigureAwait(false);
         }
 
+        if (MustLeaveLoop(query, root))
+            await Task.Yield();
         // What is hidden counts for the index: with a lower one, a caller who does not see it would be answered at once again and again.
         long index = query.IndexOf(root);
         await SendAsync(request, query, options, await query.VisibleAsync(root, request).ConfigureAwait(false), index).ConfigureAwait(false);
     }
+
+    private static bool MustLeaveLoop(WatchableQuery query, StateRoot root) => !query.IsQuick(root) && EventLoop.Current is not null;
 
     /// <summary>True if the local state is older than the client accepts, so that the leader must be asked (http-core 3).</summary>
     private static bool IsTooStale(ApiRequest request, BlockingQuery query, QueryOptions options) =>
@@ -104,6 +110,8 @@ internal static class BlockingQueryRunner
         using WatchedTopics watched = WatchedTopics.Register(state.Watches, query, state.Root);
         while (true)
         {
+            if (MustLeaveLoop(query, state.Root))
+                await Task.Yield();
             // Not used after an await, or each wait would keep a whole old state in memory.
             StateRoot root = state.Root;
             bool missing = query.IsMissing(root);
@@ -138,7 +146,7 @@ internal static class BlockingQueryRunner
         if (EventLoop.Current is not null)
         {
             return RenderedAnswer.ReadyOf(query, root, request) is { } ready
-                ? SendAsync(request, query, options, root, index, ready, isShared: true, isReused: true)
+                ? SendAsync(request, query, options, root, index, ready, isReused: true)
                 : request.OnPoolAsync(
                     static (request, read) => SendAsync(request, read.query, read.options, read.root, read.index),
                     (query, options, root, index));
@@ -146,8 +154,8 @@ internal static class BlockingQueryRunner
 
         try
         {
-            RenderedAnswer answer = RenderedAnswer.Of(query, root, request, out bool isShared, out bool isReused);
-            return SendAsync(request, query, options, root, index, answer, isShared, isReused);
+            RenderedAnswer answer = RenderedAnswer.Of(query, root, request, out _, out bool isReused);
+            return SendAsync(request, query, options, root, index, answer, isReused);
         }
         catch (RegexMatchTimeoutException)
         {
@@ -158,10 +166,10 @@ internal static class BlockingQueryRunner
     private static async ValueTask SendInTurnAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index)
     {
         RenderedAnswer answer = await RenderedAnswer.InTurnAsync(query, root, request).ConfigureAwait(false);
-        await SendAsync(request, query, options, root, index, answer, isShared: false, isReused: false).ConfigureAwait(false);
+        await SendAsync(request, query, options, root, index, answer, isReused: false).ConfigureAwait(false);
     }
 
-    private static ValueTask SendAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index, RenderedAnswer answer, bool isShared, bool isReused)
+    private static ValueTask SendAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index, RenderedAnswer answer, bool isReused)
     {
         if (answer.Outcome == ReadOutcome.TooLong)
             return SendLongAsync(request, query, options, root, index);
@@ -170,9 +178,7 @@ internal static class BlockingQueryRunner
             return request.RespondErrorAsync(answer.Outcome.Status, text);
         if (answer.Outcome.Status != 200)
             return request.RespondStatusAsync(answer.Outcome.Status);
-        return isShared && answer.IsSentCompressed(request)
-            ? request.SendCompressedAsync(200, ContentTypes.Json, answer.Compressed())
-            : request.SendAsync(200, ContentTypes.Json, answer.Body);
+        return answer.SendAsync(request);
     }
 
     private static async ValueTask SendLongAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index)

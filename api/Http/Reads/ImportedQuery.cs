@@ -30,6 +30,8 @@ internal sealed class ImportedQuery(BlockingQuery read, string peer) : BlockingQ
         return topics;
     }
 
+    public override bool IsQuick(StateRoot root) => read.IsQuick(root.OfPeer(peer));
+
     public override long IndexOf(StateRoot root) => read.IndexOf(root.OfPeer(peer));
 
     /// <summary>The right to all imports replaces the rules for local names, so the read gets a state without a viewer (datacenters 6.8).</summary>
@@ -49,6 +51,5 @@ internal sealed class ImportedQuery(BlockingQuery read, string peer) : BlockingQ
 
     public override bool MayHide(Authorizer rights) => read.MayHide(rights);
 
-    public override ReadOutcome RenderShared(Func<int, bool> isTooLong, StateRoot root, ApiRequest request) =>
-        read.RenderShared(isTooLong, root, request);
+    internal override InstanceList? Instances(StateRoot root) => read.Instances(root);
 }

@@ -1,27 +1,50 @@
+using System.Buffers;
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Fairness;
-using Praetor.Core.Json;
+using Praetor.Core.Caching;
 using Praetor.Core.State;
-using Praetor.Transport.Framing;
+using Praetor.Core.State.Catalog.Rosters;
 
 namespace Praetor.Api.Http.Reads;
 
-/// <summary>The body of an answer. Requests that share it render and compress it only once. Thread-safe.</summary>
-internal sealed class RenderedAnswer
+/// <summary>
+/// The body of an answer. Requests that share it render and compress it only once, and the <see cref="ReadBudget"/> counts it. After an
+/// eviction, those who hold it can still send it. Thread-safe.
+/// </summary>
+internal sealed class RenderedAnswer : ReadCache
 {
-    private const int UsualForms = 4;
+    /// <summary>Memory of a shared answer besides its key and body.</summary>
+    private const int ObjectBytes = 448;
+
+    /// <summary>A list without pieces is divided into parts of about this length, which is one write.</summary>
+    private const int RowPartBytes = 240 * 1024;
 
     private readonly Lock _gate = new();
-    private ReadOnlyMemory<byte> _compressed;
+    private readonly string _key = "";
+    private readonly ReadBudget? _budget;
+
+    /// <summary>Weak, because a carried answer must not keep the other answers of an old state.</summary>
+    private readonly WeakReference<DerivedAnswers>? _owner;
+    private readonly ReadOnlyMemory<byte> _own;
+    private SharedBody? _shared;
+    private volatile CarriedLists? _carrier;
     private volatile bool _isRendered;
-    private volatile bool _isCompressed;
+    private volatile bool _isOutdated;
+    private volatile bool _isDropped;
     private bool _isCostly;
+
+    private RenderedAnswer(ReadOutcome outcome, ReadOnlyMemory<byte> own) => (Outcome, _own) = (outcome, own);
+
+    private RenderedAnswer(DerivedAnswers owner, string key, ReadBudget budget) => (_owner, _key, _budget) = (new(owner), key, budget);
 
     /// <summary>Result of the read. Of a list that is <see cref="ReadOutcome.TooLong"/>, only that fact is shared.</summary>
     public ReadOutcome Outcome { get; private set; }
 
     /// <summary>JSON, empty unless found.</summary>
-    public ReadOnlyMemory<byte> Body { get; private set; }
+    public ReadOnlySequence<byte> Body => _shared?.Bytes ?? new(_own);
+
+    /// <summary>True if only its present readers hold it.</summary>
+    private bool IsLeftToReaders => (_isOutdated || _isDropped) && _carrier?.Contains(this) != true;
 
     /// <summary>
     /// Returns the shared answer, or renders it. Concurrent requests wait for the first one, because rendering again would take as long.
@@ -35,40 +58,32 @@ internal sealed class RenderedAnswer
     /// <exception cref="RegexMatchTimeoutException">The filter is slow: use <see cref="InTurnAsync"/>.</exception>
     public static RenderedAnswer Of(BlockingQuery query, StateRoot root, ApiRequest request, out bool isShared, out bool isReused)
     {
-        DerivedAnswers? owner = query.Shared(root);
-        string key = owner is null ? "" : FormKey(query.ShareKey, request);
-        RenderedAnswer? shared = owner is null ? null : KeptBy(owner, key);
+        RenderedAnswer? shared = SharedOf(query, root, request);
         isShared = shared is not null;
-        isReused = false;
-        if (shared is null)
-        {
-            FilterTime.Begin();
-            return OwnOf(query, root, request);
-        }
-
-        isReused = shared._isRendered || !shared.TryRender(query, root, request, key);
-        if (!isReused)
-            BudgetOf(owner!, request, shared.Body.Length)?.Add(owner!, key, shared.Body.Length);
-        return shared;
+        isReused = shared is not null && (shared._isRendered || !shared.TryRender(query, root, request));
+        if (isReused)
+            shared!.NoteUse();
+        if (shared is not null)
+            return shared;
+        FilterTime.Begin();
+        return OwnOf(query, root, request);
     }
 
     /// <summary>Returns the shared answer if no work is left to send it to this request; otherwise null.</summary>
-    public static RenderedAnswer? ReadyOf(BlockingQuery query, StateRoot root, ApiRequest request) =>
-        query.Shared(root)?.Find<RenderedAnswer>(FormKey(query.ShareKey, request)) is { _isRendered: true } kept
-        && kept.Outcome != ReadOutcome.TooLong && (kept._isCompressed || !kept.IsSentCompressed(request))
-            ? kept
-            : null;
-
-    /// <summary>True if a shared answer goes to this request as <see cref="Compressed"/>.</summary>
-    public bool IsSentCompressed(ApiRequest request) => Body.Length >= GzipEncoding.MinBodyBytes && request.AcceptsGzip;
+    public static RenderedAnswer? ReadyOf(BlockingQuery query, StateRoot root, ApiRequest request)
+    {
+        if (Find(query, root, request) is not { } kept || !(kept._shared?.IsReadyFor(request) ?? kept.Outcome != ReadOutcome.TooLong))
+            return null;
+        kept.NoteUse();
+        return kept;
+    }
 
     /// <summary>Renders an answer that is not shared, in the buffer of the request.</summary>
     public static RenderedAnswer OwnOf(BlockingQuery query, StateRoot root, ApiRequest request)
     {
         using FilterPace.Work paced = request.Services.Budgets.FilterPace.Measure(request);
-        var own = new RenderedAnswer { Outcome = query.RenderUpTo(bytes => bytes > request.Options.WholeListBytes, root, request) };
-        own.Body = request.TakeJson(own.Outcome);
-        return own;
+        ReadOutcome outcome = query.RenderUpTo(bytes => bytes > request.Options.WholeListBytes, root, request);
+        return new RenderedAnswer(outcome, request.TakeJson(outcome));
     }
 
     /// <summary>Renders an answer with a slow filter. Only a few of them run at a time.</summary>
@@ -80,49 +95,80 @@ internal sealed class RenderedAnswer
             return OwnOf(query, root, request);
         }, request.Aborted);
 
-    /// <summary>Takes the length of a list that was sent in pieces. If it has become short enough, it is shared again.</summary>
+    /// <summary>Takes the length of a list that was streamed. If it has become short enough, it is shared again.</summary>
     public static void NoteLength(BlockingQuery query, StateRoot root, ApiRequest request, long bytes)
     {
-        string key = FormKey(query.ShareKey, request);
-        if (query.Shared(root) is { } owner && owner.Find<RenderedAnswer>(key) is { _isRendered: true } kept
-            && kept.Outcome == ReadOutcome.TooLong && !request.Services.Budgets.SharedLists.NoteLength(FormOf(query, key), bytes))
-            owner.Remove(key);
+        if (Find(query, root, request) is { } kept && kept.Outcome == ReadOutcome.TooLong
+            && !request.Services.Budgets.LongForms.Note(kept.FormOf(query), kept.ExceedsLimit(request, bytes)))
+            kept.Evict();
     }
 
-    /// <summary>Returns the compressed body. For shared answers only.</summary>
-    public ReadOnlyMemory<byte> Compressed()
+    /// <summary>Answers with a body that was found.</summary>
+    public ValueTask SendAsync(ApiRequest request)
     {
-        if (_isCompressed)
-            return _compressed;
-        lock (_gate)
+        if (_shared is null)
+            return request.SendAsync(200, ContentTypes.Json, _own);
+        if (!_shared.IsReadyFor(request))
         {
-            if (!_isCompressed)
+            lock (_gate)
             {
-                using var buffer = new PooledBuffer();
-                GzipEncoding.Compress(Body.Span, buffer);
-                _compressed = SharedBytes.Of(buffer.Span.ToArray());
-                _isCompressed = true;
+                _shared.Prepare(request);
+                Count();
             }
-            return _compressed;
         }
+
+        return _shared.SendAsync(request);
     }
 
-    /// <summary>On a server the first forms are not counted if they are short: their memory is in proportion to the state.</summary>
-    private static RenderedBudget? BudgetOf(DerivedAnswers owner, ApiRequest request, int bytes) =>
-        request.State.Rendered ?? (bytes > request.Options.WholeListBytes ? request.Services.Budgets.SharedLists.Kept
-            : owner.Count > UsualForms ? request.Services.Budgets.FurtherForms : null);
-
-    /// <summary>Null if the owner is full. A copy that it does not keep would only be garbage.</summary>
-    private static RenderedAnswer? KeptBy(DerivedAnswers owner, string key)
+    /// <summary>An answer that is carried for its pieces stays counted.</summary>
+    public override void Outdate()
     {
+        _isOutdated = true;
+        if (IsLeftToReaders)
+            Release();
+    }
+
+    /// <summary>Follows its removal from <see cref="CarriedLists"/>. A root of the history must not keep one that was replaced.</summary>
+    public void EndCarrying(bool isReplaced)
+    {
+        if (_isOutdated)
+            Release();
+        else if (isReplaced)
+            Evict();
+    }
+
+    protected override void Drop()
+    {
+        _isDropped = true;
+        _carrier?.Remove(this);
+        if (_owner!.TryGetTarget(out DerivedAnswers? owner) && owner.Find<RenderedAnswer>(_key) == this)
+            owner.Remove(_key);
+    }
+
+    private static RenderedAnswer? Find(BlockingQuery query, StateRoot root, ApiRequest request) =>
+        query.Shared(root)?.Find<RenderedAnswer>(FormKey(query.ShareKey, request)) is { _isRendered: true } kept ? kept : null;
+
+    /// <summary>Null if no owner would keep it. A copy would then only be garbage.</summary>
+    private static RenderedAnswer? SharedOf(BlockingQuery query, StateRoot root, ApiRequest request)
+    {
+        if (query.Shared(root) is not { } owner)
+            return null;
+        string key = FormKey(query.ShareKey, request);
         if (owner.Find<RenderedAnswer>(key) is { } kept)
             return kept;
-        owner.Keep(key, new RenderedAnswer());
+        // A caller from whom rows are hidden gets a new owner each time. So do endpoints with gateways, but their pieces are carried.
+        bool isLasting = query.Shared(root) == owner;
+        if (owner.Count >= DerivedAnswers.Capacity || (!isLasting && query.Instances(root) is null))
+            return null;
+        owner.Keep(key, new RenderedAnswer(owner, key, root.Catalog.Budget) { _isOutdated = !isLasting });
         return owner.Find<RenderedAnswer>(key);
     }
 
+    private static string FormKey(string key, ApiRequest request) =>
+        request.Query.Has("pretty") ? key + "\npretty" : request.IsPretty ? key + "\nindent" : key;
+
     /// <summary>Renders the answer. Returns false if another request has done it.</summary>
-    private bool TryRender(BlockingQuery query, StateRoot root, ApiRequest request, string key)
+    private bool TryRender(BlockingQuery query, StateRoot root, ApiRequest request)
     {
         lock (_gate)
         {
@@ -134,48 +180,88 @@ internal sealed class RenderedAnswer
             _isCostly = true;
             using FilterPace.Work paced = request.Services.Budgets.FilterPace.Measure(request);
             FilterTime.Begin();
-            Render(query, root, request, key);
+            try
+            {
+                Outcome = query.Instances(root) is { } list ? RenderPieces(list, query, root, request) : RenderRows(query, root, request);
+            }
+            finally
+            {
+                request.ReleaseBuffers();
+                Count();
+            }
+
             _isCostly = false;
             _isRendered = true;
             return true;
         }
     }
 
-    private void Render(BlockingQuery query, StateRoot root, ApiRequest request, string key)
+    private ReadOutcome RenderPieces(InstanceList list, BlockingQuery query, StateRoot root, ApiRequest request)
     {
-        SharedLists lists = request.Services.Budgets.SharedLists;
-        int? form = null;
-        try
-        {
-            Outcome = query.RenderShared(IsTooLong, root, request);
-            Body = SharedBytes.Of(request.TakeJson(Outcome).ToArray());
-        }
-        finally
-        {
-            request.ReleaseBuffers();
-            if (form is not null)
-                lists.Turn.Exit();
-        }
+        // A list of several services is carried by the first.
+        Roster roster = list.Views.FirstOrDefault(static view => view.Count > 0)?.Roster ?? Roster.Empty;
+        List<PieceCursor> earlier = CarriedLists.Find(roster)?.CursorsFor(_key, list.Form, request.IsPretty) ?? [];
+        if (list.Render(request, earlier, LimitOf(query, request)) is not { } parts)
+            return ReadOutcome.TooLong;
+        _shared = new SharedBody(parts);
+        if (parts[0] is PieceRun)
+            (_carrier = CarriedLists.Of(roster)).Add(new(this, _key, query.IndexOf(root), list.Form, request.IsPretty, parts));
+        return ReadOutcome.Found;
+    }
 
-        bool IsTooLong(int bytes)
+    private ReadOutcome RenderRows(BlockingQuery query, StateRoot root, ApiRequest request)
+    {
+        Func<long, long, bool> isTooLong = LimitOf(query, request);
+        List<BodyPart> parts = [];
+        long done = 0;
+        ReadOutcome outcome = query.RenderUpTo(AfterRow, root, request);
+        if (outcome == ReadOutcome.Found)
+            _shared = new SharedBody([.. parts, new(request.TakeJson(outcome).ToArray())]);
+        return outcome;
+
+        bool AfterRow(int buffered)
         {
-            if (bytes <= request.Options.WholeListBytes)
-                return false;
-            if (form is null)
+            long length = done + buffered;
+            if (buffered >= RowPartBytes)
             {
-                // A caller from whom rows are hidden gets a new owner each time, so the answer could not be shared.
-                if (query.Shared(root)?.Find<RenderedAnswer>(key) != this || lists.WasTooLong(FormOf(query, key)))
-                    return true;
-                lists.Turn.Enter();
-                form = FormOf(query, key);
+                parts.Add(new(request.Rendering.Span.ToArray()));
+                request.Rendering.Clear();
+                done = length;
             }
 
-            return lists.NoteLength(form.Value, bytes);
+            return isTooLong(length, done);
         }
     }
 
-    private static int FormOf(BlockingQuery query, string key) => query.Topic.GetHashCode() ^ key.GetHashCode(StringComparison.Ordinal);
+    /// <summary>
+    /// Returns the test whether a list is too long, by its length and its new memory. Beyond the length that any request may hold, it is
+    /// counted while it grows, and given up if it is evicted.
+    /// </summary>
+    private Func<long, long, bool> LimitOf(BlockingQuery query, ApiRequest request)
+    {
+        (LongForms forms, int form, int freeBytes) = (request.Services.Budgets.LongForms, FormOf(query), request.Options.WholeListBytes);
+        return (length, newBytes) =>
+        {
+            if (length <= freeBytes)
+                return false;
+            if (_isDropped || forms.Contains(form) || forms.Note(form, ExceedsLimit(request, length)))
+                return true;
+            if (newBytes > KeptBytes)
+                _budget!.Keep(this, newBytes);
+            NoteUse();
+            return false;
+        };
+    }
 
-    private static string FormKey(string key, ApiRequest request) =>
-        request.Query.Has("pretty") ? key + "\npretty" : request.IsPretty ? key + "\nindent" : key;
+    private bool ExceedsLimit(ApiRequest request, long length) => length > request.Options.SharedListBytes || !_budget!.Fits(length);
+
+    private int FormOf(BlockingQuery query) => query.Topic.GetHashCode() ^ _key.GetHashCode(StringComparison.Ordinal);
+
+    private void Count()
+    {
+        if (IsLeftToReaders)
+            Release();
+        else
+            _budget!.TryKeep(this, ObjectBytes + (2L * _key.Length) + (_shared?.HeldBytes ?? 0));
+    }
 }

@@ -24,6 +24,8 @@ internal sealed class TokenBoundRead(WatchableQuery read, Caller caller, AclTabl
 
     public override object? TopicsVersion(StateRoot root) => read.TopicsVersion(root);
 
+    public override bool IsQuick(StateRoot root) => read.IsQuick(root);
+
     /// <summary>Beyond every index once the wait has to end.</summary>
     public override long IndexOf(StateRoot root) => HasEnded(root.Acl) ? long.MaxValue : read.IndexOf(root);
 

@@ -15,13 +15,10 @@ namespace Praetor.Api.Http.Views;
 /// </summary>
 /// <param name="views">The agent's views.</param>
 /// <param name="maxBlindTime">How long the rights of a token count without a server.</param>
-/// <param name="maxBytes">The budget of the views. Their rendered answers may take a quarter of that in addition.</param>
-internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, long maxBytes)
+internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
 {
     /// <summary>A request does not wait longer for the first snapshot of its view.</summary>
     public static readonly TimeSpan SnapshotLimit = TimeSpan.FromSeconds(2);
-
-    private readonly RenderedBudget _rendered = new(maxBytes / 4);
 
     /// <summary>Returns the handler of a route of the state.</summary>
     /// <param name="route">The route as a server has it.</param>
@@ -84,7 +81,7 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, lon
     public async ValueTask<ViewState?> OpenAsync(ApiRequest request, View view, bool isCached)
     {
         ViewContent? content = view.Content;
-        var state = new ViewState(views, view, request.Services.Time, maxBlindTime) { IsHit = content is not null, Rendered = _rendered };
+        var state = new ViewState(views, view, request.Services.Time, maxBlindTime) { IsHit = content is not null };
         if ((content ?? await views.BeginAsync(view, SnapshotLimit).ConfigureAwait(false)) is not { } begun)
             return null;
         state.Take(begun);

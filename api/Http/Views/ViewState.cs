@@ -27,10 +27,6 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
     /// <summary>The view had its content before the request came.</summary>
     public bool IsHit { get; set; }
 
-    public RenderedBudget? Rendered { get; init; }
-
-    public DerivedAnswers Carried => view.Carried;
-
     /// <summary>The rights of the token.</summary>
     public ViewRights Rights => _content.Rights;
 

@@ -19,7 +19,7 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     private readonly PooledBuffer _written = new();
     private readonly PooledBuffer _piece = new();
     private readonly GoJsonWriter _json = new();
-    private ReadOnlyMemory<byte> _rendered;
+    private ReadOnlySequence<byte> _rendered;
     private LongList? _list;
     private long _sentBytes;
 
@@ -42,11 +42,11 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     }
 
     /// <summary>The same with rendered data; empty for null. They are not copied, and must not change until sent.</summary>
-    public void SetData(ReadOnlyMemory<byte> rendered)
+    public void SetData(ReadOnlySequence<byte> rendered)
     {
         BeginData();
         _written.Release();
-        _rendered = rendered.IsEmpty ? "null"u8.ToArray() : rendered;
+        _rendered = rendered.IsEmpty ? new("null"u8.ToArray()) : rendered;
     }
 
     /// <summary>The same with a list that is written while it is sent.</summary>
@@ -80,7 +80,7 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
         if (!await tryWrite().ConfigureAwait(false))
             return false;
         UnreadAnswers.Hold? hold = request.Hold(Data(), mayWait: true);
-        int bytes = Data().Length;
+        int bytes = (int)Data().Length;
         if (hold is null && bytes >= UnreadAnswers.MinBytes)
         {
             ReleaseData();
@@ -127,10 +127,10 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
         _piece.Release();
     }
 
-    private ReadOnlyMemory<byte> Data()
+    private ReadOnlySequence<byte> Data()
     {
         _json.Flush();
-        return _rendered.IsEmpty ? _written.Memory : _rendered;
+        return _rendered.IsEmpty ? new(_written.Memory) : _rendered;
     }
 
     private void ReleaseData()
@@ -173,10 +173,10 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
 
     private async ValueTask SendDataAsync(bool isLast, UnreadAnswers.Hold? hold)
     {
-        ReadOnlyMemory<byte> data = Data();
+        ReadOnlySequence<byte> data = Data();
         do
         {
-            data = data[Fill(data.Span)..];
+            data = data.Slice(Fill(data.FirstSpan));
             if (data.IsEmpty && isLast)
                 _piece.Write("\n\n"u8);
             await WriteAsync(_piece.Memory).ConfigureAwait(false);

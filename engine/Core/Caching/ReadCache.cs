@@ -19,6 +19,9 @@ public abstract class ReadCache
     /// <summary>Stops counting it, but leaves its content to the readers who still hold it.</summary>
     public void Release() => Account?.Budget.Release(this);
 
+    /// <summary>Tells it that what it was derived from is left to its present readers.</summary>
+    public virtual void Outdate() => Release();
+
     /// <summary>Stops counting it, and drops its content.</summary>
     public void Evict()
     {

@@ -48,7 +48,7 @@ public sealed class DerivedAnswers
     internal void Release()
     {
         foreach (Entry entry in _entries)
-            (entry.Answer as ReadCache)?.Release();
+            (entry.Answer as ReadCache)?.Outdate();
     }
 
     /// <summary>Drops all answers.</summary>

@@ -9,6 +9,7 @@ using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Status;
 using Praetor.Core.Mvcc;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
@@ -45,6 +46,9 @@ public sealed record TestServerOptions
 
     /// <summary>How long old versions stay.</summary>
     public HistoryOptions History { get; init; } = new();
+
+    /// <summary>Where the catalog's rows lie, and which budget counts what is read.</summary>
+    public RowSettings Rows { get; init; } = FasterRowHeap.SettingsFor(1L << 30);
 
     /// <summary>Watches the memory. Optional.</summary>
     public WriteAdmission? Admission { get; init; }
@@ -100,7 +104,7 @@ public sealed class TestServer : IAsyncDisposable
         options ??= new TestServerOptions();
         var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore())
         {
-            Rows = FasterRowHeap.SettingsFor(1L << 30),
+            Rows = options.Rows,
         };
         var serverOptions = new ServerOptions
         {

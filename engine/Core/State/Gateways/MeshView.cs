@@ -17,6 +17,11 @@ public readonly record struct MeshView(ServiceView View, IReadOnlyList<string> G
     /// <summary>True if <see cref="Endpoints"/> depends on more than the catalog.</summary>
     public static bool HasTerminatingGateways(StateRoot root) => !root.ConfigEntries.TerminatingGateways.IsEmpty;
 
+    /// <summary>False if no gateway can lead to a service. Finding its view then reads no instance.</summary>
+    public static bool MayHaveGateways(StateRoot root, string service, bool isIngress) =>
+        (isIngress ? root.ConfigEntries.IngressGateways : root.ConfigEntries.TerminatingGateways) is { IsEmpty: false } links
+        && (links.ToAll.Count > 0 || links.To(service).Count > 0);
+
     /// <summary>Finds the proxies and native instances of a service, and the terminating gateways that lead to it.</summary>
     public static MeshView Endpoints(StateRoot root, string service) => Endpoints(root, service, root.Catalog.EndpointsOf(service));
 

@@ -33,9 +33,6 @@ public sealed class View
     /// <summary>When it was last read. Readers set it.</summary>
     public long LastUseMs { get; set; }
 
-    /// <summary>What its readers keep from one content for the next.</summary>
-    public DerivedAnswers Carried => field ??= new();
-
     internal int Id { get; }
 
     /// <summary>For a relay, the keys of the rows that may have changed since it has last looked; otherwise null.</summary>

@@ -1,11 +1,9 @@
-using Praetor.Api.Http.Catalog;
-
 namespace Praetor.Tests.Host.Views;
 
 /// <summary>A service of which a client agent builds and renders only what has changed.</summary>
 public sealed class LargeServiceTests
 {
-    private const int Nodes = 2 * RenderedInstances.MinCount;
+    private const int Nodes = 64;
 
     private static readonly string[] s_reads = ["/v1/health/service/web", "/v1/health/service/web?passing", "/v1/catalog/service/web"];
 

@@ -1,7 +1,9 @@
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core;
+using Praetor.Core.Caching;
 using Praetor.Core.State;
+using Praetor.Storage.Heap;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Conventions;
@@ -58,24 +60,23 @@ public sealed class SharedListTests
     }
 
     [Fact]
-    public async Task Only_the_newest_lists_are_kept()
+    public async Task Only_as_many_lists_are_kept_as_fit_into_the_budget()
     {
         await using TestServer server = await StartAsync();
         _table.Change(rows: 100);
-        foreach (string form in new[] { "a", "b", "c", "d" })
+        for (int form = 0; form < 10; form++)
         {
-            _table.Form = form;
+            _table.Form = $"form {form}";
             await RowsWrittenAsync(server);
         }
 
-        Assert.Equal(0, await RowsWrittenAsync(server));
-        _table.Form = "a";
-        Assert.Equal(100, await RowsWrittenAsync(server));
+        Assert.Equal((3, 0), (_table.Owner!.Count, await RowsWrittenAsync(server)));
     }
 
     private Task<TestServer> StartAsync() => TestServer.StartAsync(new TestServerOptions
     {
         Http = new HttpOptions { WholeListBytes = 10_000, SharedListBytes = 100_000 },
+        Rows = FasterRowHeap.SettingsFor(1L << 30) with { Budget = new ReadBudget(400_000) },
         Map = (routes, _) => routes.Map("GET", "/v1/list", _table.AnswerAsync, RouteRules.Read),
     });
 

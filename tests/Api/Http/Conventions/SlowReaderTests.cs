@@ -193,7 +193,7 @@ public sealed class SlowReaderTests : IDisposable
         await events.StartAsync();
         await events.TrySendAsync(7, "state", () =>
         {
-            events.SetData(request.Query.Has("own") ? new byte[Long] : _shared);
+            events.SetData(new(request.Query.Has("own") ? new byte[Long] : _shared));
             return new(true);
         });
     }

@@ -48,6 +48,9 @@ public readonly struct RosterEntry : IEquatable<RosterEntry>
     /// <summary>True if all checks of the instance and its node are passing, or there are none.</summary>
     public bool AllPassing => !Has(InstanceFacts.NotPassing);
 
+    /// <summary>False in the rare case that its checks may change although the entry stays equal.</summary>
+    public bool NamesItsChecks => !Has(InstanceFacts.LooseChecks);
+
     internal long NodeVersion { get; }
 
     internal long ServiceVersion { get; }
