@@ -24,6 +24,8 @@ public enum AddressForm : byte
 /// <summary>The selected address for one family, in wire format. Immutable.</summary>
 public sealed class AddressChoice
 {
+    private const int EmptyBytes = 96;
+
     /// <summary>No address.</summary>
     public static readonly AddressChoice None = new();
 
@@ -34,7 +36,13 @@ public sealed class AddressChoice
     public RecordType Type { get; private init; }
 
     /// <summary>The IP in 4 or 16 bytes.</summary>
-    public byte[] Data { get; private init; } = [];
+    public byte[] Data { get; private init => (field, IpHash) = (value, WireName.HashOf(value)); } = [];
+
+    /// <summary>Hash of the IP.</summary>
+    public int IpHash { get; private init; }
+
+    /// <summary>Estimated memory, without the name of a node.</summary>
+    public int Bytes => EmptyBytes + HostName.Length + (Form == AddressForm.Node ? 0 : Target?.Bytes ?? 0) + (NodeFallback?.Bytes ?? 0);
 
     /// <summary>Target of SRV records and, for host names, of the CNAME. Null only without an address.</summary>
     public WireName? Target { get; private init; }
@@ -50,13 +58,16 @@ public sealed class AddressChoice
     /// <summary>True if answers of this type contain the address: its own family, or ANY.</summary>
     public bool Suits(RecordType type) => type == Type || type == RecordType.Any;
 
+    /// <summary>True if both have the same IP.</summary>
+    public bool HasSameIp(AddressChoice other) => IpHash == other.IpHash && Data.AsSpan().SequenceEqual(other.Data);
+
     /// <summary>Creates an address with the node's name.</summary>
     public static AddressChoice OfNode(IPAddress address, WireName? nodeName) =>
         nodeName is null ? OfIp(address, null)
         : new() { Form = AddressForm.Node, Type = TypeOf(address), Data = address.GetAddressBytes(), Target = nodeName };
 
     /// <summary>Creates an address with its <c>.addr</c> name. Without <paramref name="zone"/>, it can never be a target.</summary>
-    public static AddressChoice OfIp(IPAddress address, DnsZone? zone)
+    public static AddressChoice OfIp(IPAddress address, DnsZone? zone, string? source = null)
     {
         byte[] data = address.GetAddressBytes();
         return new()
@@ -64,13 +75,14 @@ public sealed class AddressChoice
             Form = AddressForm.Ip,
             Type = TypeOf(address),
             Data = data,
-            Target = zone is null ? null : WireName.TryCreate(Convert.ToHexStringLower(data), zone.Addresses, zone.LongestDomainBytes),
+            Target = zone is null ? null
+                : WireName.TryCreate(Convert.ToHexStringLower(data), zone.Addresses, zone.LongestDomainBytes, source),
         };
     }
 
     /// <summary>Creates a host name. Without valid DNS labels, returns no address.</summary>
-    public static AddressChoice OfHost(string host, AddressChoice? nodeFallback) =>
-        WireName.TryCreate(host, null) is { } name
+    public static AddressChoice OfHost(string host, AddressChoice? nodeFallback, string? source = null) =>
+        WireName.TryCreate(host, null, source: source) is { } name
             ? new() { Form = AddressForm.Host, Target = name, HostName = name.ToWire(), NodeFallback = nodeFallback }
             : None;
 

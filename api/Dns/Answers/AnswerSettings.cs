@@ -35,9 +35,9 @@ public sealed class AnswerSettings
     /// The <c>service_ttl</c> of a service in seconds: that of the exact key, otherwise of the longest prefix, otherwise 0. Keys are
     /// case-sensitive and <paramref name="lowerService"/> is in lower case, so keys with capitals never match (dns 6).
     /// </summary>
-    public uint ServiceTtlS(string lowerService)
+    public uint ServiceTtlS(ReadOnlySpan<char> lowerService)
     {
-        if (_exactTtls.TryGetValue(lowerService, out uint exact))
+        if (_exactTtls.Count > 0 && _exactTtls.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(lowerService, out uint exact))
             return exact;
         foreach ((string prefix, uint ttl) in _prefixTtls)
         {

@@ -5,37 +5,46 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Dns.Answers;
 
-/// <summary>DNS data of one node, prepared once per <see cref="NodeRecord"/>. Immutable.</summary>
+/// <summary>What the records of one node need. It holds no row. Immutable, except for <see cref="Users"/>.</summary>
 public sealed class NodeAnswers
 {
     private const string LanIpv4 = "lan_ipv4";
     private const string LanIpv6 = "lan_ipv6";
+    private const int EmptyBytes = 136;
+    private const int TextBytes = 40;
 
     /// <summary>Prepares a node.</summary>
     public NodeAnswers(NodeRecord node, DnsZone zone)
     {
-        Record = node;
-        Name = WireName.TryCreate(node.Name, zone.Nodes, zone.LongestDomainBytes);
+        (NodeName, IsImported) = (node.Name, node.PeerName is { Length: > 0 });
+        Name = WireName.TryCreate(node.Name, zone.Nodes, zone.LongestDomainBytes, NodeName);
         Texts = NodeText.Encode(node.Meta);
-        // The record has each text once more, in UTF-16.
-        foreach (byte[] text in Texts)
-            Bytes += 3 * text.Length;
         string? Wan(string tag) => zone.HasWanAddresses ? Tagged(node, tag) : null;
         string? v4 = Wan("wan_ipv4") ?? Tagged(node, LanIpv4), v6 = Wan("wan_ipv6") ?? Tagged(node, LanIpv6);
-        AddressChoice plain = Choose(Wan("wan") ?? node.Address, zone);
-        Ipv4 = v4 is null ? plain : Choose(v4, zone);
-        Ipv6 = v6 is null ? plain : Choose(v6, zone);
+        AddressChoice plain = Choose(Wan("wan") ?? node.Address, node, zone);
+        Ipv4 = v4 is null ? plain : Choose(v4, node, zone);
+        Ipv6 = v6 is null ? plain : Choose(v6, node, zone);
         Any = v6 is not null ? Ipv6 : v4 is not null ? Ipv4 : plain;
         Registered = GoAddress.ParsePlain(node.Address) is null && node.Address.Length > 0
             ? AddressChoice.OfHost(node.Address, null)
             : null;
+        Bytes = EmptyBytes + (sizeof(char) * NodeName.Length) + (Name?.Bytes ?? 0);
+        Bytes += Ipv4.Bytes + (Ipv6 == Ipv4 ? 0 : Ipv6.Bytes) + (Registered?.Bytes ?? 0);
+        foreach (byte[] text in Texts)
+            Bytes += TextBytes + text.Length;
     }
 
-    /// <summary>Estimated memory of this data and the node.</summary>
-    public long Bytes { get; } = 1024;
+    /// <summary>Estimated memory.</summary>
+    public long Bytes { get; }
 
-    /// <summary>The node.</summary>
-    public NodeRecord Record { get; }
+    /// <summary>The name as registered.</summary>
+    public string NodeName { get; }
+
+    /// <summary>True for a node of a peer.</summary>
+    public bool IsImported { get; }
+
+    /// <summary>How many instances of its table share this object. Only that table uses it.</summary>
+    internal int Users { get; set; }
 
     /// <summary><c>n1.node.dc1.(domain of the question)</c>, as registered; null if it cannot be written as DNS labels.</summary>
     public WireName? Name { get; }
@@ -65,15 +74,15 @@ public sealed class NodeAnswers
         _ => Any,
     };
 
-    private AddressChoice Choose(string text, DnsZone zone)
+    private AddressChoice Choose(string text, NodeRecord node, DnsZone zone)
     {
         if (text.Length == 0)
             return AddressChoice.None;
         if (GoAddress.ParsePlain(text) is not { } ip)
-            return AddressChoice.OfHost(text, null);
-        bool isRegistered = string.Equals(text, Record.Address, StringComparison.Ordinal)
-            || ip.Equals(GoAddress.ParsePlain(Record.Address));
-        return isRegistered ? AddressChoice.OfNode(ip, Name) : AddressChoice.OfIp(ip, zone);
+            return AddressChoice.OfHost(text, null, NodeName);
+        bool isRegistered = string.Equals(text, node.Address, StringComparison.Ordinal)
+            || ip.Equals(GoAddress.ParsePlain(node.Address));
+        return isRegistered ? AddressChoice.OfNode(ip, Name) : AddressChoice.OfIp(ip, zone, NodeName);
     }
 
     private static string? Tagged(NodeRecord node, string tag) =>

@@ -74,7 +74,13 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
         ViewContent? read = MayBeStale(known)
             ? await views.ReadStaleAsync(question.View, s_ownWritesLimit).ConfigureAwait(false)
             : await views.ReadAfterAsync(question.View, BarrierKind.Default).ConfigureAwait(false);
-        if (read is not { } content || !HasLeader(content) || Answer(question, content, lastKnownAge: null) is not { } reply)
+        if (read is not { } content || !HasLeader(content) || !Covers(question.View, question.Topic, content))
+            return null;
+        (ResponderPool pool, ResolvedInputs inputs) = (RespondersOf(question.View), InputsOf(question, content, lastKnownAge: null));
+        PooledReply reply = pool.Answer(question.Packet, question.Asker, inputs with { IsInHurry = true }, IDnsAnswers.LengthBytes);
+        if (reply.Length == Responder.NeedsBuild)
+            reply = await pool.BuildAsync(question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes, default).ConfigureAwait(false);
+        if (reply.Length == Responder.NeedsServer)
             return null;
         if (reply.Array is not null)
             views.CountHit();
@@ -91,8 +97,11 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
             return null;
         if (_outdated.TryGetValue(question.View, out Progress? outdated) && ReferenceEquals(outdated, content.Progress))
             return null;
+        if (!Covers(question.View, question.Topic, content))
+            return null;
+        ResolvedInputs inputs = InputsOf(question, content, views.AgeOf(content));
         // Recursors may be out of reach, too. The last reply has what they said.
-        if (Answer(question, content, views.AgeOf(content)) is not { Array: { } frame } reply)
+        if (responders.Answer(question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes) is not { Array: { } frame } reply)
             return null;
         if (HasCode(reply, ResponseCode.NoError))
         {
@@ -151,15 +160,8 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
         (content.Rights.ExpirationTime is not { } end || end > backend.Time.GetUtcNow())
         && (view.Topic == topic || content.Find(topic.Name) is null);
 
-    private PooledReply? Answer(ViewQuestion question, ViewContent content, TimeSpan? lastKnownAge)
-    {
-        if (!Covers(question.View, question.Topic, content))
-            return null;
-        var state = new ViewedState(content.Root, content.Rights.Caller.Authorizer, lastKnownAge);
-        var inputs = new ResolvedInputs(question.Hosts, null, View: state);
-        PooledReply reply = RespondersOf(question.View).Answer(question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes);
-        return reply.Length == Responder.NeedsServer ? null : reply;
-    }
+    private static ResolvedInputs InputsOf(ViewQuestion question, ViewContent content, TimeSpan? lastKnownAge) =>
+        new(question.Hosts, null, View: new ViewedState(content.Root, content.Rights.Caller.Authorizer, lastKnownAge));
 }
 
 /// <summary>A question about a service or node, with the view that knows about it.</summary>

@@ -11,7 +11,7 @@ namespace Praetor.Api.Dns.Forwarding;
 
 /// <summary>
 /// Answers a datagram from a current view of this datacenter, into the buffer of its loop. It remembers each question for a second. Only
-/// the first in that time, and the first after a change, allocates, keeps the view alive and goes to <see cref="LastReplies"/>.
+/// the first in that time, and the first after a change, keeps the view alive and goes to <see cref="LastReplies"/>.
 /// One for each loop; not thread-safe.
 /// </summary>
 internal sealed class ViewResponder(DnsViews views, DnsBackend backend, LastReplies last, ulong seed)
@@ -38,10 +38,10 @@ internal sealed class ViewResponder(DnsViews views, DnsBackend backend, LastRepl
         Known? repeated = Recall(key);
         if ((repeated ?? Learn(key, packet, reply)) is not { NeedsMore: false } known)
             return 0;
-        var inputs = new ResolvedInputs(null, null, View: known.State);
+        var inputs = new ResolvedInputs(null, null, View: known.State, IsInHurry: true);
         int length = Responder.Answer(packet, new DnsClientInfo(DnsTransport.Udp, client), reply, inputs);
-        known.NeedsMore = length <= 0;
-        if (known.NeedsMore)
+        known.NeedsMore = length is <= 0 and not Responder.NeedsBuild;
+        if (length <= 0)
             return 0;
         if (repeated is null)
         {
@@ -88,7 +88,7 @@ internal sealed class ViewResponder(DnsViews views, DnsBackend backend, LastRepl
             Duties.OfProcess.Track("DNS questions", ForgetLaterAsync());
         }
 
-        // The questions to one view share its state, by which the responder finds what it has prepared.
+        // The questions to one view share its state, whose visible root is then made once.
         ViewedState state = recent.LastOfView.GetValueOrDefault(view) is { } earlier && earlier.IsOf(content)
             ? earlier.State
             : new(content.Root, content.Rights.Caller.Authorizer, LastKnownAge: null);

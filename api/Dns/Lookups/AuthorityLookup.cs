@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Dns.Answers;
+using Praetor.Api.Dns.Draws;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.State.Catalog;
@@ -7,33 +8,37 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Api.Dns.Lookups;
 
 /// <summary>The NS and SOA records of a served domain (dns 4), and the SOA of negative answers.</summary>
-public sealed class AuthorityLookup(DnsZone zone, HostResolver hosts, Shuffler shuffler, TimeProvider time, ILogger logger)
+internal sealed class AuthorityLookup(HostResolver hosts, Chooser chooser, TimeProvider time, ILogger logger)
 {
     private const int MaxServers = 3;
 
     private readonly Selection _selection = new();
 
     /// <summary>Adds up to three name servers to <paramref name="section"/>, and their addresses to <paramref name="glue"/>.</summary>
-    public void AddServers(LookupScope scope, DomainNames domain, RecordList section, RecordList glue)
+    public void AddServers(LookupScope scope, Question question, RecordList section, RecordList glue)
     {
-        ServiceAnswers servers = ServiceAnswers.Of(scope.Tables.Service(ServiceRecord.OfServers), zone);
-        _selection.Choose(servers, default, scope.Settings.Options.OnlyPassing, shuffler);
+        var rule = new DrawRule(RecordType.Ns, scope.Settings.Options.OnlyPassing);
+        _selection.Begin(scope, question, rule, isBehindHost: false);
+        if (!chooser.Draw(scope, scope.Tables.Service(ServiceRecord.OfServers), new Wish(rule), _selection))
+            return;
         int added = 0;
-        foreach (int i in _selection.Chosen)
+        foreach (Pick pick in _selection.Chosen)
         {
-            NodeAnswers node = servers.Instances[i].Node;
-            string name = node.Record.Name.ToLowerInvariant();
-            if (!IsHostName(name) || WireName.TryCreate(name, domain.Nodes) is not { } target)
+            NodeAnswers node = pick.Instance.Node;
+            string name = node.NodeName.ToLowerInvariant();
+            if (!IsHostName(name) || WireName.TryCreate(name, question.Parts.Domain!.Nodes) is not { } target)
             {
-                DnsLog.InvalidServerNode(logger, node.Record.Name);
+                DnsLog.InvalidServerNode(logger, node.NodeName);
                 continue;
             }
             uint ttlS = scope.Settings.NodeTtlS;
             section.Add(new AnswerRecord { Type = RecordType.Ns, Target = target, TtlS = ttlS });
             AddGlue(scope, node.Any, target, ttlS, glue);
             if (++added == MaxServers)
-                return;
+                break;
         }
+
+        _selection.Clear();
     }
 
     /// <summary>Returns the data of a domain's SOA record.</summary>

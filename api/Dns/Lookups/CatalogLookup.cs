@@ -1,11 +1,12 @@
 using Praetor.Api.Dns.Answers;
+using Praetor.Api.Dns.Draws;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
 
 namespace Praetor.Api.Dns.Lookups;
 
 /// <summary>Names in <c>domain</c> and <c>alt_domain</c>: calls the lookup for each kind. One per answering loop.</summary>
-public sealed class CatalogLookup
+internal sealed class CatalogLookup
 {
     private readonly NodeLookup _nodes;
     private readonly ServiceLookup _services;
@@ -14,13 +15,12 @@ public sealed class CatalogLookup
     private readonly VirtualLookup _virtual = new();
 
     /// <summary>Creates the lookups.</summary>
-    public CatalogLookup(DnsBackend backend, Shuffler shuffler)
+    public CatalogLookup(DnsBackend backend, Chooser chooser)
     {
-        DnsZone zone = backend.Zone;
-        HostResolver hosts = new(zone, backend.Logger) { Lookup = this };
+        HostResolver hosts = new(backend.Zone, backend.Logger) { Lookup = this };
         Hosts = hosts;
-        _nodes = new NodeLookup(zone, hosts);
-        _services = new ServiceLookup(zone, hosts, shuffler);
+        _nodes = new NodeLookup(backend.Nodes, hosts);
+        _services = new ServiceLookup(hosts, chooser);
         _queries = new QueryLookup(_services, backend);
     }
 
@@ -40,7 +40,7 @@ public sealed class CatalogLookup
             NameKind.Node => _nodes.Answer(scope, question, answers, additional, depth),
             NameKind.Service or NameKind.Connect or NameKind.Ingress => _services.Answer(scope, question, answers, additional, depth) switch
             {
-                LookupOutcome.NotFound when depth == 0 => _queries.FailOver(scope, question, answers, additional),
+                LookupOutcome.NotFound when depth == 0 && !scope.NeedsBuild => _queries.FailOver(scope, question, answers, additional),
                 var outcome => outcome,
             },
             NameKind.ApiGateway => _services.Answer(scope, question, answers, additional, depth),

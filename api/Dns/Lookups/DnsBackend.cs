@@ -30,6 +30,9 @@ public sealed class DnsBackend(DnsZone zone, string agent, DnsState state, DnsOp
     /// <summary>Limits the rate of log lines about unknown tokens.</summary>
     internal LogPace LogPace { get; } = new(kinds: 1);
 
+    /// <summary>The prepared nodes.</summary>
+    internal KnownNodes Nodes { get; } = new();
+
     /// <summary>Clock.</summary>
     public TimeProvider Time { get; } = time;
 

@@ -52,9 +52,10 @@ internal readonly record struct LateAsker(
 /// <param name="IsLeaderSilent">True if the leader was asked, and did not answer in time.</param>
 /// <param name="View">All that a client agent has for the answer; null on a server.</param>
 /// <param name="Tokens">The large tokens that were compiled for the answer; null if there are none.</param>
+/// <param name="IsInHurry">True on a loop, which gets <see cref="Responder.NeedsBuild"/> in place of long work.</param>
 public readonly record struct ResolvedInputs(
     ResolvedHosts? Hosts, StateRoot? Fresh, QueryResult? Elsewhere = null, bool IsLeaderSilent = false, ViewedState? View = null,
-    CompiledToken? Tokens = null);
+    CompiledToken? Tokens = null, bool IsInHurry = false);
 
 /// <summary>A large token that an answer has waited for. It is kept here, so that a busy writer of tokens cannot delay it again.</summary>
 /// <param name="secret">The token's secret.</param>
@@ -69,8 +70,8 @@ public sealed class CompiledToken(string secret, Caller? caller, CompiledToken? 
     public CompiledToken? Find(string wanted) => wanted == secret ? this : earlier?.Find(wanted);
 }
 
-/// <summary>A client agent's view of the service or node in a question.</summary>
-/// <param name="Root">A state with only the rows of that view.</param>
+/// <summary>A state with the rights to it: a client agent's view of the service or node in a question, or a server's root.</summary>
+/// <param name="Root">The state. That of a view has only its rows.</param>
 /// <param name="Rights">Rights of the DNS token, as a server has decided them.</param>
 /// <param name="LastKnownAge">Its age while no server answers (dns 10.1); otherwise null.</param>
 public sealed record ViewedState(StateRoot Root, Authorizer Rights, TimeSpan? LastKnownAge)

@@ -31,9 +31,6 @@ public sealed class DnsState(Func<StateRoot> root, Func<bool> knowsLeader)
     /// <summary>True while the server has released its state to load a snapshot. <see cref="Root"/> would throw.</summary>
     public Func<bool> IsLoading { get; init; } = static () => false;
 
-    /// <summary>Returns a task that completes when that next begins. Caches must then let go of the state.</summary>
-    public Func<Task> NextRelease { get; init; } = static () => new TaskCompletionSource().Task;
-
     /// <summary>Answers questions about other datacenters; null if there are none.</summary>
     internal IOtherDatacenters? Others { get; init; }
 

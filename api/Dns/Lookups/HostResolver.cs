@@ -15,7 +15,7 @@ public sealed class HostResolver(DnsZone zone, ILogger logger)
     public const int MaxDepth = 3;
 
     /// <summary>Maximum number of hosts to resolve for one answer.</summary>
-    private const int MaxWanted = 32;
+    public const int MaxWanted = 32;
 
     private readonly Question[] _questions = [new(), new(), new()];
     private readonly RecordList _dropped = new();

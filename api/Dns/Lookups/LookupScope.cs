@@ -36,6 +36,9 @@ public enum LookupOutcome : byte
 public sealed class LookupScope
 {
     private readonly byte[] _address = new byte[16];
+
+    /// <summary>The last visible root. It is held weakly, or an idle loop would keep a whole state in memory.</summary>
+    private readonly WeakReference<ViewedState?> _lastSeen = new(null);
     private int _addressLength;
     private StateRoot _complete = StateRoot.Empty;
     private CompiledToken? _tokens;
@@ -60,6 +63,15 @@ public sealed class LookupScope
 
     /// <summary>True if the request has EDNS.</summary>
     public bool HasEdns { get; set; }
+
+    /// <summary>The limits of the reply.</summary>
+    public Trimming Trimming { get; set; }
+
+    /// <summary>True on a loop, which must not prepare a large service.</summary>
+    public bool IsInHurry { get; private set; }
+
+    /// <summary>Set by a lookup that gave up for that reason. Its outcome means nothing.</summary>
+    public bool NeedsBuild { get; set; }
 
     /// <summary>Hosts outside the served domains, resolved by recursors; null if none were queried.</summary>
     public ResolvedHosts? Resolved { get; set; }
@@ -99,6 +111,7 @@ public sealed class LookupScope
         _tokens = gathered.Tokens;
         Wanted.Clear();
         (IsOfView, LacksRows) = (gathered.View is not null, false);
+        IsInHurry = gathered.IsInHurry;
         HasEdns = edns.Present;
         if (edns.HasSubnet)
             SetAddress(edns.SubnetAddress, edns.SubnetFamily switch { 1 => 4, 2 => 16, _ => 0 });
@@ -106,24 +119,30 @@ public sealed class LookupScope
             SetAddress(client, client.Length);
     }
 
-    /// <summary>Sets state and rights. The visible root is kept until one of them changes.</summary>
+    /// <summary>Lets go of the state.</summary>
+    public void End()
+    {
+        _complete = Root = StateRoot.Empty;
+        (Resolved, FoundElsewhere, _tokens) = (null, null, null);
+    }
+
+    /// <summary>Sets state and rights. The visible root is used again until one of them changes.</summary>
     public void See(StateRoot root, Authorizer rights)
     {
         rights = ForReader(rights);
-        if (ReferenceEquals(root, _complete) && ReferenceEquals(rights, Rights))
-            return;
-        StateRoot visible = root.VisibleTo(rights);
-        // A write to another table leaves the catalog as it is, and so the lookups' caches stay valid.
-        if (ReferenceEquals(root.Catalog, _complete.Catalog) && ReferenceEquals(rights, Rights))
-            visible = visible with { Catalog = Root.Catalog };
-        (_complete, Root, Rights) = (root, visible, rights);
+        if (!_lastSeen.TryGetTarget(out ViewedState? seen) || !ReferenceEquals(root, seen.Root) || !ReferenceEquals(rights, seen.Rights))
+            _lastSeen.SetTarget(seen = new ViewedState(root, rights, LastKnownAge: null));
+        See(seen);
     }
 
     /// <summary>Sets the state and rights of a view. Views never answer a <see cref="Reader"/>.</summary>
-    public void See(ViewedState view)
+    public void See(ViewedState view) => (_complete, Root, Rights) = (view.Root, view.Visible, view.Rights);
+
+    /// <summary>True if this thread may find the roster of a service. Otherwise <see cref="NeedsBuild"/> is set.</summary>
+    public bool MayRead(ServiceView view)
     {
-        if (!ReferenceEquals(view.Root, _complete) || !ReferenceEquals(view.Rights, Rights))
-            (_complete, Root, Rights) = (view.Root, view.Visible, view.Rights);
+        NeedsBuild |= IsInHurry && !view.IsQuick;
+        return !NeedsBuild;
     }
 
     /// <summary>The caller with a token; null if the token is unknown, or has become <see cref="WantedToken"/>.</summary>
@@ -196,17 +215,13 @@ public sealed class Question
     }
 
     /// <summary>Returns labels as lower-case text; see <see cref="NameText.Write"/>.</summary>
-    public ReadOnlySpan<char> Text(LabelRun run, Span<char> buffer) => buffer[..NameText.Write(LowerName, run, buffer)];
+    public ReadOnlySpan<char> Text(LabelRun run, Span<char> buffer) => run.IsEmpty ? [] : buffer[..NameText.Write(LowerName, run, buffer)];
 
     /// <summary>The peer in the name; empty if there is none.</summary>
     public string PeerName() => Text(Parts.Peer, stackalloc char[DnsLimits.NameChars]).ToString();
 
     /// <summary>True unless the name contains another datacenter.</summary>
-    public bool IsLocal(DnsZone zone)
-    {
-        if (Parts.Datacenter.IsEmpty)
-            return true;
-        Span<char> buffer = stackalloc char[DnsLimits.NameChars];
-        return Text(Parts.Datacenter, buffer).SequenceEqual(zone.Datacenter);
-    }
+    public bool IsLocal(DnsZone zone) => Parts.Datacenter.IsEmpty || NamesDatacenter(zone.Datacenter);
+
+    private bool NamesDatacenter(string name) => Text(Parts.Datacenter, stackalloc char[DnsLimits.NameChars]).SequenceEqual(name);
 }

@@ -1,18 +1,14 @@
+using System.Runtime.CompilerServices;
 using Praetor.Api.Dns.Answers;
-using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
 
 namespace Praetor.Api.Dns.Lookups;
 
 /// <summary><c>.node</c> names: address and metadata of a node (dns 3).</summary>
-public sealed class NodeLookup(DnsZone zone, HostResolver hosts)
+internal sealed class NodeLookup(KnownNodes nodes, HostResolver hosts)
 {
-    private readonly CatalogCache<NodeAnswers> _nodes = new((tables, name, previous) =>
-        tables.FindNodeByNameOrId(name) is not { } record ? null
-        : ReferenceEquals(previous?.Record, record) ? previous
-        : new NodeAnswers(record, zone), static node => node.Bytes);
-
     /// <summary>Adds the requested records.</summary>
+    [SkipLocalsInit]
     public LookupOutcome Answer(LookupScope scope, Question question, RecordList answers, RecordList additional, int depth)
     {
         bool wantsAddress = question.Type is RecordType.A or RecordType.Aaaa or RecordType.Any;
@@ -23,7 +19,7 @@ public sealed class NodeLookup(DnsZone zone, HostResolver hosts)
 
         Span<char> buffer = stackalloc char[DnsLimits.NameChars];
         ReadOnlySpan<char> name = question.Text(question.Parts.Subject, buffer);
-        if ((question.Parts.Peer.IsEmpty ? _nodes.Find(scope, name) : OfPeer(scope, question.PeerName(), name.ToString())) is not { } node)
+        if ((question.Parts.Peer.IsEmpty ? nodes.Find(scope, name) : OfPeer(scope, question.PeerName(), name.ToString())) is not { } node)
             return LookupOutcome.NotFound;
 
         uint ttlS = scope.Settings.NodeTtlS;

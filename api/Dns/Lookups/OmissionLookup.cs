@@ -1,4 +1,3 @@
-using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.Acl;
@@ -11,7 +10,7 @@ namespace Praetor.Api.Dns.Lookups;
 /// <summary>Finds the instances that an answer about a service leaves out, as far as its reader may see them. Only for people: it allocates.</summary>
 internal static class OmissionLookup
 {
-    /// <summary>Compares what the reader sees with what <see cref="Selection"/> takes.</summary>
+    /// <summary>Compares what the reader sees with what <see cref="Draws.Wish"/> matches.</summary>
     /// <param name="scope">The scope of the answer.</param>
     /// <param name="question">The question.</param>
     /// <param name="isDenied">True if the DNS token may not ask for this name at all.</param>
@@ -25,20 +24,29 @@ internal static class OmissionLookup
             Span<char> buffer = stackalloc char[DnsLimits.NameChars];
             string name = question.Text(question.Parts.Subject, buffer).ToString();
             string port = question.Text(question.Parts.Port, buffer).ToString();
-            ReadOnlySpan<char> tag = question.Text(question.Parts.Tag, buffer);
+            string tag = question.Text(question.Parts.Tag, buffer).ToString();
             HashSet<(string, string)> visible = isDenied ? [] : [.. InstancesOf(scope.Root.OfPeer(question.PeerName()), question.Parts.Kind, name).Instances.Select(KeyOf)];
-            foreach (InstanceAnswers each in ServiceAnswers.Of(InstancesOf(scope.VisibleTo(Authorizer.Everything).OfPeer(question.PeerName()), question.Parts.Kind, name), scope.Zone).Instances)
+            StateRoot ofReader = scope.VisibleTo(Authorizer.Everything).OfPeer(question.PeerName());
+            foreach (ServiceInstance each in InstancesOf(ofReader, question.Parts.Kind, name).Instances)
             {
-                OmissionReason reason = visible.Contains(KeyOf(each.Instance)) ? Selection.ReasonToOmit(each, tag, scope.Settings.Options.OnlyPassing) : OmissionReason.Hidden;
-                if (reason != OmissionReason.Hidden && port.Length > 0 && ServicePort.Find(each.Instance.Service.Ports, port) is null)
+                OmissionReason reason =
+                    visible.Contains(KeyOf(each)) ? ReasonToOmit(each, tag, scope.Settings.Options.OnlyPassing) : OmissionReason.Hidden;
+                if (reason != OmissionReason.Hidden && port.Length > 0 && ServicePort.Find(each.Service.Ports, port) is null)
                     reason = OmissionReason.Port;
                 if (reason != OmissionReason.None && ++count <= AnswerNotes.MaxOmitted)
-                    omitted.Add(new Omission(each.Instance.Node.Name, each.Instance.Service.Id, reason, CheckOf(each.Instance, reason)));
+                    omitted.Add(new Omission(each.Node.Name, each.Service.Id, reason, CheckOf(each, reason)));
             }
         }
 
         return new AnswerNotes(omitted, count, isDenied || scope.Root.Viewer is { HasHidden: true });
     }
+
+    private static OmissionReason ReasonToOmit(ServiceInstance instance, string lowerTag, bool onlyPassing) =>
+        lowerTag.Length > 0 && !(instance.Service.Tags ?? []).Select(static tag => tag.ToLowerInvariant()).Contains(lowerTag)
+            ? OmissionReason.Tag
+        : !instance.NotCritical ? OmissionReason.Critical
+        : onlyPassing && !instance.AllPassing ? OmissionReason.Warning
+        : OmissionReason.None;
 
     private static ServiceView InstancesOf(StateRoot root, NameKind kind, string name) => kind switch
     {

@@ -1,8 +1,11 @@
+using System.Text;
 using Praetor.Api.Dns.Answers;
+using Praetor.Api.Dns.Draws;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.Codec;
 using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
 
 namespace Praetor.Api.Dns.Lookups;
@@ -30,6 +33,19 @@ internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
             root = scope.VisibleTo(owner.Authorizer);
         }
 
+        QueriedService wanted = query.Service;
+        CatalogTables catalog = root.OfPeer(wanted.Peer).Catalog;
+        ServiceView view = wanted.Connect ? catalog.EndpointsOf(wanted.Name) : catalog.Service(wanted.Name);
+        if (IsLikeServiceName(wanted))
+        {
+            var rule = DrawRule.Of(question.Type, wanted.OnlyPassing, scope.Settings.Options);
+            var wish = new Wish(rule, wanted.Tags is [var tag] ? tag.ToLowerInvariant() : "");
+            if (services.TryDraw(scope, question, view, wish, new Sections(answers, additional, TtlS(scope, query), depth)))
+                return LookupOutcome.Answered;
+        }
+
+        if (!scope.MayRead(view))
+            return LookupOutcome.NotFound;
         QueryResult result = QueryExecution.Run(root, query, new QuerySource(scope.Agent, scope.Address), limit: 0, Random.Shared);
         return AddOrFailOver(scope, question, query, result, answers, additional, depth);
     }
@@ -79,11 +95,17 @@ internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
             return result.IsUncertain ? LookupOutcome.Uncertain : LookupOutcome.NotFound;
 
         DnsZone zone = result.Datacenter.Length > 0 ? new DnsZone(backend.Zone.Domain, backend.Zone.AltDomain, result.Datacenter, backend.Zone.WanAddressesOutside) : backend.Zone;
-        if (ServiceLookup.Asked(question, new ServiceAnswers(result.Instances, zone)) is not { } instances)
-            return LookupOutcome.NotFound;
-        services.Add(scope, question, instances, isSorted: query.Service.Near.Length > 0, TtlS(scope, query), answers, additional, depth);
-        return LookupOutcome.Answered;
+        var to = new Sections(answers, additional, TtlS(scope, query), depth);
+        return services.TryAdd(scope, question, result.Instances, zone, isSorted: query.Service.Near.Length > 0, to)
+            ? LookupOutcome.Answered
+            : LookupOutcome.NotFound;
     }
+
+    /// <summary>True if a query selects and orders as a <c>.service</c> name does, so that it can draw from the same pools.</summary>
+    private static bool IsLikeServiceName(QueriedService wanted) =>
+        wanted is { Near: "", Connect: false, IgnoreCheckIds: null or [] }
+        && (wanted.Tags is null or [] || (wanted.Tags is [[not '!', ..] tag] && Ascii.IsValid(tag)))
+        && wanted is { NodeMeta: null or { Count: 0 }, ServiceMeta: null or { Count: 0 } };
 
     private static uint TtlS(LookupScope scope, PreparedQuery query) =>
         query.DnsTtl.Length > 0 && GoDuration.TryParse(query.DnsTtl, out long ttlNs, out _)

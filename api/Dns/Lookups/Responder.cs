@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Dns.Answers;
+using Praetor.Api.Dns.Draws;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core;
 using Praetor.Core.Acl;
-using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
@@ -14,10 +14,10 @@ using Praetor.Runtime.Consensus;
 namespace Praetor.Api.Dns.Lookups;
 
 /// <summary>
-/// Answers one request. Requests and replies are bytes. It owns the buffers, so answering allocates nothing for names that are in its
-/// cache. One per answering loop; not thread-safe.
+/// Answers one request. Requests and replies are bytes. It owns the buffers, and keeps no state between two requests. One per answering
+/// loop; not thread-safe.
 /// </summary>
-public sealed partial class Responder
+public sealed class Responder
 {
     /// <summary>Result of <see cref="Answer"/>: forward the request to a recursor.</summary>
     public const int Recurse = -1;
@@ -40,22 +40,22 @@ public sealed partial class Responder
     /// <summary>Result of <see cref="Answer"/>: compile <see cref="WantedToken"/> first.</summary>
     public const int NeedsToken = -7;
 
+    /// <summary>Result of <see cref="Answer"/>: ask again off the loop, without <see cref="ResolvedInputs.IsInHurry"/>.</summary>
+    public const int NeedsBuild = -8;
+
     /// <summary>Answers from an older state count as stale in the metrics (dns 10).</summary>
     private static readonly TimeSpan s_staleAge = TimeSpan.FromSeconds(5);
 
     private static readonly Authorizer s_noRights = new([], allowsByDefault: false);
 
     private readonly DnsBackend _backend;
-    private readonly Shuffler _shuffler;
     private readonly ReplyEncoder _encoder = new();
     private readonly Reply _reply = new();
     private readonly Question _question = new();
-    private readonly Lock _gate = new();
-    private CatalogLookup _catalog;
-    private AuthorityLookup _authority;
-    private ReverseLookup _reverse;
+    private readonly CatalogLookup _catalog;
+    private readonly AuthorityLookup _authority;
+    private readonly ReverseLookup _reverse;
     private LookupScope? _scope;
-    private bool _keepsState;
     private int _missing;
     private bool _isLastKnown;
 
@@ -65,8 +65,10 @@ public sealed partial class Responder
     public Responder(DnsBackend backend, ulong seed)
     {
         _backend = backend;
-        _shuffler = new Shuffler(seed);
-        CreateLookups();
+        var chooser = new Chooser(new Shuffler(seed));
+        _catalog = new CatalogLookup(backend, chooser);
+        _authority = new AuthorityLookup(_catalog.Hosts, chooser, backend.Time, backend.Logger);
+        _reverse = new ReverseLookup(backend.Zone);
     }
 
     /// <summary>Hosts that the last answer needed: wire format, lower case.</summary>
@@ -112,8 +114,7 @@ public sealed partial class Responder
     /// <param name="asker">The client; its transport determines the size rules.</param>
     /// <param name="reply">Receives the reply. At least <see cref="DnsLimits.MessageBytes"/> long; must not overlap the packet.</param>
     /// <param name="gathered">Inputs that an earlier attempt needed.</param>
-    /// <returns>Length of the reply; 0 to send none; or <see cref="Recurse"/>, <see cref="NeedsHosts"/>, <see cref="NeedsFresh"/>,
-    /// <see cref="AskDatacenter"/>, <see cref="NeedsFailover"/>, <see cref="NeedsServer"/> or <see cref="NeedsToken"/>.</returns>
+    /// <returns>Length of the reply; 0 to send none; or a negative constant of this class, which names what is missing.</returns>
     public int Answer(ReadOnlySpan<byte> packet, in DnsClientInfo asker, Span<byte> reply, ResolvedInputs gathered = default)
     {
         AnswerSettings settings = _backend.Settings;
@@ -126,15 +127,11 @@ public sealed partial class Responder
         _isLastKnown = false;
         _scope?.FailedQuery = null;
         _scope?.WantedToken = null;
+        _scope?.NeedsBuild = false;
         try
         {
             using NoStateWait noWait = NoStateWait.Begin();
-            lock (_gate)
-            {
-                if (!_keepsState)
-                    Duties.OfProcess.Track("DNS cache", ForgetLaterAsync());
-                Fill(request, asker, settings, gathered);
-            }
+            Fill(request, asker, settings, gathered);
         }
 #pragma warning disable CA1031 // A packet must never stop the loop. The exception is logged and reported to the client.
         catch (Exception fault)
@@ -144,8 +141,11 @@ public sealed partial class Responder
                 DnsLog.AnswerFailed(_backend.Logger, fault);
             _reply.Fail(ResponseCode.ServerFailure);
         }
+        _scope?.End();
         if (WantedToken is not null)
             return NeedsToken;
+        if (_scope is { NeedsBuild: true })
+            return NeedsBuild;
         if (_missing != 0)
             return _missing;
         if (_scope?.FailedQuery is not null)
@@ -262,6 +262,7 @@ public sealed partial class Responder
         }
 
         LookupScope scope = PrepareScope(settings, request.Edns, asker, gathered);
+        scope.Trimming = Trimming.For(asker.Transport, request, settings.Options.UdpAnswerLimit);
         if (gathered.View is { } view)
         {
             FillFromView(scope, view);
@@ -296,7 +297,7 @@ public sealed partial class Responder
             FillAuthority(scope);
         else
             FillCatalog(scope, asker);
-        if (scope.Reader is not null && (needsState || IsAboutDomain))
+        if (scope is { Reader: not null, NeedsBuild: false } && (needsState || IsAboutDomain))
             Notes = CatalogLookup.Explain(scope, _question);
     }
 
@@ -401,7 +402,7 @@ public sealed partial class Responder
         if (isSoa)
             _reply.AddSoa(_reply.Answers, _authority.Soa(scope.Settings, _question.Parts.Domain!));
         RecordList servers = isSoa ? _reply.Authority : _reply.Answers;
-        _authority.AddServers(scope, _question.Parts.Domain!, servers, _reply.Additional);
+        _authority.AddServers(scope, _question, servers, _reply.Additional);
         Conclude(scope, LookupOutcome.Answered);
     }
 

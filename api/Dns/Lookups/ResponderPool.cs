@@ -15,6 +15,9 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
     /// <summary>An election takes less. After this time without a leader, the last known state answers (dns 10.1).</summary>
     public static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(1);
 
+    /// <summary>One long build runs at a time, which bounds their memory. Those who wait for the same service then find it ready.</summary>
+    private static readonly SemaphoreSlim s_buildTurn = new(1);
+
     /// <summary>Lock it to use it. A concurrent bag keeps its items with their threads, so a replaced pool would stay alive.</summary>
     private readonly Stack<LentResponder> _idle = [];
     private int _created;
@@ -36,7 +39,7 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
     /// <param name="cancellation">Cancels waiting for the leader.</param>
     public async ValueTask<PooledReply> AnswerAsync(ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? hosts, int offset, CancellationToken cancellation)
     {
-        var gathered = new ResolvedInputs(hosts, null);
+        var gathered = new ResolvedInputs(hosts, null, IsInHurry: true);
         PooledReply reply = Answer(packet.Span, asker, gathered, offset);
         try
         {
@@ -56,6 +59,9 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
                         Caller? caller = await CompileAsync(reply.Token!, cancellation).ConfigureAwait(false);
                         gathered = gathered with { Tokens = new CompiledToken(reply.Token!, caller, gathered.Tokens) };
                         break;
+                    case Responder.NeedsBuild:
+                        reply = await BuildAsync(packet, asker, gathered, offset, cancellation).ConfigureAwait(false);
+                        continue;
                     case Responder.AskDatacenter:
                         return await backend.State.Others!.AskAsync(reply.Datacenter, backend, packet, asker, hosts, offset, cancellation).ConfigureAwait(false);
                     default:
@@ -73,6 +79,21 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
                 DnsLog.AnswerFailed(backend.Logger, fault);
             using LentResponder lent = Take();
             return lent.Keep(lent.Responder.Fail(packet.Span, asker.Transport, lent.Buffer), offset);
+        }
+    }
+
+    /// <summary>Makes the attempt after <see cref="Responder.NeedsBuild"/>, on the thread pool.</summary>
+    public async Task<PooledReply> BuildAsync(
+        ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedInputs gathered, int offset, CancellationToken cancellation)
+    {
+        await s_buildTurn.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            return Answer(packet.Span, asker, gathered with { IsInHurry = false }, offset);
+        }
+        finally
+        {
+            s_buildTurn.Release();
         }
     }
 

@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Praetor.Api.Dns.Answers;
+using Praetor.Api.Dns.Draws;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.State.Catalog;
@@ -8,133 +10,132 @@ using Praetor.Core.State.Gateways;
 namespace Praetor.Api.Dns.Lookups;
 
 /// <summary><c>.service</c>, RFC 2782, <c>.connect</c> and <c>.ingress</c> names (dns 3, 5). One per answering loop.</summary>
-public sealed class ServiceLookup
+internal sealed class ServiceLookup(HostResolver hosts, Chooser chooser)
 {
     /// <summary>Maximum number of records that a host name may add without EDNS.</summary>
     private const int MaxHostRecords = 5;
 
-    private readonly DnsZone _zone;
-    private readonly HostResolver _hosts;
-    private readonly Shuffler _shuffler;
-    private readonly CatalogCache<NamedAnswers> _services;
-    private readonly CatalogCache<NamedAnswers> _meshEndpoints;
-
     // A host name in the answer may point to another service, so each depth needs its own selection.
-    private readonly Selection[] _selections = [new(), new(), new(), new()];
-
-    private sealed record NamedAnswers(string LowerName, ServiceAnswers Answers);
-
-    /// <summary>Creates the lookup.</summary>
-    public ServiceLookup(DnsZone zone, HostResolver hosts, Shuffler shuffler)
-    {
-        _zone = zone;
-        _hosts = hosts;
-        _shuffler = shuffler;
-        _services = new((tables, name, previous) => Load(previous, name, AnswersOf(tables.Service(name), zone)), BytesOf);
-        _meshEndpoints = new((tables, name, previous) => Load(previous, name, AnswersOf(tables.EndpointsOf(name), zone)), BytesOf);
-    }
+    private readonly Selection?[] _selections = new Selection?[HostResolver.MaxDepth + 1];
 
     /// <summary>Adds the requested records.</summary>
+    [SkipLocalsInit]
     public LookupOutcome Answer(LookupScope scope, Question question, RecordList answers, RecordList additional, int depth)
     {
         if (!question.IsLocal(scope.Zone))
             return LookupOutcome.Invalid;
 
+        // All three are parts of one name.
         Span<char> buffer = stackalloc char[DnsLimits.NameChars];
         ReadOnlySpan<char> name = question.Text(question.Parts.Subject, buffer);
-        NamedAnswers? service = question.Parts.Kind switch
+        ReadOnlySpan<char> tag = question.Text(question.Parts.Tag, buffer[name.Length..]);
+        ReadOnlySpan<char> port = question.Text(question.Parts.Port, buffer[(name.Length + tag.Length)..]);
+        var wish = new Wish(DrawRule.Of(question.Type, scope.Settings.Options.OnlyPassing, scope.Settings.Options), tag, port);
+        var to = new Sections(answers, additional, scope.Settings.ServiceTtlS(name), depth);
+        Span<byte> key = stackalloc byte[DnsLimits.NameChars];
+        key = key[..Encoding.ASCII.GetBytes(name, key)];
+        bool isFound = question.Parts.Kind switch
         {
-            NameKind.Ingress => OfGateways(name.ToString(), MeshView.Ingress(scope.Root, name.ToString())),
-            NameKind.ApiGateway => OfGateways(name.ToString(), MeshView.ApiGateways(scope.Root, name.ToString())),
-            // Answers with gateways depend on more than the catalog, so they are not kept.
-            NameKind.Connect when MeshView.HasTerminatingGateways(scope.Root) => OfGateways(name.ToString(), MeshView.Endpoints(scope.Root, name.ToString())),
-            NameKind.Connect => _meshEndpoints.Find(scope, name),
-            _ when !question.Parts.Peer.IsEmpty => Load(null, name.ToString(), AnswersOf(scope.Root.OfPeer(question.PeerName()).Catalog.Service(name.ToString()), _zone)),
-            _ => _services.Find(scope, name),
+            NameKind.Service when question.Parts.Peer.IsEmpty => TryDraw(scope, question, scope.Tables.Service(key), wish, to),
+            NameKind.Service => TryDraw(scope, question, scope.Root.OfPeer(question.PeerName()).Catalog.Service(key), wish, to),
+            NameKind.Connect when !MeshView.HasTerminatingGateways(scope.Root) =>
+                TryDraw(scope, question, scope.Tables.EndpointsOf(key), wish, to),
+            _ => TryAddWithGateways(scope, question, name.ToString(), wish, to),
         };
-        if (service is null || Asked(question, service.Answers) is not { } instances)
-            return LookupOutcome.NotFound;
-
-        Selection selection = _selections[depth];
-        ReadOnlySpan<char> tag = question.Text(question.Parts.Tag, buffer);
-        selection.Choose(instances, tag, scope.Settings.Options.OnlyPassing, _shuffler);
-        if (selection.Count == 0)
-            return LookupOutcome.NotFound;
-
-        Weigh(question, instances, selection);
-        AddRecords(scope, question, instances, selection, scope.Settings.ServiceTtlS(service.LowerName), answers, additional, depth);
-        return LookupOutcome.Answered;
+        return isFound ? LookupOutcome.Answered : LookupOutcome.NotFound;
     }
 
-    /// <summary>Returns the instances that have the port in the question, if it has one; null if there are none.</summary>
-    internal static ServiceAnswers? Asked(Question question, ServiceAnswers all) =>
-        question.Parts.Port.IsEmpty ? all : all.OfPort(question.Text(question.Parts.Port, stackalloc char[DnsLimits.NameChars]));
-
-    /// <summary>Adds instances in the given order if they are sorted; otherwise their weights count.</summary>
-    internal void Add(LookupScope scope, Question question, ServiceAnswers instances, bool isSorted, uint ttlS, RecordList answers, RecordList additional, int depth)
+    /// <summary>Adds instances of a service in the catalog. False if none matches, or the scope needs a build.</summary>
+    public bool TryDraw(LookupScope scope, Question question, ServiceView view, in Wish wish, in Sections to)
     {
-        Selection selection = _selections[depth];
-        selection.ChooseAll(instances);
-        if (!isSorted)
-            Weigh(question, instances, selection);
-        AddRecords(scope, question, instances, selection, ttlS, answers, additional, depth);
+        Selection selection = Begin(scope, question, wish.Rule, to.Depth);
+        if (!chooser.Draw(scope, view, wish, selection))
+            return false;
+        AddRecords(scope, question, selection, to);
+        return true;
     }
 
-    /// <summary>SRV records carry their weights, which the client applies. Addresses have only their order.</summary>
-    private void Weigh(Question question, ServiceAnswers source, Selection selection)
+    /// <summary>Adds the result of a prepared query. Unless it is sorted, weights count. False if none has the asked port.</summary>
+    public bool TryAdd(
+        LookupScope scope, Question question, IReadOnlyList<ServiceInstance> found, DnsZone zone, bool isSorted, in Sections to)
     {
-        if (source.HasUnequalWeights && question.Type != RecordType.Srv)
-            selection.OrderByWeight(source, _shuffler);
+        string port = question.Text(question.Parts.Port, stackalloc char[DnsLimits.NameChars]).ToString();
+        var rule = DrawRule.Of(question.Type, onlyPassing: false, scope.Settings.Options);
+        IEnumerable<ServiceInstance> ordered = isSorted || !rule.IsOfAddresses ? found : chooser.ByWeight(found);
+        IEnumerable<InstanceAnswers> instances = ordered.Select(new InstancePreparer(zone).Prepare).Where(each => each.HasPort(port));
+        return TryAddInOrder(scope, question, instances, new Wish(rule, port: port), to);
     }
 
-    private void AddRecords(LookupScope scope, Question question, ServiceAnswers source, Selection selection, uint ttlS,
-        RecordList answers, RecordList additional, int depth)
+    /// <summary>Answers with gateways depend on more than the catalog, so nothing is kept for them.</summary>
+    private bool TryAddWithGateways(LookupScope scope, Question question, string name, in Wish wish, in Sections to)
+    {
+        if (question.Parts.Kind == NameKind.Connect && !scope.MayRead(scope.Tables.EndpointsOf(name)))
+            return false;
+        MeshView found = question.Parts.Kind switch
+        {
+            NameKind.Ingress => MeshView.Ingress(scope.Root, name),
+            NameKind.ApiGateway => MeshView.ApiGateways(scope.Root, name),
+            _ => MeshView.Endpoints(scope.Root, name),
+        };
+        return found.Gateways.Count == 0
+            ? TryDraw(scope, question, found.View, wish, to)
+            : TryAddInOrder(scope, question, chooser.Shuffled(found.View, scope.Zone, wish.Rule), wish, to);
+    }
+
+    /// <summary>The instances are prepared as they are enumerated, so only those in the answer cost much.</summary>
+    private bool TryAddInOrder(LookupScope scope, Question question, IEnumerable<InstanceAnswers> instances, in Wish wish, in Sections to)
+    {
+        Selection selection = Begin(scope, question, wish.Rule, to.Depth);
+        selection.Expect(wish.Port.ToString(), selection.LacksHosts ? AddressKinds.InnerHost : AddressKinds.None);
+        bool isFound = false;
+        foreach (InstanceAnswers instance in instances)
+        {
+            isFound = true;
+            selection.Offer(instance);
+            if (selection.IsFull)
+                break;
+        }
+
+        AddRecords(scope, question, selection, to);
+        return isFound;
+    }
+
+    private Selection Begin(LookupScope scope, Question question, DrawRule rule, int depth)
+    {
+        Selection selection = _selections[depth] ??= new();
+        selection.Begin(scope, question, rule, isBehindHost: depth > 0);
+        return selection;
+    }
+
+    private void AddRecords(LookupScope scope, Question question, Selection selection, in Sections to)
     {
         if (question.Type == RecordType.Srv)
-            AddSrvs(scope, question, source, selection, ttlS, answers, additional, depth);
+            AddSrvs(scope, question, selection, to);
         else
-            AddAddresses(scope, question, source, selection, ttlS, answers, depth);
+            AddAddresses(scope, question, selection, to);
+        selection.Clear();
     }
 
-    private void AddAddresses(LookupScope scope, Question question, ServiceAnswers source, Selection selection, uint ttlS,
-        RecordList answers, int depth)
+    private void AddAddresses(LookupScope scope, Question question, Selection selection, in Sections to)
     {
-        int[] ids = source.AddressIds(question.Type);
-        int limit = scope.Settings.Options.ARecordLimit, addressGiving = 0, before = answers.Count;
-        AddressChoice? firstHost = null;
-        foreach (int i in selection.Chosen)
-        {
-            AddressChoice address = AddressOf(source.Instances[i], question);
-            if (address.Form == AddressForm.Host)
-                firstHost ??= address;
-            if (address.Form is AddressForm.None or AddressForm.Host || !address.Suits(question.Type))
-                continue;
-            if (selection.IsFirst(ids[i]))
-                answers.Add(new AnswerRecord { Type = address.Type, Owner = question.Owner, Data = address.Data, TtlS = ttlS });
-            if (++addressGiving == limit)
-                return;
-        }
-
-        if (answers.Count == before && firstHost is not null)
-        {
-            answers.Add(new AnswerRecord { Type = RecordType.Cname, Owner = question.Owner, Target = firstHost.Target, TtlS = ttlS });
-            ResolveHost(scope, source, firstHost, question.Type, ttlS, answers, depth);
-        }
+        foreach (Pick pick in selection.Chosen)
+            to.Answers.Add(new AnswerRecord { Type = pick.Address.Type, Owner = question.Owner, Data = pick.Address.Data, TtlS = to.TtlS });
+        if (!selection.Chosen.IsEmpty || selection.FirstHost is not { } instance)
+            return;
+        AddressChoice host = instance.For(question.Type);
+        to.Answers.Add(new AnswerRecord { Type = RecordType.Cname, Owner = question.Owner, Target = host.Target, TtlS = to.TtlS });
+        ResolveHost(scope, instance, host, question.Type, to.TtlS, to.Answers, to.Depth);
     }
 
-    private void AddSrvs(LookupScope scope, Question question, ServiceAnswers source, Selection selection, uint ttlS,
-        RecordList answers, RecordList additional, int depth)
+    private void AddSrvs(LookupScope scope, Question question, Selection selection, in Sections to)
     {
+        (RecordList answers, RecordList additional, uint ttlS, int depth) = to;
         bool addTexts = scope.Settings.Options.EnableAdditionalNodeMetaTxt;
-        foreach (int i in selection.Chosen)
+        foreach ((InstanceAnswers instance, AddressChoice address, _, _) in selection.Chosen)
         {
-            InstanceAnswers instance = source.Instances[i];
-            AddressChoice address = AddressOf(instance, question);
-            if (address.Target is null || !selection.IsFirst(source.SrvIds[i]))
-                continue;
             int glue = additional.Count;
             if (address.Form == AddressForm.Host)
-                ResolveHost(scope, source, address, RecordType.Any, ttlS, additional, depth);
+                ResolveHost(scope, instance, address, RecordType.Any, ttlS, additional, depth);
             else
                 additional.Add(new AnswerRecord { Type = address.Type, Owner = address.Target, Data = address.Data, TtlS = ttlS });
             answers.Add(new AnswerRecord
@@ -143,7 +144,7 @@ public sealed class ServiceLookup
                 Owner = question.Owner,
                 Target = address.Target,
                 Weight = instance.Weight,
-                Port = instance.Port,
+                Port = instance.PortOf(selection.Port),
                 TtlS = ttlS,
                 Glue = additional.Count > glue ? glue : -1,
             });
@@ -153,11 +154,11 @@ public sealed class ServiceLookup
     }
 
     /// <summary>Adds the records of a host name. For a service, only addresses and aliases are kept, with the TTL of the service.</summary>
-    private void ResolveHost(LookupScope scope, ServiceAnswers source, AddressChoice host, RecordType type, uint ttlS,
+    private void ResolveHost(LookupScope scope, InstanceAnswers instance, AddressChoice host, RecordType type, uint ttlS,
         RecordList section, int depth)
     {
         int from = section.Count;
-        _hosts.Resolve(scope, host, type, section, depth, source.IsImported);
+        hosts.Resolve(scope, host, type, section, depth, instance.Node.IsImported);
         int kept = from;
         for (int i = from; i < section.Count; i++)
         {
@@ -170,22 +171,11 @@ public sealed class ServiceLookup
         }
         section.CutTo(kept);
     }
-
-    /// <summary>Returns the node's address if the host name equals the question, which would cause a loop.</summary>
-    private static AddressChoice AddressOf(InstanceAnswers instance, Question question)
-    {
-        AddressChoice address = instance.For(question.Type);
-        return address.NodeFallback is not null && Ascii.EqualsIgnoreCase(question.Name, address.HostName) ? address.NodeFallback : address;
-    }
-
-    private NamedAnswers? OfGateways(string lowerName, MeshView found) => Load(null, lowerName, AnswersOf(found.View, _zone));
-
-    private static long BytesOf(NamedAnswers named) => named.Answers.Bytes;
-
-    private static ServiceAnswers? AnswersOf(ServiceView view, DnsZone zone) => view.Count == 0 ? null : ServiceAnswers.Of(view, zone);
-
-    private static NamedAnswers? Load(NamedAnswers? previous, string lowerName, ServiceAnswers? answers) =>
-        answers is null ? null
-        : ReferenceEquals(previous?.Answers, answers) ? previous
-        : new NamedAnswers(lowerName, answers);
 }
+
+/// <summary>Where the records of a service go.</summary>
+/// <param name="Answers">Receives the answers.</param>
+/// <param name="Additional">Receives additional records.</param>
+/// <param name="TtlS">Their TTL in seconds.</param>
+/// <param name="Depth">Number of host names followed so far.</param>
+internal readonly record struct Sections(RecordList Answers, RecordList Additional, uint TtlS, int Depth);

@@ -1,7 +1,6 @@
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.Mesh.Identities;
-using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Peering;
 
 namespace Praetor.Api.Dns.Lookups;
@@ -9,8 +8,6 @@ namespace Praetor.Api.Dns.Lookups;
 /// <summary><c>.virtual</c> names: the virtual address of a service in the mesh (dns 2, 5).</summary>
 public sealed class VirtualLookup
 {
-    private readonly CatalogCache<VirtualIp> _assigned = new(static (tables, name, _) => tables.VirtualIps.Find(name), static _ => 256);
-
     // The buffers are only needed until the reply is written.
     private readonly byte[] _ipv4 = new byte[4];
     private readonly byte[] _ipv6 = new byte[16];
@@ -19,8 +16,10 @@ public sealed class VirtualLookup
     public LookupOutcome Answer(LookupScope scope, Question question, RecordList answers, RecordList additional, int depth)
     {
         Span<char> buffer = stackalloc char[DnsLimits.NameChars];
-        ReadOnlySpan<char> name = question.Text(question.Parts.Subject, buffer);
-        if (_assigned.Find(scope.Tables, question.Parts.Peer.IsEmpty ? name : PeeringTable.Qualified(question.PeerName(), name.ToString())) is not { } assigned)
+        string name = question.Text(question.Parts.Subject, buffer).ToString();
+        if (!question.Parts.Peer.IsEmpty)
+            name = PeeringTable.Qualified(question.PeerName(), name);
+        if (scope.Tables.VirtualIps.Find(name) is not { } assigned)
             return LookupOutcome.Answered;
         Add(RecordType.A, assigned.Ranges.IPv4, _ipv4);
         if (scope.Settings.Options.HasIPv6)

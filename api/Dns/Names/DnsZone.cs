@@ -46,6 +46,9 @@ public sealed class DomainNames
 /// </summary>
 public sealed class DnsZone
 {
+    /// <summary>Makes the names of equal zones the same, so that they can share what is prepared.</summary>
+    private const string Source = "zone";
+
     /// <summary>Prepares the names. Throws <see cref="ArgumentException"/> if a part cannot be written as DNS labels.</summary>
     /// <param name="domain">Top-level <c>domain</c>, in any case, with or without the final dot.</param>
     /// <param name="altDomain">Top-level <c>alt_domain</c>. Optional.</param>
@@ -59,11 +62,15 @@ public sealed class DnsZone
         Primary = new DomainNames(domain, Datacenter);
         Alternate = string.IsNullOrEmpty(altDomain) ? null : new DomainNames(altDomain, Datacenter);
         LongestDomainBytes = Math.Max(Primary.Wire.Length, Alternate?.Wire.Length ?? 0);
-        WireName dc = DomainNames.Require(WireName.TryCreate(Datacenter, WireName.Domain, LongestDomainBytes), datacenter);
-        Nodes = DomainNames.Require(WireName.TryCreate("node", dc, LongestDomainBytes), datacenter);
-        Addresses = DomainNames.Require(WireName.TryCreate("addr", dc, LongestDomainBytes), datacenter);
+        WireName dc = DomainNames.Require(WireName.TryCreate(Datacenter, WireName.Domain, LongestDomainBytes, Source), datacenter);
+        Nodes = DomainNames.Require(WireName.TryCreate("node", dc, LongestDomainBytes, Source), datacenter);
+        Addresses = DomainNames.Require(WireName.TryCreate("addr", dc, LongestDomainBytes, Source), datacenter);
         DatacenterName = dc;
+        Key = $"dns\n{Domain}\n{AltDomain}\n{Datacenter}\n{HasWanAddresses}\n{wanAddressesOutside.Length > 0}";
     }
+
+    /// <summary>Equal for zones whose instances have the same records.</summary>
+    public string Key { get; }
 
     /// <summary>Top-level <c>domain</c> as configured.</summary>
     public string Domain { get; }
@@ -104,8 +111,8 @@ public sealed class DnsZone
         var copy = (DnsZone)MemberwiseClone();
         copy.HasWanAddresses = WanAddressesOutside.Length > 0;
         // The length of the domain is checked when a node or an address is put in front.
-        copy.Nodes = DomainNames.Require(WireName.TryCreate($"node.{peer}.peer", WireName.Domain), peer);
-        copy.Addresses = DomainNames.Require(WireName.TryCreate("addr", WireName.Domain), peer);
+        copy.Nodes = DomainNames.Require(WireName.TryCreate($"node.{peer}.peer", WireName.Domain, source: Source), peer);
+        copy.Addresses = DomainNames.Require(WireName.TryCreate("addr", WireName.Domain, source: Source), peer);
         return copy;
     }
 

@@ -72,7 +72,7 @@ internal abstract class UdpLoop
     protected internal int Answer(ReadOnlySpan<byte> packet, ReadOnlySpan<byte> client, Span<byte> reply)
     {
         if (_responder is not null)
-            return _responder.Answer(packet, new DnsClientInfo(DnsTransport.Udp, client), reply);
+            return _responder.Answer(packet, new DnsClientInfo(DnsTransport.Udp, client), reply, new(null, null, IsInHurry: true));
         if (Shortcut?.Invoke(packet, client, reply) is > 0 and int written)
             return written;
         if (Volatile.Read(ref _later) >= SocketPolicy.MaxLaterAnswers)

@@ -113,7 +113,7 @@ public ref struct DnsWriter
             _ => record.Data!.Length,
         };
 
-    /// <summary>True if this name object was written before.</summary>
+    /// <summary>True if this name was written before.</summary>
     public readonly bool Holds(WireName name) => _names.Find(name) >= 0;
 
     /// <summary>Removes everything from a position on, including its names. At most once per message.</summary>

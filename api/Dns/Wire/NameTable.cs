@@ -1,8 +1,8 @@
 namespace Praetor.Api.Dns.Wire;
 
 /// <summary>
-/// Positions of the names in the current message, by object identity. Reused for each message without clearing it. Not thread-safe: one per
-/// answering loop.
+/// Positions of the names in the current message, by <see cref="WireName.IsSame"/>. Reused for each message without clearing it.
+/// Not thread-safe: one per answering loop.
 /// </summary>
 public sealed class NameTable
 {
@@ -53,7 +53,7 @@ public sealed class NameTable
             ref Slot slot = ref _slots[i];
             if (!InUse(slot.Stamp))
                 return -1;
-            if (ReferenceEquals(slot.Name, name))
+            if (name.IsSame(slot.Name))
                 return IsValid(slot) ? slot.Offset : -1;
         }
     }
@@ -67,7 +67,7 @@ public sealed class NameTable
         {
             ref Slot slot = ref _slots[i];
             bool inUse = InUse(slot.Stamp);
-            if (inUse && !ReferenceEquals(slot.Name, name))
+            if (inUse && !name.IsSame(slot.Name))
                 continue;
             if (inUse && IsValid(slot))
                 return;

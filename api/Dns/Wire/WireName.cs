@@ -5,17 +5,23 @@ namespace Praetor.Api.Dns.Wire;
 
 /// <summary>
 /// A prepared name, split into pieces that other names share: <c>n1</c> -> <c>node</c> -> <c>dc1</c> -> the domain. A message can then be
-/// compressed by comparing references instead of bytes. A chain ends in the root, or in the served domain of the question. Immutable.
+/// compressed by comparing pieces instead of bytes. A chain ends in the root, or in the served domain of the question. Immutable.
 /// </summary>
 public sealed class WireName
 {
-    private WireName(byte[] labels, WireName? tail)
+    private const int EmptyBytes = 88;
+
+    /// <summary>What the name was made from, such as a node. Optional; see <see cref="IsSame"/>.</summary>
+    private readonly string? _source;
+
+    private WireName(byte[] labels, WireName? tail, string? source = null)
     {
+        _source = source;
         Labels = labels;
         Tail = tail;
         EndsInDomain = labels.Length == 0 || tail is { EndsInDomain: true };
         LabelBytes = labels.Length + (tail?.LabelBytes ?? 0);
-        Hash = RuntimeHelpers.GetHashCode(this);
+        Hash = source is not null ? HashCode.Combine(HashOf(labels), source) : RuntimeHelpers.GetHashCode(this);
     }
 
     /// <summary>Length-prefixed labels of this piece; empty only for <see cref="Domain"/> and <see cref="AskedDomain"/>.</summary>
@@ -30,8 +36,11 @@ public sealed class WireName
     /// <summary>Length of all labels in the chain, without the domain of the question and the root.</summary>
     public int LabelBytes { get; }
 
-    /// <summary>Hash of the object's identity; constant for its lifetime.</summary>
+    /// <summary>Hash for <see cref="IsSame"/>.</summary>
     public int Hash { get; }
+
+    /// <summary>Estimated memory of this piece.</summary>
+    public int Bytes => EmptyBytes + Labels.Length;
 
     /// <summary>
     /// The served domain of the question, in lower case. Resolvers use random case against forgery, and a client that compares names as
@@ -47,7 +56,7 @@ public sealed class WireName
     /// bytes are kept, including UTF-8 and spaces. Returns null if a label is empty or longer than 63 bytes, or if the name is longer than
     /// 255 bytes. <paramref name="domainBytes"/> is the length of the longest domain, including the root.
     /// </summary>
-    public static WireName? TryCreate(string text, WireName? tail, int domainBytes = 1)
+    public static WireName? TryCreate(string text, WireName? tail, int domainBytes = 1, string? source = null)
     {
         if (tail is null && text.EndsWith('.'))
             text = text[..^1];
@@ -70,7 +79,7 @@ public sealed class WireName
             if (start == labels.Length - 1)
                 return null; // the text ends with a dot, which is an empty last label
         }
-        return new WireName(labels, tail);
+        return new WireName(labels, tail, source);
     }
 
     /// <summary>Prepares labels in wire format, without the root, before the domain as the client wrote it.</summary>
@@ -78,6 +87,12 @@ public sealed class WireName
 
     /// <summary>Prepares a complete name in wire format, including the root; null for the root alone.</summary>
     public static WireName? OfWire(ReadOnlySpan<byte> wire) => wire.Length <= 1 ? null : new WireName(wire[..^1].ToArray(), null);
+
+    /// <summary>
+    /// True if a message may treat both as one name: the same object, or equal names with the same source. So instances that were prepared
+    /// at different times share the name of their node without sharing an object.
+    /// </summary>
+    public bool IsSame(WireName? other) => this == other || (Hash == other?.Hash && HasSameContent(other));
 
     /// <summary>Copies the name including the root. The chain must not end in the domain of the question.</summary>
     public byte[] ToWire()
@@ -91,4 +106,14 @@ public sealed class WireName
         }
         return wire;
     }
+
+    internal static int HashOf(ReadOnlySpan<byte> bytes)
+    {
+        var hash = new HashCode();
+        hash.AddBytes(bytes);
+        return hash.ToHashCode();
+    }
+
+    private bool HasSameContent(WireName other) => _source is not null && _source == other._source
+        && Labels.AsSpan().SequenceEqual(other.Labels) && (Tail?.IsSame(other.Tail) ?? other.Tail is null);
 }

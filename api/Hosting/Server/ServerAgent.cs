@@ -49,7 +49,6 @@ internal sealed class ServerAgent : IDatacenter
     private readonly DatacenterForwarder _forwarder;
     private readonly HttpMeters _meters;
     private readonly RecentChanges _changes;
-    private readonly ChangeSignal _released = new();
     private readonly DiskTimes _disks;
     private readonly ServerDirectory _directory;
     private readonly MoveControl _move;
@@ -71,7 +70,6 @@ internal sealed class ServerAgent : IDatacenter
         _changes = new RecentChanges(server, context.Time);
         server.StateReleased += _changes.ForgetState;
         server.StateReleased += () => tokens.InState?.ForgetState();
-        server.StateReleased += _released.Raise;
         _leadership = new LeadershipWatch(context, server, directory, pools, _duties.Leader, _changes);
         _loss = new LeaderLoss(server, context.Config.Raft.RpcHoldTimeout, context.Time);
         callee.Serve(ServerMethod.Leader, _loss.AnswerAsync);
@@ -304,7 +302,6 @@ internal sealed class ServerAgent : IDatacenter
         SinceLeader = () => _server.SinceLeaderContact,
         HasHadLeader = () => _server.HasHadLeader,
         IsLoading = () => _server.IsLoading,
-        NextRelease = () => _released.Next,
         IsFresh = () => _server.IsFresh,
         ReadFreshAsync = cancellation => _server.ReadAsync(ReadConsistency.Default, cancellation),
     };

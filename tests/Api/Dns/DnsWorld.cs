@@ -5,6 +5,7 @@ using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
+using Praetor.Core.Caching;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -20,15 +21,24 @@ namespace Praetor.Tests.Dns;
 /// <summary>A catalog that tests fill and a responder that answers from it, without sockets.</summary>
 internal sealed class DnsWorld
 {
-    private readonly StateMachine _machine = new(new MemoryRecordHeap(), FasterRowHeap.SettingsFor(1L << 30));
+    private readonly StateMachine _machine;
     private long _index;
 
-    public DnsWorld(DnsOptions? options = null, string altDomain = "", string domain = "consul", ulong seed = 1, RuledCallers? callers = null, ILogger? log = null)
+    public DnsWorld(DnsOptions? options = null, string altDomain = "", string domain = "consul", ulong seed = 1,
+        RuledCallers? callers = null, ILogger? log = null, ReadBudget? budget = null)
     {
+        // With a budget of its own, no other test evicts what this one has prepared.
+        Budget = budget ?? new ReadBudget(64 << 20);
+        _machine = new(new MemoryRecordHeap(), FasterRowHeap.SettingsFor(1L << 30) with { Budget = Budget, Decoding = () => Decoded++ });
         Callers = callers;
         Backend = new DnsBackend(new DnsZone(domain, altDomain, "dc1", options?.WanAddressesOutside ?? ""), "n1", State(), options ?? new DnsOptions(), Time, log ?? NullLogger.Instance) { Token = () => Token };
         Responder = new Responder(Backend, seed);
     }
+
+    public ReadBudget Budget { get; }
+
+    /// <summary>How many rows were decoded, also by writes.</summary>
+    public int Decoded { get; private set; }
 
     public ManualTime Time { get; } = new();
 
@@ -149,7 +159,7 @@ internal sealed class DnsWorld
         TaggedAddresses = tagged is null ? null : new SortedList<string, string>(tagged.ToDictionary(t => t.Tag, t => t.Address), StringComparer.Ordinal),
     };
 
-    private DnsWorld Apply(RegisterRequest request)
+    public DnsWorld Apply(RegisterRequest request)
     {
         using CommandBuffer command = request.Encode();
         return Apply(command);

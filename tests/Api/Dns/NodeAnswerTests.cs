@@ -25,15 +25,12 @@ public class NodeAnswerTests
     }
 
     [Fact]
-    public void A_responder_that_has_emptied_its_caches_keeps_no_record_in_memory()
+    public void A_responder_keeps_no_record_in_memory()
     {
         const int Large = 1_000_000;
         _world.Node("large", "10.0.0.9", meta: [("text", new string('a', Large))]).Service("large", "web");
         _world.Ask("web.service.consul");
         _world.Ask("n1.node.consul");
-        Assert.InRange(ReachableBytes.Of(_world.Responder), Large, long.MaxValue);
-
-        _world.Responder.ForgetState();
 
         Assert.InRange(ReachableBytes.Of(_world.Responder), 0, Large);
         Assert.Equal(["10.0.0.9"], _world.Ask("web.service.consul").AnswerData);

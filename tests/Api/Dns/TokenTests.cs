@@ -148,7 +148,7 @@ public sealed class TokenTests
         byte[] query = new DnsQuery("web.service.consul", "A").ToBytes();
         byte[] reply = _world.AskRaw(query);
 
-        // The reply's own buffer is all that is allocated.
-        Assert.InRange(AllocatedBytes.InSteadyState(() => _world.AskRaw(query)), 0, DnsLimits.MessageBytes + reply.Length + 200);
+        // The reply's own buffer and the handle of the service are all that is allocated.
+        Assert.InRange(AllocatedBytes.InSteadyState(() => _world.AskRaw(query)), 0, DnsLimits.MessageBytes + reply.Length + 256);
     }
 }
