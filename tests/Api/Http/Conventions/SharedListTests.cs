@@ -1,9 +1,11 @@
+using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core;
 using Praetor.Core.Caching;
 using Praetor.Core.State;
 using Praetor.Storage.Heap;
+using Praetor.Tests.Http.Catalog;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Conventions;
@@ -63,6 +65,8 @@ public sealed class SharedListTests
     public async Task Only_as_many_lists_are_kept_as_fit_into_the_budget()
     {
         await using TestServer server = await StartAsync();
+        // A catalog gets its budget with its first row.
+        await CatalogServer.RegisterAsync(server, """{"Node": "a", "Address": "10.0.0.1"}""");
         _table.Change(rows: 100);
         for (int form = 0; form < 10; form++)
         {
@@ -77,7 +81,11 @@ public sealed class SharedListTests
     {
         Http = new HttpOptions { WholeListBytes = 10_000, SharedListBytes = 100_000 },
         Rows = FasterRowHeap.SettingsFor(1L << 30) with { Budget = new ReadBudget(400_000) },
-        Map = (routes, _) => routes.Map("GET", "/v1/list", _table.AnswerAsync, RouteRules.Read),
+        Map = (routes, _) =>
+        {
+            CatalogEndpoints.Map(routes);
+            routes.Map("GET", "/v1/list", _table.AnswerAsync, RouteRules.Read);
+        },
     });
 
     private async Task<int> RowsWrittenAsync(TestServer server)
