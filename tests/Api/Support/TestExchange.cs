@@ -9,6 +9,8 @@ namespace Praetor.Tests.Support;
 /// <summary>A request without a connection, whose answer is collected.</summary>
 internal sealed class TestExchange(string method, string target, Stream output) : IExchange
 {
+    private PipeWriter? _writer;
+
     public string Method => method;
 
     public ReadOnlyMemory<char> Target => target.AsMemory();
@@ -41,8 +43,11 @@ internal sealed class TestExchange(string method, string target, Stream output) 
     public PipeWriter Start(AnswerHead head)
     {
         HasStarted = true;
-        return PipeWriter.Create(output);
+        return _writer = PipeWriter.Create(output);
     }
+
+    /// <summary>Sends the rest of the answer, as a connection does after the handler.</summary>
+    public Task FlushAsync() => _writer?.FlushAsync().AsTask() ?? Task.CompletedTask;
 
     public void Abort() => IsAborted = true;
 }

@@ -14,8 +14,9 @@ internal sealed class DirectStream
     private readonly TokenRights _rights;
     private ulong _streams;
 
-    public DirectStream(long maxBytes = 64 << 20, bool hasTokens = false)
+    public DirectStream(long maxBytes = 64 << 20, bool hasTokens = false, StateHarness? state = null)
     {
+        State = state ?? new();
         _rights = hasTokens
             ? PublishedStates.RightsIn(() => State.Root)
             : new TokenRights(null, allowsByDefault: true, needsListRight: false);
@@ -23,7 +24,7 @@ internal sealed class DirectStream
         Publisher = new Publisher(State.Heap, _rights.Of, RandomLog.Planning) { OnDropped = Drops.Add };
     }
 
-    public StateHarness State { get; } = new();
+    public StateHarness State { get; }
 
     public Publisher Publisher { get; private set; }
 

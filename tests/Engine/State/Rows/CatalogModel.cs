@@ -17,6 +17,9 @@ internal sealed record CatalogModel
 
     public ImmutableList<CheckRecord> Checks { get; private init; } = [];
 
+    /// <summary>False for a large catalog: to find the indexes, each write asks all questions.</summary>
+    public bool HasIndexes { get; init; } = true;
+
     private ImmutableDictionary<string, long> Indexes { get; init; } = [];
 
     public int RowCount => Nodes.Count + Services.Count + Checks.Count;
@@ -74,16 +77,20 @@ internal sealed record CatalogModel
         if (request.Checks.Any(check => check.ServiceId.Length > 0 && !Same(check.ServiceId, request.Service?.Id)
             && Find(node, check.ServiceId) is null))
             return this;
-        CatalogModel next = this with
+        // A renamed node loses all that was on it, but keeps its age.
+        NodeRecord? renamed = Nodes.Find(each => each.Id.Length > 0 && each.Id == request.Node.Id && !Same(each.Name, node));
+        CatalogModel next = renamed is null ? this : Deregister(index, new(renamed.Name, "", ""));
+        long born = renamed?.CreateIndex ?? index;
+        next = next with
         {
-            Nodes = Put(Nodes, request.Node, each => (each.Name, ""), each => each.CreateIndex,
-                (each, create, modify) => each with { CreateIndex = create, ModifyIndex = modify }, index),
+            Nodes = Put(next.Nodes, request.Node, each => (each.Name, ""), each => each.CreateIndex,
+                (each, create, modify) => each with { CreateIndex = create == index ? born : create, ModifyIndex = modify }, index),
         };
         if (request.Service is { } service)
         {
             next = next with
             {
-                Services = Put(Services, service with { Node = node }, each => (each.Node, each.Id), each => each.CreateIndex,
+                Services = Put(next.Services, service with { Node = node }, each => (each.Node, each.Id), each => each.CreateIndex,
                     (each, create, modify) => each with { CreateIndex = create, ModifyIndex = modify }, index),
             };
         }
@@ -108,15 +115,36 @@ internal sealed record CatalogModel
         return Indexed(
             this with
             {
-                Nodes = Nodes.RemoveAll(node => isAll && node.Name == request.Node),
-                Services = Services.RemoveAll(each => each.Node == request.Node && (isAll || Same(each.Id, request.ServiceId))),
-                Checks = Checks.RemoveAll(each => each.Node == request.Node
+                Nodes = Nodes.RemoveAll(node => isAll && Same(node.Name, request.Node)),
+                Services = Services.RemoveAll(each => Same(each.Node, request.Node) && (isAll || Same(each.Id, request.ServiceId))),
+                Checks = Checks.RemoveAll(each => Same(each.Node, request.Node)
                     && (isAll || Same(each.CheckId, request.CheckId) || (isService && Same(each.ServiceId, request.ServiceId)))),
             },
             index);
     }
 
-    private static bool Same(string? one, string? other) => string.Equals(one, other, StringComparison.OrdinalIgnoreCase);
+    /// <summary>The model deals out no virtual addresses. Its new mesh endpoints take those of the real catalog.</summary>
+    public CatalogModel WithVirtualAddressesOf(CatalogTables catalog) => this with
+    {
+        Services = Services.ConvertAll(each => each is { MeshDestination: not null, TaggedAddresses: null }
+            ? each with { TaggedAddresses = catalog.FindService(each.Node, each.Id)?.TaggedAddresses }
+            : each),
+    };
+
+    public ServiceInstance[] Instances(Func<ServiceRecord, bool> isWanted)
+    {
+        Dictionary<string, NodeRecord> nodes = Nodes.ToDictionary(node => node.Name, StringComparer.OrdinalIgnoreCase);
+        ILookup<string, CheckRecord> checks = Checks.ToLookup(check => check.Node, StringComparer.OrdinalIgnoreCase);
+        return
+        [
+            .. Services.Where(isWanted).Select(service => new ServiceInstance(
+                nodes[service.Node],
+                service,
+                [.. new[] { "", service.Id }.SelectMany(id => checks[service.Node].Where(each => Same(each.ServiceId, id)))])),
+        ];
+    }
+
+    public static bool Same(string? one, string? other) => string.Equals(one, other, StringComparison.OrdinalIgnoreCase);
 
     private static ImmutableList<T> Put<T>(
         ImmutableList<T> rows, T row, Func<T, (string, string)> keyOf, Func<T, long> createdAt, Func<T, long, long, T> indexed, long index)
@@ -124,8 +152,9 @@ internal sealed record CatalogModel
     {
         string Key(T each) => $"{keyOf(each).Item1.Replace("\0", "\0z")}\0\0{keyOf(each).Item2}".ToLowerInvariant();
         int Compare(T one, T other) => string.CompareOrdinal(Key(one), Key(other));
-        if (rows.FindIndex(each => Compare(each, row) == 0) is not (>= 0 and var at))
-            return rows.Add(indexed(row, index, index)).Sort(Compare);
+        int at = rows.BinarySearch(row, Comparer<T>.Create(Compare));
+        if (at < 0)
+            return rows.Insert(~at, indexed(row, index, index));
         return Text(indexed(rows[at], 0, 0)) == Text(row) ? rows : rows.SetItem(at, indexed(row, createdAt(rows[at]), index));
     }
 
@@ -133,9 +162,10 @@ internal sealed record CatalogModel
     {
         null => "null",
         string text => text,
-        NodeRecord n => $"({n.Name} {n.Address} {n.CreateIndex} {n.ModifyIndex})",
+        IReadOnlyDictionary<string, string> map => string.Join(',', map),
+        NodeRecord n => $"({n.Name} {n.Id} {n.Address} {Text(n.Meta)} {n.CreateIndex} {n.ModifyIndex})",
         ServiceRecord s => $"({s.Node} {s.Id} {s.Name} {s.Kind} {s.MeshDestination} {s.Address} {s.Port} {Text(s.Tags)} "
-            + $"{s.CreateIndex} {s.ModifyIndex})",
+            + $"{Text(s.Meta)} {s.Weights} {s.CreateIndex} {s.ModifyIndex})",
         CheckRecord c => $"({c.Node} {c.CheckId} {c.Name} {c.Status} {c.ServiceId} {c.ServiceName} {Text(c.ServiceTags)} {c.Output.Length} "
             + $"{c.CreateIndex} {c.ModifyIndex})",
         ServiceInstance instance => Text(instance.Node) + Text(instance.Service) + Text(instance.Checks),
@@ -144,19 +174,11 @@ internal sealed record CatalogModel
 
     private long IndexOf(string question) => Indexes.GetValueOrDefault(question);
 
-    private ServiceRecord? Find(string node, string id) => Services.Find(each => each.Node == node && Same(each.Id, id));
+    private ServiceRecord? Find(string node, string id) => Services.Find(each => Same(each.Node, node) && Same(each.Id, id));
 
     private string On(string node) => $"{Text(Services.Where(each => each.Node == node))} {Text(Checks.Where(each => each.Node == node))}";
 
     private IEnumerable<CheckRecord> ChecksOf(string service) => Checks.Where(check => Same(check.ServiceName, service));
-
-    private ServiceInstance[] Instances(Func<ServiceRecord, bool> isWanted) =>
-    [
-        .. Services.Where(isWanted).Select(service => new ServiceInstance(
-            Nodes.Find(node => node.Name == service.Node)!,
-            service,
-            [.. new[] { "", service.Id }.SelectMany(id => Checks.Where(each => each.Node == service.Node && Same(each.ServiceId, id)))])),
-    ];
 
     private IEnumerable<(string Question, string Answer)> Watched() =>
     [
@@ -166,7 +188,7 @@ internal sealed record CatalogModel
             + Text(ChecksOf(name).Select(check => Text(check) + Text(Nodes.Find(node => node.Name == check.Node)))))),
     ];
 
-    private CatalogModel Indexed(CatalogModel next, long index) => next with
+    private CatalogModel Indexed(CatalogModel next, long index) => !HasIndexes ? next : next with
     {
         Indexes = Indexes.SetItems(next.Watched().Except(Watched()).Select(changed => KeyValuePair.Create(changed.Question, index))),
     };
