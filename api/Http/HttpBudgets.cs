@@ -14,6 +14,15 @@ internal sealed class HttpBudgets(HttpOptions options)
     /// <summary>The size of <see cref="LongTransactions"/>. The longest value fits in base64.</summary>
     public const int LongTransactionBytes = UploadLimits.MaxValueBytes / 2 * 3;
 
+    /// <summary>The buffers of one of the <see cref="LargeAnswers"/>.</summary>
+    public const int PassedAnswerBytes = 256 * 1024;
+
+    /// <summary>Turns for lists of the whole catalog.</summary>
+    public RenderTurns Scans { get; } = new(HostShape.Current.RenderTurns, options.WholeListBytes);
+
+    /// <summary>Turns for all other reads that render, so that they do not queue behind those.</summary>
+    public RenderTurns Lookups { get; } = new(HostShape.Current.RenderTurns + 1, options.WholeListBytes);
+
     /// <summary>Limits the output buffers of long answers.</summary>
     public OutputBudget Output { get; } = new(options.OutputBudgetBytes);
 
@@ -27,7 +36,7 @@ internal sealed class HttpBudgets(HttpOptions options)
     public SemaphoreSlim LargeRequests { get; } = new(32);
 
     /// <summary>The same for large answers. They are apart, because a client needs no token to begin a request and never end it.</summary>
-    public SemaphoreSlim LargeAnswers { get; } = new(32);
+    public UnreadAnswers LargeAnswers { get; } = new(Math.Min(32 * PassedAnswerBytes, HostShape.Current.UnreadBytes));
 
     /// <summary>The lists that were too long to be shared.</summary>
     public LongForms LongForms { get; } = new();

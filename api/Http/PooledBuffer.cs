@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Praetor.Core.Caching;
 
 namespace Praetor.Api.Http;
 
@@ -84,7 +85,7 @@ public sealed class PooledBuffer(int firstBytes = 4096) : IBufferWriter<byte>, I
     {
         if (_bytes.Length == 0)
             return;
-        ArrayPool<byte>.Shared.Return(_bytes);
+        SpareArrays.Return(_bytes);
         (_bytes, Length) = ([], 0);
     }
 
@@ -100,11 +101,11 @@ public sealed class PooledBuffer(int firstBytes = 4096) : IBufferWriter<byte>, I
 
     private void Grow(int need)
     {
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(firstBytes, Math.Max(checked(_bytes.Length * 2), Length + need)));
+        byte[] larger = SpareArrays.Rent(Math.Max(firstBytes, Math.Max(checked(_bytes.Length * 2), Length + need)));
         if (_bytes.Length > 0)
         {
             Span.CopyTo(larger);
-            ArrayPool<byte>.Shared.Return(_bytes);
+            SpareArrays.Return(_bytes);
         }
 
         _bytes = larger;

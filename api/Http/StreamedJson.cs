@@ -1,5 +1,7 @@
 using System.IO.Compression;
 using System.IO.Pipelines;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Http;
@@ -10,13 +12,21 @@ namespace Praetor.Api.Http;
 /// </summary>
 public sealed class StreamedJson : IDisposable
 {
-    internal const int PieceBytes = 64 * 1024;
+    /// <summary>What a compressor holds, outside the managed heap.</summary>
+    private const int GzipBytes = 256 * 1024;
+
+    /// <summary>A piece leaves at this length.</summary>
+    internal static readonly int PieceBytes = HostShape.Current.ListPieceBytes;
+
+    /// <summary>The piece and the connection's copy. The last row has doubled both buffers.</summary>
+    internal static readonly int BufferBytes = 4 * PieceBytes;
 
     private readonly ApiRequest _request;
     private readonly PooledBuffer _piece = new();
     private readonly PooledBuffer _compressed = new();
     private GZipStream? _gzip;
     private ReaderPace? _pace;
+    private UnreadAnswers.Hold? _hold;
     private long _sentBytes;
 
     internal StreamedJson(ApiRequest request)
@@ -67,6 +77,24 @@ public sealed class StreamedJson : IDisposable
         _gzip?.Dispose();
         _piece.Release();
         _compressed.Release();
+        _hold?.Dispose();
+    }
+
+    /// <summary>Takes room for the buffers, and for what the writer holds until the end. The first piece does so at the latest.</summary>
+    /// <exception cref="NoRoomException">The read must wait, and begin again.</exception>
+    internal void HoldRoom(long writerBytes = 0) =>
+        _hold ??= _request.HoldStream(writerBytes + BufferBytes + (_request.AcceptsGzip ? GzipBytes : 0));
+
+    /// <summary>The answer to another agent's call is collected, and held whole at both ends. One that finds no room is streamed.</summary>
+    private void Collect(int bytes)
+    {
+        UnreadAnswers unread = _request.Services.Budgets.Unread;
+        using UnreadAnswers.Hold before = _hold!;
+        long grown = before.Bytes + (2L * bytes);
+        _hold = unread.TryHoldStream(_request, grown, mayWait: true);
+        if ((_sentBytes += bytes) > _request.Options.WholeListBytes || _hold is null)
+            _request.ExpectLargeAnswer();
+        _hold ??= unread.TryHoldStream(_request, grown, mayWait: false);
     }
 
     private async ValueTask SendPieceAsync(bool ended)
@@ -75,9 +103,8 @@ public sealed class StreamedJson : IDisposable
             Start();
         ReadOnlyMemory<byte> bytes = _piece.Memory;
         _request.Bill.StreamedBytes += bytes.Length;
-        // The answer to another agent's call is collected, and held whole at both ends.
-        if ((_sentBytes += bytes.Length) > _request.Options.WholeListBytes)
-            _request.ExpectLargeAnswer();
+        if (_request.IsCall)
+            Collect(bytes.Length);
         if (_gzip is not null)
         {
             _gzip.Write(bytes.Span);
@@ -86,8 +113,10 @@ public sealed class StreamedJson : IDisposable
             bytes = _compressed.Memory;
         }
         FlushResult flushed;
+        _hold!.BeginWrite();
         using ((_pace ??= new ReaderPace(_request)).Limit(_piece.Length))
             flushed = await _request.BodyWriter.WriteAsync(bytes, _request.Aborted).ConfigureAwait(false);
+        _hold.EndWrite();
         _piece.Clear();
         _compressed.Clear();
         if (flushed.IsCompleted && !ended)
@@ -98,6 +127,7 @@ public sealed class StreamedJson : IDisposable
 
     private void Start()
     {
+        HoldRoom();
         HasStarted = true;
         if (_request.AcceptsGzip)
         {

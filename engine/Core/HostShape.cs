@@ -14,6 +14,9 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     private const int KiB = 1024;
     private const int MiB = 1024 * KiB;
 
+    /// <summary>From this heap on, lists and views have their full sizes.</summary>
+    private const int AmpleBytes = 512 * MiB;
+
     /// <summary>This process. The runtime takes both figures from a setting, the cgroup or the machine.</summary>
     public static HostShape Current { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, Environment.ProcessorCount);
 
@@ -31,6 +34,27 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
 
     /// <summary>The size of <see cref="ReadBudget"/>.</summary>
     public long ReadBytes => Math.Min(memoryBytes / 8, 512 * MiB);
+
+    /// <summary>The part of that for answers which clients have not read yet, and for lists on their way.</summary>
+    public long UnreadBytes => ReadBytes / 8 * 3;
+
+    /// <summary>Most memory for the rows of one topic of the web UI.</summary>
+    public long LiveTopicBytes => ReadBytes / 4;
+
+    /// <summary>Longest list that is rendered whole for one request. Its buffer is a power of two, with room for one more row.</summary>
+    public int WholeListBytes => (int)(4_000_000 * Math.Min(RoundedBytes, AmpleBytes) / AmpleBytes);
+
+    /// <summary>The buffer for a piece of a longer list.</summary>
+    public int ListPieceBytes => (int)Math.Clamp(RoundedBytes / 4096, 16 * KiB, 64 * KiB);
+
+    /// <summary>Lists of the whole catalog that are rendered at once. Other reads have as many turns, and one more.</summary>
+    public int RenderTurns => (int)Math.Max(memoryBytes / (256 * MiB), 1);
+
+    /// <summary>Longest list or view in one message to another agent. It is copied several times on its way.</summary>
+    public int MessageBytes => memoryBytes < AmpleBytes ? (int)Math.Max(RoundedBytes / 64, MiB) : 32 * MiB;
+
+    /// <summary>Most bytes of long messages that other agents have not accepted yet.</summary>
+    public long UnsentBytes => memoryBytes < AmpleBytes ? ReadBytes / 2 : ReadBytes;
 
     /// <summary>Addresses in the ring of the catalog's log. It exceeds the memory, because FASTER drops a page of a full ring.</summary>
     public long RowRingBytes => 4 * Math.Max(RoundedBytes, 64 * MiB);
@@ -71,6 +95,9 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     /// <summary>Pools of HTTP exchanges, so that processors share none.</summary>
     public int ExchangePools => cores;
 
+    /// <summary>Longest buffer of an answer that the runtime's pool keeps.</summary>
+    public int PooledArrayBytes => 1 << BitOperations.Log2((ulong)Math.Clamp(memoryBytes / cores / 1024, 4 * KiB, 4 * MiB));
+
     /// <summary>Work items that deliver the results of one batch of writes, if it has enough for each.</summary>
     public int ResultWorkers => cores;
 
@@ -81,10 +108,10 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     public int UdpThreads => Math.Clamp(cores / 2, 1, OperatingSystem.IsLinux() ? 32 : 4);
 
     /// <summary>Publishers of views. Each encodes all changes by itself, so one for each core would waste more than it gains.</summary>
-    public int ViewShards => Math.Clamp(cores / 2, 1, 8);
+    public int ViewShards => Math.Clamp(cores / 2, 1, Math.Min(RenderTurns, 8));
 
     /// <summary>Slow filters that run at once. Half of the processors stay free for all other requests.</summary>
-    public int FilterTurns => Math.Max(cores / 2, 1);
+    public int FilterTurns => Math.Clamp(cores / 2, 1, RenderTurns);
 
     /// <summary>The processor time of all slow filters together.</summary>
     public double FilterCores => cores / 8.0;

@@ -1,4 +1,5 @@
-using System.Buffers;
+using Praetor.Core;
+using Praetor.Core.Caching;
 
 namespace Praetor.Transport.Framing;
 
@@ -27,6 +28,7 @@ internal sealed class FrameBuffer(ByteBudget? budget = null)
         if (!budget.TryTake(sizeBytes))
             return false;
         _takenBytes += sizeBytes;
+        HostShape.ReadBudget.Hold(sizeBytes);
         return true;
     }
 
@@ -45,9 +47,13 @@ internal sealed class FrameBuffer(ByteBudget? budget = null)
     public void Release()
     {
         if (_bytes.Length > 0)
-            ArrayPool<byte>.Shared.Return(_bytes);
+            SpareArrays.Return(_bytes);
         if (_takenBytes > 0)
+        {
             budget!.Return(_takenBytes);
+            HostShape.ReadBudget.Hold(-_takenBytes);
+        }
+
         (_bytes, _takenBytes, Length) = ([], 0, 0);
     }
 
@@ -57,10 +63,10 @@ internal sealed class FrameBuffer(ByteBudget? budget = null)
         if (bytes.Length >= needed)
             return bytes;
         // The pool's lengths are powers of two.
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(FirstSizeBytes, needed));
+        byte[] larger = SpareArrays.Rent(Math.Max(FirstSizeBytes, needed));
         bytes.AsSpan(0, used).CopyTo(larger);
         if (bytes.Length > 0)
-            ArrayPool<byte>.Shared.Return(bytes);
+            SpareArrays.Return(bytes);
         return larger;
     }
 }

@@ -1,6 +1,6 @@
-using System.Buffers;
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Caching;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 
@@ -74,16 +74,16 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
         if (!WhenRoomAsync(body.Length, maxQueuedBytes).IsCompleted)
             return NotAppended;
         // LZ4 reads from one place.
-        byte[] joined = body.Head.Length == body.Length ? [] : ArrayPool<byte>.Shared.Rent(body.Length);
+        byte[] joined = body.Head.Length == body.Length ? [] : SpareArrays.Rent(body.Length);
         if (joined.Length > 0)
             body.CopyTo(joined);
-        byte[] compressed = ArrayPool<byte>.Shared.Rent(CompressedBody.MaxCompressedBytes(body.Length));
+        byte[] compressed = SpareArrays.Rent(CompressedBody.MaxCompressedBytes(body.Length));
         int size = CompressedBody.TryCompress(joined.Length > 0 ? joined.AsSpan(0, body.Length) : body.Head, compressed);
         flags |= size > 0 ? FrameFlags.Compressed : FrameFlags.None;
         long at = TryAppend(type, flags, method, streamId, size > 0 ? new(compressed.AsSpan(0, size)) : body, maxQueuedBytes,
             callsUnderWay);
-        ArrayPool<byte>.Shared.Return(compressed);
-        ArrayPool<byte>.Shared.Return(joined);
+        SpareArrays.Return(compressed);
+        SpareArrays.Return(joined);
         return at;
     }
 
@@ -94,10 +94,10 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
             return TryAppend(type, method, streamId, body.Span, int.MaxValue, callsUnderWay);
         if (!_compress || rest.CompressedBehind(head.Length) is not { Length: > 0 } shared)
             return TryAppend(type, FrameFlags.None, method, streamId, new(head, [rest.Memory]), int.MaxValue, callsUnderWay);
-        byte[] whole = ArrayPool<byte>.Shared.Rent(CompressedBody.MaxCompressedBytes(head.Length) + shared.Length);
+        byte[] whole = SpareArrays.Rent(CompressedBody.MaxCompressedBytes(head.Length) + shared.Length);
         int size = CompressedBody.InsertHead(head, shared, whole);
         long at = TryAppend(type, FrameFlags.Compressed, method, streamId, new(whole.AsSpan(0, size)), int.MaxValue, callsUnderWay);
-        ArrayPool<byte>.Shared.Return(whole);
+        SpareArrays.Return(whole);
         return at;
     }
 

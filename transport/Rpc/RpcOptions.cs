@@ -1,4 +1,5 @@
 using System.Net;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 
@@ -59,10 +60,10 @@ public sealed record RpcOptions
     /// Maximum bytes of long answers that one source address has not read; more become errors. Enough for many blocking queries of one
     /// agent that are answered at the same time.
     /// </summary>
-    public long MaxUnsentBytesPerAddress { get; init; } = 128 * 1024 * 1024;
+    public long MaxUnsentBytesPerAddress { get; init; } = Math.Min(HostShape.Current.UnsentBytes / 2, 128 * 1024 * 1024);
 
     /// <summary>The same limit for all client agents together, and for all servers together.</summary>
-    public long MaxUnsentBytes { get; init; } = 512 * 1024 * 1024;
+    public long MaxUnsentBytes { get; init; } = HostShape.Current.UnsentBytes;
 
     /// <summary>
     /// A server closes an idle connection without running calls after this time. The caller's limit is shorter, so that it never calls into

@@ -99,7 +99,8 @@ internal static class ServerStart
         RpcHoldTime = context.Config.Raft.RpcHoldTimeout,
         CallTimeout = () => context.CallTimeout,
         Admission = new WriteAdmission(
-            () => context.Current.Limits.State, new ProcessHeap(), context.Time, context.LogOf("agent.server.limits"), context.Meter),
+            () => context.Current.Limits.State, new ProcessHeap(), context.Time, context.LogOf("agent.server.limits"), context.Meter,
+            HostShape.ReadBudget),
         Raft = RaftOf(context.Config),
         Snapshots = SnapshotsOf(context.Config),
         History = new(MaxBytes: HostShape.Current.HistoryWindowBytes),

@@ -96,6 +96,8 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
         return (view.IsQuick || EventLoop.Current is null) && view.Count > 0 ? view.Derived : null;
     }
 
+    public override long PassBytes(StateRoot root) => Near is null ? 0 : (long)NearOrder.RowBytes * ViewOf(root).Count;
+
     public override RowList Rows(StateRoot root)
     {
         InstanceList list = Instances(root);

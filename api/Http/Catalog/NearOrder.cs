@@ -7,6 +7,9 @@ namespace Praetor.Api.Http.Catalog;
 /// </summary>
 internal sealed class NearOrder(string origin)
 {
+    /// <summary>Memory of a row's place in an order.</summary>
+    public const int RowBytes = 80;
+
     /// <summary>The order asked for by <c>near</c>; null if none is. <c>_agent</c> is the agent that was asked.</summary>
     public static NearOrder? Read(ApiRequest request) => request.Query.Get("near") switch
     {

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
 using Praetor.Api.Http.Connections;
+using Praetor.Core;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Forwarding;
@@ -39,8 +40,8 @@ internal abstract class ForwardedExchange(ForwardedRequest given, bool mayRepeat
 internal sealed class ForwardedCall(ForwardedRequest request, CancellationToken cancellation)
     : ForwardedExchange(request, request.Headers.First(HeaderNames.MayStream) is not null), IDisposable
 {
-    /// <summary>Longest answer that fits a frame between nodes.</summary>
-    public const int MaxBytes = 30 * 1024 * 1024;
+    /// <summary>Longest answer that fits a frame between nodes, and into a small heap.</summary>
+    public static readonly int MaxBytes = Math.Min(30 * 1024 * 1024, 4 * HostShape.Current.MessageBytes);
 
     private readonly ReadOnlyMemory<byte> _body = request.Body;
     private Pieces? _pieces;
@@ -71,8 +72,11 @@ internal sealed class ForwardedCall(ForwardedRequest request, CancellationToken 
     }
 
     /// <summary>Takes a whole answer.</summary>
+    /// <exception cref="StreamNeededException">It is too long for one message.</exception>
     public void Take(AnswerHead head, ReadOnlyMemory<byte> body)
     {
+        if (body.Length > HostShape.Current.MessageBytes && Agent.MayRepeatAsStream)
+            throw new StreamNeededException();
         Length = body.Length;
         if (Length <= MaxBytes)
             _encoded = ForwardedCodec.JoinAnswer(head.Status, head.ToList(), body);

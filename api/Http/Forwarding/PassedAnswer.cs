@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Praetor.Api.Http.Pipeline;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Forwarding;
@@ -14,7 +15,7 @@ internal interface IAnswerReader
 }
 
 /// <summary>Passes an answer on to the client as it arrives. Not thread-safe.</summary>
-internal sealed class PassedAnswer(ApiRequest request) : IAnswerReader
+internal sealed class PassedAnswer(ApiRequest request, UnreadAnswers.Hold? place = null) : IAnswerReader
 {
     public ValueTask TakeHeadAsync(int status, HeaderList headers)
     {
@@ -27,7 +28,9 @@ internal sealed class PassedAnswer(ApiRequest request) : IAnswerReader
 
     public async ValueTask TakeBodyAsync(ReadOnlyMemory<byte> piece, CancellationToken cancellation)
     {
+        place?.BeginWrite();
         FlushResult flushed = await request.BodyWriter.WriteAsync(piece, cancellation).ConfigureAwait(false);
+        place?.EndWrite();
         if (flushed.IsCompleted)
             throw new OperationCanceledException("The client has gone.");
     }

@@ -115,20 +115,41 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     /// <summary>Passes on a request that is signed already. Signing again could add the default token where a local one was removed.</summary>
     private async ValueTask StreamAsync(ApiRequest request, ForwardedStream way)
     {
-        SemaphoreSlim places = MayRepeat(request) ? request.Services.Budgets.LargeAnswers : request.Services.Budgets.LargeRequests;
+        var forwarder = new StreamForwarder(way, static _ => { }, isForeign);
+        await (MayRepeat(request) ? StreamAnswerAsync(request, forwarder) : StreamRequestAsync(request, forwarder)).ConfigureAwait(false);
+        if (FairGate.IsRefusal(request, request.AnsweredStatus))
+            await FairGate.DelayForwardedAsync(request).ConfigureAwait(false);
+    }
+
+    private static async ValueTask StreamAnswerAsync(ApiRequest request, StreamForwarder forwarder)
+    {
+        const int Bytes = HttpBudgets.PassedAnswerBytes;
+        UnreadAnswers places = request.Services.Budgets.LargeAnswers;
+        UnreadAnswers.Hold? place = places.TryHoldStream(request, Bytes, mayWait: true);
+        if (place is null)
+        {
+            using (await places.WaitForRoomAsync(request, Bytes).ConfigureAwait(false))
+                place = places.TryHoldStream(request, Bytes, mayWait: false);
+        }
+
+        using (place)
+        using (request.LimitTransfer())
+            await forwarder.ForwardAsync(request, new PassedAnswer(request, place)).ConfigureAwait(false);
+    }
+
+    private static async ValueTask StreamRequestAsync(ApiRequest request, StreamForwarder forwarder)
+    {
+        SemaphoreSlim places = request.Services.Budgets.LargeRequests;
         await places.WaitAsync(request.Aborted).ConfigureAwait(false);
         try
         {
             using ITimer limit = request.LimitTransfer();
-            await new StreamForwarder(way, static _ => { }, isForeign).ForwardAsync(request).ConfigureAwait(false);
+            await forwarder.ForwardAsync(request).ConfigureAwait(false);
         }
         finally
         {
             places.Release();
         }
-
-        if (FairGate.IsRefusal(request, request.AnsweredStatus))
-            await FairGate.DelayForwardedAsync(request).ConfigureAwait(false);
     }
 
     private static TimeSpan WaitOf(ApiRequest request)

@@ -26,11 +26,14 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
     internal const int MaxHeadBytes = 256 * 1024;
 
     /// <summary>Passes one request on and answers it.</summary>
-    public ValueTask ForwardAsync(ApiRequest request)
+    public ValueTask ForwardAsync(ApiRequest request) => ForwardAsync(request, new PassedAnswer(request));
+
+    /// <summary>The same with a given way to the client.</summary>
+    public ValueTask ForwardAsync(ApiRequest request, PassedAnswer answer)
     {
         bool isRead = request.Method is "GET" or "HEAD";
         request.RequestHeaders.Set(HeaderNames.StreamLength, isRead ? "0" : request.ContentLength?.ToString(CultureInfo.InvariantCulture));
-        return SendAsync(request, isRead ? Stream.Null : new StreamedBody(request).AsStream(), new PassedAnswer(request));
+        return SendAsync(request, isRead ? Stream.Null : new StreamedBody(request).AsStream(), answer);
     }
 
     /// <summary>Passes one request on, and gives the answer to a reader. One without a body is repeated until an answer begins.</summary>

@@ -45,6 +45,9 @@ internal sealed class ServiceChecksQuery(string service, NodeMetaFilter nodeMeta
 
     public override long IndexOf(StateRoot root) => root.Catalog.Service(service).Index;
 
+    /// <summary>The checks are sorted first, also without <see cref="Near"/>.</summary>
+    public override long PassBytes(StateRoot root) => (long)NearOrder.RowBytes * root.Catalog.Service(service).Count;
+
     public override DerivedAnswers? Shared(StateRoot root)
     {
         // The checks of one node cost less than to find out whether they can be shared.

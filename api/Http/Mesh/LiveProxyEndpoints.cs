@@ -65,16 +65,16 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     private bool IsTakenOver(ProxyReport envoy, Moment now) =>
         _reports.Before(envoy) is { Facts.LacksPort: false } own && now - own.Arrived <= ProxyReports.Lifetime;
 
-    private ValueTask TroublesAsync(ApiRequest request) =>
-        request.RespondJsonAsync(new MeshTroubles(VisibleTo(request), request.Options.Datacenter, otherwise).Write);
+    private ValueTask TroublesAsync(ApiRequest request) => request.Services.Budgets.Scans.RunAsync(request, () =>
+        request.RespondJsonAsync(new MeshTroubles(VisibleTo(request), request.Options.Datacenter, otherwise).Write));
 
     private ValueTask TrafficAsync(ApiRequest request)
     {
         if (request.Tail.Length == 0)
             return request.RespondErrorAsync(400, "Missing service name");
         request.Require(new AclRight(AclResource.Service, AclLevel.Read, request.Tail));
-        var troubles = new MeshTroubles(VisibleTo(request), request.Options.Datacenter, otherwise);
-        return request.RespondJsonAsync(json => troubles.WriteTraffic(json, request.Tail));
+        return request.Services.Budgets.Scans.RunAsync(request, () => request.RespondJsonAsync(
+            json => new MeshTroubles(VisibleTo(request), request.Options.Datacenter, otherwise).WriteTraffic(json, request.Tail)));
     }
 
     /// <summary>Keeps a report, or returns why not. A failure without a text is answered without a body.</summary>

@@ -109,7 +109,7 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
         // Commands of older releases always send path and method.
         bool isOpen = call is { Path: "/", Method: "GET" } && !request.Query.Has("exact");
         // Others have written the regular expressions of routes and intentions.
-        await request.RespondFilteredAsync(json =>
+        await request.Services.Budgets.Scans.RunAsync(request, () => request.RespondFilteredAsync(json =>
         {
             var example = new ExampleRequest(call, headers, visible, plans, FilterTime.Regexes) { IsOpen = isOpen };
             VisibleReports reports = Live.VisibleTo(request);
@@ -119,6 +119,6 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
             new CallVerdict(explained, example, reports).WriteMembers(json, visible.Viewer is { HasHidden: true });
             CallWay.WriteMembers(json, explained, example.Entry, visible, plans);
             json.EndObject();
-        }).ConfigureAwait(false);
+        })).ConfigureAwait(false);
     }
 }

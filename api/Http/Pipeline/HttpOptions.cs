@@ -97,13 +97,13 @@ public sealed record HttpOptions(AgentConfig Config)
     public UnixSocketFile UnixSockets { get; init; } = Config.Addresses.SocketFile;
 
     /// <summary>Maximum size of all output buffers for long answers. Beyond that, answers are sent in pieces as fast as the clients read.</summary>
-    public long OutputBudgetBytes { get; init; } = 4 << 20;
+    public long OutputBudgetBytes { get; init; } = HostShape.Current.WholeListBytes;
 
     /// <summary>Memory of the long answers that clients have not read yet (http-core 1.9).</summary>
-    public long UnreadAnswerBytes { get; init; } = 128 << 20;
+    public long UnreadAnswerBytes { get; init; } = HostShape.Current.UnreadBytes;
 
-    /// <summary>A longer list is sent in pieces (http-core 1.9). A buffer of 4 MiB leaves room for one more row.</summary>
-    public int WholeListBytes { get; init; } = 4_000_000;
+    /// <summary>A longer list is sent in pieces (http-core 1.9).</summary>
+    public int WholeListBytes { get; init; } = HostShape.Current.WholeListBytes;
 
     /// <summary>The same for a list that requests share.</summary>
     public int SharedListBytes { get; init; } = HostShape.Current.SharedListBytes;

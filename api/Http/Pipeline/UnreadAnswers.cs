@@ -1,6 +1,8 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Runtime;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Pipeline;
@@ -21,14 +23,20 @@ internal sealed class UnreadAnswers(long limitBytes)
     /// <summary>The same where only completed writes show progress. They wait until large buffers have drained.</summary>
     private const int StalledBehindBuffersSeconds = 60;
 
+    /// <summary>A GET that has waited so long for room is refused.</summary>
+    private const int LongestWaitSeconds = 120;
+
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<object, List<Hold>> _readers = [];
     private readonly PriorityQueue<Room, long> _waiting = new();
     private long _heldBytes;
-    private uint _arrivals;
+    private long _arrivals;
     private ITimer? _sweep;
+
+    /// <summary>Room that stalled clients have lost goes to so many of the newest answers, because a queue may be full of more.</summary>
+    private int _newestFirst;
 
     /// <summary>Bytes that are held or promised now.</summary>
     public long HeldBytes => Interlocked.Read(ref _heldBytes);
@@ -51,7 +59,15 @@ internal sealed class UnreadAnswers(long limitBytes)
         return TryHold(request, memory, memory.Length, mayWait);
     }
 
-    /// <summary>The same for any object that stands for so many bytes.</summary>
+    /// <summary>The same for an answer that leaves in pieces. Its client can stall only in <see cref="Hold.BeginWrite"/>.</summary>
+    public Hold? TryHoldStream(ApiRequest request, long bytes, bool mayWait)
+    {
+        Hold? hold = TryHold(request, new object(), bytes, mayWait);
+        hold?.EndWrite();
+        return hold;
+    }
+
+    /// <summary>The same for any memory. It counts once for all who name the same object.</summary>
     public Hold? TryHold(ApiRequest request, object memory, long bytes, bool mayWait)
     {
         lock (_gate)
@@ -61,28 +77,29 @@ internal sealed class UnreadAnswers(long limitBytes)
                 if (mayWait && _heldBytes >= limitBytes)
                     return null;
                 _readers[memory] = readers = [];
-                _heldBytes += bytes;
+                Count(bytes);
             }
 
-            var hold = new Hold(this, request, memory, bytes) { Position = readers.Count };
+            var hold = new Hold(this, request, memory, readers.Count == 0 ? bytes : readers[0].Bytes) { Position = readers.Count };
             readers.Add(hold);
-            if (_heldBytes >= limitBytes)
-                SweepWhileFull(request.Services);
+            SweepWhileHeld(request.Services);
             return hold;
         }
     }
 
     /// <summary>Waits until there is room, short answers first. Release the answer before, and make it again afterwards.</summary>
     /// <returns>The room. Dispose it when the new answer is held.</returns>
+    /// <exception cref="OverloadedException">It has waited too long, and its answer has not started.</exception>
     public async ValueTask<IDisposable> WaitForRoomAsync(ApiRequest request, int bytes)
     {
         request.Services.Meters?.UnreadDelayed.Add(1);
-        var room = new Room(this, bytes);
+        var room = new Room(this, bytes) { MayBeRefused = !request.HasResponseStarted };
         lock (_gate)
         {
-            _waiting.Enqueue(room, ((long)bytes << 32) | _arrivals++);
+            room.Arrival = _arrivals++;
+            _waiting.Enqueue(room, ((long)bytes << 32) | (uint)room.Arrival);
             Admit();
-            SweepWhileFull(request.Services);
+            SweepWhileHeld(request.Services);
         }
 
         try
@@ -100,15 +117,48 @@ internal sealed class UnreadAnswers(long limitBytes)
     /// <summary>Requires the lock.</summary>
     private void Admit()
     {
-        while (_heldBytes < limitBytes && _waiting.TryDequeue(out Room? room, out _))
+        while (_heldBytes < limitBytes && _waiting.Count > 0)
         {
-            _heldBytes += room.Bytes;
+            Room room = _newestFirst > 0 ? TakeNewest() : _waiting.Dequeue();
+            Count(room.Bytes);
             room.Granted.SetResult();
         }
     }
 
+    private void Count(long bytes)
+    {
+        _heldBytes += bytes;
+        HostShape.ReadBudget.Hold(bytes);
+    }
+
+    private Room TakeNewest()
+    {
+        Room newest = _waiting.Peek();
+        foreach ((Room room, _) in _waiting.UnorderedItems)
+            newest = room.Arrival > newest.Arrival ? room : newest;
+        _waiting.Remove(newest, out _, out _);
+        _newestFirst--;
+        return newest;
+    }
+
+    private void RefuseOverdue()
+    {
+        List<Room> overdue = [];
+        foreach ((Room room, _) in _waiting.UnorderedItems)
+        {
+            if (room.MayBeRefused && ++room.WaitedSeconds >= LongestWaitSeconds)
+                overdue.Add(room);
+        }
+
+        foreach (Room room in overdue)
+        {
+            _waiting.Remove(room, out _, out _);
+            room.Granted.SetException(new OverloadedException());
+        }
+    }
+
     /// <summary>Requires the lock.</summary>
-    private void SweepWhileFull(ApiServices services) =>
+    private void SweepWhileHeld(ApiServices services) =>
         _sweep ??= new DutyTimer(services.Time, "unread answers", () => Sweep(services)).Every(s_second);
 
     /// <summary>Counts its own runs and not the time, so that a pause of this process is not blamed on the clients.</summary>
@@ -116,19 +166,24 @@ internal sealed class UnreadAnswers(long limitBytes)
     {
         List<Hold> stalled = [];
         string client;
+        bool isMemoryShort = services.StalledReaders is { IsMemoryShort: true };
         lock (_gate)
         {
-            if (_heldBytes < limitBytes)
+            if (_heldBytes == 0)
             {
                 _sweep?.Dispose();
                 _sweep = null;
                 return;
             }
 
+            if (_heldBytes < limitBytes && !isMemoryShort)
+                return;
+            RefuseOverdue();
             foreach (List<Hold> readers in _readers.Values)
                 stalled.AddRange(readers.FindAll(static hold => hold.HasJustStalled()));
             if (stalled.Count == 0)
                 return;
+            _newestFirst = Math.Min(stalled.Count, _waiting.Count);
             // Under the lock no request ends, so none of these objects serves another request yet.
             client = stalled[0].Request.LoggedClient;
             foreach (Hold hold in stalled)
@@ -146,6 +201,9 @@ internal sealed class UnreadAnswers(long limitBytes)
         private long _writes;
         private long _progress = -1;
         private int _idleSeconds;
+        private volatile bool _isWriting = true;
+
+        public long Bytes => bytes;
 
         public ApiRequest Request => request;
 
@@ -155,12 +213,22 @@ internal sealed class UnreadAnswers(long limitBytes)
         /// <summary>Call it after each completed write.</summary>
         public void Wrote() => Interlocked.Increment(ref _writes);
 
+        /// <summary>A stream waits for its client from now on.</summary>
+        public void BeginWrite() => _isWriting = true;
+
+        /// <summary>The client has accepted a piece. The time until the next is not its fault.</summary>
+        public void EndWrite()
+        {
+            _isWriting = false;
+            Wrote();
+        }
+
         /// <summary>Called once a second.</summary>
         public bool HasJustStalled()
         {
             long? acknowledged = SocketProgress.AcknowledgedBytes(_socket);
             long progress = Interlocked.Read(ref _writes) + (acknowledged ?? 0);
-            _idleSeconds = progress == _progress ? _idleSeconds + 1 : 0;
+            _idleSeconds = _isWriting && progress == _progress ? _idleSeconds + 1 : 0;
             _progress = progress;
             return _idleSeconds == (acknowledged is null ? StalledBehindBuffersSeconds : StalledSeconds);
         }
@@ -180,7 +248,7 @@ internal sealed class UnreadAnswers(long limitBytes)
                 if (readers.Count > 0)
                     return;
                 owner._readers.Remove(memory);
-                owner._heldBytes -= bytes;
+                owner.Count(-bytes);
                 owner.Admit();
             }
         }
@@ -193,6 +261,12 @@ internal sealed class UnreadAnswers(long limitBytes)
 
         public int Bytes => bytes;
 
+        public bool MayBeRefused { get; init; }
+
+        public long Arrival { get; set; }
+
+        public int WaitedSeconds { get; set; }
+
         public TaskCompletionSource Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public void Dispose()
@@ -202,8 +276,8 @@ internal sealed class UnreadAnswers(long limitBytes)
                 if (_isDisposed)
                     return;
                 _isDisposed = true;
-                if (Granted.Task.IsCompleted)
-                    owner._heldBytes -= bytes;
+                if (Granted.Task.IsCompletedSuccessfully)
+                    owner.Count(-bytes);
                 else
                     owner._waiting.Remove(this, out _, out _);
                 owner.Admit();

@@ -4,7 +4,6 @@ using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State;
-using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
@@ -84,7 +83,15 @@ internal sealed class ExplainQuery(string idOrName, ReadConsistency consistency)
 /// <summary>query/:id/execute: the instances it finds.</summary>
 internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool connect, int limit, string datacenter, ReadConsistency consistency) : ResolvedQuery(idOrName)
 {
+    /// <summary>A request keeps no longer result while it waits for its turn.</summary>
+    private const int FewInstances = 64;
+
+    /// <summary>An instance's place in the order.</summary>
+    private const int PlaceBytes = 32;
+
+    private PreparedQuery? _query;
     private QueryResult? _result;
+    private int _droppedInstances;
     private bool _isForWan;
 
     public override bool Cacheable => true;
@@ -98,10 +105,14 @@ internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool con
             : await base.VisibleAsync(root, request).ConfigureAwait(false);
         if (query is null)
             return visible;
-        _result = await RunAsync(visible, query, request.Services.Failover, request.Token, request.Aborted).ConfigureAwait(false);
-        _isForWan = WanAddresses.AreWantedFor(request, _result);
+        await TurnsOf(request).RunAsync(request, () => FindAsync(visible, query, request)).ConfigureAwait(false);
         return visible;
     }
+
+    /// <summary>The execution has noted hidden instances already.</summary>
+    public override bool MayHide(Authorizer rights) => false;
+
+    public override long PassBytes(StateRoot root) => (long)PlaceBytes * _droppedInstances;
 
     /// <summary>Finds the instances of a query, here or in other datacenters.</summary>
     public async ValueTask<QueryResult> RunAsync(
@@ -113,15 +124,39 @@ internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool con
             : result;
     }
 
-    protected override ReadOutcome Render(StateRoot root, PreparedQuery query, GoJsonWriter json)
+    public override RowList? Rows(StateRoot root)
     {
-        QueryResult result = _result!;
+        if (_query is not { } query)
+            return null;
+        QueryResult found = _droppedInstances > 0 ? QueryExecution.Run(root, Wanted(query), source, limit, Random.Shared) : _result!;
+        var rows = RowList.Of(found.Instances, (json, each) =>
+            CatalogJson.CheckServiceNode(json, _isForWan ? WanAddresses.Of(each) : each));
+        rows.Open = json => WriteHead(json, query);
+        rows.Close = json => WriteTail(json, root, query, _result!);
+        return rows;
+    }
+
+    protected override ReadOutcome Render(StateRoot root, PreparedQuery query, GoJsonWriter json) => Rows(root)!.Render(json);
+
+    private async ValueTask FindAsync(StateRoot visible, PreparedQuery query, ApiRequest request)
+    {
+        QueryResult result =
+            await RunAsync(visible, query, request.Services.Failover, request.Token, request.Aborted).ConfigureAwait(false);
+        (_query, _result, _isForWan) = (query, result, WanAddresses.AreWantedFor(request, result));
+        if (result is { Datacenter: "", Instances.Count: > FewInstances })
+            (_result, _droppedInstances) = (result with { Instances = [] }, result.Instances.Count);
+    }
+
+    private static void WriteHead(GoJsonWriter json, PreparedQuery query)
+    {
         json.BeginObject();
         json.Member("Service"u8, query.Service.Name);
         json.Name("Nodes"u8);
         json.BeginArray();
-        foreach (ServiceInstance instance in result.Instances)
-            CatalogJson.CheckServiceNode(json, _isForWan ? WanAddresses.Of(instance) : instance);
+    }
+
+    private void WriteTail(GoJsonWriter json, StateRoot root, PreparedQuery query, QueryResult result)
+    {
         json.EndArray();
         json.Name("DNS"u8);
         QueryJson.WriteDns(json, query);
@@ -130,7 +165,6 @@ internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool con
         json.Member("Failovers"u8, result.Failovers);
         AnswerMetadata.Write(json, IndexOf(root), AnswerMetadata.NameOf(consistency), root.Viewer is { HasHidden: true });
         json.EndObject();
-        return ReadOutcome.Found;
     }
 
     private PreparedQuery Wanted(PreparedQuery query) => connect ? query with { Service = query.Service with { Connect = true } } : query;

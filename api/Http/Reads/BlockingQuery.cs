@@ -1,3 +1,4 @@
+using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
@@ -58,6 +59,15 @@ public abstract class BlockingQuery : WatchableQuery
 
     /// <summary>Starts a pass over the body, if it is a list that may be too long to be held; otherwise null.</summary>
     public virtual RowList? Rows(StateRoot root) => null;
+
+    /// <summary>Estimates what one pass over <see cref="Rows"/> holds beside its row, such as an order.</summary>
+    public virtual long PassBytes(StateRoot root) => 0;
+
+    /// <summary>Returns the turns in which it is rendered.</summary>
+    internal RenderTurns TurnsOf(ApiRequest request) =>
+        Topic is { Kind: WatchKind.Table, Key: [(byte)WatchTable.Services or (byte)WatchTable.Nodes or (byte)WatchTable.Checks] }
+            ? request.Services.Budgets.Scans
+            : request.Services.Budgets.Lookups;
 
     /// <summary>False if no row can be hidden from a caller. A long answer then needs no search for one.</summary>
     public virtual bool MayHide(Authorizer rights) => true;

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Fairness;
+using Praetor.Api.Http.Forwarding;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime;
@@ -152,6 +153,17 @@ internal static class BlockingQueryRunner
                     (query, options, root, index));
         }
 
+        return query.TurnsOf(request).AreTaken && RenderedAnswer.ReadyOf(query, root, request) is { } kept
+            ? SendAsync(request, query, options, root, index, kept, isReused: true)
+            : QueueAsync(request, query, options, root, index);
+    }
+
+    /// <summary>A method of its own, so that a ready answer allocates no closure.</summary>
+    private static ValueTask QueueAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index) =>
+        query.TurnsOf(request).RunAsync(request, () => RenderAsync(request, query, options, root, index));
+
+    private static ValueTask RenderAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index)
+    {
         try
         {
             RenderedAnswer answer = RenderedAnswer.Of(query, root, request, out _, out bool isReused);
@@ -185,9 +197,10 @@ internal static class BlockingQueryRunner
     {
         request.ExpectLargeAnswer();
         var list = new LongList(request, query, root);
+        using StreamedJson body = request.StreamJson();
+        body.HoldRoom(list.HeldBytes + (request.IsCall ? ForwardedCall.MaxBytes : 0));
         await list.PrepareAsync().ConfigureAwait(false);
         SetHeaders(request, query, options, root, index, isReused: false);
-        using StreamedJson body = request.StreamJson();
         while (list.WritePiece(body.Json, body.Piece, StreamedJson.PieceBytes))
             await body.FlushIfFullAsync().ConfigureAwait(false);
         await body.EndAsync().ConfigureAwait(false);

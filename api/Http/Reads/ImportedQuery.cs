@@ -49,6 +49,8 @@ internal sealed class ImportedQuery(BlockingQuery read, string peer) : BlockingQ
 
     public override RowList? Rows(StateRoot root) => read.Rows(root);
 
+    public override long PassBytes(StateRoot root) => read.PassBytes(root);
+
     public override bool MayHide(Authorizer rights) => read.MayHide(rights);
 
     internal override InstanceList? Instances(StateRoot root) => read.Instances(root);

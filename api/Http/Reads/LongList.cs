@@ -7,11 +7,21 @@ namespace Praetor.Api.Http.Reads;
 /// <summary>Writes a list that is too long to be held, piece by piece (http-core 1.9). Not thread-safe.</summary>
 internal sealed class LongList(ApiRequest request, BlockingQuery query, StateRoot root)
 {
+    /// <summary>A roster's share for one instance.</summary>
+    private const int InstanceBytes = 110;
+
+    /// <summary>What lists pin of the catalog is mostly shared, so this many may be on their way whatever its size.</summary>
+    private const int LeastLists = 32;
+
     /// <summary>For each row, whether it is wanted. Null if that is decided while the rows are sent.</summary>
     private BitArray? _wanted;
     private RowList? _rows;
     private int _next;
     private long _bytes;
+
+    /// <summary>Estimates what it holds beside its buffers: the pass, and a roster that may be evicted meanwhile.</summary>
+    public long HeldBytes =>
+        query.PassBytes(root) + Math.Min((long)InstanceBytes * root.Catalog.ServiceCount, request.Options.UnreadAnswerBytes / LeastLists);
 
     /// <summary>
     /// Finds out what status and headers depend on, because they go first: whether a row is hidden, and whether a regular expression ends

@@ -18,12 +18,12 @@ internal sealed class UiGatewayServicesQuery(string gateway, string datacenter, 
         json.BeginArray();
         foreach (IGrouping<string, GatewayService> rows in GatewayServices.Of(root, gateway).Where(row => root.Viewer?.Sees(row) != false).GroupBy(static row => row.Service))
         {
-            var summary = new ServiceSummary(root.Catalog, rows.Key, [.. root.Catalog.Service(rows.Key).Instances])
+            var summary = new ServiceSummary(root.Catalog, rows.Key)
             {
                 Datacenter = datacenter,
                 GatewayAddresses = [.. rows.SelectMany(row => row.AddressesIn(datacenter, domains))],
             };
-            summary.Write(json, static _ => { });
+            summary.AddAll().Write(json, static _ => { });
         }
 
         json.EndArray();

@@ -26,7 +26,7 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
         CatalogTables catalog = root.Catalog;
         json.BeginObject();
         json.Member("Protocol"u8, ChainCompiler.ProtocolOf(root.ConfigEntries, service));
-        json.Member("TransparentProxy"u8, ServiceSummary.IsTransparent(ProxiesOf(catalog, service)));
+        json.Member("TransparentProxy"u8, ServiceSummary.IsTransparent(ServiceSummary.ProxiesOf(catalog, service)));
         json.Name("Upstreams"u8);
         Write(json, catalog, Upstreams(root), other => Decide(root.ConfigEntries, service, other));
         json.Name("Downstreams"u8);
@@ -43,7 +43,7 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
         var found = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (string behind in GatewayServices.BehindEntrance(root, service))
             found.TryAdd(behind, SourceOf(entries, service));
-        foreach (ServiceInstance proxy in ProxiesOf(catalog, service))
+        foreach (ServiceInstance proxy in ServiceSummary.ProxiesOf(catalog, service))
         {
             foreach (string upstream in UpstreamsOf(proxy.Service))
                 found.TryAdd(upstream, Registered);
@@ -97,8 +97,6 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
 
     private static bool HasExact(IntentionDecision decision) => decision.Intention is { SourceName: not ServiceIntentions.Wildcard, DestinationName: not ServiceIntentions.Wildcard };
 
-    private static List<ServiceInstance> ProxiesOf(CatalogTables catalog, string name) => [.. catalog.EndpointsOf(name).Instances.Where(static endpoint => endpoint.Service.Kind == ServiceKinds.ConnectProxy)];
-
     /// <summary>A transparent proxy and a native service reach what they are not told of.</summary>
     private static bool FindsByItself(CatalogTables catalog, string name) =>
         catalog.EndpointsOf(name).Instances.Any(static endpoint => endpoint.Service.ConnectNative || endpoint.Service.Proxy?.Mode == "transparent");
@@ -112,9 +110,8 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
         json.BeginArray();
         foreach ((string name, string source) in found)
         {
-            ServiceInstance[] instances = [.. catalog.Service(name).Instances];
-            if (instances.Length > 0)
-                new ServiceSummary(catalog, name, instances).Write(json, more => WriteDecision(more, source, decide(name)));
+            if (new ServiceSummary(catalog, name).AddAll() is { Count: > 0 } summary)
+                summary.Write(json, more => WriteDecision(more, source, decide(name)));
         }
 
         json.EndArray();

@@ -20,7 +20,7 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     private readonly PooledBuffer _piece = new();
     private readonly GoJsonWriter _json = new();
     private ReadOnlySequence<byte> _rendered;
-    private LongList? _list;
+    private Pieces? _list;
     private long _sentBytes;
 
     /// <summary>The request that is answered.</summary>
@@ -53,7 +53,26 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     public void SetList(LongList list)
     {
         BeginData().Reset(_written, request.IsPretty);
-        _list = list;
+        _list = new(() => list.WritePiece(_json, _written, PieceBytes), list.HeldBytes, EndsWithLine: request.Query.Has("pretty"));
+    }
+
+    /// <summary>The same with rows that are never indented, and that hold so much memory. Few are written at once.</summary>
+    public void SetRows(Func<RowList> pass, long heldBytes)
+    {
+        if (pass().Render(BeginData(), IsFull) == ReadOutcome.Found)
+            return;
+        RowList rows = pass();
+        BeginData();
+        _list = new(WriteMore, heldBytes, EndsWithLine: false);
+
+        bool IsFull() => Data().Length >= PieceBytes;
+
+        bool WriteMore()
+        {
+            ReadOutcome outcome = rows.Render(_json, IsFull);
+            rows.Open = static _ => { };
+            return outcome == ReadOutcome.TooLong;
+        }
     }
 
     /// <summary>Sends 200 and how long a browser waits before it connects again.</summary>
@@ -67,7 +86,7 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     /// <summary>Sends the event whose data were written.</summary>
     public async ValueTask SendAsync(long index, string kind)
     {
-        using UnreadAnswers.Hold? hold = request.Hold(Data(), mayWait: false);
+        using UnreadAnswers.Hold? hold = Hold(mayWait: false);
         await SendAsync(index, kind, hold).ConfigureAwait(false);
     }
 
@@ -79,15 +98,15 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     {
         if (!await tryWrite().ConfigureAwait(false))
             return false;
-        UnreadAnswers.Hold? hold = request.Hold(Data(), mayWait: true);
-        int bytes = (int)Data().Length;
+        UnreadAnswers.Hold? hold = Hold(mayWait: true);
+        int bytes = _list?.Bytes ?? (int)Data().Length;
         if (hold is null && bytes >= UnreadAnswers.MinBytes)
         {
             ReleaseData();
             using IDisposable room = await request.Services.Budgets.Unread.WaitForRoomAsync(request, bytes).ConfigureAwait(false);
             if (!await tryWrite().ConfigureAwait(false))
                 return false;
-            hold = request.Hold(Data(), mayWait: false);
+            hold = Hold(mayWait: false);
         }
 
         using (hold)
@@ -133,6 +152,9 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
         return _rendered.IsEmpty ? new(_written.Memory) : _rendered;
     }
 
+    private UnreadAnswers.Hold? Hold(bool mayWait) =>
+        _list is null ? request.Hold(Data(), mayWait) : request.Services.Budgets.Unread.TryHoldStream(request, _list.Bytes, mayWait);
+
     private void ReleaseData()
     {
         (_rendered, _list) = (default, null);
@@ -147,8 +169,10 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
         for (bool hasMore = true; hasMore && !HasEnded;)
         {
             hasMore = _list is not null && WritePiece(_list);
+            hold?.BeginWrite();
             using (pace?.Limit(_written.Length))
                 await SendDataAsync(isLast: !hasMore, hold).ConfigureAwait(false);
+            hold?.EndWrite();
             if (hasMore)
                 await Task.Yield();
         }
@@ -160,13 +184,13 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     }
 
     /// <summary>Replaces the data with the next part of a list. False if it is the last.</summary>
-    private bool WritePiece(LongList list)
+    private bool WritePiece(Pieces list)
     {
         _written.Clear();
-        if (list.WritePiece(_json, _written, PieceBytes))
+        if (list.WriteNext())
             return true;
         _json.Flush();
-        if (request.Query.Has("pretty"))
+        if (list.EndsWithLine)
             _written.Append("\n"u8);
         return false;
     }
@@ -204,5 +228,12 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
         }
 
         return taken;
+    }
+
+    /// <summary>Data that are written while they are sent. <paramref name="WriteNext"/> returns false with the last part.</summary>
+    private sealed record Pieces(Func<bool> WriteNext, long HeldBytes, bool EndsWithLine)
+    {
+        /// <summary>With the buffers for the rows, their lines and the connection.</summary>
+        public int Bytes => int.CreateSaturating(HeldBytes + (5 * PieceBytes));
     }
 }

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Health;
+using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
 using Praetor.Core.Filtering;
@@ -142,6 +143,15 @@ internal sealed class ListWatchTarget(BlockingQuery query) : WatchTarget
     protected override async ValueTask WriteStateAsync(WatchEvents events, StateRoot root)
     {
         root = await query.VisibleAsync(root, events.Request).ConfigureAwait(false);
+        RenderTurns turns = query.TurnsOf(events.Request);
+        if (turns.AreTaken && RenderedAnswer.ReadyOf(query, root, events.Request) is not null)
+            await RenderAsync(events, root).ConfigureAwait(false);
+        else
+            await turns.RunAsync(events.Request, () => RenderAsync(events, root)).ConfigureAwait(false);
+    }
+
+    private async ValueTask RenderAsync(WatchEvents events, StateRoot root)
+    {
         RenderedAnswer answer;
         try
         {

@@ -2,7 +2,8 @@ namespace Praetor.Core.Caching;
 
 /// <summary>
 /// Counts the bytes of all that is decoded or rendered for readers, and evicts what was not used lately. It holds no cache alive, so that
-/// one ends with its owner. Thread-safe.
+/// one ends with its owner. Reads under way and a full heap displace caches, but leave them half: no service is answered without its
+/// roster. Thread-safe.
 /// </summary>
 public sealed class ReadBudget(long maxBytes)
 {
@@ -13,12 +14,36 @@ public sealed class ReadBudget(long maxBytes)
     private readonly List<Account> _accounts = [];
     private int _nextToEvict;
     private int _nextToSweep;
+    private long _heldBytes;
 
     /// <summary>The limit.</summary>
     public long MaxBytes => maxBytes;
 
     /// <summary>The bytes of all caches.</summary>
     public long KeptBytes { get; private set; }
+
+    /// <summary>The bytes of reads under way, and of answers that clients have not read yet.</summary>
+    public long HeldBytes => Volatile.Read(ref _heldBytes);
+
+    /// <summary>What the heap can spare for caches, as far as admission knows.</summary>
+    public long SpareBytes { get; private set; } = long.MaxValue;
+
+    private long RoomForCaches => Math.Max(Math.Min(maxBytes - HeldBytes, SpareBytes), maxBytes / 2);
+
+    /// <summary>Counts memory of a read, or with a negative number ends that. The caller bounds it, since only it can wait.</summary>
+    public void Hold(long bytes)
+    {
+        Interlocked.Add(ref _heldBytes, bytes);
+        if (bytes > 0)
+            MakeRoom();
+    }
+
+    /// <summary>Sets <see cref="SpareBytes"/>, and evicts what exceeds it.</summary>
+    public void LimitCaches(long spareBytes)
+    {
+        SpareBytes = spareBytes;
+        MakeRoom();
+    }
 
     /// <summary>True if a cache of this size may be kept. One may take half, so that two in turn do not evict each other.</summary>
     public bool Fits(long bytes) => bytes <= maxBytes / 2;
@@ -42,7 +67,7 @@ public sealed class ReadBudget(long maxBytes)
             Account account = cache.Account ?? Open(cache);
             KeptBytes += bytes - account.Bytes;
             account.Bytes = bytes;
-            EvictDownTo(maxBytes, spared: account);
+            EvictDownTo(RoomForCaches, spared: account);
         }
     }
 
@@ -61,6 +86,15 @@ public sealed class ReadBudget(long maxBytes)
                 Close(account);
             cache.Account = null;
         }
+    }
+
+    private void MakeRoom()
+    {
+        if (KeptBytes <= RoomForCaches)
+            return;
+        // A lone cache above the limit is one that no reader can do without.
+        lock (_gate)
+            EvictDownTo(RoomForCaches, spared: _accounts is [var only] ? only : null);
     }
 
     private Account Open(ReadCache cache)

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Praetor.Core.Caching;
 using Praetor.Core.State;
 using Praetor.Core.State.Limits;
 
@@ -8,7 +9,7 @@ namespace Praetor.Runtime.Admission;
 /// Tells whether the heap has room for more state (config 5.13). Only what survives a collection counts. It has no timer: writes make
 /// it look. Thread-safe.
 /// </summary>
-internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledReaders readers)
+internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledReaders readers, ReadBudget reads)
 {
     /// <summary>Bytes of commands between two looks at the heap.</summary>
     private const int LookBytes = 64 * 1024;
@@ -38,6 +39,11 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
     private Task<long>? _collection;
     private long _liveBytes;
     private long _validUntil;
+
+    // Whether the next collection is to begin by evicting all caches, and whether the last one did.
+    private bool _mustEvict;
+    private bool _hasEvicted;
+    private long _cacheMark = long.MaxValue;
 
     // The restores of the state that was last asked about. When one ends, a whole state becomes garbage.
     private string? _staged;
@@ -71,7 +77,9 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
         if (percent == 0 || (_bytesUntilLook -= commandBytes + WriteBytes) > 0)
             return false;
         _lockBytes = ApplyCost.OfLosingLocks(root.Kv) + ApplyCost.OfLosingPeers(root.Peerings);
-        bool isHigh = (_seenBytes = heap.UsedBytes) >= EarlyMark(percent);
+        bool isHigh = (_seenBytes = heap.UsedBytes) >= (_cacheMark = EarlyMark(percent));
+        if (!isHigh && SpareFor(_seenBytes) > reads.SpareBytes)
+            reads.LimitCaches(SpareFor(_seenBytes));
         _bytesUntilLook = isHigh ? 0 : LookBytes;
         return isHigh;
     }
@@ -128,7 +136,7 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
         long used = heap.UsedBytes;
         if (used < mark)
             return null;
-        long live = await LiveBytesAsync(mark, isUrgent: waits || IsFarAbove(used, mark)).ConfigureAwait(false);
+        long live = await NeededBytesAsync(mark, isUrgent: waits || IsFarAbove(used, mark)).ConfigureAwait(false);
         return live < mark ? null : $"the server is low on memory ({live >> 20} of {heap.LimitBytes >> 20} MiB in use); "
             + "delete data or give the servers more memory (limits.state.memory_percent)";
     }
@@ -201,7 +209,7 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
 
     private async ValueTask<bool> FitsBelowAsync(long mark)
     {
-        if (await LiveBytesAsync(mark, isUrgent: true).ConfigureAwait(false) < mark)
+        if (await NeededBytesAsync(mark, isUrgent: true).ConfigureAwait(false) < mark)
             return true;
         // The next attempt may fit, unless even an empty heap is too small.
         if (mark > 0)
@@ -226,6 +234,26 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
         long third = (heap.LimitBytes - mark) / 3;
         mark -= Math.Max(0, _lockBytes - third);
         return need == MemoryNeed.Reserve ? mark + third : mark;
+    }
+
+    /// <summary>What a heap with these bytes leaves for caches below the early mark.</summary>
+    private long SpareFor(long usedBytes) => _cacheMark - Math.Max(usedBytes - reads.KeptBytes, 0);
+
+    /// <summary>The live bytes. If only caches lift them above the mark, it evicts all and measures again.</summary>
+    private async ValueTask<long> NeededBytesAsync(long mark, bool isUrgent)
+    {
+        long live = await LiveBytesAsync(mark, isUrgent).ConfigureAwait(false);
+        Task<long> again;
+        lock (_gate)
+        {
+            if (live < mark || (!_mustEvict && (_hasEvicted || live - reads.KeptBytes >= mark)))
+                return live;
+            _mustEvict = true;
+            BeginCollection();
+            again = _collection;
+        }
+
+        return await again.ConfigureAwait(false);
     }
 
     /// <summary>A write waits for a collection only if the last one found the heap full, or if little room is left.</summary>
@@ -263,17 +291,25 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time, StalledR
 
     private async Task<long> CollectAsync()
     {
-        while (true)
+        for (bool isFirst = true; ; isFirst = false)
         {
+            bool evicts;
             lock (_gate)
-                _isOutdated = false;
+                (_isOutdated, evicts) = (false, _mustEvict);
+            if (evicts)
+                reads.EvictAll();
             long begun = time.GetTimestamp();
             long live = await heap.CollectAsync().ConfigureAwait(false);
             long now = time.GetTimestamp();
+            long kept = reads.KeptBytes;
+            reads.LimitCaches(SpareFor(live));
+            // Neither outputs nor readers are cut for caches that have just gone.
+            bool hasFreed = isFirst && kept - reads.KeptBytes > heap.LimitBytes / 100;
             lock (_gate)
             {
-                if (_isOutdated)
+                if (_isOutdated || hasFreed || evicts != _mustEvict)
                     continue;
+                (_hasEvicted, _mustEvict) = (evicts, false);
                 (_liveBytes, _validUntil) = (live, now + Math.Max(time.TimestampFrequency, PauseFactor * (now - begun)));
                 return live;
             }

@@ -17,6 +17,10 @@ public sealed partial class StalledReaders(TimeProvider time, ILogger log)
     private readonly Lock _gate = new();
     private readonly List<Wait> _waits = [];
     private long? _lastCut;
+    private long _shortUntil = long.MinValue;
+
+    /// <summary>True if a write has lacked memory lately. Those who hold whole answers for stalled clients then cut them off.</summary>
+    public bool IsMemoryShort => time.GetElapsedTime(0).Ticks < Volatile.Read(ref _shortUntil);
 
     /// <summary>True if a client has stalled.</summary>
     internal bool Exist
@@ -45,6 +49,7 @@ public sealed partial class StalledReaders(TimeProvider time, ILogger log)
     {
         lock (_gate)
         {
+            _shortUntil = (time.GetElapsedTime(0) + s_freeing).Ticks;
             if (!all && HasCutWithin(s_patience))
                 return true;
             List<Wait> stalled = _waits.FindAll(IsStalled);

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Caching;
 using Praetor.Core.State;
 using Praetor.Core.State.Limits;
 
@@ -12,14 +13,16 @@ namespace Praetor.Runtime.Admission;
 /// <param name="time">The clock.</param>
 /// <param name="log">Takes a line for each limit, at most every ten seconds.</param>
 /// <param name="meter">Counts refusals. Optional.</param>
-public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHeap heap, TimeProvider time, ILogger log, Meter? meter)
+/// <param name="reads">Its caches give way before anything else. Optional.</param>
+public sealed partial class WriteAdmission(
+    Func<StateLimits> limits, IManagedHeap heap, TimeProvider time, ILogger log, Meter? meter, ReadBudget? reads = null)
 {
     /// <summary>How much of a check's output stays while memory is short, until the reserve is used up.</summary>
     private const int KeptOutputChars = 100;
 
     private static readonly string[] s_names = ["memory_percent", .. StateLimit.All.Select(static limit => limit.Name)];
 
-    private readonly MemoryGuard _memory = new(heap, time, new StalledReaders(time, log));
+    private readonly MemoryGuard _memory = new(heap, time, new StalledReaders(time, log), reads ?? new ReadBudget(0));
     // The last place is for cut outputs.
     private readonly LogPace _pace = new(s_names.Length + 1, pauseMs: 10_000);
     // Counter [limit]: Writes refused at a limit of `limits.state`.

@@ -130,9 +130,9 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         CatalogTables catalog = reports.Root.Catalog;
         bool IsShown(ServiceRecord each) => (each.Kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(each.Kind))
             && reports.Rights.ServiceRead(ProxyRights.ServiceOf(each)) && reports.Rights.NodeRead(each.Node);
-        ServiceRecord[] ProxiesOf(string name) => [.. catalog.EndpointsOf(name).Instances.Select(static each => each.Service)
+        IEnumerable<ServiceRecord> ProxiesOf(string name) => catalog.EndpointsOf(name).Instances.Select(static each => each.Service)
             .Concat(catalog.Service(name).Instances.Select(static each => each.Service).Where(static each => each.MeshDestination is null))
-            .Where(IsShown)];
+            .Where(IsShown);
         return catalog.FailingChecks().Select(static check => check.Node).Distinct()
             .SelectMany(catalog.ServicesOfNode).Where(IsShown).Select(ProxyRights.ServiceOf).Distinct(StringComparer.OrdinalIgnoreCase)
             .Select(name => reports.Stopped(ProxiesOf(name))).OfType<Trouble>();
@@ -158,11 +158,11 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         found = found.ConvertAll(static each =>
             each.Fault.Cause == TroubleCause.Intention && ServiceKinds.IsGateway(each.Proxy.Kind) ? each with { Harm = Harm.Risk } : each);
         // As in a verdict, calls go only to healthy instances. Checks show the others already.
-        List<ServiceInstance> instances = [.. reports.Root.Catalog.EndpointsOf(service).Instances
-            .Where(instance => instance.NotCritical && reports.Rights.NodeRead(instance.Node.Name))];
-        var healthy = new HashSet<string>(instances.Select(static each => $"{each.Node.Name}/{each.Service.Id}"), StringComparer.Ordinal);
-        List<ProxyReport> serving = instances.Count == 0 ? proxies : proxies.FindAll(proxy => healthy.Contains(proxy.Name));
-        found.AddRange(Trouble.Of(reports, serving, Math.Max(instances.Count, serving.Count), "", static fault => fault.IsInbound));
+        HashSet<string> healthy = [.. reports.Root.Catalog.EndpointsOf(service).Instances
+            .Where(instance => instance.NotCritical && reports.Rights.NodeRead(instance.Node.Name))
+            .Select(static each => $"{each.Node.Name}/{each.Service.Id}")];
+        List<ProxyReport> serving = healthy.Count == 0 ? proxies : proxies.FindAll(proxy => healthy.Contains(proxy.Name));
+        found.AddRange(Trouble.Of(reports, serving, Math.Max(healthy.Count, serving.Count), "", static fault => fault.IsInbound));
         return [.. found, .. Denials(proxies)];
     }
 

@@ -43,18 +43,23 @@ internal sealed class VisibleReports(
     }
 
     /// <summary>Returns the trouble of those of a service's proxies that do not run; null if it has none.</summary>
-    public Trouble? Stopped(IReadOnlyList<ServiceRecord> proxies)
+    public Trouble? Stopped(IEnumerable<ServiceRecord> proxies)
     {
-        List<ServiceRecord> stopped = [.. proxies.Where(proxy => LifeOf(proxy) >= Life.Closed)];
-        bool areAll = stopped.Count == proxies.Count;
+        IEnumerable<ServiceRecord> stopped = proxies.Where(proxy => LifeOf(proxy) >= Life.Closed);
+        (int all, int affected) = (0, 0);
+        foreach (ServiceRecord each in proxies)
+            (all, affected) = (all + 1, affected + (LifeOf(each) >= Life.Closed ? 1 : 0));
+        if (affected == 0)
+            return null;
+        bool areAll = affected == all;
         // Failed nodes stay in the catalog for days, and their services have usually failed with them.
-        ServiceRecord? closed = stopped.Find(proxy => LifeOf(proxy) == Life.Closed && (areAll || !HasFailedService(proxy)));
+        ServiceRecord? closed = stopped.FirstOrDefault(proxy => LifeOf(proxy) == Life.Closed && (areAll || !HasFailedService(proxy)));
         if ((closed ?? (areAll ? stopped.FirstOrDefault() : null)) is not { } first)
             return null;
         string why = closed is null ? "it is a part of its agent, which has failed" : "it sends no report, and the check of its port fails";
         return new Trouble(new ProxyReport(first.Node, first.Id, ProxyRights.ServiceOf(first), "", [], now) { Kind = first.Kind },
             new ProxyFault(TroubleCause.Proxy, $"does not run: {why}", Harm.Outage),
-            areAll ? Harm.Outage : Harm.Partial, stopped.Count, proxies.Count);
+            areAll ? Harm.Outage : Harm.Partial, affected, all);
     }
 
     /// <summary>Returns the Envoys of a service that get no changes, and whose ports no built-in proxy has taken over.</summary>

@@ -1,6 +1,7 @@
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rosters;
 using Praetor.Core.State.Peering;
 using Praetor.Runtime.Changes;
 
@@ -16,14 +17,28 @@ internal static class InstanceStatus
     /// <summary>Returns what finds the checks that count for each instance of a service, those of its sidecar included.</summary>
     public static Func<ServiceInstance, IEnumerable<CheckRecord>> ChecksOf(string service, StateRoot root)
     {
-        ILookup<string, ServiceInstance> sidecars = root.Catalog.EndpointsOf(service).Instances
-            .Where(static proxy => proxy.Service is { Kind: ServiceKinds.ConnectProxy, Proxy: not null })
-            .ToLookup(static proxy => KeyOf(proxy.Node, proxy.Service.Proxy!.DestinationServiceId), StringComparer.Ordinal);
-        return instance => sidecars.Count == 0 || instance.Service.Kind == ServiceKinds.ConnectProxy ? instance.Checks
-            : instance.Checks.Concat(sidecars[KeyOf(instance.Node, instance.Service.Id)]
-                .SelectMany(static proxy => proxy.Checks).Where(static check => check.ServiceId.Length > 0));
+        ServiceView endpoints = root.Catalog.EndpointsOf(service);
+        (string? lastNode, ILookup<string, Sidecar>? sidecars) = (null, null);
+        return instance => endpoints.Count == 0 || instance.Service.Kind == ServiceKinds.ConnectProxy ? instance.Checks
+            : instance.Checks.Concat(SidecarsOf(instance).SelectMany(each => endpoints.InstanceOf(each.Entry).Checks)
+                .Where(static check => check.ServiceId.Length > 0));
 
-        static string KeyOf(NodeRecord node, string id) => $"{node.Name}\0{id}";
+        // Instances come node by node.
+        IEnumerable<Sidecar> SidecarsOf(ServiceInstance instance)
+        {
+            if (lastNode != instance.Node.Name)
+                sidecars = SidecarsOn(lastNode = instance.Node.Name).ToLookup(static each => each.ServiceId, StringComparer.Ordinal);
+            return sidecars![instance.Service.Id];
+        }
+
+        IEnumerable<Sidecar> SidecarsOn(string node)
+        {
+            foreach (RosterEntry entry in endpoints.Roster.CandidatesOn(node))
+            {
+                if (endpoints.ServiceOf(entry) is { Kind: ServiceKinds.ConnectProxy, Proxy: { } proxy })
+                    yield return new Sidecar(proxy.DestinationServiceId, entry);
+            }
+        }
     }
 
     /// <summary>0 for passing; the higher, the worse. Maintenance is a critical check with a known id.</summary>
@@ -57,4 +72,6 @@ internal static class InstanceStatus
 
     /// <summary>A duration as it was given, or as Go writes it.</summary>
     public static string Duration(string text, long nanoseconds) => text.Length > 0 ? text : nanoseconds > 0 ? GoDuration.Format(nanoseconds) : "";
+
+    private sealed record Sidecar(string ServiceId, RosterEntry Entry);
 }

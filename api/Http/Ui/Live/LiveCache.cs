@@ -1,5 +1,8 @@
+using System.Runtime.CompilerServices;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
+using Praetor.Core.Caching;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Runtime.Changes;
@@ -10,27 +13,26 @@ namespace Praetor.Api.Http.Ui.Live;
 /// Keeps the newest rows of each topic, so that all readers with equal rights share them, and some older ones, so that a reader who connects again gets only what it has not
 /// seen. Old and new rows share what is equal. Thread-safe.
 /// </summary>
-internal sealed class LiveCache
+internal sealed class LiveCache : ReadCache
 {
     /// <summary>More kinds of readers than this render for themselves again and again.</summary>
     private const int MaxEntries = 256;
 
     private const int MaxOlder = 16;
 
-    /// <summary>What a row takes beside its bytes.</summary>
-    private const int RowBytes = 128;
-
     /// <summary>Time between sweeps. A sweep drops rows unread since the last one, because they keep a state root alive.</summary>
     private static readonly TimeSpan s_sweep = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Topic, Authorizer Rights), Entry> _entries = [];
+    private volatile Dictionary<(string Topic, Authorizer Rights), Entry> _entries = [];
     private long _uses;
-    private long _bytes;
     private bool _isSweeping;
 
     /// <summary>Memory for all rows. Above it the least recently read are dropped, but never those that were just rendered.</summary>
-    public long MaxBytes { get; init; } = 128 * 1024 * 1024;
+    public long MaxBytes { get; init; } = HostShape.ReadBudget.MaxBytes / 2;
+
+    /// <summary>Memory for the rows of one topic.</summary>
+    public long MaxTopicBytes { get; init; } = HostShape.Current.LiveTopicBytes;
 
     /// <summary>Returns the rows of a state.</summary>
     /// <param name="topic">The topic.</param>
@@ -38,17 +40,17 @@ internal sealed class LiveCache
     /// <param name="rights">Rights of the reader.</param>
     /// <param name="changes">Since when checks have their status.</param>
     /// <param name="time">The clock.</param>
+    /// <exception cref="TooManyRowsException">They exceed <see cref="MaxTopicBytes"/>.</exception>
     public LiveRows Get(LiveTopic topic, StateRoot root, Authorizer rights, RecentChanges changes, TimeProvider time)
     {
         LiveRows? before;
-        long bytes;
+        NoteUse();
         // Elections and removals of servers are noted beside the state, so its index does not tell of them.
         long lastChange = topic is ChangesTopic ? changes.LastId : 0;
         lock (_gate)
         {
             Entry? known = _entries.GetValueOrDefault((topic.Name, rights));
             before = known?.Newest;
-            bytes = known?.NewestBytes ?? 0;
             known?.LastUse = ++_uses;
             if (before?.Root.Index >= root.Index && known!.LastChange >= lastChange)
                 return before;
@@ -56,22 +58,23 @@ internal sealed class LiveCache
 
         changes.Follow(root);
         StateRoot visible = root.VisibleTo(rights);
+        topic.RoomBytes = MaxTopicBytes;
         // A restore replaces the tables: what they share with the old ones says nothing.
         var rows = new LiveRows(topic.IndexOf(root), visible, topic.Render(visible, before?.Root.LastRestore == root.LastRestore ? before : null, changes));
         long added = 0, removed = 0;
         foreach (IndexDifference<LiveRow> row in OrderedIndexDifference.Between(before?.Rows ?? OrderedIndex<LiveRow>.Empty, rows.Rows))
             (added, removed) = (added + BytesOf(row.After), removed + BytesOf(row.Before));
+        rows = rows with { Bytes = (before?.Bytes ?? 0) + added - removed };
+        if (rows.Bytes > MaxTopicBytes)
+            throw new TooManyRowsException();
         lock (_gate)
         {
             if (!_entries.TryGetValue((topic.Name, rights), out Entry? entry))
                 _entries[(topic.Name, rights)] = entry = new Entry();
             entry.LastUse = ++_uses;
             entry.LastChange = lastChange;
-            _bytes -= entry.Bytes;
-            entry.Add(rows, bytes + added - removed, added, MaxBytes / 2);
-            _bytes += entry.Bytes;
-            while (_entries.Count > MaxEntries || (_bytes > MaxBytes && _entries.Count > 1))
-                Remove(_entries.MinBy(static each => each.Value.LastUse));
+            entry.Add(rows, added, MaxBytes / 2);
+            Trim();
             if (!_isSweeping)
             {
                 _isSweeping = true;
@@ -89,22 +92,30 @@ internal sealed class LiveCache
             return _entries.GetValueOrDefault((topic.Name, rights))?.Find(index);
     }
 
-    /// <summary>Drops all rows, and with them their states.</summary>
-    public void Clear()
+    /// <summary>Keeps what a reader has got, for as long as its topic is cached. A waiting reader thus holds no evicted rows.</summary>
+    public void KeepFor(object reader, LiveTopic topic, Authorizer rights, LiveRows sent)
     {
         lock (_gate)
-        {
-            _entries.Clear();
-            _bytes = 0;
-        }
+            _entries.GetValueOrDefault((topic.Name, rights))?.Sent.AddOrUpdate(reader, sent);
     }
 
-    private static long BytesOf(LiveRow? row) => row is null ? 0 : RowBytes + row.Key.Length + row.Json.Length;
+    /// <summary>Drops all rows, and with them their states.</summary>
+    protected override void Drop() => _entries = [];
 
-    private void Remove(KeyValuePair<(string Topic, Authorizer Rights), Entry> entry)
+    private static long BytesOf(LiveRow? row) => row?.Bytes ?? 0;
+
+    /// <summary>Drops what exceeds the limits, and tells the budget of the rest. Requires the lock.</summary>
+    private void Trim()
     {
-        _entries.Remove(entry.Key);
-        _bytes -= entry.Value.Bytes;
+        Dictionary<(string Topic, Authorizer Rights), Entry> entries = _entries;
+        long bytes = entries.Values.Sum(static entry => entry.Bytes);
+        while (entries.Count > MaxEntries || (bytes > MaxBytes && entries.Count > 1))
+        {
+            entries.Remove(entries.MinBy(static each => each.Value.LastUse).Key, out Entry? oldest);
+            bytes -= oldest!.Bytes;
+        }
+
+        HostShape.ReadBudget.Keep(this, bytes);
     }
 
     /// <summary>Runs until the cache is empty.</summary>
@@ -118,9 +129,10 @@ internal sealed class LiveCache
                 foreach (KeyValuePair<(string Topic, Authorizer Rights), Entry> each in _entries)
                 {
                     if (each.Value.LastUse <= usesBefore)
-                        Remove(each);
+                        _entries.Remove(each.Key);
                 }
 
+                Trim();
                 usesBefore = _uses;
                 _isSweeping = _entries.Count > 0;
                 if (!_isSweeping)
@@ -129,17 +141,17 @@ internal sealed class LiveCache
         }
     }
 
-    /// <summary>Rows with their size, and the part of it that they do not share with the rows before them.</summary>
-    private sealed record SizedRows(LiveRows Rows, long Bytes, long Added);
+    /// <summary>Rows with the bytes that they do not share with the rows before them.</summary>
+    private sealed record SizedRows(LiveRows Rows, long Added);
 
     private sealed class Entry
     {
         private readonly Queue<SizedRows> _rows = new();
         private long _added;
 
-        public long Bytes => _rows.TryPeek(out SizedRows? oldest) ? oldest.Bytes - oldest.Added + _added : 0;
+        public long Bytes => _rows.TryPeek(out SizedRows? oldest) ? oldest.Rows.Bytes - oldest.Added + _added : 0;
 
-        public long NewestBytes { get; private set; }
+        public ConditionalWeakTable<object, LiveRows> Sent { get; } = [];
 
         public long LastUse { get; set; }
 
@@ -147,7 +159,7 @@ internal sealed class LiveCache
 
         public LiveRows? Newest { get; private set; }
 
-        public void Add(LiveRows rows, long bytes, long added, long maxBytes)
+        public void Add(LiveRows rows, long added, long maxBytes)
         {
             if (Newest?.Index == rows.Index && ReferenceEquals(Newest.Rows, rows.Rows))
             {
@@ -155,10 +167,10 @@ internal sealed class LiveCache
                 return;
             }
 
-            (Newest, NewestBytes) = (rows, bytes);
+            Newest = rows;
             _added += added;
             // Only the newest rows are compared with a later state.
-            _rows.Enqueue(new SizedRows(rows with { Root = StateRoot.Empty }, bytes, added));
+            _rows.Enqueue(new SizedRows(rows with { Root = StateRoot.Empty }, added));
             while (_rows.Count > MaxOlder || (Bytes > maxBytes && _rows.Count > 1))
                 _added -= _rows.Dequeue().Added;
         }

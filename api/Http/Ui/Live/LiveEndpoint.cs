@@ -36,7 +36,7 @@ internal sealed class LiveEndpoint
     {
         ServerRuntime server = request.Services.Runtime;
         if (!Interlocked.Exchange(ref _followsServer, true))
-            server.StateReleased += _cache.Clear;
+            server.StateReleased += _cache.Evict;
         var topics = new List<Reader>();
         foreach (string wanted in request.Query.All("topic"))
         {
@@ -129,39 +129,78 @@ internal sealed class LiveEndpoint
                 return;
             // With the right, the rows come again as a whole.
             (reader.IsDenied, reader.Rights, reader.Seen, reader.Value) = (true, null, 0, null);
-            GoJsonWriter refusal = events.BeginData();
-            refusal.BeginObject();
-            refusal.Member("topic"u8, topic.Name);
-            refusal.Member("error"u8, request.Lacks(missing).Text);
-            refusal.EndObject();
-            await events.SendAsync(root.ClientIndex, "denied").ConfigureAwait(false);
+            await RefuseAsync(topic, request.Lacks(missing).Text, root, events).ConfigureAwait(false);
             return;
         }
 
+        reader.IsDenied = false;
         long index = Math.Max(topic.IndexOf(root), 1);
-        if (topic.Columns.Length == 0)
+        try
         {
-            byte[] value = topic.ValueOf(root.VisibleTo(rights)) ?? System.Text.Encoding.ASCII.GetBytes(index.ToString(CultureInfo.InvariantCulture));
-            if (reader.Value.AsSpan().SequenceEqual(value))
-                return;
-            reader.Value = value;
-            GoJsonWriter json = events.BeginData();
-            json.BeginObject();
-            json.Name("value"u8);
-            json.Raw(value);
-            json.EndObject();
+            if (topic.Columns.Length == 0)
+                await SendValueAsync(reader, root, index, events).ConfigureAwait(false);
+            else if (!reader.IsTooLong)
+                await SendRowsAsync(reader, root, index, events).ConfigureAwait(false);
         }
-        else
+        catch (TooManyRowsException tooMany)
         {
-            LiveRows? sent = ReferenceEquals(reader.Rights, rights) ? reader.Sent : reader.Seen > 0 ? _cache.Find(topic, rights, reader.Seen) : null;
-            LiveRows rows = _cache.Get(topic, root, rights, request.Services.Changes, request.Services.Time);
-            (reader.Sent, reader.Rights, reader.Seen) = (rows, rights, 0);
-            if (!topic.TryWrite(events.BeginData(), sent, rows))
-                return;
+            reader.IsTooLong = true;
+            await RefuseAsync(topic, tooMany.Message, root, events).ConfigureAwait(false);
         }
+    }
 
-        (reader.Rights, reader.IsDenied) = (rights, false);
-        await events.SendAsync(index, topic.Name).ConfigureAwait(false);
+    private static ValueTask RefuseAsync(LiveTopic topic, string reason, StateRoot root, WatchEvents events)
+    {
+        GoJsonWriter refusal = events.BeginData();
+        refusal.BeginObject();
+        refusal.Member("topic"u8, topic.Name);
+        refusal.Member("error"u8, reason);
+        refusal.EndObject();
+        return events.SendAsync(root.ClientIndex, "denied");
+    }
+
+    private static ValueTask SendValueAsync(Reader reader, StateRoot root, long index, WatchEvents events)
+    {
+        byte[] value = reader.Topic.ValueOf(root.VisibleTo(events.Request.Caller.Authorizer))
+            ?? System.Text.Encoding.ASCII.GetBytes(index.ToString(CultureInfo.InvariantCulture));
+        if (reader.Value.AsSpan().SequenceEqual(value))
+            return ValueTask.CompletedTask;
+        reader.Value = value;
+        GoJsonWriter json = events.BeginData();
+        json.BeginObject();
+        json.Name("value"u8);
+        json.Raw(value);
+        json.EndObject();
+        return events.SendAsync(index, reader.Topic.Name);
+    }
+
+    private async ValueTask SendRowsAsync(Reader reader, StateRoot root, long index, WatchEvents events)
+    {
+        (ApiRequest request, LiveTopic topic, Authorizer rights) = (events.Request, reader.Topic, events.Request.Caller.Authorizer);
+        // After an eviction all rows are sent again, but not before the state changes.
+        if (ReferenceEquals(reader.Rights, rights) && reader.RootIndex == root.Index && !reader.Sent.TryGetTarget(out _))
+            return;
+        (var written, bool differs) = (new WeakReference<LiveRows?>(null), false);
+        await events.TrySendAsync(index, topic.Name, async () =>
+        {
+            await request.Services.Budgets.Scans.RunAsync(request, Write).ConfigureAwait(false);
+            return differs;
+        }).ConfigureAwait(false);
+        (reader.Sent, reader.Rights, reader.Seen, reader.RootIndex) = (written, rights, 0, root.Index);
+
+        ValueTask Write()
+        {
+            LiveRows? sent = ReferenceEquals(reader.Rights, rights) && reader.Sent.TryGetTarget(out LiveRows? kept) ? kept
+                : reader.Seen > 0 ? _cache.Find(topic, rights, reader.Seen)
+                : null;
+            LiveRows rows = _cache.Get(topic, root, rights, request.Services.Changes, request.Services.Time);
+            _cache.KeepFor(reader, topic, rights, rows);
+            written.SetTarget(rows);
+            differs = LiveTopic.Differ(sent, rows);
+            if (differs)
+                events.SetRows(() => topic.EventOf(sent, rows), rows.Bytes);
+            return ValueTask.CompletedTask;
+        }
     }
 
     /// <summary>What one topic of one stream has sent.</summary>
@@ -172,7 +211,14 @@ internal sealed class LiveEndpoint
         /// <summary>Index of the last event that the client got before it connected again; 0 for none.</summary>
         public long Seen { get; set; }
 
-        public LiveRows? Sent { get; set; }
+        /// <summary>The cache keeps them alive.</summary>
+        public WeakReference<LiveRows?> Sent { get; set; } = new(null);
+
+        /// <summary>Index of the state that was last compared.</summary>
+        public long RootIndex { get; set; }
+
+        /// <summary>It is not tried again on this stream.</summary>
+        public bool IsTooLong { get; set; }
 
         public Authorizer? Rights { get; set; }
 

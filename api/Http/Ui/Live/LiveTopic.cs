@@ -1,17 +1,20 @@
 using System.Text;
+using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
-using Praetor.Core.Json;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Runtime.Changes;
 
 namespace Praetor.Api.Http.Ui.Live;
 
-/// <summary>A kind of rows that the UI's stream carries (ui 2.1). Immutable.</summary>
+/// <summary>A kind of rows that the UI's stream carries (ui 2.1). Made for each stream; not thread-safe.</summary>
 internal abstract class LiveTopic
 {
     /// <summary>Name in the request, such as <c>services</c> or <c>service:web</c>.</summary>
     public required string Name { get; init; }
+
+    /// <summary>What new rows may still take. Beyond that, <see cref="Render"/> throws <see cref="TooManyRowsException"/>.</summary>
+    public long RoomBytes { get; set; } = long.MaxValue;
 
     /// <summary>Changes of these wake the stream.</summary>
     public abstract IReadOnlyList<WatchTopic> Watches { get; }
@@ -36,7 +39,7 @@ internal abstract class LiveTopic
     public abstract OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes);
 
     /// <summary>Returns these rows in place of all older ones.</summary>
-    protected static OrderedIndex<LiveRow> ReplaceAll(LiveRows? before, IEnumerable<(byte[] Key, LiveRow Row)> with)
+    protected OrderedIndex<LiveRow> ReplaceAll(LiveRows? before, IEnumerable<(byte[] Key, LiveRow Row)> with)
     {
         OrderedIndexBatch<LiveRow> rows = (before?.Rows ?? OrderedIndex<LiveRow>.Empty).Begin();
         Replace(rows, [], with);
@@ -44,7 +47,7 @@ internal abstract class LiveTopic
     }
 
     /// <summary>Puts rows into an index, in place of all with the same prefix.</summary>
-    protected static void Replace(OrderedIndexBatch<LiveRow> rows, byte[] prefix, IEnumerable<(byte[] Key, LiveRow Row)> with)
+    protected void Replace(OrderedIndexBatch<LiveRow> rows, byte[] prefix, IEnumerable<(byte[] Key, LiveRow Row)> with)
     {
         var gone = new HashSet<string>(StringComparer.Ordinal);
         foreach (KeyValuePair<ReadOnlyMemory<byte>, LiveRow> row in rows.Scan(prefix))
@@ -60,58 +63,61 @@ internal abstract class LiveTopic
     }
 
     /// <summary>An equal row stays the same object, so that no reader gets it again.</summary>
-    protected static void Put(OrderedIndexBatch<LiveRow> rows, byte[] key, LiveRow row)
+    protected void Put(OrderedIndexBatch<LiveRow> rows, byte[] key, LiveRow row)
     {
-        if (!rows.TryGet(key, out LiveRow? known) || !known.Json.AsSpan().SequenceEqual(row.Json))
-            rows.Set(key, row);
+        if (rows.TryGet(key, out LiveRow? known) && known.Json.AsSpan().SequenceEqual(row.Json))
+            return;
+        if ((RoomBytes -= row.Bytes) < 0)
+            throw new TooManyRowsException();
+        rows.Set(key, row);
     }
 
-    /// <summary>Writes the difference between two sets of rows, or all rows.</summary>
-    /// <returns>False if there is none.</returns>
-    public bool TryWrite(GoJsonWriter json, LiveRows? before, LiveRows now)
+    /// <summary>Starts a pass over the data of an event: the difference between two sets of rows, or all rows.</summary>
+    public RowList EventOf(LiveRows? before, LiveRows now)
     {
-        IndexDifference<LiveRow>[] differences = before is null ? [] : [.. OrderedIndexDifference.Between(before.Rows, now.Rows)];
-        if (before is not null && differences.Length == 0)
-            return false;
-        json.BeginObject();
-        if (before is null)
+        var rows = RowList.Of(Changes(before, now, gone: false), static (json, row) => json.Raw(row.Json));
+        rows.Open = json =>
         {
-            json.Member("full"u8, true);
-            json.Name("cols"u8);
-            json.StringList(Columns);
-        }
-
-        json.Name("rows"u8);
-        json.BeginArray();
-        if (before is null)
-        {
-            foreach (KeyValuePair<ReadOnlyMemory<byte>, LiveRow> row in now.Rows.Scan([]))
-                json.Raw(row.Value.Json);
-        }
-
-        foreach (IndexDifference<LiveRow> difference in differences)
-        {
-            if (difference.After is { } row)
-                json.Raw(row.Json);
-        }
-
-        json.EndArray();
-        if (Array.Exists(differences, static difference => difference.After is null))
-        {
-            json.Name("gone"u8);
-            json.BeginArray();
-            foreach (IndexDifference<LiveRow> difference in differences)
+            json.BeginObject();
+            if (before is null)
             {
-                if (difference.After is null)
-                    json.Raw(difference.Before!.Key);
+                json.Member("full"u8, true);
+                json.Name("cols"u8);
+                json.StringList(Columns);
             }
 
+            json.Name("rows"u8);
+            json.BeginArray();
+        };
+        rows.Close = json =>
+        {
             json.EndArray();
-        }
+            if (before is not null && Changes(before, now, gone: true).ToList() is { Count: > 0 } removed)
+            {
+                json.Name("gone"u8);
+                json.List(removed, static (to, row) => to.Raw(row.Key));
+            }
 
-        json.EndObject();
-        return true;
+            json.EndObject();
+        };
+        return rows;
     }
 
+    /// <summary>True if a reader of the older rows needs an event.</summary>
+    public static bool Differ(LiveRows? before, LiveRows now) =>
+        before is null || Changes(before, now, gone: false).Any() || Changes(before, now, gone: true).Any();
+
     protected static byte[] KeyOf(string name) => Encoding.UTF8.GetBytes(name);
+
+    private static IEnumerable<LiveRow> Changes(LiveRows? before, LiveRows now, bool gone)
+    {
+        foreach (IndexDifference<LiveRow> each in OrderedIndexDifference.Between(before?.Rows ?? OrderedIndex<LiveRow>.Empty, now.Rows))
+        {
+            if (each.After is null == gone)
+                yield return each.After ?? each.Before!;
+        }
+    }
 }
+
+/// <summary>The rows of a topic exceed their share of the heap.</summary>
+public sealed class TooManyRowsException() : Exception("This list is too long for the memory of the server");

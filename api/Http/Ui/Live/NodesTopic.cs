@@ -33,11 +33,15 @@ internal sealed class NodesTopic(ServerRuntime server) : CatalogTopic
 
     private void Write(GoJsonWriter json, NodeRecord node, StateRoot root, RecentChanges changes)
     {
-        CheckRecord[] checks = [.. root.Catalog.ChecksOfNode(node.Name)];
-        CheckRecord? alive = Array.Find(checks, static check => check.CheckId == "serfHealth");
-        CheckRecord? own = alive is { Status: CheckStatus.Critical } ? alive
-            : InstanceStatus.WorstOf(checks.Where(static check => check.ServiceId.Length == 0));
+        (CheckRecord? alive, int failing) = (null, 0);
+        foreach (CheckRecord check in root.Catalog.ChecksOfNode(node.Name))
+        {
+            alive ??= check.CheckId == "serfHealth" ? check : null;
+            failing += check.Status == CheckStatus.Passing ? 0 : 1;
+        }
+
         var instances = new NodeInstances(root.Catalog, node.Name);
+        CheckRecord? own = alive is { Status: CheckStatus.Critical } ? alive : InstanceStatus.WorstOf(instances.OwnChecksOf(null));
         // Reports of proxies are not state. The page takes those of these instances that have one from the count.
         var proxied = new List<string>();
         (int services, int ok, string culprit) = (0, 0, "");
@@ -67,12 +71,12 @@ internal sealed class NodesTopic(ServerRuntime server) : CatalogTopic
             : InstanceStatus.SeverityOf(own) == 2 ? CheckStatus.Maintenance
             : own.Status);
         json.Number(services);
-        json.Number(checks.Count(static check => check.Status != CheckStatus.Passing));
+        json.Number(failing);
         json.String(node.Meta?.GetValueOrDefault("consul-version") ?? "");
         json.String(node.PeerName);
         json.Number(root.Catalog.NodeIndex(node.Name));
         json.Number(InstanceStatus.SinceOf(worst, changes));
-        string why = InstanceStatus.WhyOf(worst, checks);
+        string why = InstanceStatus.WhyOf(worst, node.PeerName.Length > 0 ? root.Catalog.ChecksOfNode(node.Name) : []);
         json.String(worst is not { ServiceId.Length: > 0 } ? why : $"{ok} of {services} ok. {culprit}: {why}");
         json.StringMapOrEmpty(node.Meta);
         json.Number(ok);

@@ -1,6 +1,7 @@
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rosters;
 using Praetor.Runtime.Changes;
 
 namespace Praetor.Api.Http.Ui.Live;
@@ -17,11 +18,19 @@ internal sealed class ServiceDetailsTopic : CatalogTopic
 
     private static void Write(GoJsonWriter json, ServiceView service)
     {
-        json.StringListOrEmpty([.. service.Instances.Select(static instance => instance.Node.Name).Distinct(StringComparer.Ordinal)]);
+        string? last = null;
         json.BeginArray();
-        foreach (ServiceInstance instance in service.Instances)
+        foreach ((_, RosterEntry entry) in service.Roster.Entries.Scan([]))
         {
-            if (instance.Service.Meta is { Count: > 0 } meta)
+            if (service.NodeOf(entry).Name is var node && node != last)
+                json.String(last = node);
+        }
+
+        json.EndArray();
+        json.BeginArray();
+        foreach ((_, RosterEntry entry) in service.Roster.Entries.Scan([]))
+        {
+            if (service.ServiceOf(entry).Meta is { Count: > 0 } meta)
                 json.StringMapOrEmpty(meta);
         }
 

@@ -19,8 +19,8 @@ internal sealed class ServicesTopic : CatalogTopic
     {
         if (IsOnlyTroubled && before.ServiceCount == 0)
         {
-            ServiceRecord[] failing = [.. now.FailingChecksByNode().SelectMany(now.InstancesWith)];
-            return failing.Select(static each => each.Name).Concat(failing.Select(static each => each.Proxy?.DestinationServiceName ?? ""))
+            return now.FailingChecksByNode().SelectMany(now.InstancesWith)
+                .SelectMany(static each => new[] { each.Name, each.Proxy?.DestinationServiceName ?? "" })
                 .Select(now.NameOfService).OfType<string>().Distinct(StringComparer.Ordinal);
         }
 
@@ -32,7 +32,7 @@ internal sealed class ServicesTopic : CatalogTopic
                 continue;
             foreach (ServiceInstance instance in before.Service(name).Instances.Concat(now.Service(name).Instances))
             {
-                if (instance.Service.Proxy?.DestinationServiceName is { } destination
+                if (instance.Service.Proxy?.DestinationServiceName is { } destination && !names.Contains(destination)
                     && now.Service(destination).Instances.FirstOrDefault()?.Service.Name == destination)
                     names.Add(destination);
             }
@@ -58,29 +58,34 @@ internal sealed class ServicesTopic : CatalogTopic
     {
         int[] counts = new int[4];
         CheckRecord? worst = null;
-        Func<ServiceInstance, IEnumerable<CheckRecord>> checksOf = InstanceStatus.ChecksOf(service.Instances.First().Service.Name, root);
+        (_, ServiceRecord first, CheckRecord[] firstChecks) = service.Instances.First();
+        var tags = new HashSet<string>(StringComparer.Ordinal);
+        (int nodes, string? lastNode) = (0, null);
+        Func<ServiceInstance, IEnumerable<CheckRecord>> checksOf = InstanceStatus.ChecksOf(first.Name, root);
         foreach (ServiceInstance instance in service.Instances)
         {
+            tags.UnionWith(instance.Service.Tags ?? []);
+            if (instance.Node.Name != lastNode)
+                (nodes, lastNode) = (nodes + 1, instance.Node.Name);
             CheckRecord? worstHere = InstanceStatus.WorstOf(checksOf(instance));
             counts[worstHere is null ? 0 : InstanceStatus.SeverityOf(worstHere)]++;
             if (worstHere is not null && (worst is null || InstanceStatus.SeverityOf(worstHere) > InstanceStatus.SeverityOf(worst)))
                 worst = worstHere;
         }
 
-        ServiceRecord first = service.Instances.First().Service;
         json.String(first.Kind);
         json.String(first.PeerName);
         json.Number(service.Count);
         json.Number(counts[1]);
         json.Number(counts[3]);
         json.Number(counts[2]);
-        json.StringListOrEmpty([.. service.Instances.SelectMany(static instance => instance.Service.Tags ?? []).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)]);
-        json.Number(service.Instances.DistinctBy(static instance => instance.Node.Name).Count());
+        json.StringListOrEmpty([.. tags.Order(StringComparer.Ordinal)]);
+        json.Number(nodes);
         json.String(first.Meta?.GetValueOrDefault(ServiceSummary.ExternalSource) ?? "");
         json.StringListOrEmpty([.. FlagsOf(first, root)]);
         json.Number(service.Index);
         json.Number(InstanceStatus.SinceOf(worst, changes));
-        json.String(InstanceStatus.WhyOf(worst, service.Instances.First().Checks));
+        json.String(InstanceStatus.WhyOf(worst, firstChecks));
     }
 
     private static IEnumerable<string> FlagsOf(ServiceRecord service, StateRoot root)
@@ -89,7 +94,7 @@ internal sealed class ServicesTopic : CatalogTopic
             yield return "native";
         if (ServiceKinds.IsGateway(service.Kind))
             yield return "gateway";
-        if (root.Catalog.EndpointsOf(service.Name).Instances.Any(static endpoint => endpoint.Service.Kind == ServiceKinds.ConnectProxy))
+        if (ServiceSummary.ProxiesOf(root.Catalog, service.Name).Any())
             yield return "proxy";
     }
 }

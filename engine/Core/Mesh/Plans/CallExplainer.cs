@@ -161,9 +161,9 @@ public sealed class CallExplainer
     private bool IsClosed(string service)
     {
         List<ProxyProblem> problems = [];
-        ServiceInstance[] proxies = [.. _root.Catalog.EndpointsOf(service).Instances,
-            .. _root.Catalog.Service(service).Instances.Where(static instance => ServiceKinds.IsGateway(instance.Service.Kind))];
-        bool isClosed = proxies.Length > 0 && !_call.HasEnvoy(service) && Array.TrueForAll(proxies, proxy =>
+        IEnumerable<ServiceInstance> proxies = _root.Catalog.EndpointsOf(service).Instances
+            .Concat(_root.Catalog.Service(service).Instances.Where(static instance => ServiceKinds.IsGateway(instance.Service.Kind)));
+        bool isClosed = proxies.Any() && !_call.HasEnvoy(service) && proxies.All(proxy =>
             UnsupportedExtensions.CloseProxy(new CentralConfig(proxy.Service, _root.ConfigEntries), proxy.Service.Kind, problems.Add));
         foreach (ProxyProblem problem in isClosed ? problems : [])
             Hinder($"proxies of {service}: {problem.Text}");
@@ -177,7 +177,7 @@ public sealed class CallExplainer
     {
         if (_root.CertificateAuthority.TrustDomain.Length == 0)
             Hinder("the certificate authority of the mesh is not set up");
-        ServiceInstance[] proxies = [.. _root.Catalog.EndpointsOf(_call.Source).Instances];
+        IEnumerable<ServiceInstance> proxies = _root.Catalog.EndpointsOf(_call.Source).Instances;
         List<ServiceRecord> gateways = [.. _root.Catalog.Service(_call.Source).Instances.Select(static instance => instance.Service)
             .Where(static each => each.Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway)];
         _proxies = _call.SourcePeer.Length > 0 ? [] : gateways.Count > 0 ? gateways
@@ -190,9 +190,9 @@ public sealed class CallExplainer
             if (!GatewayServices.BehindEntrance(_root, _call.Source).Contains(_call.FullDestination, StringComparer.OrdinalIgnoreCase))
                 Hinder($"no listener of {_call.Source} leads to {_call.FullDestination}");
         }
-        else if (proxies.Length == 0)
+        else if (!proxies.Any())
             Hinder($"{_call.Source} has no proxy in the mesh{AsFarAsVisible}");
-        else if (!Array.Exists(proxies, proxy => Leads(proxy.Service)))
+        else if (!proxies.Any(proxy => Leads(proxy.Service)))
             Hinder($"no proxy of {_call.Source} has an upstream {_call.FullDestination}, and none is in transparent mode");
         return (_call.SourcePeer.Length > 0 || !IsClosed(_call.Source)) && _obstacles.Count == 0;
     }

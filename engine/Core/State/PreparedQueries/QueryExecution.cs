@@ -1,6 +1,9 @@
 using System.Net;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Praetor.Core.Filtering;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rosters;
 using Praetor.Core.State.Gateways;
 
 namespace Praetor.Core.State.PreparedQueries;
@@ -12,7 +15,7 @@ namespace Praetor.Core.State.PreparedQueries;
 public readonly record struct QuerySource(string Agent, IPAddress? Address, string Near = "");
 
 /// <summary>Result of a query.</summary>
-/// <param name="Instances">The instances, in order.</param>
+/// <param name="Instances">The instances, in order. Local ones are decoded at each access, and pin their catalog.</param>
 /// <param name="Failovers">Number of other places that were tried.</param>
 public sealed record QueryResult(IReadOnlyList<ServiceInstance> Instances, int Failovers)
 {
@@ -62,38 +65,47 @@ public static class QueryExecution
     public static QueryResult Run(StateRoot root, PreparedQuery query, QuerySource source, int limit, Random random)
     {
         (string peer, int tries) = (query.Service.Peer, 0);
-        ServiceInstance[] found = Find(root.OfPeer(peer), query.Service);
+        QueriedInstances found = Find(root.OfPeer(peer), query.Service);
         foreach (FailoverTarget target in query.Service.FailoverTargets ?? [])
         {
-            if (found.Length == 0 && target.Peer.Length > 0)
+            if (found.Count == 0 && target.Peer.Length > 0)
                 (found, peer, tries) = (Find(root.OfPeer(target.Peer), query.Service), target.Peer, tries + 1);
         }
 
-        random.Shuffle(found);
+        random.Shuffle(CollectionsMarshal.AsSpan(found.Entries));
         if (peer.Length == 0 && NodeOf(root, source, query.Service.Near) is { } node)
-            found = Sorted(root, node, found);
-        if (limit > 0 && found.Length > limit)
-            found = found[..limit];
+            Sort(root, node, found);
+        if (limit > 0 && found.Count > limit)
+        {
+            found.Entries.RemoveRange(limit, found.Count - limit);
+            found.Entries.TrimExcess();
+        }
+
         return new QueryResult(found, tries) { Peer = peer };
     }
 
-    private static ServiceInstance[] Find(StateRoot root, QueriedService wanted)
+    private static QueriedInstances Find(StateRoot root, QueriedService wanted)
     {
         ServiceView view = wanted.Connect ? MeshView.Endpoints(root, wanted.Name).View : root.Catalog.Service(wanted.Name);
         TagSelection? tags = wanted.Tags is { Count: > 0 } ? TagSelection.WithNegations(wanted.Tags) : null;
         HashSet<string>? ignored = wanted.IgnoreCheckIds is { Count: > 0 } ? new(wanted.IgnoreCheckIds, StringComparer.Ordinal) : null;
-        return [.. view.Instances.Where(instance => IsHealthy(wanted, ignored, instance)
-            && HasAll(wanted.NodeMeta, instance.Node.Meta)
-            && HasAll(wanted.ServiceMeta, instance.Service.Meta)
-            && tags?.Matches(instance.Service.Tags) != false)];
-    }
+        var found = new QueriedInstances(view);
+        foreach ((_, RosterEntry entry) in view.Roster.Entries.Scan([]))
+        {
+            if (IsHealthy(entry)
+                && (wanted.NodeMeta is not { Count: > 0 } || HasAll(wanted.NodeMeta, view.NodeOf(entry).Meta))
+                && (wanted.ServiceMeta is not { Count: > 0 } || HasAll(wanted.ServiceMeta, view.ServiceOf(entry).Meta))
+                && tags?.Matches(view.ServiceOf(entry).Tags) != false)
+                found.Entries.Add(entry);
+        }
 
-    private static bool IsHealthy(QueriedService wanted, HashSet<string>? ignored, ServiceInstance instance)
-    {
-        if (ignored is null)
-            return wanted.OnlyPassing ? instance.AllPassing : instance.NotCritical;
-        return Array.TrueForAll(instance.Checks, check => ignored.Contains(check.CheckId)
-            || (wanted.OnlyPassing ? check.Status == CheckStatus.Passing : check.Status != CheckStatus.Critical));
+        return found;
+
+        bool IsHealthy(RosterEntry entry) => (wanted.OnlyPassing ? entry.AllPassing : entry.NotCritical)
+            || (ignored is not null && Array.TrueForAll(view.InstanceOf(entry).Checks, IsHarmless));
+
+        bool IsHarmless(CheckRecord check) => ignored!.Contains(check.CheckId)
+            || (wanted.OnlyPassing ? check.Status == CheckStatus.Passing : check.Status != CheckStatus.Critical);
     }
 
     private static bool HasAll(IReadOnlyDictionary<string, string>? wanted, IReadOnlyDictionary<string, string>? meta) =>
@@ -118,17 +130,22 @@ public static class QueryExecution
         return catalog.NodesDerived.Keep(AddressesKey, new NodesByAddress(names)).Names;
     }
 
-    private static ServiceInstance[] Sorted(StateRoot root, string node, ServiceInstance[] found)
+    private static void Sort(StateRoot root, string node, QueriedInstances found)
     {
-        ServiceInstance[] sorted = [.. root.Coordinates.FromNode(node, found, static instance => instance.Node.Name)];
-        int own = Array.FindIndex(sorted, instance => instance.Node.Name.Equals(node, StringComparison.OrdinalIgnoreCase));
-        if (own is > 0 and < LeadWithin)
-        {
-            ServiceInstance lead = sorted[own];
-            Array.Copy(sorted, 0, sorted, 1, own);
-            sorted[0] = lead;
-        }
+        List<RosterEntry> entries = found.Entries;
+        List<StrongBox<RosterEntry>> shuffled = entries.ConvertAll(static entry => new StrongBox<RosterEntry>(entry));
+        entries.Clear();
+        foreach (StrongBox<RosterEntry> each in root.Coordinates.FromNode(node, shuffled, each => NameOf(each.Value)))
+            entries.Add(each.Value);
+        int own = entries.FindIndex(0, Math.Min(entries.Count, LeadWithin), IsOwn);
+        if (own <= 0)
+            return;
+        RosterEntry lead = entries[own];
+        entries.RemoveAt(own);
+        entries.Insert(0, lead);
 
-        return sorted;
+        string NameOf(RosterEntry entry) => found.View.NodeOf(entry).Name;
+
+        bool IsOwn(RosterEntry entry) => NameOf(entry).Equals(node, StringComparison.OrdinalIgnoreCase);
     }
 }

@@ -14,7 +14,7 @@ internal sealed class AgentStreams(IFeedSource source, int shards = 1)
     private const int MaxViews = 2_000_000;
 
     /// <summary>Views beyond so many bytes of one delivery must ask again. With one more view, it still fits into a frame.</summary>
-    private const int DeliveryBytes = 4 * 1024 * 1024;
+    private static readonly int s_deliveryBytes = Math.Min(4 * 1024 * 1024, HostShape.Current.MessageBytes);
 
     private const int KeptBufferBytes = 64 * 1024;
 
@@ -207,7 +207,7 @@ internal sealed class AgentStreams(IFeedSource source, int shards = 1)
             Subscriptions.End(due, ViewEnd.Rights);
         else if (due.End == ViewEnd.None && due.Feed.Refresh() is not ViewEnd.None and var refusal)
             Subscriptions.End(due, refusal);
-        else if (due.Version < due.Feed.OldestVersion || _output.WrittenCount > DeliveryBytes)
+        else if (due.Version < due.Feed.OldestVersion || _output.WrittenCount > s_deliveryBytes)
             Subscriptions.End(due, ViewEnd.Lagged);
         due.IsDue = false;
         if (due.End != ViewEnd.None)
@@ -232,7 +232,7 @@ internal sealed class AgentStreams(IFeedSource source, int shards = 1)
         double share = follow.Topic.Kind is ViewKind.EndpointSet or ViewKind.Intentions ? 0.75 : 1;
         bool isFull = subscriber.Subscriptions.Count >= share * Publisher.MaxViewsOfAgent
             || Subscriptions.Count >= share * MaxViews / shards;
-        ViewEnd refusal = isFull ? ViewEnd.TooMany : work > DeliveryBytes ? ViewEnd.Lagged : ViewEnd.None;
+        ViewEnd refusal = isFull ? ViewEnd.TooMany : work > s_deliveryBytes ? ViewEnd.Lagged : ViewEnd.None;
         if (refusal == ViewEnd.None && Subscriptions.Add(subscriber, follow, out ViewRights? rights, out refusal) is { } added)
         {
             _rows.ResetWrittenCount();

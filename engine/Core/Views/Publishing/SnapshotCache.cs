@@ -1,3 +1,5 @@
+using Praetor.Core.Caching;
+
 namespace Praetor.Core.Views.Publishing;
 
 /// <summary>All rows of a feed as they travel.</summary>
@@ -10,15 +12,15 @@ internal sealed record Snapshot(long Version, int Count, byte[] Rows)
 }
 
 /// <summary>
-/// Lets agents that arrive at about the same time share their snapshots. It is emptied when it is full, and once a minute. Not thread-safe.
+/// Lets agents that arrive at about the same time share their snapshots. It is emptied when it is full, once a minute, and by the budget.
+/// Not thread-safe otherwise.
 /// </summary>
-internal sealed class SnapshotCache(int shards)
+internal sealed class SnapshotCache(int shards) : ReadCache
 {
-    private const int MaxBytes = 128 * 1024 * 1024;
     private const int EntryBytes = 512;
     private const int KeptMs = 60_000;
 
-    private Dictionary<Feed, Snapshot> _snapshots = [];
+    private volatile Dictionary<Feed, Snapshot> _snapshots = [];
     private long _bytes;
     private long _emptiedAtMs;
 
@@ -27,17 +29,26 @@ internal sealed class SnapshotCache(int shards)
 
     public void Keep(Feed feed, Snapshot snapshot)
     {
-        if (_snapshots.Remove(feed, out Snapshot? older))
+        ReadBudget budget = HostShape.ReadBudget;
+        Dictionary<Feed, Snapshot> kept = _snapshots;
+        if (kept.Remove(feed, out Snapshot? older))
             _bytes -= EntryBytes + older.Rows.Length;
-        if (_bytes + snapshot.Rows.Length > MaxBytes / Math.Min(shards, 2))
-            (_snapshots, _bytes) = ([], 0);
-        _snapshots[feed] = snapshot;
+        if (kept.Count == 0 || _bytes + snapshot.Rows.Length > budget.MaxBytes / 2 / Math.Min(shards, 2))
+            (kept, _bytes) = ([], 0);
+        kept[feed] = snapshot;
+        _snapshots = kept;
         _bytes += EntryBytes + snapshot.Rows.Length;
+        budget.TryKeep(this, _bytes);
+        NoteUse();
     }
 
     public void Tick(long nowMs)
     {
-        if (nowMs - _emptiedAtMs >= KeptMs)
-            (_snapshots, _bytes, _emptiedAtMs) = ([], 0, nowMs);
+        if (nowMs - _emptiedAtMs < KeptMs)
+            return;
+        _emptiedAtMs = nowMs;
+        Evict();
     }
+
+    protected override void Drop() => _snapshots = [];
 }

@@ -56,19 +56,10 @@ internal sealed class StateFeed(TableTopic kind, ViewTopic topic, Authorizer rig
             return ViewEnd.None;
         }
 
-        var all = new RowList(rights);
+        ArrayBufferWriter<byte> buffer = new(), rows = new();
+        var all = new RowList(rights) { Consumer = Append };
         kind.AddRows(source.Root, topic.Name, part: null, all);
         ViewEnd refusal = all.Refusal;
-        ArrayBufferWriter<byte> buffer = new(), rows = new();
-        foreach ((string key, object row) in all.Rows)
-        {
-            if (refusal != ViewEnd.None || (refusal = Encode(key, row, buffer, out EncodedRow encoded)) != ViewEnd.None)
-                break;
-            encoded.Write(new FieldWriter(rows));
-            if (rows.WrittenCount > maxBytes)
-                refusal = ViewEnd.TooLarge;
-        }
-
         work += (long)RowBytes * all.Hidden;
         if (refusal != ViewEnd.None)
         {
@@ -81,6 +72,15 @@ internal sealed class StateFeed(TableTopic kind, ViewTopic topic, Authorizer rig
         Head = kind.HeadOf(source.Root, topic.Name) with { HasHidden = _hidden > 0 };
         source.Snapshots.Keep(this, snapshot);
         return ViewEnd.None;
+
+        // Row by row, because decoded rows are three times as large, and a view may prove too large only at its end.
+        ViewEnd Append(string key, object row)
+        {
+            if (Encode(key, row, buffer, out EncodedRow encoded) is not ViewEnd.None and var end)
+                return end;
+            encoded.Write(new FieldWriter(rows));
+            return rows.WrittenCount > Math.Min(maxBytes, HostShape.Current.MessageBytes) ? ViewEnd.TooLarge : ViewEnd.None;
+        }
     }
 
     private ViewEnd Encode(string key, object row, ArrayBufferWriter<byte> buffer, out EncodedRow encoded)

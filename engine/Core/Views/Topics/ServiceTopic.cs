@@ -31,9 +31,12 @@ internal sealed class ServiceTopic : CatalogTopic
         CatalogTables catalog = root.Catalog;
         byte[] below = part is null ? CatalogKey.Below(name) : CatalogKey.Below(name, part);
         // After an instance has got another name, its checks still carry the old one.
-        List<CheckRecord> named = [.. catalog.Read<CheckRecord>(catalog.CheckTable.Strays, below, keep: false)];
+        foreach (CheckRecord check in catalog.Read<CheckRecord>(catalog.CheckTable.Strays, below, keep: false))
+            AddNamed(catalog, name, check, rows);
         foreach (ServiceRecord service in catalog.Read<ServiceRecord>(catalog.ByName.Members, below, keep: false))
         {
+            if (rows.Refusal == ViewEnd.TooLarge)
+                return;
             List<CheckRecord> checks = ChecksOf(catalog, service);
             if (rows.Shows(rows.Viewer.Sees(service)) && catalog.FindNode(service.Node) is { } node)
             {
@@ -44,10 +47,12 @@ internal sealed class ServiceTopic : CatalogTopic
                     checks.RemoveAll(rows.Viewer.Sees);
             }
 
-            named.AddRange(checks.Where(check => check.ServiceId.Length > 0 && CatalogBatch.IsSameName(name, check.ServiceName)));
+            foreach (CheckRecord check in checks)
+            {
+                if (check.ServiceId.Length > 0 && CatalogBatch.IsSameName(name, check.ServiceName))
+                    AddNamed(catalog, name, check, rows);
+            }
         }
-
-        named.ForEach(check => AddNamed(catalog, name, check, rows));
     }
 
     public override StateRoot Build(string name, ViewHead head, IEnumerable<KeyValuePair<string, object>> rows) =>

@@ -106,6 +106,9 @@ internal sealed class RowList(Authorizer rights)
     /// <summary>The rows by key.</summary>
     public Dictionary<string, object> Rows { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Takes each new row at once, and returns a refusal. <see cref="Rows"/> then has only their keys. Optional.</summary>
+    public Func<string, object, ViewEnd>? Consumer { get; init; }
+
     /// <summary>Number of rows that were left out.</summary>
     public int Hidden { get; private set; }
 
@@ -124,7 +127,10 @@ internal sealed class RowList(Authorizer rights)
     /// <summary>Adds a visible row. Adding it again has no effect.</summary>
     public void Add(string key, object row)
     {
-        Rows[key] = row;
+        if (Consumer is null)
+            Rows[key] = row;
+        else if (Refusal == ViewEnd.None && Rows.TryAdd(key, key))
+            Refusal = Consumer(key, row);
         CheckCount();
     }
 

@@ -51,7 +51,10 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
     [InlineData("catalog/node/n0?pretty")]
     [InlineData("catalog/node-services/n0?")]
     [InlineData("internal/ui/nodes?")]
+    [InlineData("internal/ui/nodes?filter=Services.Service==s9")]
+    [InlineData("internal/ui/node/n0?")]
     [InlineData("internal/ui/services?")]
+    [InlineData("internal/ui/services?filter=Node.Node+not+matches+%227%22")]
     [InlineData("session/list?")]
     public async Task A_long_list_arrives_in_pieces_with_the_body_and_headers_of_a_whole_one(string target)
     {

@@ -143,6 +143,31 @@ public sealed class SlowReaderTests : IDisposable
     }
 
     [Fact]
+    public async Task A_reader_does_not_wait_until_all_stalled_clients_before_it_have_had_their_time()
+    {
+        for (int i = 0; i < 20; i++)
+            Ask("/own");
+        Client reader = Ask("/own");
+
+        _time.Advance(TimeSpan.FromSeconds(61));
+
+        Assert.True((await reader.ReadAllAsync()).Length > Long);
+    }
+
+    [Fact]
+    public async Task An_answer_that_finds_no_room_for_two_minutes_is_refused()
+    {
+        Client one = Ask("/own"), other = Ask("/own"), waiting = Ask("/own");
+        for (int i = 0; i < 3; i++)
+        {
+            await Task.WhenAll(one.ReadAsync(Long / 4), other.ReadAsync(Long / 4));
+            _time.Advance(TimeSpan.FromSeconds(40));
+        }
+
+        Assert.Contains("try again later", await waiting.ReadAllAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task At_the_limit_a_connection_that_reads_nothing_gives_up_its_room()
     {
         await using TestServer server = await TestServer.StartAsync(new TestServerOptions

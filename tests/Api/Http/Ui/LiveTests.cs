@@ -231,6 +231,17 @@ public sealed class LiveTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_topic_above_its_share_of_the_heap_is_refused()
+    {
+        var (cache, time) = (new LiveCache { MaxTopicBytes = 100 }, new ManualTime());
+        var topic = new ServicesTopic { Name = "services" };
+        await RegisterAsync("web", "critical");
+
+        Assert.Throws<TooManyRowsException>(
+            () => cache.Get(topic, _server.Runtime.Root, Authorizer.Everything, new RecentChanges(_server.Runtime, time), time));
+    }
+
+    [Fact]
     public async Task An_unknown_topic_is_refused() => await _server.AssertAllAsync("""
         GET /v1/internal/ui/live?topic=nonsense||400|=Unknown topic: nonsense
         GET /v1/internal/ui/live?topic=services%0adata:||400|Unknown topic

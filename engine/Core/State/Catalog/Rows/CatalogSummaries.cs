@@ -78,7 +78,7 @@ public static class CatalogSummaries
         return counts;
     }
 
-    /// <summary>Returns the checks that do not pass, node by node.</summary>
+    /// <summary>Returns the checks that do not pass, node by node and without outputs, since a node may have thousands.</summary>
     public static IEnumerable<List<CheckRecord>> FailingChecksByNode(this CatalogTables catalog)
     {
         List<CheckRecord> ofOne = [];
@@ -90,7 +90,7 @@ public static class CatalogSummaries
                 ofOne = [];
             }
 
-            ofOne.Add(check);
+            ofOne.Add(check with { Output = "", Notes = "", Definition = null });
         }
 
         if (ofOne.Count > 0)

@@ -1,0 +1,67 @@
+using System.Buffers;
+using System.Numerics;
+
+namespace Praetor.Core.Caching;
+
+/// <summary>
+/// The pool for buffers that grow with an answer. The runtime's pool keeps arrays of each size for every thread and core, which can fill
+/// a small heap. So long arrays wait here, where the collector may take them. Thread-safe.
+/// </summary>
+public static class SpareArrays
+{
+    private const int ArraysOfOneSize = 16;
+    private const int LongestBytes = 1 << 30;
+
+    private static readonly int s_shortBytes = HostShape.Current.PooledArrayBytes;
+    private static readonly Lock s_gate = new();
+    private static readonly WeakReference<byte[]?>?[] s_spare = new WeakReference<byte[]?>?[31 * ArraysOfOneSize];
+
+    /// <summary>Returns an array of at least this length, with any content.</summary>
+    public static byte[] Rent(int bytes) => IsLong(bytes) ? RentLong(bytes) : ArrayPool<byte>.Shared.Rent(bytes);
+
+    /// <summary>Takes back an array of this pool, or of the runtime's.</summary>
+    public static void Return(byte[] array)
+    {
+        if (IsLong(array.Length))
+            ReturnLong(array);
+        else
+            ArrayPool<byte>.Shared.Return(array);
+    }
+
+    private static bool IsLong(int bytes) => bytes > s_shortBytes && bytes <= LongestBytes;
+
+    private static byte[] RentLong(int bytes)
+    {
+        int length = (int)BitOperations.RoundUpToPowerOf2((uint)bytes);
+        lock (s_gate)
+        {
+            foreach (WeakReference<byte[]?>? place in PlacesOf(length))
+            {
+                if (place is null || !place.TryGetTarget(out byte[]? array))
+                    continue;
+                place.SetTarget(null);
+                return array;
+            }
+        }
+
+        return GC.AllocateUninitializedArray<byte>(length);
+    }
+
+    private static void ReturnLong(byte[] array)
+    {
+        lock (s_gate)
+        {
+            foreach (ref WeakReference<byte[]?>? place in PlacesOf(array.Length))
+            {
+                place ??= new(null);
+                if (place.TryGetTarget(out _))
+                    continue;
+                place.SetTarget(array);
+                return;
+            }
+        }
+    }
+
+    private static Span<WeakReference<byte[]?>?> PlacesOf(int length) =>
+        s_spare.AsSpan(BitOperations.Log2((uint)length) * ArraysOfOneSize, ArraysOfOneSize);
+}
