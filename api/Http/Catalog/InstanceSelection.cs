@@ -24,7 +24,4 @@ public sealed class InstanceSelection(IReadOnlyList<string> tags, NodeMetaFilter
 
     /// <summary>True if an entry of a view stays.</summary>
     public bool Keeps(ServiceView view, RosterEntry entry) => (!onlyPassing || entry.AllPassing) && _rows.Keeps(view, entry);
-
-    /// <summary>True if a decoded instance stays.</summary>
-    public bool Keeps(ServiceInstance instance) => (!onlyPassing || instance.AllPassing) && _rows.Keeps(instance);
 }

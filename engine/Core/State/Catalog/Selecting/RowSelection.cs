@@ -99,9 +99,6 @@ public sealed record RowSelection
         return Test(new InstanceRow(view, entry, keepsBytes ? RowKeeping.Bytes : RowKeeping.Record));
     }
 
-    /// <summary>True if a decoded instance stays.</summary>
-    public bool Keeps(ServiceInstance instance) => Test is null || Keeps(new ServiceView(0, 0, []), new RosterEntry(instance));
-
     /// <summary>Returns those of <see cref="CatalogTables.ServiceNames"/> of which an instance may stay.</summary>
     public IEnumerable<string> ServiceNames(CatalogTables catalog)
     {
