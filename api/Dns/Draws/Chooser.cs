@@ -16,13 +16,15 @@ internal sealed class Chooser(Shuffler shuffler)
     {
         if (!scope.MayRead(view) || view.Count == 0)
             return false;
-        if (ServiceAnswers.Of(view.Roster, scope.Zone).Find(view, wish, scope.IsInHurry, out Outline outline) is { } pool)
+        var kept = ServiceAnswers.Of(view.Roster, scope.Zone);
+        if (kept.Find(view, wish, scope.IsInHurry, out Outline outline) is { } pool)
         {
             pool.Fill(selection, _draw);
             return pool.Count > 0;
         }
 
         scope.NeedsBuild = scope.IsInHurry;
+        scope.IsTooLarge = kept.IsTooLarge || !view.Budget.Fits(view.Roster.Bytes);
         return !scope.IsInHurry && DrawFromRows(view, scope.Zone, wish, outline, selection);
     }
 

@@ -26,11 +26,14 @@ internal sealed class ServiceAnswers(DerivedAnswers home, DnsZone zone) : ReadCa
     private readonly Lock _gate = new();
     private volatile Published _published = Published.Nothing;
     private volatile bool _isInLongBuild;
-    private InstanceTable? _table = new();
+    private volatile InstanceTable? _table = new();
     private Outline _outline;
 
     /// <summary>While the service is too large: below so many instances, it is prepared again.</summary>
     private int _retryBelow;
+
+    /// <summary>True if the service was too large when it was last asked for.</summary>
+    public bool IsTooLarge => _table is null && _published != Published.Nothing;
 
     /// <summary>Returns what is kept for the service of a roster with instances.</summary>
     public static ServiceAnswers Of(Roster roster, DnsZone zone) =>

@@ -74,13 +74,8 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
         ViewContent? read = MayBeStale(known)
             ? await views.ReadStaleAsync(question.View, s_ownWritesLimit).ConfigureAwait(false)
             : await views.ReadAfterAsync(question.View, BarrierKind.Default).ConfigureAwait(false);
-        if (read is not { } content || !HasLeader(content) || !Covers(question.View, question.Topic, content))
-            return null;
-        (ResponderPool pool, ResolvedInputs inputs) = (RespondersOf(question.View), InputsOf(question, content, lastKnownAge: null));
-        PooledReply reply = pool.Answer(question.Packet, question.Asker, inputs with { IsInHurry = true }, IDnsAnswers.LengthBytes);
-        if (reply.Length == Responder.NeedsBuild)
-            reply = await pool.BuildAsync(question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes, default).ConfigureAwait(false);
-        if (reply.Length == Responder.NeedsServer)
+        if (read is not { } content || !HasLeader(content)
+            || await AnswerAsync(question, content, lastKnownAge: null).ConfigureAwait(false) is not { } reply)
             return null;
         if (reply.Array is not null)
             views.CountHit();
@@ -88,7 +83,7 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
     }
 
     /// <summary>Returns the reply for the time in which no server answers (dns 10.1); null if the view has none that may be used.</summary>
-    public PooledReply? AnswerLastKnown(ViewQuestion question)
+    public async ValueTask<PooledReply?> AnswerLastKnownAsync(ViewQuestion question)
     {
         // A view of another datacenter answers only while that does.
         if (question.View.Follower.Datacenter.Length > 0)
@@ -97,11 +92,8 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
             return null;
         if (_outdated.TryGetValue(question.View, out Progress? outdated) && ReferenceEquals(outdated, content.Progress))
             return null;
-        if (!Covers(question.View, question.Topic, content))
-            return null;
-        ResolvedInputs inputs = InputsOf(question, content, views.AgeOf(content));
         // Recursors may be out of reach, too. The last reply has what they said.
-        if (responders.Answer(question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes) is not { Array: { } frame } reply)
+        if (await AnswerAsync(question, content, views.AgeOf(content)).ConfigureAwait(false) is not { Array: { } frame } reply)
             return null;
         if (HasCode(reply, ResponseCode.NoError))
         {
@@ -160,8 +152,22 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
         (content.Rights.ExpirationTime is not { } end || end > backend.Time.GetUtcNow())
         && (view.Topic == topic || content.Find(topic.Name) is null);
 
-    private static ResolvedInputs InputsOf(ViewQuestion question, ViewContent content, TimeSpan? lastKnownAge) =>
-        new(question.Hosts, null, View: new ViewedState(content.Root, content.Rights.Caller.Authorizer, lastKnownAge));
+    private async ValueTask<PooledReply?> AnswerAsync(ViewQuestion question, ViewContent content, TimeSpan? lastKnownAge)
+    {
+        if (!Covers(question.View, question.Topic, content))
+            return null;
+        var state = new ViewedState(content.Root, content.Rights.Caller.Authorizer, lastKnownAge);
+        var inputs = new ResolvedInputs(question.Hosts, null, View: state, IsInHurry: true);
+        ResponderPool pool = RespondersOf(question.View);
+        PooledReply reply = pool.Answer(question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes);
+        if (reply.Length is Responder.NeedsBuild or Responder.NeedsWalk)
+        {
+            reply = await pool.FinishAsync(reply, question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes, CancellationToken.None)
+                .ConfigureAwait(false);
+        }
+
+        return reply.Length is Responder.NeedsServer or Responder.NeedsWalk ? null : reply;
+    }
 }
 
 /// <summary>A question about a service or node, with the view that knows about it.</summary>

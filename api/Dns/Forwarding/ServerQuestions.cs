@@ -39,7 +39,7 @@ internal sealed class ServerQuestions(AnswerOnce ask, LastReplies last, TimeProv
         if (asker.HasOwnRights)
             return await CallAsync(packet, asker, resolved, null, s_noReply, cancellation).ConfigureAwait(false);
         if (_isOutage && Volatile.Read(ref _lateCalls) >= MaxLateCalls)
-            return FindLastKnown(packet.Span, asker, viewed);
+            return await FindLastKnownAsync(packet, asker, viewed).ConfigureAwait(false);
 
         // An answer that needed no server tells nothing about an outage. A wait for a barrier counts as one for a server.
         Task<PooledReply?> ofView = viewed?.Views.AnswerAsync(viewed).AsTask() ?? s_noReply;
@@ -56,11 +56,13 @@ internal sealed class ServerQuestions(AnswerOnce ask, LastReplies last, TimeProv
             return reply;
         _isOutage = Volatile.Read(ref _replies) == repliesBefore;
         Duties.OfProcess.Track("late DNS call", CountLateAsync(call));
-        return FindLastKnown(packet.Span, asker, viewed) ?? await WithinAsync(call, s_furtherPatience).ConfigureAwait(false);
+        return await FindLastKnownAsync(packet, asker, viewed).ConfigureAwait(false)
+            ?? await WithinAsync(call, s_furtherPatience).ConfigureAwait(false);
     }
 
-    private PooledReply? FindLastKnown(ReadOnlySpan<byte> packet, LateAsker asker, ViewQuestion? viewed) =>
-        viewed?.Views.AnswerLastKnown(viewed) ?? last.Find(packet, asker.Transport);
+    private async ValueTask<PooledReply?> FindLastKnownAsync(ReadOnlyMemory<byte> packet, LateAsker asker, ViewQuestion? viewed) =>
+        (viewed is null ? null : await viewed.Views.AnswerLastKnownAsync(viewed).ConfigureAwait(false))
+        ?? last.Find(packet.Span, asker.Transport);
 
     private async ValueTask<PooledReply?> WithinAsync(Task<PooledReply?> call, TimeSpan patience)
     {

@@ -5,6 +5,7 @@ using Praetor.Api.Dns.Wire;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Gateways;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Runtime.Acl;
 
@@ -73,6 +74,9 @@ public sealed class LookupScope
     /// <summary>Set by a lookup that gave up for that reason. Its outcome means nothing.</summary>
     public bool NeedsBuild { get; set; }
 
+    /// <summary>True if that service is too large to keep, so that each question about it is long work.</summary>
+    public bool IsTooLarge { get; set; }
+
     /// <summary>Hosts outside the served domains, resolved by recursors; null if none were queried.</summary>
     public ResolvedHosts? Resolved { get; set; }
 
@@ -111,7 +115,7 @@ public sealed class LookupScope
         _tokens = gathered.Tokens;
         Wanted.Clear();
         (IsOfView, LacksRows) = (gathered.View is not null, false);
-        IsInHurry = gathered.IsInHurry;
+        (IsInHurry, IsTooLarge) = (gathered.IsInHurry, false);
         HasEdns = edns.Present;
         if (edns.HasSubnet)
             SetAddress(edns.SubnetAddress, edns.SubnetFamily switch { 1 => 4, 2 => 16, _ => 0 });
@@ -142,8 +146,22 @@ public sealed class LookupScope
     public bool MayRead(ServiceView view)
     {
         NeedsBuild |= IsInHurry && !view.IsQuick;
+        // It is built also if this answer does without, or each question would leave the loop.
+        if (!NeedsBuild)
+            _ = view.Roster;
         return !NeedsBuild;
     }
+
+    /// <summary>The same for the rosters that decide which endpoints or gateways lead to a service.</summary>
+    public bool MayReadMesh(StateRoot root, NameKind kind, string service) => kind switch
+    {
+        // A preview runs on no loop, and must not report hidden rows that its answer does not need.
+        _ when Reader is not null => true,
+        NameKind.Connect => MayRead(root.Catalog.EndpointsOf(service))
+            && (!MeshView.HasTerminatingGateways(root) || MayRead(root.Catalog.Service(service))),
+        NameKind.Ingress => MayRead(root.Catalog.EndpointsOf(service)),
+        _ => true,
+    };
 
     /// <summary>The caller with a token; null if the token is unknown, or has become <see cref="WantedToken"/>.</summary>
     public Caller? CallerOf(string secret, Func<string, Caller?> find)
@@ -164,7 +182,7 @@ public sealed class LookupScope
     public void SetAddress(ReadOnlySpan<byte> address, int length)
     {
         _addressLength = length;
-        Array.Clear(_address);
+        _address.AsSpan(0, 16).Clear();
         address[..Math.Min(address.Length, _address.Length)].CopyTo(_address);
     }
 
@@ -177,6 +195,7 @@ public sealed class Question
     private readonly byte[] _name = new byte[DnsLimits.NameBytes];
     private readonly byte[] _lowerName = new byte[DnsLimits.NameBytes];
     private int _length;
+    private QueryName _parts;
 
     /// <summary>The name as written, in wire format.</summary>
     public ReadOnlySpan<byte> Name => _name.AsSpan(0, _length);
@@ -185,7 +204,7 @@ public sealed class Question
     public ReadOnlySpan<byte> LowerName => _lowerName.AsSpan(0, _length);
 
     /// <summary>The parsed name.</summary>
-    public QueryName Parts { get; private set; }
+    public ref readonly QueryName Parts => ref _parts;
 
     /// <summary>Type of the question.</summary>
     public RecordType Type { get; private set; }
@@ -211,7 +230,7 @@ public sealed class Question
         NameText.ToLower(name, _lowerName);
         Type = type;
         Owner = owner;
-        Parts = QueryNameParser.Parse(LowerName, type, zone);
+        _parts = QueryNameParser.Parse(LowerName, type, zone);
     }
 
     /// <summary>Returns labels as lower-case text; see <see cref="NameText.Write"/>.</summary>

@@ -34,17 +34,16 @@ internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
         }
 
         QueriedService wanted = query.Service;
-        CatalogTables catalog = root.OfPeer(wanted.Peer).Catalog;
-        ServiceView view = wanted.Connect ? catalog.EndpointsOf(wanted.Name) : catalog.Service(wanted.Name);
         if (IsLikeServiceName(wanted))
         {
+            ServiceView view = root.OfPeer(wanted.Peer).Catalog.Service(wanted.Name);
             var rule = DrawRule.Of(question.Type, wanted.OnlyPassing, scope.Settings.Options);
             var wish = new Wish(rule, wanted.Tags is [var tag] ? tag.ToLowerInvariant() : "");
             if (services.TryDraw(scope, question, view, wish, new Sections(answers, additional, TtlS(scope, query), depth)))
                 return LookupOutcome.Answered;
         }
 
-        if (!scope.MayRead(view))
+        if (!MayRun(scope, root, wanted))
             return LookupOutcome.NotFound;
         QueryResult result = QueryExecution.Run(root, query, new QuerySource(scope.Agent, scope.Address), limit: 0, Random.Shared);
         return AddOrFailOver(scope, question, query, result, answers, additional, depth);
@@ -99,6 +98,16 @@ internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
         return services.TryAdd(scope, question, result.Instances, zone, isSorted: query.Service.Near.Length > 0, to)
             ? LookupOutcome.Answered
             : LookupOutcome.NotFound;
+    }
+
+    /// <summary>True if this thread may find all rosters that a query can need.</summary>
+    private static bool MayRun(LookupScope scope, StateRoot root, QueriedService wanted)
+    {
+        return MayRead(root.OfPeer(wanted.Peer))
+            && (wanted.FailoverTargets ?? []).All(target => target.Peer.Length == 0 || MayRead(root.OfPeer(target.Peer)));
+
+        bool MayRead(StateRoot place) =>
+            wanted.Connect ? scope.MayReadMesh(place, NameKind.Connect, wanted.Name) : scope.MayRead(place.Catalog.Service(wanted.Name));
     }
 
     /// <summary>True if a query selects and orders as a <c>.service</c> name does, so that it can draw from the same pools.</summary>

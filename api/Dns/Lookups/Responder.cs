@@ -43,6 +43,9 @@ public sealed class Responder
     /// <summary>Result of <see cref="Answer"/>: ask again off the loop, without <see cref="ResolvedInputs.IsInHurry"/>.</summary>
     public const int NeedsBuild = -8;
 
+    /// <summary>The same for a service that is too large to keep, whose roster each question walks.</summary>
+    public const int NeedsWalk = -9;
+
     /// <summary>Answers from an older state count as stale in the metrics (dns 10).</summary>
     private static readonly TimeSpan s_staleAge = TimeSpan.FromSeconds(5);
 
@@ -145,7 +148,7 @@ public sealed class Responder
         if (WantedToken is not null)
             return NeedsToken;
         if (_scope is { NeedsBuild: true })
-            return NeedsBuild;
+            return _scope.IsTooLarge ? NeedsWalk : NeedsBuild;
         if (_missing != 0)
             return _missing;
         if (_scope?.FailedQuery is not null)

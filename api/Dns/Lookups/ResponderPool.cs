@@ -12,11 +12,18 @@ namespace Praetor.Api.Dns.Lookups;
 /// <summary>A pool of responders with reply buffers; it grows to the number of concurrent answers. Thread-safe.</summary>
 internal sealed class ResponderPool(DnsBackend backend, ulong seed)
 {
+    /// <summary>So many questions may wait for the walk of a service that is too large to keep. Further ones fail at once.</summary>
+    private const int MaxWalks = 256;
+
     /// <summary>An election takes less. After this time without a leader, the last known state answers (dns 10.1).</summary>
     public static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(1);
 
     /// <summary>One long build runs at a time, which bounds their memory. Those who wait for the same service then find it ready.</summary>
     private static readonly SemaphoreSlim s_buildTurn = new(1);
+
+    /// <summary>Walks take turns among themselves. They never cease, so they must not hold up the builds.</summary>
+    private static readonly SemaphoreSlim s_walkTurn = new(1);
+    private static int s_walks;
 
     /// <summary>Lock it to use it. A concurrent bag keeps its items with their threads, so a replaced pool would stay alive.</summary>
     private readonly Stack<LentResponder> _idle = [];
@@ -59,8 +66,10 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
                         Caller? caller = await CompileAsync(reply.Token!, cancellation).ConfigureAwait(false);
                         gathered = gathered with { Tokens = new CompiledToken(reply.Token!, caller, gathered.Tokens) };
                         break;
-                    case Responder.NeedsBuild:
-                        reply = await BuildAsync(packet, asker, gathered, offset, cancellation).ConfigureAwait(false);
+                    case Responder.NeedsBuild or Responder.NeedsWalk:
+                        reply = await FinishAsync(reply, packet, asker, gathered, offset, cancellation).ConfigureAwait(false);
+                        if (reply.Length == Responder.NeedsWalk)
+                            return Fail(packet.Span, asker, offset);
                         continue;
                     case Responder.AskDatacenter:
                         return await backend.State.Others!.AskAsync(reply.Datacenter, backend, packet, asker, hosts, offset, cancellation).ConfigureAwait(false);
@@ -77,24 +86,50 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
         {
             if (fault is not (NoLeaderException or IOException or OverloadedException))
                 DnsLog.AnswerFailed(backend.Logger, fault);
-            using LentResponder lent = Take();
-            return lent.Keep(lent.Responder.Fail(packet.Span, asker.Transport, lent.Buffer), offset);
+            return Fail(packet.Span, asker, offset);
         }
     }
 
-    /// <summary>Makes the attempt after <see cref="Responder.NeedsBuild"/>, on the thread pool.</summary>
-    public async Task<PooledReply> BuildAsync(
-        ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedInputs gathered, int offset, CancellationToken cancellation)
+    /// <summary>Does on the thread pool what an attempt in a hurry has left undone. If too many walks wait, it stays undone.</summary>
+    public async ValueTask<PooledReply> FinishAsync(
+        PooledReply reply, ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedInputs hurried, int offset, CancellationToken cancellation)
     {
-        await s_buildTurn.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        if (reply.Length == Responder.NeedsBuild)
+            reply = await InTurnAsync(s_buildTurn, Responder.NeedsBuild).ConfigureAwait(false);
+        if (reply.Length != Responder.NeedsWalk)
+            return reply;
         try
         {
-            return Answer(packet.Span, asker, gathered with { IsInHurry = false }, offset);
+            return Interlocked.Increment(ref s_walks) <= MaxWalks
+                ? await InTurnAsync(s_walkTurn, Responder.NeedsWalk).ConfigureAwait(false)
+                : reply;
         }
         finally
         {
-            s_buildTurn.Release();
+            Interlocked.Decrement(ref s_walks);
         }
+
+        async Task<PooledReply> InTurnAsync(SemaphoreSlim turn, int work)
+        {
+            await turn.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            try
+            {
+                // An earlier turn may have built the service, or found it too large.
+                return work == Responder.NeedsBuild && Answer(packet.Span, asker, hurried, offset) is var again && again.Length != work
+                    ? again
+                    : Answer(packet.Span, asker, hurried with { IsInHurry = false }, offset);
+            }
+            finally
+            {
+                turn.Release();
+            }
+        }
+    }
+
+    private PooledReply Fail(ReadOnlySpan<byte> packet, LateAsker asker, int offset)
+    {
+        using LentResponder lent = Take();
+        return lent.Keep(lent.Responder.Fail(packet, asker.Transport, lent.Buffer), offset);
     }
 
     /// <summary>Waits for a large token; null if it was deleted meanwhile, or has expired.</summary>

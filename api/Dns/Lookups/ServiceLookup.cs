@@ -69,7 +69,7 @@ internal sealed class ServiceLookup(HostResolver hosts, Chooser chooser)
     /// <summary>Answers with gateways depend on more than the catalog, so nothing is kept for them.</summary>
     private bool TryAddWithGateways(LookupScope scope, Question question, string name, in Wish wish, in Sections to)
     {
-        if (question.Parts.Kind == NameKind.Connect && !scope.MayRead(scope.Tables.EndpointsOf(name)))
+        if (!scope.MayReadMesh(scope.Root, question.Parts.Kind, name))
             return false;
         MeshView found = question.Parts.Kind switch
         {
@@ -148,7 +148,7 @@ internal sealed class ServiceLookup(HostResolver hosts, Chooser chooser)
                 TtlS = ttlS,
                 Glue = additional.Count > glue ? glue : -1,
             });
-            if (addTexts && instance.Node.Name is not null)
+            if (addTexts && instance.Node is { Name: not null, Texts.Length: > 0 })
                 NodeLookup.AddTexts(instance.Node, instance.Node.Name, ttlS, additional);
         }
     }

@@ -106,6 +106,20 @@ public sealed class DrawCostTests
     }
 
     [Fact]
+    public async Task A_service_that_is_too_large_to_keep_is_answered_apart_from_the_builds()
+    {
+        var pool = new ResponderPool(DrawWorld.Of(DrawWorld.Many(500), budget: 300_000).Backend, seed: 1);
+        (byte[] query, LateAsker asker) = (new DnsQuery(Web).ToBytes(), new LateAsker(DnsTransport.Udp, []));
+
+        for (int i = 0; i < 2; i++)
+        {
+            PooledReply reply = await pool.AnswerAsync(query, asker, null, 0, TestContext.Current.CancellationToken);
+            Assert.Equal(3, DnsMessage.Parse(reply.Array.AsSpan(0, reply.Length)).Answers.Count);
+            Assert.Equal(Responder.NeedsWalk, pool.Answer(query, asker, new(null, null, IsInHurry: true), 0).Length);
+        }
+    }
+
+    [Fact]
     public async Task A_loop_leaves_a_long_build_to_the_thread_pool_where_askers_share_it()
     {
         DnsWorld world = DrawWorld.Of(DrawWorld.Many(300));
