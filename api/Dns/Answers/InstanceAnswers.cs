@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.Codec;
@@ -113,6 +114,7 @@ internal sealed class InstanceAnswers
         Clamped(health.Weigh(service.Weights.Passing, service.Weights.Warning));
 
     /// <summary>Returns the address for a query type.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public AddressChoice For(RecordType type) => type switch
     {
         RecordType.A => Ipv4,
@@ -135,6 +137,7 @@ internal sealed class InstanceAnswers
     public bool HasPort(ReadOnlySpan<char> name) => name.IsEmpty || ServicePort.Find(Ports, name) is not null;
 
     /// <summary>Returns the SRV port with a name; for an empty one, the default port.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ushort PortOf(string name) =>
         Ports is not null && ServicePort.Find(Ports, name) is { IsDefault: false } named ? Clamped(named.Port) : _port;
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Praetor.Api.Dns.Answers;
 
 /// <summary>The records of one section, reused for each reply. Not thread-safe.</summary>
@@ -18,17 +20,22 @@ public sealed class RecordList
     public ReadOnlySpan<AnswerRecord> Records => _records.AsSpan(0, Count);
 
     /// <summary>Appends a record.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Add(in AnswerRecord record)
     {
         if (Count == _records.Length)
             Array.Resize(ref _records, Count * 2);
-        _records[Count++] = record;
+        // A copy of the whole struct would call the collector's barrier for each reference, also for null.
+        ref AnswerRecord next = ref _records[Count++];
+        (next.Owner, next.Target, next.Data) = (record.Owner, record.Target, record.Data);
+        (next.TtlS, next.Type, next.Weight, next.Port, next.Glue) = (record.TtlS, record.Type, record.Weight, record.Port, record.Glue);
     }
 
     /// <summary>Removes records from the end until <paramref name="count"/> are left.</summary>
     public void CutTo(int count) => Count = Math.Min(Count, count);
 
     /// <summary>Removes all records.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Clear()
     {
         Count = 0;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
@@ -114,6 +115,7 @@ internal sealed class Selection
             _picks = new Pick[KeptPicks];
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void OfferAddress(InstanceAnswers instance, AddressChoice address)
     {
         if (address.Form == AddressForm.Host)
@@ -128,6 +130,7 @@ internal sealed class Selection
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool TryAdd(InstanceAnswers instance, AddressChoice address, int hash, int leastDataBytes)
     {
         int slot = hash & (Slots - 1);
@@ -143,6 +146,7 @@ internal sealed class Selection
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Add(InstanceAnswers instance, AddressChoice address, int slot)
     {
         if (_count == _picks.Length)

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Praetor.Api.Dns.Draws;
 
 /// <summary>Random numbers for the order of answers: SplitMix64. A seed makes the order repeatable for tests. Not for secrets.</summary>
@@ -18,6 +20,7 @@ internal sealed class Shuffler(ulong seed)
     public double Wait(int weight) => -Math.Log((Below(Fractions) + 0.5) / Fractions) / RateOf(weight);
 
     /// <summary>Returns a number from 0 to <paramref name="count"/> - 1.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public long Below(long count)
     {
         ulong z = _state += Step;

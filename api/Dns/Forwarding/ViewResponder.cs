@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
@@ -28,6 +29,7 @@ internal sealed class ViewResponder(DnsViews views, DnsBackend backend, LastRepl
     private Responder Responder => field ??= new Responder(backend, seed);
 
     /// <summary>Returns the length of the reply; 0 if the question needs more than a current view.</summary>
+    [SkipLocalsInit]
     public int Answer(ReadOnlySpan<byte> packet, ReadOnlySpan<byte> client, Span<byte> reply)
     {
         if (!backend.Settings.Options.AllowStale || DnsRequestParser.Parse(packet, out DnsRequest request) != RequestVerdict.Question

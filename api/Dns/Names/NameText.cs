@@ -1,3 +1,5 @@
+using System.Runtime.Intrinsics;
+
 namespace Praetor.Api.Dns.Names;
 
 /// <summary>Converts names between wire format and text.</summary>
@@ -7,7 +9,15 @@ public static class NameText
     public static void ToLower(ReadOnlySpan<byte> name, Span<byte> destination)
     {
         // A length byte is at most 63, so it cannot be mistaken for a capital letter (65-90).
-        for (int i = 0; i < name.Length; i++)
+        int i = 0;
+        for (; i + Vector128<byte>.Count <= name.Length; i += Vector128<byte>.Count)
+        {
+            Vector128<byte> part = Vector128.Create(name[i..]);
+            Vector128<byte> isCapital = Vector128.LessThanOrEqual(part - Vector128.Create((byte)'A'), Vector128.Create((byte)('Z' - 'A')));
+            (part | (isCapital & Vector128.Create((byte)0x20))).CopyTo(destination[i..]);
+        }
+
+        for (; i < name.Length; i++)
         {
             byte b = name[i];
             destination[i] = (uint)(b - 'A') <= 'Z' - 'A' ? (byte)(b | 0x20) : b;
@@ -31,7 +41,12 @@ public static class NameText
                 destination[written++] = '.';
             int length = name[at];
             foreach (byte b in name.Slice(at + 1 + skip, length - skip))
-                written += WriteByte(b, destination[written..]);
+            {
+                if (b is (>= (byte)'a' and <= (byte)'z') or (>= (byte)'0' and <= (byte)'9') or (byte)'-')
+                    destination[written++] = (char)b;
+                else
+                    written += WriteByte(b, destination[written..]);
+            }
             skip = 0;
             at += 1 + length;
         }

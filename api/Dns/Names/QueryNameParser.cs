@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Praetor.Api.Dns.Wire;
 
 namespace Praetor.Api.Dns.Names;
@@ -22,6 +23,7 @@ public static class QueryNameParser
             : new QueryName { Zone = ZoneKind.Elsewhere, DomainOffset = lowerName.Length };
     }
 
+    [SkipLocalsInit]
     private static QueryName ParseCatalog(ReadOnlySpan<byte> name, RecordType type, QueryName query)
     {
         Span<byte> starts = stackalloc byte[MaxLabels]; // offsets fit into a byte, because names have at most 255 bytes
@@ -98,7 +100,8 @@ public static class QueryNameParser
                 tag = kind == NameKind.Service ? new LabelRun(parts[0], parts[^1]) : default;
                 break;
         }
-        return ParseLocality(name, query with { Kind = kind, Subject = subject, Tag = tag }, locality);
+        query = query with { Kind = kind, Subject = subject, Tag = tag };
+        return locality.IsEmpty ? query : ParseLocality(name, query, locality);
     }
 
     private static bool IsUnderscored(ReadOnlySpan<byte> name, int label) => name[label + 1] == (byte)'_';

@@ -72,15 +72,16 @@ internal sealed unsafe class BatchedUdpLoop : UdpLoop
     private void Serve(LinuxDatagrams.Message* incoming, LinuxDatagrams.Message* outgoing)
     {
         int socket = (int)Socket.SafeHandle.DangerousGetHandle();
-        int failuresInARow = 0, backlog = 0;
+        int failuresInARow = 0, backlog = 0, received = Batch;
         while (!IsStopping)
         {
-            for (int i = 0; i < Batch; i++)
+            // The kernel changes only the messages that it fills.
+            for (int i = 0; i < received; i++)
             {
                 incoming[i].NameLength = NameBytes;
                 incoming[i].ControlLength = _repliesFromTarget ? (nuint)ControlBytes : 0;
             }
-            int received = LinuxDatagrams.Receive(socket, incoming, Batch, LinuxDatagrams.WaitForOne, null);
+            received = LinuxDatagrams.Receive(socket, incoming, Batch, LinuxDatagrams.WaitForOne, null);
             if (IsStopping)
                 return;
             if (received < 0)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Names;
 
@@ -78,14 +79,19 @@ public ref struct DnsWriter
     {
         if (FullSize(record, soa) > _buffer.Length - Position)
             return false;
-        WriteName(record.Owner, mayPoint: true);
-        BinaryPrimitives.WriteUInt16BigEndian(_buffer[Position..], (ushort)record.Type);
-        BinaryPrimitives.WriteUInt16BigEndian(_buffer[(Position + 2)..], ClassIn);
-        BinaryPrimitives.WriteUInt32BigEndian(_buffer[(Position + 4)..], record.TtlS);
-        int lengthAt = Position + 8;
-        Position += WireReader.RecordFixedBytes;
-        WriteData(record, soa);
-        BinaryPrimitives.WriteUInt16BigEndian(_buffer[lengthAt..], (ushort)(Position - lengthAt - 2));
+        if (record.Owner is null && _compress)
+            WritePointer(QuestionOffset);
+        else
+            WriteName(record.Owner, mayPoint: true);
+        Span<byte> head = _buffer.Slice(Position, WireReader.RecordFixedBytes);
+        BinaryPrimitives.WriteUInt64BigEndian(head, ((ulong)record.Type << 48) | ((ulong)ClassIn << 32) | record.TtlS);
+        int start = Position += WireReader.RecordFixedBytes;
+        // A copy of a known length is one instruction.
+        if (record is { Type: RecordType.A, Data.Length: 4 })
+            Copy(record.Data.AsSpan(0, 4));
+        else
+            WriteData(record, soa);
+        BinaryPrimitives.WriteUInt16BigEndian(head[8..], (ushort)(Position - start));
         return true;
     }
 
@@ -104,6 +110,7 @@ public ref struct DnsWriter
     }
 
     /// <summary>Length of the record without compression.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly int FullSize(in AnswerRecord record, in SoaFields soa) =>
         FullNameSize(record.Owner) + WireReader.RecordFixedBytes + record.Type switch
         {
@@ -245,18 +252,21 @@ public ref struct DnsWriter
         return size + 1;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private readonly int FullNameSize(WireName? name) =>
         name is null ? _questionNameBytes : name.LabelBytes + (name.EndsInDomain ? _domainBytes : 1);
 
     private readonly bool StandsAt(ReadOnlySpan<byte> labels, int offset) =>
         offset >= QuestionOffset && _buffer.Slice(offset, labels.Length).SequenceEqual(labels);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void WritePointer(int offset)
     {
         BinaryPrimitives.WriteUInt16BigEndian(_buffer[Position..], (ushort)(PointerMark | offset));
         Position += 2;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Copy(ReadOnlySpan<byte> bytes)
     {
         bytes.CopyTo(_buffer[Position..]);

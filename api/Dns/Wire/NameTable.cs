@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Praetor.Api.Dns.Wire;
 
 /// <summary>
@@ -80,7 +82,9 @@ public sealed class NameTable
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool InUse(int stamp) => stamp == _stamp || (stamp == _cutStamp && _cutStamp != 0);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool IsValid(in Slot slot) => slot.Stamp == _stamp || slot.Offset < _cutOffset;
 }

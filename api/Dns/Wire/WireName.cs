@@ -92,6 +92,7 @@ public sealed class WireName
     /// True if a message may treat both as one name: the same object, or equal names with the same source. So instances that were prepared
     /// at different times share the name of their node without sharing an object.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool IsSame(WireName? other) => this == other || (Hash == other?.Hash && HasSameContent(other));
 
     /// <summary>Copies the name including the root. The chain must not end in the domain of the question.</summary>
