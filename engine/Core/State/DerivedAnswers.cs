@@ -35,6 +35,23 @@ public sealed class DerivedAnswers
         }
     }
 
+    /// <summary>Returns an answer that <see cref="KeepCounted"/> has stored, or null.</summary>
+    public T? FindCounted<T>(string key) where T : class
+    {
+        Counted? counted = Find<Counted>(key);
+        counted?.NoteUse();
+        return counted?.Answer as T;
+    }
+
+    /// <summary>The same as <see cref="Keep"/> for a large answer of a fixed size. The budget may drop it.</summary>
+    public T KeepCounted<T>(string key, T answer, ReadBudget budget, long bytes) where T : class
+    {
+        Counted counted = Keep(key, new Counted(this, key, answer));
+        if (Find<Counted>(key) == counted)
+            budget.TryKeep(counted, bytes);
+        return (T)counted.Answer;
+    }
+
     /// <summary>Drops an answer, to free its memory.</summary>
     public void Remove(string key)
     {
@@ -72,4 +89,11 @@ public sealed class DerivedAnswers
     private bool TryReplace(Entry[] before, Entry[] after) => Interlocked.CompareExchange(ref _entries, after, before) == before;
 
     private sealed record Entry(string Key, object Answer);
+
+    private sealed class Counted(DerivedAnswers owner, string key, object answer) : ReadCache
+    {
+        public object Answer => answer;
+
+        protected override void Drop() => owner.Remove(key);
+    }
 }

@@ -33,9 +33,17 @@ internal static class EndpointPlans
     }
 
     private static EndpointSet Shared(
-        ServiceView? view, string key, Func<ServiceView, IEnumerable<ServiceInstance>> select, ResolverSubset? subset = null) =>
-        view is null ? EndpointSet.Empty
-        : view.Derived.Find<EndpointSet>(key) ?? view.Derived.Keep(key, EndpointSet.Of(select(view), each => Of(each, subset)));
+        ServiceView? view, string key, Func<ServiceView, IEnumerable<ServiceInstance>> select, ResolverSubset? subset = null)
+    {
+        // An endpoint with its address, and the names of its node and instance.
+        const int EndpointBytes = 200;
+        if (view is null)
+            return EndpointSet.Empty;
+        if (view.Derived.FindCounted<EndpointSet>(key) is { } kept)
+            return kept;
+        EndpointSet set = EndpointSet.Of(select(view), each => Of(each, subset));
+        return view.Derived.KeepCounted(key, set, view.Budget, (long)EndpointBytes * set.Count);
+    }
 
     private static bool IsGateway(ServiceInstance instance) => instance.Service.Kind == ServiceKinds.TerminatingGateway;
 

@@ -1,3 +1,4 @@
+using Praetor.Core.Acl;
 using Praetor.Core.Caching;
 using Praetor.Core.State.Catalog.Rosters;
 
@@ -91,10 +92,22 @@ public sealed class ServiceView
             yield return InstanceOf(entry);
     }
 
-    private bool IsQuickToSelect(ServiceGroup group) =>
-        Tables.Viewer is not { Rights: { NodeReadAll: false } rights }
-        || group.Keeper.VisibleTo(rights).HasBegun
-        || WholeOf(group).Count <= RosterKeeper.FewInstances;
+    /// <summary>Returns all or nothing if one decision of the rights tells that; otherwise null.</summary>
+    private static Roster? SelectAtOnce(Roster whole, Authorizer rights) =>
+        !whole.HasOneName ? null
+        : !rights.ServiceRead(whole.UsualName) ? Roster.Empty
+        : rights.NodeReadAll ? whole
+        : null;
+
+    private bool IsQuickToSelect(ServiceGroup group)
+    {
+        if (Tables.Viewer is not { Rights: var rights })
+            return true;
+        Roster whole = WholeOf(group);
+        return whole.Count <= RosterKeeper.FewInstances
+            || SelectAtOnce(whole, rights) is not null
+            || group.Keeper.VisibleTo(rights).IsAt(whole);
+    }
 
     private Roster WholeOf(ServiceGroup group) => group.Keeper.RosterOf(group, Tables.Complete, Groups.Members);
 
@@ -103,9 +116,7 @@ public sealed class ServiceView
         Roster whole = WholeOf(group);
         if (Tables.Viewer is not { } viewer)
             return whole;
-        Roster part = whole.HasOneName && !viewer.Rights.ServiceRead(whole.UsualName) ? Roster.Empty
-            : whole.HasOneName && viewer.Rights.NodeReadAll ? whole
-            : group.Keeper.VisibleTo(viewer.Rights).PartOf(whole, Tables, viewer.Rights);
+        Roster part = SelectAtOnce(whole, viewer.Rights) ?? group.Keeper.VisibleTo(viewer.Rights).PartOf(whole, Tables, viewer.Rights);
         viewer.HasHidden |= part.Count < whole.Count;
         return part;
     }

@@ -85,7 +85,7 @@ public static class GatewayServices
 
     /// <summary>True if a service has an instance that is not a part of the mesh itself.</summary>
     internal static bool IsOutsideMesh(ServiceView instances) =>
-        instances.Instances.Any(static instance => IsOutsideMesh(ServiceVariant.Of(instance.Service)));
+        instances.Count > 0 && instances.Tables.Variants(instances.Roster.UsualName).Any(IsOutsideMesh);
 
     /// <summary>True for an instance that is not a part of the mesh itself.</summary>
     internal static bool IsOutsideMesh(ServiceVariant instance) =>

@@ -3,6 +3,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.Replication;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Server;
@@ -96,7 +97,7 @@ public sealed class GatewayReports(ServerRuntime server, Federation federation, 
         ServiceInstance[] GatewaysOf(string name) =>
             [.. catalog.Service(name).Instances.Where(static instance => instance.Service.Kind == ServiceKinds.MeshGateway)];
         _names.UnionWith(catalog.ServicesChangedSince(_seen));
-        _names.RemoveWhere(name => GatewaysOf(name).Length == 0);
+        _names.RemoveWhere(name => !catalog.Variants(name).Any(static variant => variant.Kind == ServiceKinds.MeshGateway));
         _seen = catalog;
         return InstanceCodec.Encode([.. _names.SelectMany(GatewaysOf)]);
     }

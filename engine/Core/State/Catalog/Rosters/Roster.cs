@@ -11,7 +11,7 @@ namespace Praetor.Core.State.Catalog.Rosters;
 public sealed class Roster
 {
     /// <summary>Memory of a roster without entries, with its keeper.</summary>
-    private const int EmptyBytes = 600;
+    private const int EmptyBytes = 700;
 
     /// <summary>Begins the keys of computed instances. No name has this byte, so they come last.</summary>
     private const byte ComputedMark = 0xFF;
@@ -32,6 +32,9 @@ public sealed class Roster
 
     /// <summary>Estimated memory. A cache that holds a roster counts it too, because it may become the last holder.</summary>
     public long Bytes => EmptyBytes + _totals.Bytes;
+
+    /// <summary>The same entries without <see cref="Derived"/>. A cache holds this one, or it would keep outdated answers alive.</summary>
+    public Roster Bare => field ??= new(Entries, UsualName, _totals, Carried);
 
     /// <summary>Answers derived only from these instances.</summary>
     public DerivedAnswers Derived { get; } = new();

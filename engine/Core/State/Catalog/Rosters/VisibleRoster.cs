@@ -13,8 +13,8 @@ internal sealed class VisibleRoster(Authorizer rights) : ReadCache
     private readonly DerivedAnswers _carried = new();
     private volatile Selected? _last;
 
-    /// <summary>True if the next part is made from a difference.</summary>
-    public bool HasBegun => _last is not null;
+    /// <summary>True if the part of this roster is made.</summary>
+    public bool IsAt(Roster whole) => _last?.Whole == whole.Bare;
 
     public bool IsFor(Authorizer other) => _rights.TryGetTarget(out Authorizer? own) && ReferenceEquals(own, other);
 
@@ -22,28 +22,28 @@ internal sealed class VisibleRoster(Authorizer rights) : ReadCache
     public Roster PartOf(Roster whole, CatalogTables tables, Authorizer reader)
     {
         NoteUse();
-        if (_last is { } known && known.Whole == whole)
-            return known.Part;
+        if (_last is { } known && known.Whole == whole.Bare)
+            return known.Part ?? whole;
         lock (_building)
         {
-            Selected last = _last ?? new(Roster.Empty, Roster.Empty);
-            if (last.Whole == whole)
-                return last.Part;
+            Selected last = _last ?? new(Roster.Empty, null);
+            if (last.Whole == whole.Bare)
+                return last.Part ?? whole;
             bool seesName = reader.ServiceRead(whole.UsualName);
-            var next = new Roster.Builder(last.Part);
+            var next = new Roster.Builder(last.Part ?? last.Whole);
             foreach ((ReadOnlyMemory<byte> key, _, RosterEntry entry) in whole.ChangesSince(last.Whole))
                 next.Set(key.Span, entry.Exists && Sees(key.Span, entry, seesName, tables, reader) ? entry : default);
-            Roster part = next.Finish(whole.UsualName, _carried) is var made && made.Count < whole.Count ? made : whole;
-            last.OwnAnswers?.Release();
-            _last = new(whole, part);
-            tables.Budget.TryKeep(this, whole.Bytes + (part == whole ? 0 : part.Bytes));
-            return part;
+            Roster? part = next.Finish(whole.UsualName, _carried) is var made && made.Count < whole.Count ? made : null;
+            last.Part?.Derived.Release();
+            _last = new(whole.Bare, part);
+            tables.Budget.Keep(this, whole.Bytes + (part?.Bytes ?? 0));
+            return part ?? whole;
         }
     }
 
     protected override void Drop()
     {
-        Interlocked.Exchange(ref _last, null)?.OwnAnswers?.Evict();
+        Interlocked.Exchange(ref _last, null)?.Part?.Derived.Evict();
         _carried.Evict();
     }
 
@@ -55,8 +55,6 @@ internal sealed class VisibleRoster(Authorizer rights) : ReadCache
         return reader.NodeRead(node) && reader.ServiceRead(service);
     }
 
-    private sealed record Selected(Roster Whole, Roster Part)
-    {
-        public DerivedAnswers? OwnAnswers => Part == Whole ? null : Part.Derived;
-    }
+    /// <summary>The part is null if nothing is hidden.</summary>
+    private sealed record Selected(Roster Whole, Roster? Part);
 }

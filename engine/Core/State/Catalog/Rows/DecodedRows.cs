@@ -17,7 +17,13 @@ internal sealed class DecodedRows(ReadBudget budget, int share = 4) : ReadCache
     /// <summary>Estimates the memory of a decoded row: its texts take twice their bytes, and each is an object.</summary>
     public static int BytesFor(int rowBytes) => 400 + (3 * rowBytes);
 
-    public object? Find(int slot) => _table.Find(slot)?.Records[slot % BlockSlots];
+    public object? Find(int slot)
+    {
+        object? record = _table.Find(slot)?.Records[slot % BlockSlots];
+        if (record is not null)
+            NoteUse();
+        return record;
+    }
 
     /// <summary>Keeps a record. If another thread was faster, returns that thread's record, so that all share one.</summary>
     public object Keep(int slot, object record, int bytes)
