@@ -10,7 +10,7 @@ public sealed class SmallHeapTests
 {
     private const string Token = "0b0c6d1e-5f0a-4c57-8a53-2f6d0e7b9c41";
     private const string Settings = "-hcl=autopilot { min_quorum = 3 } acl { tokens { default = \"" + Token + "\" } } "
-        + "raft_snapshot_threshold = 300 raft_snapshot_interval = \"1ms\" raft_trailing_logs = 5";
+        + "raft_snapshot_threshold = 300 raft_snapshot_interval = \"1ms\" raft_trailing_logs = 40";
 
     [Fact]
     public async Task A_follower_that_has_served_reads_loads_the_snapshot_of_its_leader()
@@ -31,6 +31,9 @@ public sealed class SmallHeapTests
         await others[0].WaitAsync(async () => await ClusterOfProcesses.AliveAsync(others[0]) == cluster.Agents.Length, "all members alive");
         follower.Pause();
         await others[0].WaitAsync(async () => await ClusterOfProcesses.AliveAsync(others[0]) < cluster.Agents.Length, "a failed member");
+        // Eight appends wait in the follower's socket. If they were longer than the trailing log, it would not need the snapshot.
+        for (int i = 0; i < 10; i++)
+            await others[0].WaitAsync(() => others[0].PutAsync("/v1/kv/tick", $"{i}"), "an accepted write");
         await WriteUntilSnapshotAsync(others);
         follower.Resume();
 
@@ -72,7 +75,7 @@ public sealed class SmallHeapTests
         await reader.WaitAsync(async () => (await reader.Http.GetAsync($"/v1/kv/{key}?stale")).IsSuccessStatusCode, $"the key {key}");
     }
 
-    /// <summary>Asks for the address of consul.service.consul. The caches of DNS then hold the state.</summary>
+    /// <summary>Asks for the address of consul.service.consul. DNS must not hold the state afterwards.</summary>
     private static async Task AskDnsAsync(AgentProcess agent)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
