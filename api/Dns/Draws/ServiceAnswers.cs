@@ -49,7 +49,7 @@ internal sealed class ServiceAnswers(DerivedAnswers home, DnsZone zone) : ReadCa
         NoteUse();
         outline = default;
         Published published = _published;
-        if (published.Roster == view.Roster)
+        if (published.Roster == view.Roster.Bare)
         {
             foreach (Pool pool in published.Pools)
             {
@@ -95,7 +95,7 @@ internal sealed class ServiceAnswers(DerivedAnswers home, DnsZone zone) : ReadCa
     {
         if (_table?.IsSparse ?? view.Count < _retryBelow)
             Reset();
-        if (_published.Roster == view.Roster)
+        if (_published.Roster == view.Roster.Bare)
         {
             if (_table?.MayHave(wish) == false)
                 return Pool.Empty;
@@ -111,7 +111,7 @@ internal sealed class ServiceAnswers(DerivedAnswers home, DnsZone zone) : ReadCa
 
         Pool? pool = _table?.MayHave(wish) == false ? Pool.Empty : _table?.PoolOf(wish, !isInHurry || view.Count <= FewInstances);
         long bytes = view.Roster.Bytes;
-        _published = new Published(view.Roster, _table?.Publish(view.Budget, ref bytes) ?? []);
+        _published = new Published(view.Roster.Bare, _table?.Publish(view.Budget, ref bytes) ?? []);
         if (home.Find<ServiceAnswers>(zone.Key) == this)
             view.Budget.TryKeep(this, bytes);
         return pool;
