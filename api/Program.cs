@@ -8,7 +8,7 @@ if (args is [SocketKeeper.Argument, string time] && await SocketKeeper.RunAsync(
     return 0;
 if (OperatingSystem.IsLinux() && args is [TiedProcess.Argument, string parent, string withheld, _, ..])
     return CliIo.OfProcess().Fail($"==> {TiedProcess.Become(parent, withheld, args[3..])}");
-if (args is ["connect", "proxy", ..])
+if (args is ["connect", "proxy", ..] || (args is ["agent", ..] && YoungHeap.CrowdsHeap))
     YoungHeap.Shrink();
 var io = CliIo.OfProcess(OperatingSystem.IsWindows() && args is ["agent", ..] ? WindowsService.Begin() : null);
 OpenSsl.Guard(args, io.Error);

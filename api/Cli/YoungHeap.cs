@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Praetor.Core;
 
 namespace Praetor.Api.Cli;
 
@@ -15,6 +16,9 @@ internal static partial class YoungHeap
 
     /// <summary>AT_BASE and AT_EXECFN of getauxval(3).</summary>
     private const nuint LoaderAddress = 7, StartedPath = 31;
+
+    /// <summary>True if that garbage would take the room which a full heap leaves for reads. Long arrays would then fail.</summary>
+    public static bool CrowdsHeap => HostShape.Current.MemoryBytes < 160 << 20;
 
     /// <summary>Returns only if the size is set already, or cannot be set. Call it before anything is read or written.</summary>
     public static void Shrink()

@@ -58,7 +58,9 @@ public sealed class StreamedJson : IDisposable
     public ValueTask FlushIfFullAsync()
     {
         Json.Flush();
-        return _piece.Length >= PieceBytes ? SendPieceAsync(ended: false) : ValueTask.CompletedTask;
+        // A short answer needs no room, and so never waits.
+        int fullBytes = _hold is null ? UnreadAnswers.MinBytes : PieceBytes;
+        return _piece.Length >= fullBytes ? SendPieceAsync(ended: false) : ValueTask.CompletedTask;
     }
 
     /// <summary>Ends the answer.</summary>
@@ -89,8 +91,8 @@ public sealed class StreamedJson : IDisposable
     private void Collect(int bytes)
     {
         UnreadAnswers unread = _request.Services.Budgets.Unread;
-        using UnreadAnswers.Hold before = _hold!;
-        long grown = before.Bytes + (2L * bytes);
+        long grown = _hold!.Bytes + (2L * bytes);
+        _hold.Dispose();
         _hold = unread.TryHoldStream(_request, grown, mayWait: true);
         if ((_sentBytes += bytes) > _request.Options.WholeListBytes || _hold is null)
             _request.ExpectLargeAnswer();
@@ -117,6 +119,8 @@ public sealed class StreamedJson : IDisposable
         using ((_pace ??= new ReaderPace(_request)).Limit(_piece.Length))
             flushed = await _request.BodyWriter.WriteAsync(bytes, _request.Aborted).ConfigureAwait(false);
         _hold.EndWrite();
+        if (_piece.Length > 2 * PieceBytes)
+            _piece.Release();
         _piece.Clear();
         _compressed.Clear();
         if (flushed.IsCompleted && !ended)

@@ -32,8 +32,8 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     /// <summary>Old roots are kept over so many written bytes. The upper bound is a whole window of values of the default limit.</summary>
     public long HistoryWindowBytes => Math.Clamp(memoryBytes / 16, 16 * MiB, 512 * MiB);
 
-    /// <summary>The size of <see cref="ReadBudget"/>.</summary>
-    public long ReadBytes => Math.Min(memoryBytes / 8, 512 * MiB);
+    /// <summary>The size of <see cref="ReadBudget"/>. Of the quarter that writes leave, collector and connections need 19 MiB.</summary>
+    public long ReadBytes => Math.Clamp(Math.Min(memoryBytes / 8, (memoryBytes / 4) - (19 * MiB)), 5 * MiB, 512 * MiB);
 
     /// <summary>The part of that for answers which clients have not read yet, and for lists on their way.</summary>
     public long UnreadBytes => ReadBytes / 8 * 3;
@@ -42,7 +42,7 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     public long LiveTopicBytes => ReadBytes / 4;
 
     /// <summary>Longest list that is rendered whole for one request. Its buffer is a power of two, with room for one more row.</summary>
-    public int WholeListBytes => (int)(4_000_000 * Math.Min(RoundedBytes, AmpleBytes) / AmpleBytes);
+    public int WholeListBytes => 62_500 << BitOperations.Log2((ulong)Math.Min(ReadBytes / MiB, 64));
 
     /// <summary>The buffer for a piece of a longer list.</summary>
     public int ListPieceBytes => (int)Math.Clamp(RoundedBytes / 4096, 16 * KiB, 64 * KiB);
@@ -54,7 +54,7 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     public int MessageBytes => memoryBytes < AmpleBytes ? (int)Math.Max(RoundedBytes / 64, MiB) : 32 * MiB;
 
     /// <summary>Most bytes of long messages that other agents have not accepted yet.</summary>
-    public long UnsentBytes => memoryBytes < AmpleBytes ? ReadBytes / 2 : ReadBytes;
+    public long UnsentBytes => memoryBytes < AmpleBytes ? memoryBytes / 16 : ReadBytes;
 
     /// <summary>Addresses in the ring of the catalog's log. It exceeds the memory, because FASTER drops a page of a full ring.</summary>
     public long RowRingBytes => 4 * Math.Max(RoundedBytes, 64 * MiB);

@@ -25,6 +25,8 @@ internal sealed class FrameBuffer(ByteBudget? budget = null)
     {
         if (budget is null || sizeBytes + (isPart ? Length : 0) <= ShortFrameBytes)
             return true;
+        // Alone, the longest frame must pass on a small heap, too: it may be the answer to a write.
+        sizeBytes = (int)Math.Min(sizeBytes, HostShape.Current.UnsentBytes / 2);
         if (!budget.TryTake(sizeBytes))
             return false;
         _takenBytes += sizeBytes;

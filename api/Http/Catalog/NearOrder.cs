@@ -8,7 +8,7 @@ namespace Praetor.Api.Http.Catalog;
 internal sealed class NearOrder(string origin)
 {
     /// <summary>Memory of a row's place in an order.</summary>
-    public const int RowBytes = 80;
+    public const int RowBytes = 120;
 
     /// <summary>The order asked for by <c>near</c>; null if none is. <c>_agent</c> is the agent that was asked.</summary>
     public static NearOrder? Read(ApiRequest request) => request.Query.Get("near") switch

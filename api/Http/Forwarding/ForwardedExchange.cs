@@ -40,8 +40,8 @@ internal abstract class ForwardedExchange(ForwardedRequest given, bool mayRepeat
 internal sealed class ForwardedCall(ForwardedRequest request, CancellationToken cancellation)
     : ForwardedExchange(request, request.Headers.First(HeaderNames.MayStream) is not null), IDisposable
 {
-    /// <summary>Longest answer that fits a frame between nodes, and into a small heap.</summary>
-    public static readonly int MaxBytes = Math.Min(30 * 1024 * 1024, 4 * HostShape.Current.MessageBytes);
+    /// <summary>Longest answer that fits a frame between nodes.</summary>
+    public const int MaxBytes = 30 * 1024 * 1024;
 
     private readonly ReadOnlyMemory<byte> _body = request.Body;
     private Pieces? _pieces;

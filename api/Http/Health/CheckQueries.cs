@@ -46,15 +46,17 @@ internal sealed class ServiceChecksQuery(string service, NodeMetaFilter nodeMeta
     public override long IndexOf(StateRoot root) => root.Catalog.Service(service).Index;
 
     /// <summary>The checks are sorted first, also without <see cref="Near"/>.</summary>
-    public override long PassBytes(StateRoot root) => (long)NearOrder.RowBytes * root.Catalog.Service(service).Count;
+    public override long PassBytes(StateRoot root) =>
+        _selection.Node is not null ? 0 : (long)NearOrder.RowBytes * root.Catalog.Service(service).Count;
 
     public override DerivedAnswers? Shared(StateRoot root)
     {
-        // The checks of one node cost less than to find out whether they can be shared.
-        if (Near is not null || _selection.Node is not null)
-            return null;
+        // Counting comes first, because it notes hidden instances. They are reported even if they have no checks.
         ServiceView view = root.Catalog.Service(service);
-        return view.Count == 0 || !root.Catalog.InstancesOwnAllChecks(service) ? null : view.Derived;
+        if (view.Count == 0 || Near is not null)
+            return null;
+        // The checks of one node cost less than to find out whether they can be shared.
+        return _selection.Node is null && root.Catalog.InstancesOwnAllChecks(service) ? view.Derived : null;
     }
 
     public override RowList Rows(StateRoot root) => CheckList.Of(InOrder(root), _selection);

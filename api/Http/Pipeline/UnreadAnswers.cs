@@ -26,6 +26,12 @@ internal sealed class UnreadAnswers(long limitBytes)
     /// <summary>A GET that has waited so long for room is refused.</summary>
     private const int LongestWaitSeconds = 120;
 
+    /// <summary>For an answer that has waited so long, a client is disconnected that was slow all that time.</summary>
+    private const int SlowSeconds = 90;
+
+    /// <summary>After this time an answer comes before all new ones, whatever its length.</summary>
+    private const int AgeingSeconds = 30;
+
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -33,6 +39,7 @@ internal sealed class UnreadAnswers(long limitBytes)
     private readonly PriorityQueue<Room, long> _waiting = new();
     private long _heldBytes;
     private long _arrivals;
+    private long _queuedSeconds;
     private ITimer? _sweep;
 
     /// <summary>Room that stalled clients have lost goes to so many of the newest answers, because a queue may be full of more.</summary>
@@ -96,8 +103,11 @@ internal sealed class UnreadAnswers(long limitBytes)
         var room = new Room(this, bytes) { MayBeRefused = !request.HasResponseStarted };
         lock (_gate)
         {
+            if (_waiting.Count == 0)
+                (_arrivals, _queuedSeconds, _newestFirst) = (0, 0, 0);
             room.Arrival = _arrivals++;
-            _waiting.Enqueue(room, ((long)bytes << 32) | (uint)room.Arrival);
+            long dueSecond = _queuedSeconds + Math.Min(AgeingSeconds, (long)AgeingSeconds * bytes / limitBytes);
+            _waiting.Enqueue(room, (dueSecond << 32) | (uint)room.Arrival);
             Admit();
             SweepWhileHeld(request.Services);
         }
@@ -141,12 +151,16 @@ internal sealed class UnreadAnswers(long limitBytes)
         return newest;
     }
 
-    private void RefuseOverdue()
+    /// <summary>Counts a second for all that wait, and refuses the overdue. Returns the longest wait.</summary>
+    private int Age()
     {
+        _queuedSeconds++;
+        int longest = 0;
         List<Room> overdue = [];
         foreach ((Room room, _) in _waiting.UnorderedItems)
         {
-            if (room.MayBeRefused && ++room.WaitedSeconds >= LongestWaitSeconds)
+            longest = Math.Max(longest, ++room.WaitedSeconds);
+            if (room.MayBeRefused && room.WaitedSeconds >= LongestWaitSeconds)
                 overdue.Add(room);
         }
 
@@ -155,6 +169,8 @@ internal sealed class UnreadAnswers(long limitBytes)
             _waiting.Remove(room, out _, out _);
             room.Granted.SetException(new OverloadedException());
         }
+
+        return longest;
     }
 
     /// <summary>Requires the lock.</summary>
@@ -178,12 +194,14 @@ internal sealed class UnreadAnswers(long limitBytes)
 
             if (_heldBytes < limitBytes && !isMemoryShort)
                 return;
-            RefuseOverdue();
             foreach (List<Hold> readers in _readers.Values)
                 stalled.AddRange(readers.FindAll(static hold => hold.HasJustStalled()));
+            if (stalled.Count > 0)
+                _newestFirst = stalled.Count;
+            if (Age() >= SlowSeconds && stalled.Count == 0)
+                stalled.AddRange(_readers.Values.SelectMany(static all => all).Where(static hold => hold.IsSlow).Take(1));
             if (stalled.Count == 0)
                 return;
-            _newestFirst = Math.Min(stalled.Count, _waiting.Count);
             // Under the lock no request ends, so none of these objects serves another request yet.
             client = stalled[0].Request.LoggedClient;
             foreach (Hold hold in stalled)
@@ -201,9 +219,12 @@ internal sealed class UnreadAnswers(long limitBytes)
         private long _writes;
         private long _progress = -1;
         private int _idleSeconds;
+        private int _writingSeconds;
         private volatile bool _isWriting = true;
 
         public long Bytes => bytes;
+
+        public bool IsSlow => _writingSeconds >= SlowSeconds;
 
         public ApiRequest Request => request;
 
@@ -230,6 +251,7 @@ internal sealed class UnreadAnswers(long limitBytes)
             long progress = Interlocked.Read(ref _writes) + (acknowledged ?? 0);
             _idleSeconds = _isWriting && progress == _progress ? _idleSeconds + 1 : 0;
             _progress = progress;
+            _writingSeconds += _isWriting ? 1 : 0;
             return _idleSeconds == (acknowledged is null ? StalledBehindBuffersSeconds : StalledSeconds);
         }
 

@@ -1,3 +1,4 @@
+using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
@@ -83,15 +84,14 @@ internal sealed class ExplainQuery(string idOrName, ReadConsistency consistency)
 /// <summary>query/:id/execute: the instances it finds.</summary>
 internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool connect, int limit, string datacenter, ReadConsistency consistency) : ResolvedQuery(idOrName)
 {
-    /// <summary>A request keeps no longer result while it waits for its turn.</summary>
-    private const int FewInstances = 64;
-
     /// <summary>An instance's place in the order.</summary>
     private const int PlaceBytes = 32;
 
     private PreparedQuery? _query;
     private QueryResult? _result;
-    private int _droppedInstances;
+
+    /// <summary>Only their number is kept while the request waits for its turn. Each pass finds them again.</summary>
+    private int _localInstances;
     private bool _isForWan;
 
     public override bool Cacheable => true;
@@ -112,13 +112,17 @@ internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool con
     /// <summary>The execution has noted hidden instances already.</summary>
     public override bool MayHide(Authorizer rights) => false;
 
-    public override long PassBytes(StateRoot root) => (long)PlaceBytes * _droppedInstances;
+    public override long PassBytes(StateRoot root) =>
+        (long)_localInstances * (source.Near.Length > 0 || _query?.Service.Near.Length > 0 ? PlaceBytes + NearOrder.RowBytes : PlaceBytes);
 
     /// <summary>Finds the instances of a query, here or in other datacenters.</summary>
-    public async ValueTask<QueryResult> RunAsync(
-        StateRoot visible, PreparedQuery query, QueryFailover? failover, string token, CancellationToken cancellation)
+    public ValueTask<QueryResult> RunAsync(
+        StateRoot visible, PreparedQuery query, QueryFailover? failover, string token, CancellationToken cancellation) =>
+        FailOverAsync(QueryExecution.Run(visible, Wanted(query), source, limit, Random.Shared), query, failover, token, cancellation);
+
+    private async ValueTask<QueryResult> FailOverAsync(
+        QueryResult result, PreparedQuery query, QueryFailover? failover, string token, CancellationToken cancellation)
     {
-        QueryResult result = QueryExecution.Run(visible, Wanted(query), source, limit, Random.Shared);
         return failover is not null && result.Preferred(Wanted(query)) is { } preferred && failover.IsWorthwhile(preferred)
             ? result.After(await failover.RunAsync(preferred, token, limit, consistency, cancellation).ConfigureAwait(false))
             : result;
@@ -128,7 +132,7 @@ internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool con
     {
         if (_query is not { } query)
             return null;
-        QueryResult found = _droppedInstances > 0 ? QueryExecution.Run(root, Wanted(query), source, limit, Random.Shared) : _result!;
+        QueryResult found = _localInstances > 0 ? QueryExecution.Run(root, Wanted(query), source, limit, Random.Shared) : _result!;
         var rows = RowList.Of(found.Instances, (json, each) =>
             CatalogJson.CheckServiceNode(json, _isForWan ? WanAddresses.Of(each) : each));
         rows.Open = json => WriteHead(json, query);
@@ -140,11 +144,12 @@ internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool con
 
     private async ValueTask FindAsync(StateRoot visible, PreparedQuery query, ApiRequest request)
     {
-        QueryResult result =
-            await RunAsync(visible, query, request.Services.Failover, request.Token, request.Aborted).ConfigureAwait(false);
+        PreparedQuery unsorted = Wanted(query with { Service = query.Service with { Near = "" } });
+        QueryResult result = QueryExecution.Run(visible, unsorted, source with { Near = "" }, limit: 0, Random.Shared);
+        result = await FailOverAsync(result, query, request.Services.Failover, request.Token, request.Aborted).ConfigureAwait(false);
         (_query, _result, _isForWan) = (query, result, WanAddresses.AreWantedFor(request, result));
-        if (result is { Datacenter: "", Instances.Count: > FewInstances })
-            (_result, _droppedInstances) = (result with { Instances = [] }, result.Instances.Count);
+        if (result.Datacenter.Length == 0)
+            (_result, _localInstances) = (result with { Instances = [] }, result.Instances.Count);
     }
 
     private static void WriteHead(GoJsonWriter json, PreparedQuery query)

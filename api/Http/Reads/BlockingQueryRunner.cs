@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Fairness;
-using Praetor.Api.Http.Forwarding;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime;
@@ -164,9 +164,17 @@ internal static class BlockingQueryRunner
 
     private static ValueTask RenderAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index)
     {
+        // A pass that takes more than its turn covers needs room first, and should be made only once.
+        long passBytes = query.PassBytes(root);
+        bool isLarge = passBytes > HostShape.Current.WholeListBytes && RenderedAnswer.ReadyOf(query, root, request) is null;
+        if (isLarge && query.Shared(root) is null)
+            return SendLongAsync(request, query, options, root, index);
         try
         {
-            RenderedAnswer answer = RenderedAnswer.Of(query, root, request, out _, out bool isReused);
+            RenderedAnswer answer;
+            bool isReused;
+            using (isLarge ? request.HoldStream(passBytes) : null)
+                answer = RenderedAnswer.Of(query, root, request, out _, out isReused);
             return SendAsync(request, query, options, root, index, answer, isReused);
         }
         catch (RegexMatchTimeoutException)
@@ -198,7 +206,7 @@ internal static class BlockingQueryRunner
         request.ExpectLargeAnswer();
         var list = new LongList(request, query, root);
         using StreamedJson body = request.StreamJson();
-        body.HoldRoom(list.HeldBytes + (request.IsCall ? ForwardedCall.MaxBytes : 0));
+        body.HoldRoom(list.HeldBytes);
         await list.PrepareAsync().ConfigureAwait(false);
         SetHeaders(request, query, options, root, index, isReused: false);
         while (list.WritePiece(body.Json, body.Piece, StreamedJson.PieceBytes))

@@ -10,8 +10,8 @@ internal sealed class LongList(ApiRequest request, BlockingQuery query, StateRoo
     /// <summary>A roster's share for one instance.</summary>
     private const int InstanceBytes = 110;
 
-    /// <summary>What lists pin of the catalog is mostly shared, so this many may be on their way whatever its size.</summary>
-    private const int LeastLists = 32;
+    /// <summary>Lists mostly share the rosters that they pin, so one counts at most this much.</summary>
+    private const int PinnedBytes = 512 * 1024;
 
     /// <summary>For each row, whether it is wanted. Null if that is decided while the rows are sent.</summary>
     private BitArray? _wanted;
@@ -20,8 +20,7 @@ internal sealed class LongList(ApiRequest request, BlockingQuery query, StateRoo
     private long _bytes;
 
     /// <summary>Estimates what it holds beside its buffers: the pass, and a roster that may be evicted meanwhile.</summary>
-    public long HeldBytes =>
-        query.PassBytes(root) + Math.Min((long)InstanceBytes * root.Catalog.ServiceCount, request.Options.UnreadAnswerBytes / LeastLists);
+    public long HeldBytes => query.PassBytes(root) + Math.Min((long)InstanceBytes * root.Catalog.ServiceCount, PinnedBytes);
 
     /// <summary>
     /// Finds out what status and headers depend on, because they go first: whether a row is hidden, and whether a regular expression ends

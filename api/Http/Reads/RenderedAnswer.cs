@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Fairness;
+using Praetor.Core;
 using Praetor.Core.Caching;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog.Rosters;
@@ -222,7 +223,7 @@ internal sealed class RenderedAnswer : ReadCache
         bool AfterRow(int buffered)
         {
             long length = done + buffered;
-            if (buffered >= RowPartBytes)
+            if (buffered >= Math.Min(RowPartBytes, HostShape.Current.WholeListBytes / 5))
             {
                 parts.Add(new(request.Rendering.Span.ToArray()));
                 request.Rendering.Clear();

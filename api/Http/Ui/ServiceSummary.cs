@@ -13,6 +13,9 @@ internal sealed class ServiceSummary(CatalogTables catalog, string name)
     /// <summary>Key of the metadata that names the program that made an object.</summary>
     public const string ExternalSource = "external-source";
 
+    /// <summary>Beyond so many, only checks that are usually met twice are remembered.</summary>
+    private const int FewChecks = 1024;
+
     private readonly HashSet<string> _tags = new(StringComparer.Ordinal);
     private readonly HashSet<string> _nodes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _sources = new(StringComparer.Ordinal);
@@ -147,9 +150,11 @@ internal sealed class ServiceSummary(CatalogTables catalog, string name)
 
     private void AddChecks(ServiceInstance instance)
     {
+        bool isOwnProxy = instance.Service.Name.Equals(instance.Service.Proxy?.DestinationServiceName, StringComparison.OrdinalIgnoreCase);
         foreach (CheckRecord check in instance.Checks)
         {
-            if (!_checks.Add((long)Fnv64.Of(Encoding.UTF8.GetBytes($"{check.Node}\0{check.CheckId}"))))
+            bool mayRepeat = _checks.Count < FewChecks || check.ServiceId.Length == 0 || isOwnProxy;
+            if (mayRepeat && !_checks.Add((long)Fnv64.Of(Encoding.UTF8.GetBytes($"{check.Node}\0{check.CheckId}"))))
                 continue;
             _passing += check.Status == CheckStatus.Passing ? 1 : 0;
             _warning += check.Status == CheckStatus.Warning ? 1 : 0;

@@ -177,13 +177,16 @@ internal sealed class LiveEndpoint
     private async ValueTask SendRowsAsync(Reader reader, StateRoot root, long index, WatchEvents events)
     {
         (ApiRequest request, LiveTopic topic, Authorizer rights) = (events.Request, reader.Topic, events.Request.Caller.Authorizer);
-        // After an eviction all rows are sent again, but not before the state changes.
-        if (ReferenceEquals(reader.Rights, rights) && reader.RootIndex == root.Index && !reader.Sent.TryGetTarget(out _))
+        bool hasRows = reader.Sent.TryGetTarget(out _);
+        // After an eviction all rows are sent again, but not before they can have changed.
+        if (!hasRows && ReferenceEquals(reader.Rights, rights) && reader.RootIndex == root.Index && topic is not ChangesTopic)
             return;
+        // An open page needs only a difference, and its signs of life must not queue behind scans.
+        RenderTurns turns = hasRows ? request.Services.Budgets.Lookups : request.Services.Budgets.Scans;
         (var written, bool differs) = (new WeakReference<LiveRows?>(null), false);
         await events.TrySendAsync(index, topic.Name, async () =>
         {
-            await request.Services.Budgets.Scans.RunAsync(request, Write).ConfigureAwait(false);
+            await turns.RunAsync(request, Write).ConfigureAwait(false);
             return differs;
         }).ConfigureAwait(false);
         (reader.Sent, reader.Rights, reader.Seen, reader.RootIndex) = (written, rights, 0, root.Index);

@@ -56,7 +56,7 @@ public sealed class ReaderMemoryTests : IAsyncLifetime
         UnreadAnswers unread = _server.Services.Budgets.Unread;
         Pipe[] clients = [.. Enumerable.Range(0, Readers).Select(static _ => new Pipe(new(useSynchronizationContext: false)))];
         Task served = Task.WhenAll(clients.Select(client => ServeAsync(target, client)));
-        await Wire.UntilAsync(() => unread.Waiting == Readers - 4);
+        await Wire.UntilAsync(() => unread.Waiting == Readers - 3);
 
         Assert.InRange(unread.HeldBytes, BudgetBytes, 1.2 * BudgetBytes);
         Assert.InRange(_budget.KeptBytes, 0, BudgetBytes);

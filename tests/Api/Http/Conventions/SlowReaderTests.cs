@@ -42,6 +42,11 @@ public sealed class SlowReaderTests : IDisposable
             request.SetHeader("Wait-" + request.Query.Get("wait"), "seen");
             return request.SendAsync(200, null, new byte[Long]);
         }, RouteRules.Public);
+        routes.Map("GET", "/working", static async request =>
+        {
+            using (request.HoldStream(2 * Long))
+                await new TaskCompletionSource().Task.WaitAsync(request.Aborted);
+        }, RouteRules.Public);
         routes.Map("GET", "/short", static request => request.RespondTrueAsync(), RouteRules.Public);
         routes.Map("GET", "/far", static request => request.RespondTrueAsync(), RouteRules.Public with { HasDatacenter = true });
         routes.Map("GET", "/event", SendEventAsync, RouteRules.Public);
@@ -155,14 +160,26 @@ public sealed class SlowReaderTests : IDisposable
     }
 
     [Fact]
-    public async Task An_answer_that_finds_no_room_for_two_minutes_is_refused()
+    public async Task A_slow_client_gives_way_to_an_answer_that_has_waited_for_ninety_seconds()
     {
         Client one = Ask("/own"), other = Ask("/own"), waiting = Ask("/own");
         for (int i = 0; i < 3; i++)
         {
             await Task.WhenAll(one.ReadAsync(Long / 4), other.ReadAsync(Long / 4));
-            _time.Advance(TimeSpan.FromSeconds(40));
+            _time.Advance(TimeSpan.FromSeconds(30));
         }
+
+        Assert.True((await waiting.ReadAllAsync()).Length > Long);
+        Assert.Equal(1, _closed);
+    }
+
+    [Fact]
+    public async Task An_answer_that_finds_no_room_for_two_minutes_is_refused()
+    {
+        Ask("/working");
+        Client waiting = Ask("/own");
+
+        _time.Advance(TimeSpan.FromMinutes(2));
 
         Assert.Contains("try again later", await waiting.ReadAllAsync(), StringComparison.Ordinal);
     }

@@ -16,7 +16,7 @@ public class SummaryCostTests
 
     public SummaryCostTests()
     {
-        _state = new StateHarness(WatchedRowHeap.Settings(cacheBytes: 0, heap => _heap = heap));
+        _state = new StateHarness(WatchedRowHeap.Settings(cacheBytes: 256 * 1024, heap => _heap = heap));
         for (int number = 0; number < 500; number++)
             Register(number, "passing");
     }
