@@ -11,6 +11,9 @@ namespace Praetor.Api.Http.Catalog;
 /// <summary>catalog/services: every service name with the tags of its instances, in the order in which they are first met.</summary>
 internal sealed class ServiceNamesQuery(QueryParameters parameters, Filter<ServiceNodeRow> filter, string shareKey) : BlockingQuery
 {
+    /// <summary>A collected name with a few tags.</summary>
+    private const int NameBytes = 200;
+
     private readonly NodeMetaFilter _nodeMeta = NodeMetaFilter.Read(parameters);
 
     /// <summary>True if node metadata or a filter selects the instances. A change of a node may then change the answer, too.</summary>
@@ -29,6 +32,8 @@ internal sealed class ServiceNamesQuery(QueryParameters parameters, Filter<Servi
         DependsOnNodes ? [WatchTopic.Table(WatchTable.Nodes)] : [];
 
     public override DerivedAnswers Shared(StateRoot root) => root.Catalog.ServicesDerived;
+
+    public override long PassBytes(StateRoot root) => (long)NameBytes * root.Catalog.ServiceNameCount;
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {

@@ -110,6 +110,8 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
             return request.Services.Budgets.Denials.AnswerAsync(request, denied);
         if (fault is ObjectDisposedException or OperationCanceledException && request.Services.Stopping.IsCancellationRequested)
             return request.RespondErrorAsync(500, "agent is shutting down", fault);
+        if (fault is OutOfMemoryException && request.Method == "GET")
+            return request.RespondErrorAsync(429, "the agent is low on memory for this read, try again later", fault);
         int status = fault switch
         {
             OverloadedException or TooManyWaitersException or CallRateException => 429,

@@ -61,6 +61,7 @@ public abstract class BlockingQuery : WatchableQuery
     public virtual RowList? Rows(StateRoot root) => null;
 
     /// <summary>Estimates what one pass over <see cref="Rows"/> holds beside its row, such as an order.</summary>
+    /// <remarks>A query without rows may have such bytes only if it is <see cref="Shared"/>.</remarks>
     public virtual long PassBytes(StateRoot root) => 0;
 
     /// <summary>Returns the turns in which it is rendered.</summary>
