@@ -275,6 +275,19 @@ public sealed partial class ApiRequest
         : body.Length < UnreadAnswers.MinBytes ? null
         : Services.Budgets.Unread.TryHold(this, body.Start.GetObject()!, body.Length, mayWait);
 
+    /// <summary>Counts the memory of an answer that leaves in pieces, until the result is disposed.</summary>
+    /// <exception cref="NoRoomException">The read must be repeated with <see cref="RepeatAsync"/>.</exception>
+    internal UnreadAnswers.Hold HoldStream(long bytes)
+    {
+        UnreadAnswers.Hold? hold = Services.Budgets.Unread.TryHoldStream(this, bytes, mayWait: _room is null && Method == "GET");
+        _room?.Dispose();
+        if (hold is not null)
+            return hold;
+        // A call has a time limit, and a stream has none.
+        ExpectLargeAnswer();
+        throw new NoRoomException(int.CreateSaturating(bytes));
+    }
+
     /// <summary>Drops an answer that found no room, waits for room, and answers the read again.</summary>
     internal async ValueTask RepeatAsync(int bytes, Func<ApiRequest, ValueTask> answer)
     {

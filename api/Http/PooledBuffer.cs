@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Praetor.Core.Caching;
+using Praetor.Core;
 
 namespace Praetor.Api.Http;
 

@@ -1,5 +1,4 @@
 using Praetor.Core;
-using Praetor.Core.Caching;
 
 namespace Praetor.Transport.Framing;
 

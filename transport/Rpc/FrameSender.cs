@@ -1,6 +1,5 @@
 using Praetor.Core;
 using Praetor.Core.Background;
-using Praetor.Core.Caching;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 

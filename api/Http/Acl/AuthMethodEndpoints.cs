@@ -7,7 +7,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
-using Praetor.Runtime.Admission;
+using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Acl;
 

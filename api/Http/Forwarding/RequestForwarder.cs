@@ -116,7 +116,10 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     private async ValueTask StreamAsync(ApiRequest request, ForwardedStream way)
     {
         var forwarder = new StreamForwarder(way, static _ => { }, isForeign);
-        await (MayRepeat(request) ? StreamAnswerAsync(request, forwarder) : StreamRequestAsync(request, forwarder)).ConfigureAwait(false);
+        if (MayRepeat(request))
+            await StreamAnswerAsync(request, forwarder).ConfigureAwait(false);
+        else
+            await StreamRequestAsync(request, forwarder).ConfigureAwait(false);
         if (FairGate.IsRefusal(request, request.AnsweredStatus))
             await FairGate.DelayForwardedAsync(request).ConfigureAwait(false);
     }

@@ -16,7 +16,7 @@ internal sealed record PendingSync(NodeRecord Node, bool NodeInSync, IEnumerable
 /// <summary>The side that anti-entropy sees: what is out of sync, and what it learned.</summary>
 internal sealed partial class LocalState
 {
-    private const string SerfCheckId = "serfHealth";
+    internal const string SerfCheckId = "serfHealth";
 
     private ImmutableSortedSet<string> _departedServices = IdIndex.NoIds;
     private ImmutableSortedSet<string> _departedChecks = IdIndex.NoIds;

@@ -13,12 +13,6 @@ public static class MemberReconciliation
     public const string SerfCheckId = "serfHealth";
     private const string SerfCheckName = "Serf Health Status";
 
-    /// <summary>Reads the rows of a member's node that matter here. All rows of a large node might not fit the heap when decoded.</summary>
-    public static NodeView? ViewOf(CatalogTables catalog, string member) => catalog.FindNode(member) is not { } node ? null : new NodeView(
-        node,
-        [.. catalog.ServicesOfNode(member).Where(service => service.Id == ServiceRecord.OfServers || service.Node != member)],
-        [.. catalog.ChecksOfNode(member).Where(check => check.CheckId == SerfCheckId || check.Node != member)]);
-
     /// <summary>
     /// True if a member decides about the node of its name. Gossip tells names apart by case and the catalog does not, so several members
     /// may mean one node. Those that are up come first, and among equals the one that has the node: two never take turns.

@@ -85,7 +85,7 @@ internal sealed class AskedAgent : IReadState, ICallerResolver
         ViewedState? view = moment.View is null ? null : new(moment.Root, moment.Caller.Authorizer, LastKnownAge: null);
         var inputs = new ResolvedInputs(null, null, View: view);
         int length = _responder.Answer(query.ToBytes(), new DnsClientInfo(transport, []), _reply, inputs with { IsInHurry = true });
-        if (length == Responder.NeedsBuild)
+        if (length is Responder.NeedsBuild or Responder.NeedsWalk)
             length = _responder.Answer(query.ToBytes(), new DnsClientInfo(transport, []), _reply, inputs);
         Assert.True(length > 0, $"the responder returns {length}");
         return DnsMessage.Parse(_reply.AsSpan(0, length));

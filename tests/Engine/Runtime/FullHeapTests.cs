@@ -14,6 +14,7 @@ using Praetor.Runtime.Admission;
 using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Datacenters.Keys;
 using Praetor.Runtime.Peering;
+using Praetor.Runtime.Server;
 using Praetor.Tests.Agent;
 using Praetor.Tests.Support;
 using static Praetor.Tests.State.StateHarness;

@@ -4,8 +4,6 @@ using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Leases;
 using Praetor.Runtime.Acl;
-using Praetor.Runtime.Admission;
-using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
 
@@ -17,7 +15,7 @@ namespace Praetor.Runtime.Agent.Sync;
 public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? callers = null) : ICatalogAccess
 {
     /// <summary>True for the duties of the leader. Their writes never wait for another leader, which knows the members better.</summary>
-    /// <remarks>Of a node they read only <see cref="MemberReconciliation.ViewOf"/>.</remarks>
+    /// <remarks>Of a node they read only <see cref="ViewOfMember"/>.</remarks>
     public bool WritesAsLeader { get; init; }
 
     /// <inheritdoc/>
@@ -26,7 +24,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
         Authorizer rights = (await callers.CallerAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
         if (WritesAsLeader)
-            return new NodeReading(Math.Max(1, root.Catalog.NodeIndex(node)), MemberReconciliation.ViewOf(root.Catalog, node));
+            return new NodeReading(Math.Max(1, root.Catalog.NodeIndex(node)), ViewOfMember(root.Catalog, node));
         if (afterIndex <= 0)
             return Reading(root, rights, node);
         using WatchTicket ticket = server.Watches.Register(WatchTopic.Node(node));
@@ -174,4 +172,10 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         ServiceRecord[] services = catalog.FindService(name, serviceId) is { } service ? [service] : [];
         return new NodeReading(index, new NodeView(node, services, [.. checks]));
     }
+
+    /// <summary>Reads the rows of a node that reconciling its member needs. All rows of a large node might not fit when decoded.</summary>
+    private static NodeView? ViewOfMember(CatalogTables catalog, string member) => catalog.FindNode(member) is not { } node ? null : new(
+        node,
+        [.. catalog.ServicesOfNode(member).Where(service => service.Id == ServiceRecord.OfServers || service.Node != member)],
+        [.. catalog.ChecksOfNode(member).Where(check => check.CheckId == LocalState.SerfCheckId || check.Node != member)]);
 }

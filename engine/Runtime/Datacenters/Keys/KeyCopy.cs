@@ -4,7 +4,6 @@ using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Replication;
 using Praetor.Core.State.Uploads;
-using Praetor.Runtime.Admission;
 using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Server;
 

@@ -2,9 +2,8 @@ using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Limits;
 using Praetor.Core.State.Replication;
-using Praetor.Runtime.Server;
 
-namespace Praetor.Runtime.Admission;
+namespace Praetor.Runtime.Server;
 
 /// <summary>Writes the <see cref="RemovalSteps"/> of what may not fit the heap as one entry (config 5.13).</summary>
 public static class LargeRemovals

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Numerics;
 
-namespace Praetor.Core.Caching;
+namespace Praetor.Core;
 
 /// <summary>
 /// The pool for buffers that grow with an answer. The runtime's pool keeps arrays of each size for every thread and core, which can fill
