@@ -63,7 +63,10 @@ public sealed record CatalogScan(CatalogTables Catalog, RowKind Kind)
     private LazyRow? FindHidden(Visibility viewer, string? node)
     {
         LazyRow? joined = null;
-        return Candidates(node, Service).FirstOrDefault(row => !Shows(row, ref joined) && viewer.HasHidden);
+        IEnumerable<LazyRow> suspects = node is null && Service is null && !IsOfFailing && viewer.Rights.NodeReadAll
+            ? HiddenServices.In(Catalog, viewer.Rights).SelectMany(name => Candidates(node: null, name))
+            : Candidates(node, Service);
+        return suspects.FirstOrDefault(row => !Shows(row, ref joined) && viewer.HasHidden);
     }
 
     /// <summary>The order of the tests decides which rows count as hidden.</summary>

@@ -71,6 +71,15 @@ public class ListCostTests
     }
 
     [Fact]
+    public void A_limited_token_from_which_nothing_is_hidden_also_uses_the_index()
+    {
+        const string Rules = """node_prefix "" { policy = "read" } service "absent" { policy = "deny" }""";
+        Authorizer rights = AuthorizerTests.Of(Rules, allowsByDefault: true);
+        Fill(Nodes);
+        Assert.InRange(ReadsOf(() => Ask("any", "filter=ServiceName==s7", rights)), 1, 10);
+    }
+
+    [Fact]
     public void A_hidden_row_that_the_index_skips_is_reported_and_searched_for_only_once()
     {
         Fill(Nodes);
