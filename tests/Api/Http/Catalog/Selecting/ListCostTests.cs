@@ -89,6 +89,15 @@ public class ListCostTests
     }
 
     [Fact]
+    public void The_checks_of_one_node_report_a_hidden_instance_without_checks()
+    {
+        Fill(Nodes / 10);
+        _state.Register(Node("bare") with { Service = Service("web") });
+        Authorizer rights = AuthorizerTests.Of("""node "bare" { policy = "deny" }""", allowsByDefault: true);
+        Assert.True(Ask("checks", "filter=Node==n7", rights).Viewer!.HasHidden);
+    }
+
+    [Fact]
     public void Further_filters_on_a_large_service_do_not_go_to_the_heap()
     {
         Fill(Nodes);
