@@ -189,7 +189,8 @@ internal static class BlockingQueryRunner
         await SendAsync(request, query, options, root, index, answer, isReused: false).ConfigureAwait(false);
     }
 
-    private static ValueTask SendAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index, RenderedAnswer answer, bool isReused)
+    private static ValueTask SendAsync(
+        ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index, RenderedAnswer answer, bool isReused)
     {
         if (answer.Outcome == ReadOutcome.TooLong)
             return SendLongAsync(request, query, options, root, index);

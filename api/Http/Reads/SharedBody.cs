@@ -3,7 +3,7 @@ using Praetor.Transport.Framing;
 
 namespace Praetor.Api.Http.Reads;
 
-/// <summary>A body that many requests send from where it lies, in one part or several. Thread-safe, but for <see cref="Prepare"/>.</summary>
+/// <summary>A body that many requests send from where it lies, in parts. Thread-safe, but for <see cref="Prepare"/>.</summary>
 internal sealed class SharedBody(BodyPart[] parts)
 {
     private volatile SharedBody? _gzip;

@@ -27,7 +27,8 @@ public sealed class PeerExports
             return;
         foreach (string name in Names)
         {
-            if (root.ConfigEntries.Compile(new ChainRequest(name, datacenter, trustDomain)).Chain is { } chain && (!chain.IsDefault || MeshView.Endpoints(root, name).View.Count > 0))
+            if (root.ConfigEntries.Compile(new ChainRequest(name, datacenter, trustDomain)).Chain is { } chain
+                && (!chain.IsDefault || MeshView.Endpoints(root, name).View.Count > 0))
                 _proxies[name + ProxySuffix] = new ServiceProxy { DestinationServiceName = name, PeerMeta = MetaOf(chain, peer, trustDomain) };
         }
     }

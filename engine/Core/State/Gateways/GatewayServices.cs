@@ -96,7 +96,8 @@ public static class GatewayServices
         foreach (IngressService service in listener.Services ?? [])
         {
             IEnumerable<string> names = service.Name == HostNames.Wildcard
-                ? root.Catalog.ServiceNames().Where(name => name != ServiceRecord.OfServers && root.Catalog.EndpointsOf(name).Count > 0 && ChainCompiler.ProtocolOf(root.ConfigEntries, name) == listener.Protocol)
+                ? root.Catalog.ServiceNames().Where(name => name != ServiceRecord.OfServers && root.Catalog.EndpointsOf(name).Count > 0
+                    && ChainCompiler.ProtocolOf(root.ConfigEntries, name) == listener.Protocol)
                 : [service.Name];
             foreach (string name in names)
             {
