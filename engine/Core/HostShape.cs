@@ -50,8 +50,11 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     /// <summary>Lists of the whole catalog that are rendered at once. Other reads have as many turns, and one more.</summary>
     public int RenderTurns => (int)Math.Max(memoryBytes / (256 * MiB), 1);
 
-    /// <summary>Longest list or view in one message to another agent. It is copied several times on its way.</summary>
+    /// <summary>Longest list in one message to another agent. It is copied several times on its way.</summary>
     public int MessageBytes => memoryBytes < AmpleBytes ? (int)Math.Max(RoundedBytes / 64, MiB) : 32 * MiB;
+
+    /// <summary>Largest view that a server encodes. That takes several times its length, and cannot wait for room.</summary>
+    public int ViewBytes => ReadBytes < 16 * MiB ? WholeListBytes : Math.Min(MessageBytes, 16 * MiB);
 
     /// <summary>Most bytes of long messages that other agents have not accepted yet.</summary>
     public long UnsentBytes => memoryBytes < AmpleBytes ? memoryBytes / 16 : ReadBytes;

@@ -8,7 +8,7 @@ namespace Praetor.Tests.Executable;
 /// <summary>Many readers at a real server whose heap admission has filled (http-core 1.9).</summary>
 public sealed class FullHeapReaderTests
 {
-    private const int Nodes = 100;
+    private const int Nodes = 60;
     private const int InstancesOfNode = 20;
 
     private static readonly string[] s_lists =

@@ -1,4 +1,5 @@
 using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Http.Pipeline;
 
@@ -12,6 +13,9 @@ namespace Praetor.Api.Http.Pipeline;
 internal sealed class RenderTurns(int count, long bytes)
 #pragma warning restore CA1001
 {
+    /// <summary>Another agent's call has a time limit. After this wait it is told to come again as a stream, which has none.</summary>
+    private static readonly TimeSpan s_callPatience = TimeSpan.FromSeconds(20);
+
     private readonly SemaphoreSlim _free = new(count);
 
     /// <summary>True if work would have to wait now.</summary>
@@ -20,8 +24,25 @@ internal sealed class RenderTurns(int count, long bytes)
     /// <summary>Begins work in its turn.</summary>
     public ValueTask RunAsync(ApiRequest request, Func<ValueTask> work)
     {
-        Task turn = _free.WaitAsync(AreTaken ? request.Aborted : CancellationToken.None);
+        Task turn = !AreTaken ? _free.WaitAsync(CancellationToken.None)
+            : request.IsCall ? WaitAsCallAsync(request)
+            : _free.WaitAsync(request.Aborted);
         return turn.IsCompletedSuccessfully ? Run(request, work) : RunLaterAsync(turn, request, work);
+    }
+
+    private async Task WaitAsCallAsync(ApiRequest request)
+    {
+        using var patience = request.Services.Time.Deadline(s_callPatience);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, request.Aborted);
+        try
+        {
+            await _free.WaitAsync(either.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!request.Aborted.IsCancellationRequested)
+        {
+            request.ExpectLargeAnswer();
+            await _free.WaitAsync(request.Aborted).ConfigureAwait(false);
+        }
     }
 
     private async ValueTask RunLaterAsync(Task turn, ApiRequest request, Func<ValueTask> work)

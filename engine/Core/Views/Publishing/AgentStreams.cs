@@ -14,7 +14,7 @@ internal sealed class AgentStreams(IFeedSource source, int shards = 1)
     private const int MaxViews = 2_000_000;
 
     /// <summary>Views beyond so many bytes of one delivery must ask again. With one more view, it still fits into a frame.</summary>
-    private static readonly int s_deliveryBytes = Math.Min(4 * 1024 * 1024, HostShape.Current.MessageBytes);
+    private static readonly int s_deliveryBytes = Math.Min(4 * 1024 * 1024, HostShape.Current.ViewBytes);
 
     private const int KeptBufferBytes = 64 * 1024;
 

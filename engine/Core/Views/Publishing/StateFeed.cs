@@ -79,7 +79,7 @@ internal sealed class StateFeed(TableTopic kind, ViewTopic topic, Authorizer rig
             if (Encode(key, row, buffer, out EncodedRow encoded) is not ViewEnd.None and var end)
                 return end;
             encoded.Write(new FieldWriter(rows));
-            return rows.WrittenCount > Math.Min(maxBytes, HostShape.Current.MessageBytes) ? ViewEnd.TooLarge : ViewEnd.None;
+            return rows.WrittenCount > Math.Min(maxBytes, HostShape.Current.ViewBytes) ? ViewEnd.TooLarge : ViewEnd.None;
         }
     }
 
