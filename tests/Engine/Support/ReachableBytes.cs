@@ -1,4 +1,6 @@
 using System.Reflection;
+using Praetor.Core;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Tests.Support;
 
@@ -13,7 +15,8 @@ internal static class ReachableBytes
     public static long Of(object root)
     {
         long bytes = 0;
-        var seen = new HashSet<object>(ReferenceEqualityComparer.Instance) { root };
+        // All tests of the process share the budget, and the answers about an empty catalog.
+        var seen = new HashSet<object>(ReferenceEqualityComparer.Instance) { root, HostShape.ReadBudget, CatalogTables.Empty };
         var open = new Stack<object>([root]);
         while (open.TryPop(out object? next))
         {
