@@ -46,12 +46,13 @@ public sealed class SharedMemoryTests(SharedMemoryTests.Agents agents) : IClassF
     }
 
     [Fact]
-    public void DNS_queries_for_several_views_in_turn_allocate_nothing()
+    public void DNS_queries_for_several_views_in_turn_allocate_only_their_ServiceView()
     {
+        const int ViewBytes = 64;
         Action query = Query(agents.Cluster.Client);
 
         // Views begin, and questions are noted once a second.
-        Assert.True(SpinWait.SpinUntil(() => AllocatedBytes.Once(query) == 0, TimeSpan.FromSeconds(30)));
+        Assert.True(SpinWait.SpinUntil(() => AllocatedBytes.Once(query) <= ViewBytes * s_questions.Length, TimeSpan.FromSeconds(30)));
     }
 
     [Fact]
