@@ -18,7 +18,7 @@ internal static partial class YoungHeap
     private const nuint LoaderAddress = 7, StartedPath = 31;
 
     /// <summary>True if that garbage would take the room which a full heap leaves for reads. Long arrays would then fail.</summary>
-    public static bool CrowdsHeap => HostShape.Current.MemoryBytes < 160 << 20;
+    public static bool CrowdsHeap => HostShape.Current.ReadBytes < 20 << 20;
 
     /// <summary>Returns only if the size is set already, or cannot be set. Call it before anything is read or written.</summary>
     public static void Shrink()
