@@ -1,7 +1,7 @@
 """Writes the figures of load/figures.json into the pages that show them:  python3 load/harness/pages.py [--check]
 
-A page names a table between the lines `<!-- figures: TABLE -->` and `<!-- end -->`. With `ratios: NAME` it gets only the ratios of all
-figures that are compared with NAME. With --check nothing is written, and the exit code is 1 if a page is stale.
+A page names a table between the lines `<!-- figures: TABLE -->` and `<!-- end -->`. With `headline: TABLE` it gets a short form,
+with only the first comparison. With --check nothing is written, and the exit code is 1 if a page is stale.
 """
 
 import json
@@ -15,7 +15,7 @@ from typing import NotRequired, TypedDict
 TOP = Path(__file__).resolve().parents[2]
 FIGURES = TOP / "load/figures.json"
 PAGES = ["README.md", "api/Manual/performance.md", "api/Guides/sizing.md", "load/README.md", "bench/README.md"]
-BLOCK = re.compile(r"^(<!-- (figures|ratios): ([^\n]+) -->\n).*?^(?=<!-- end -->)", re.DOTALL | re.MULTILINE)
+BLOCK = re.compile(r"^(<!-- (figures|headline): ([^\n]+) -->\n).*?^(?=<!-- end -->)", re.DOTALL | re.MULTILINE)
 
 
 class Figure(TypedDict):
@@ -76,10 +76,14 @@ def table(runs: Sequence[Run]) -> str:
         for run, source in zip(runs, sources, strict=True) for number, figure in enumerate(run["figures"])))
 
 
-def ratios(tables: dict[str, list[Run]], name: str) -> str:
-    figures = [figure for runs in tables.values() for run in runs for figure in run["figures"] if name in figure.get("against", {})]
-    row = [f"{ratio(figure['value'], figure['against'][name])} times" for figure in figures]
-    return markdown([figure["what"] for figure in figures], [row])
+def headline(run: Run) -> str:
+    name = next((name for figure in run["figures"] for name in figure["against"]), "")
+
+    def row(figure: Figure) -> list[str]:
+        ours, other = figure["value"], figure["against"][name]
+        return [figure["what"], with_range(figure, "measured", ours), with_range(figure, name, other), ratio(ours, other)]
+
+    return markdown(["what", "Praetor", name, "ratio"], map(row, run["figures"]))
 
 
 def record(name: str, run: Run) -> None:
@@ -107,7 +111,7 @@ def main(arguments: list[str]) -> int:
         sys.exit(f"Each table must be in load/figures.json, and on exactly one page. These are not: {', '.join(wrong)}")
 
     def filled(block: re.Match[str]) -> str:
-        return f"{block[1]}{table(tables[block[3]]) if block[2] == 'figures' else ratios(tables, block[3])}\n"
+        return f"{block[1]}{table(tables[block[3]]) if block[2] == 'figures' else headline(tables[block[3]][0])}\n"
 
     stale = {page: fresh for page, text in pages.items() if (fresh := BLOCK.sub(filled, text)) != text}
     if arguments and stale:
