@@ -40,7 +40,8 @@ internal static class ObjectGraph
         HashCode hash = default;
         if (target is Array array && array.GetType().GetElementType()!.IsPrimitive)
             hash.AddBytes(MemoryMarshal.CreateSpan(ref MemoryMarshal.GetArrayDataReference(array), Buffer.ByteLength(array)));
-        foreach ((_, object? value) in SlotsOf(target))
+        // A view's last use changes with the clock, not with each read. On a busy machine, every read meets a new millisecond.
+        foreach ((_, object? value) in SlotsOf(target).Where(static slot => slot.Field?.Name != "<LastUseMs>k__BackingField"))
             hash.Add(value is ValueType ? value.GetHashCode() : RuntimeHelpers.GetHashCode(value));
         return hash.ToHashCode();
     }
