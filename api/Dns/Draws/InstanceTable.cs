@@ -14,7 +14,7 @@ internal sealed class InstanceTable
     private const int EmptyBytes = 900;
     private const int EntryBytes = 44;
 
-    /// <summary>A pool that nobody asks for follows so many changes more than the service has instances.</summary>
+    /// <summary>An unused pool is dropped after one change for each instance, plus this number.</summary>
     private const int SpareChanges = 64;
 
     private readonly Dictionary<long, InstanceAnswers> _instances = [];

@@ -13,7 +13,7 @@ namespace Praetor.Api.Http.Pipeline;
 internal sealed class RenderTurns(int count, long bytes)
 #pragma warning restore CA1001
 {
-    /// <summary>Another agent's call has a time limit. After this wait it is told to come again as a stream, which has none.</summary>
+    /// <summary>Another agent's call has a time limit. After this wait, that agent must repeat it as a stream.</summary>
     private static readonly TimeSpan s_callPatience = TimeSpan.FromSeconds(20);
 
     private readonly SemaphoreSlim _free = new(count);

@@ -4,7 +4,7 @@ namespace Praetor.Core.State.Catalog.Rosters;
 
 /// <summary>
 /// Names an instance that a write has touched, and leads to the change before it. A reader begins such a chain, and gives it room. So a
-/// service that nobody reads costs the writer nothing.
+/// service without readers costs the writer nothing.
 /// </summary>
 /// <param name="key">The key of the instance in its roster, or the prefix of all on a node.</param>
 /// <param name="isWholeNode">True for a prefix.</param>
