@@ -1,6 +1,6 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using Praetor.Core;
-using Praetor.Core.State.Catalog;
 
 namespace Praetor.Tests.Support;
 
@@ -12,21 +12,34 @@ internal static class ReachableBytes
     private static readonly Func<object, object> s_clone =
         typeof(object).GetMethod(nameof(MemberwiseClone), Own)!.CreateDelegate<Func<object, object>>();
 
+    private static readonly ConcurrentDictionary<Type, object?[]> s_constants = new();
+
+    /// <summary>Leaves out what all tests of the process share, because the others fill its caches meanwhile.</summary>
     public static long Of(object root)
     {
         long bytes = 0;
-        // All tests of the process share the budget, and the answers about an empty catalog.
-        var seen = new HashSet<object>(ReferenceEqualityComparer.Instance) { root, HostShape.ReadBudget, CatalogTables.Empty };
+        var seen = new HashSet<object>(ReferenceEqualityComparer.Instance) { root, HostShape.ReadBudget };
         var open = new Stack<object>([root]);
         while (open.TryPop(out object? next))
         {
             bytes += SizeOf(next);
-            foreach (object target in TargetsOf(next).Where(seen.Add))
+            foreach (object target in TargetsOf(next).Where(target => seen.Add(target) && !IsConstant(target)))
                 open.Push(target);
         }
 
         return bytes;
     }
+
+    /// <summary>True for an object that its own type keeps for everyone, such as the empty state and each of its tables.</summary>
+    private static bool IsConstant(object value) =>
+        s_constants.GetOrAdd(value.GetType(), ConstantsOf).Contains(value, ReferenceEqualityComparer.Instance);
+
+    private static object?[] ConstantsOf(Type type) =>
+    [
+        .. type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
+            .Where(field => field.IsInitOnly && field.FieldType == type)
+            .Select(static field => field.GetValue(null)),
+    ];
 
     /// <summary>
     /// The runtime tells the size of an object only as the cost of a copy. That of a weak reference would free its handle.
