@@ -44,9 +44,13 @@ internal sealed class InstanceAnswers
     /// <param name="zone">Domain of the <c>.addr</c> names.</param>
     public InstanceAnswers(ServiceRecord service, InstanceHealth health, NodeAnswers node, DnsZone zone)
     {
-        (Node, Ports, Health) = (node, service.Ports, health);
+        Node = node;
+        Ports = service.Ports;
+        Health = health;
         int port = zone.HasWanAddresses && service.TaggedAddresses?.GetValueOrDefault("wan") is { Port: > 0 } wan ? wan.Port : service.Port;
-        (_port, _passingWeight, _warningWeight) = (Clamped(port), Clamped(service.Weights.Passing), Clamped(service.Weights.Warning));
+        _port = Clamped(port);
+        _passingWeight = Clamped(service.Weights.Passing);
+        _warningWeight = Clamped(service.Weights.Warning);
         LowerTags = Array.ConvertAll(service.Tags ?? [], static tag => tag.ToLowerInvariant());
 
         string WanOr(string tag, string local) => zone.HasWanAddresses && Tagged(service, tag) is { Length: > 0 } address ? address : local;

@@ -16,7 +16,8 @@ public sealed class NodeAnswers
     /// <summary>Prepares a node.</summary>
     public NodeAnswers(NodeRecord node, DnsZone zone)
     {
-        (NodeName, IsImported) = (node.Name, node.PeerName is { Length: > 0 });
+        NodeName = node.Name;
+        IsImported = node.PeerName is { Length: > 0 };
         Name = WireName.TryCreate(node.Name, zone.Nodes, zone.LongestDomainBytes, NodeName);
         Texts = NodeText.Encode(node.Meta);
         string? Wan(string tag) => zone.HasWanAddresses ? Tagged(node, tag) : null;

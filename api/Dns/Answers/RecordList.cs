@@ -27,8 +27,14 @@ public sealed class RecordList
             Array.Resize(ref _records, Count * 2);
         // A copy of the whole struct would call the collector's barrier for each reference, also for null.
         ref AnswerRecord next = ref _records[Count++];
-        (next.Owner, next.Target, next.Data) = (record.Owner, record.Target, record.Data);
-        (next.TtlS, next.Type, next.Weight, next.Port, next.Glue) = (record.TtlS, record.Type, record.Weight, record.Port, record.Glue);
+        next.Owner = record.Owner;
+        next.Target = record.Target;
+        next.Data = record.Data;
+        next.TtlS = record.TtlS;
+        next.Type = record.Type;
+        next.Weight = record.Weight;
+        next.Port = record.Port;
+        next.Glue = record.Glue;
     }
 
     /// <summary>Removes records from the end until <paramref name="count"/> are left.</summary>

@@ -61,12 +61,16 @@ internal sealed class Selection
     public void Begin(LookupScope scope, Question question, DrawRule rule, bool isBehindHost)
     {
         Clear();
-        (_question, _rule, IsFull, _seeksHost) = (question, rule, false, false);
+        _question = question;
+        _rule = rule;
+        IsFull = false;
+        _seeksHost = false;
         Trimming limits = scope.Trimming;
         (_recordsLeft, _bytesLeft) = isBehindHost || limits.MaxAnswers == int.MaxValue
             ? (int.MaxValue, limits.MaxBytes + Trimming.SearchThresholdBytes)
             : (limits.MaxAnswers, int.MaxValue);
-        (_addressesLeft, _hostsLeft) = (rule.CountsDuplicates ? scope.Settings.Options.ARecordLimit : int.MaxValue, int.MaxValue);
+        _addressesLeft = rule.CountsDuplicates ? scope.Settings.Options.ARecordLimit : int.MaxValue;
+        _hostsLeft = int.MaxValue;
         _isOfView = scope.IsOfView;
         LacksHosts = rule.Type == RecordType.Srv && scope.Resolved is null && scope.Settings.Options.Recurses;
     }
@@ -88,7 +92,11 @@ internal sealed class Selection
     }
 
     /// <summary>From now on, the next host name completes the answer.</summary>
-    public void SeekHost() => (FirstHost, _seeksHost) = (null, true);
+    public void SeekHost()
+    {
+        FirstHost = null;
+        _seeksHost = true;
+    }
 
     /// <summary>Considers the next instance.</summary>
     public void Offer(InstanceAnswers instance)

@@ -153,11 +153,19 @@ internal sealed class ServiceAnswers(DerivedAnswers home, DnsZone zone) : ReadCa
             _table?.Add(after, instance);
             // A table that is being replaced may hold old and new instances at once. Then the next question tries again.
             if (_table is not null && !view.Budget.Fits(view.Roster.Bytes + _table.LeastBytes))
-                (_table, _retryBelow) = (null, _published.Roster.Count > 0 ? int.MaxValue : view.Count - (view.Count / 8));
+            {
+                _table = null;
+                _retryBelow = _published.Roster.Count > 0 ? int.MaxValue : view.Count - (view.Count / 8);
+            }
         }
     }
 
-    private void Reset() => (_published, _table, _outline) = (Published.Nothing, new(), default);
+    private void Reset()
+    {
+        _published = Published.Nothing;
+        _table = new();
+        _outline = default;
+    }
 
     private sealed record Published(Roster Roster, Pool[] Pools)
     {

@@ -114,8 +114,10 @@ public sealed class LookupScope
         FoundElsewhere = gathered.Elsewhere;
         _tokens = gathered.Tokens;
         Wanted.Clear();
-        (IsOfView, LacksRows) = (gathered.View is not null, false);
-        (IsInHurry, IsTooLarge) = (gathered.IsInHurry, false);
+        IsOfView = gathered.View is not null;
+        LacksRows = false;
+        IsInHurry = gathered.IsInHurry;
+        IsTooLarge = false;
         HasEdns = edns.Present;
         if (edns.HasSubnet)
             SetAddress(edns.SubnetAddress, edns.SubnetFamily switch { 1 => 4, 2 => 16, _ => 0 });
@@ -127,7 +129,9 @@ public sealed class LookupScope
     public void End()
     {
         _complete = Root = StateRoot.Empty;
-        (Resolved, FoundElsewhere, _tokens) = (null, null, null);
+        Resolved = null;
+        FoundElsewhere = null;
+        _tokens = null;
     }
 
     /// <summary>Sets state and rights. The visible root is used again until one of them changes.</summary>
@@ -140,7 +144,12 @@ public sealed class LookupScope
     }
 
     /// <summary>Sets the state and rights of a view. Views never answer a <see cref="Reader"/>.</summary>
-    public void See(ViewedState view) => (_complete, Root, Rights) = (view.Root, view.Visible, view.Rights);
+    public void See(ViewedState view)
+    {
+        _complete = view.Root;
+        Root = view.Visible;
+        Rights = view.Rights;
+    }
 
     /// <summary>True if this thread may find the roster of a service. Otherwise <see cref="NeedsBuild"/> is set.</summary>
     public bool MayRead(ServiceView view)
