@@ -133,6 +133,27 @@ public class TokenCommandTests : AclCommandTests
         Assert.Equal($$"""{"AccessorID":"{{Accessor}}","Description":"old"{{grants}},"Local":true}""", agent.Bodies[^1]);
     }
 
+    [Theory]
+    [InlineData("-description=new", true)]
+    [InlineData("-append-policy-name=dns", true)]
+    [InlineData("-description=new -append-role-name=r", true)]
+    [InlineData("-description=new -policy-name=dns", false)]
+    [InlineData("-meta", false)]
+    public async Task Update_keeps_identities_if_it_only_adds_and_says_when_it_removes_them(string flags, bool keeps)
+    {
+        const string Current = $$"""
+            {"AccessorID":"{{Accessor}}","ServiceIdentities":[{"ServiceName":"web"}],
+             "NodeIdentities":[{"NodeName":"n1","Datacenter":"dc1"}],"CreateTime":"2020-05-22T18:52:31Z"}
+            """;
+        var (code, console, agent) = await RunAsync(
+            [($"GET /v1/acl/token/{Accessor}", Current), ($"PUT /v1/acl/token/{Accessor}", Current)],
+            ["acl", "token", "update", "-id", Accessor, .. flags.Split(' ')]);
+
+        Assert.Equal(0, code);
+        Assert.All(["\"web\"", "\"n1\""], name => Assert.Equal(keeps, agent.Bodies[^1].Contains(name, StringComparison.Ordinal)));
+        Assert.Equal(keeps ? 0 : 2, console.Error.Split("identities were removed").Length - 1);
+    }
+
     [Fact]
     public async Task Clone_and_delete_take_a_beginning_of_the_accessor_id()
     {

@@ -42,13 +42,13 @@ internal sealed class TokenUpdateCommand : AclObjectCommand
     /// <inheritdoc/>
     public override string Description => """
         Changes a token. Policies, roles and templated policies stay unless others are given.
-        Service and node identities are replaced by the given ones, by none if none are given.
+        With only a description or -append- flags, nothing is removed.
+
+            $ consul acl token update -accessor-id abcd -append-policy-name "dns"
+
+        Any other call replaces the service and node identities by the given ones, by none if none are given.
 
             $ consul acl token update -accessor-id abcd -description "replication" -policy-name "token-replication"
-
-        To keep identities, name them again or add to them:
-
-            $ consul acl token update -accessor-id abcd -append-service-identity "web"
         """;
 
     /// <inheritdoc/>
@@ -60,12 +60,13 @@ internal sealed class TokenUpdateCommand : AclObjectCommand
         var (replacing, templates) = (_replacingTemplates.Read(call), _addedTemplates.Read(call));
         JsonElement current = await call.GetAsync(new ApiQuery(AclKind.Token.PathOf(id)), "Error when retrieving current token").ConfigureAwait(false);
         AclGrants old = AclGrants.Read(current);
+        bool onlyAdds = Count(given) + replacing.Count == 0 && (_description.IsSet(call.Flags) || Count(added) + templates.Count > 0);
         var grants = new AclGrants
         {
             Policies = Join(old.Policies, given.Policies, added.Policies, _mergePolicies.Get(call.Flags) || given.Policies.Count == 0),
             Roles = Join(old.Roles, given.Roles, added.Roles, _mergeRoles.Get(call.Flags) || given.Roles.Count == 0),
-            Services = Join(old.Services, given.Services, added.Services, _mergeServices.Get(call.Flags)),
-            Nodes = Join(old.Nodes, given.Nodes, added.Nodes, _mergeNodes.Get(call.Flags)),
+            Services = Join(old.Services, given.Services, added.Services, onlyAdds || _mergeServices.Get(call.Flags)),
+            Nodes = Join(old.Nodes, given.Nodes, added.Nodes, onlyAdds || _mergeNodes.Get(call.Flags)),
             Templates = Join(old.Templates, replacing, templates, replacing.Count == 0),
         };
         string description = _description.IsSet(call.Flags) ? _description.Get(call.Flags) : current.Text("Description");
@@ -78,7 +79,13 @@ internal sealed class TokenUpdateCommand : AclObjectCommand
             json.TextsIfSet(current, "AuthMethod", "ExpirationTime");
         });
         await PutAsync(call, AclKind.Token, AclKind.Token.PathOf(id), body, $"Failed to update token {id}").ConfigureAwait(false);
+        if (old.Services.Count > 0 && grants.Services.Count == 0)
+            call.Io.Error.WriteLine("The token's service identities were removed, because none were given");
+        if (old.Nodes.Count > 0 && grants.Nodes.Count == 0)
+            call.Io.Error.WriteLine("The token's node identities were removed, because none were given");
     }
+
+    private static int Count(AclGrants grants) => grants.Policies.Count + grants.Roles.Count + grants.Services.Count + grants.Nodes.Count;
 
     /// <summary>The old items if they stay, then the new ones. The agent drops what is there twice.</summary>
     private static IReadOnlyList<T> Join<T>(IReadOnlyList<T> old, IReadOnlyList<T> given, IReadOnlyList<T> added, bool isKept) =>
