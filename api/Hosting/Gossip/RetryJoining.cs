@@ -16,10 +16,10 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools, Func
     {
         (ClusterSettings cluster, PortSettings ports) = (context.Config.Cluster, context.Config.Ports);
         Rejoin(pools.Lan);
-        RetryJoinOptions lan = new(cluster.RetryJoin, ports.SerfLan, cluster.RetryInterval, cluster.RetryMax)
+        RetryJoinOptions lan = WithEnrollingServers(new(cluster.RetryJoin, ports.SerfLan, cluster.RetryInterval, cluster.RetryMax)
         {
             Sources = Sources(cluster.RetryJoinCloud),
-        };
+        });
         if (IsEmpty(lan))
             context.Setup.Joined();
         else
@@ -36,6 +36,31 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools, Func
     }
 
     private static bool IsEmpty(RetryJoinOptions options) => options.Addresses.Count + options.Sources.Count == 0;
+
+    /// <summary>Returns an address without its port. A malformed one stays, so that the attempt to join reports it.</summary>
+    private static string HostOf(string address)
+    {
+        try
+        {
+            return SeedAddress.Split(address, defaultPort: 0).Host;
+        }
+        catch (FormatException)
+        {
+            return address;
+        }
+    }
+
+    /// <summary>
+    /// Adds the hosts of <c>auto_config.server_addresses</c>, whose ports are those of RPC. The addresses that the servers have sent are of
+    /// the day of the enrollment.
+    /// </summary>
+    private RetryJoinOptions WithEnrollingServers(RetryJoinOptions options) => context.Config.Enrollment is { AutoConfig: true } enrollment
+        ? options with
+        {
+            Addresses = [.. options.Addresses, .. enrollment.Servers.Select(HostOf)],
+            Sources = [.. options.Sources, .. Sources(enrollment.ServersCloud)],
+        }
+        : options;
 
     private List<CloudSeeds> Sources(IReadOnlyList<CloudJoinLine> lines) =>
         [.. lines.Select(line => new CloudSeeds(line, new CloudClient(context.Time)))];

@@ -61,6 +61,19 @@ public sealed class EnrollmentTests(IssuingServer site) : IClassFixture<IssuingS
     }
 
     [Fact]
+    public async Task Auto_config_joins_its_configured_servers_when_those_of_its_enrollment_are_gone()
+    {
+        string settings = site.AutoConfig("old").Replace(site.Server.Address, $"{site.Server.Address}:8300", StringComparison.Ordinal);
+        await EnrollAndEditAsync("old", $"{site.Server.Address}:8301", $"{Support.Loopback.FreshAddress()}:8301");
+        Directory.Delete(Path.Combine(site.PathOf("old"), "serf"), recursive: true);
+
+        await using HostedAgent client = await site.StartAsync("old", settings);
+
+        await WorksAsync(client);
+        Assert.Single(await site.TokensOfAsync("old"));
+    }
+
+    [Fact]
     public async Task A_secondary_datacenter_issues_certificates_and_tokens_of_its_own()
     {
         await using var own = new IssuingServer();
