@@ -51,23 +51,23 @@ internal readonly record struct LateAsker(
 /// <param name="Elsewhere">Result of a prepared query in other datacenters; null if they were not asked.</param>
 /// <param name="IsLeaderSilent">True if the leader was asked, and did not answer in time.</param>
 /// <param name="View">All that a client agent has for the answer; null on a server.</param>
-/// <param name="Tokens">The large tokens that were compiled for the answer; null if there are none.</param>
+/// <param name="Tokens">The tokens that the answer has waited for; null if there are none.</param>
 /// <param name="IsInHurry">True on a loop, which gets <see cref="Responder.NeedsBuild"/> in place of long work.</param>
 public readonly record struct ResolvedInputs(
     ResolvedHosts? Hosts, StateRoot? Fresh, QueryResult? Elsewhere = null, bool IsLeaderSilent = false, ViewedState? View = null,
-    CompiledToken? Tokens = null, bool IsInHurry = false);
+    AwaitedToken? Tokens = null, bool IsInHurry = false);
 
-/// <summary>A large token that an answer has waited for. It is kept here, so that a busy writer of tokens cannot delay it again.</summary>
+/// <summary>A token that an answer has waited for. It is kept here, so that a busy writer of tokens cannot delay it again.</summary>
 /// <param name="secret">The token's secret.</param>
 /// <param name="caller">Its caller; null if the token no longer exists.</param>
 /// <param name="earlier">The one that the answer had waited for before. Optional.</param>
-public sealed class CompiledToken(string secret, Caller? caller, CompiledToken? earlier)
+public sealed class AwaitedToken(string secret, Caller? caller, AwaitedToken? earlier)
 {
     /// <summary>The caller; null if the token no longer exists.</summary>
     public Caller? Caller { get; } = caller;
 
     /// <summary>Returns this or an earlier token by its secret, or null.</summary>
-    public CompiledToken? Find(string wanted) => wanted == secret ? this : earlier?.Find(wanted);
+    public AwaitedToken? Find(string wanted) => wanted == secret ? this : earlier?.Find(wanted);
 }
 
 /// <summary>A state with the rights to it: a client agent's view of the service or node in a question, or a server's root.</summary>

@@ -1,4 +1,3 @@
-using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Datacenters;
@@ -16,11 +15,8 @@ public sealed class DnsState(Func<StateRoot> root, Func<bool> knowsLeader)
     /// <summary>True while a leader is known.</summary>
     public bool KnowsLeader => knowsLeader();
 
-    /// <summary>Finds the caller with a token, or returns null. Not set while access control is off.</summary>
-    public Func<string, Caller?>? CallerOf { get; init; }
-
-    /// <summary>Resolves the tokens for which <see cref="CallerOf"/> returns <see cref="StateCallers.Uncompiled"/>.</summary>
-    public StateCallers? LargeTokens { get; init; }
+    /// <summary>Resolves tokens; null while access control is off.</summary>
+    public ICallerResolver? Callers { get; init; }
 
     /// <summary>Time since the last contact with a leader.</summary>
     public Func<TimeSpan> SinceLeader { get; init; } = static () => TimeSpan.Zero;

@@ -42,7 +42,7 @@ public sealed class LookupScope
     private readonly WeakReference<ViewedState?> _lastSeen = new(null);
     private int _addressLength;
     private StateRoot _complete = StateRoot.Empty;
-    private CompiledToken? _tokens;
+    private AwaitedToken? _tokens;
 
     /// <summary>The root for this query, as the DNS token may read it.</summary>
     public StateRoot Root { get; private set; } = StateRoot.Empty;
@@ -95,7 +95,7 @@ public sealed class LookupScope
     /// <summary>What other datacenters found for it; null if they were not asked.</summary>
     public QueryResult? FoundElsewhere { get; set; }
 
-    /// <summary>A large token that must be compiled before answering; null if there is none. Secret.</summary>
+    /// <summary>A token that the answer must wait for; null if there is none. Secret.</summary>
     public string? WantedToken { get; set; }
 
     /// <summary>Node name of the agent that received the request.</summary>
@@ -173,14 +173,16 @@ public sealed class LookupScope
     };
 
     /// <summary>The caller with a token; null if the token is unknown, or has become <see cref="WantedToken"/>.</summary>
-    public Caller? CallerOf(string secret, Func<string, Caller?> find)
+    public Caller? CallerOf(string secret, ICallerResolver callers)
     {
-        Caller? caller = find(secret);
-        if (!ReferenceEquals(caller, StateCallers.Uncompiled))
-            return caller;
-        if (_tokens?.Find(secret) is { } compiled)
-            return compiled.Caller;
-        WantedToken = secret;
+        if (_tokens?.Find(secret) is { } awaited)
+            return awaited.Caller;
+        // An attempt must not wait, so its wait is cancelled from the start.
+        ValueTask<Caller> resolving = callers.ResolveAsync(secret, new CancellationToken(canceled: true));
+        if (resolving.IsCompletedSuccessfully)
+            return resolving.Result;
+        if (resolving.AsTask().Exception?.InnerException is not UnknownTokenException)
+            WantedToken = secret;
         return null;
     }
 

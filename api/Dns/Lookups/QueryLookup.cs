@@ -7,6 +7,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
+using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Dns.Lookups;
 
@@ -26,9 +27,9 @@ internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
             return LookupOutcome.NotFound;
         // The query's own token counts before that of DNS (acl 8).
         StateRoot root = scope.Root;
-        if (query.Token.Length > 0 && backend.State.CallerOf is { } callerOf)
+        if (query.Token.Length > 0 && backend.State.Callers is { } callers)
         {
-            if (scope.CallerOf(query.Token, callerOf) is not { } owner)
+            if (scope.CallerOf(query.Token, callers) is not { } owner || RemoteCallers.IsDeniedForNow(owner))
                 return LookupOutcome.Denied;
             root = scope.VisibleTo(owner.Authorizer);
         }

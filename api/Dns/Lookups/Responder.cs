@@ -9,6 +9,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Core.Views;
+using Praetor.Runtime.Acl;
 using Praetor.Runtime.Consensus;
 
 namespace Praetor.Api.Dns.Lookups;
@@ -37,7 +38,7 @@ public sealed class Responder
     /// <summary>Result of <see cref="Answer"/>: the answer needs more than <see cref="ResolvedInputs.View"/>.</summary>
     public const int NeedsServer = -6;
 
-    /// <summary>Result of <see cref="Answer"/>: compile <see cref="WantedToken"/> first.</summary>
+    /// <summary>Result of <see cref="Answer"/>: resolve <see cref="WantedToken"/> first.</summary>
     public const int NeedsToken = -7;
 
     /// <summary>Result of <see cref="Answer"/>: ask again off the loop, without <see cref="ResolvedInputs.IsInHurry"/>.</summary>
@@ -93,7 +94,7 @@ public sealed class Responder
     /// <summary>The prepared query that found nothing here.</summary>
     public PreparedQuery? WantedQuery => _scope?.FailedQuery;
 
-    /// <summary>The large token that the last answer needed. Secret.</summary>
+    /// <summary>The token that the last answer would have had to wait for. Secret.</summary>
     internal string? WantedToken => _scope?.WantedToken;
 
     /// <summary>Zone and type of the last question.</summary>
@@ -312,21 +313,23 @@ public sealed class Responder
     /// <summary>Rights of the DNS token; null if the token is unknown. For reverse lookups and the domain itself it then has no rights (dns 12).</summary>
     private Authorizer? RightsOf(in DnsClientInfo asker)
     {
-        if (_backend.State.CallerOf is not { } callerOf)
+        if (_backend.State.Callers is not { } callers)
             return Authorizer.Everything;
-        if (_scope!.CallerOf(asker.Token ?? _backend.Token(), callerOf) is { } caller)
+        Caller? caller = _scope!.CallerOf(asker.Token ?? _backend.Token(), callers);
+        // Without its rights a name would seem not to exist, and resolvers would keep that answer.
+        if (caller is not null && !RemoteCallers.IsDeniedForNow(caller))
             return caller.Authorizer;
         if (WantedToken is not null)
             return null;
-        if (_backend.LogPace.MayWrite(0, Environment.TickCount64, out long leftOut))
+        if (caller is null && _backend.LogPace.MayWrite(0, Environment.TickCount64, out long leftOut))
             DnsLog.UnknownToken(_backend.Logger, LogPace.More(leftOut));
         return IsAboutDomain || _question.Parts.Zone == ZoneKind.Reverse ? s_noRights : null;
     }
 
     private Authorizer? ReaderOf(in DnsClientInfo asker) =>
         asker.Reader is null ? null
-        : _backend.State.CallerOf is not { } callerOf ? Authorizer.Everything
-        : _scope!.CallerOf(asker.Reader, callerOf)?.Authorizer ?? s_noRights;
+        : _backend.State.Callers is not { } callers ? Authorizer.Everything
+        : _scope!.CallerOf(asker.Reader, callers)?.Authorizer ?? s_noRights;
 
     /// <summary>True if the local state answers in place of the leader's (dns 10.1). Otherwise the leader must be asked, or the query has failed.</summary>
     private bool TryUseLastKnown(LookupScope scope, bool isLeaderSilent)

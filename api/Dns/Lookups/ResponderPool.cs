@@ -63,8 +63,8 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
                         gathered = gathered with { Elsewhere = found };
                         break;
                     case Responder.NeedsToken:
-                        Caller? caller = await CompileAsync(reply.Token!, cancellation).ConfigureAwait(false);
-                        gathered = gathered with { Tokens = new CompiledToken(reply.Token!, caller, gathered.Tokens) };
+                        Caller? caller = await ResolveAsync(reply.Token!, cancellation).ConfigureAwait(false);
+                        gathered = gathered with { Tokens = new AwaitedToken(reply.Token!, caller, gathered.Tokens) };
                         break;
                     case Responder.NeedsBuild or Responder.NeedsWalk:
                         reply = await FinishAsync(reply, packet, asker, gathered, offset, cancellation).ConfigureAwait(false);
@@ -132,12 +132,12 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
         return lent.Keep(lent.Responder.Fail(packet, asker.Transport, lent.Buffer), offset);
     }
 
-    /// <summary>Waits for a large token; null if it was deleted meanwhile, or has expired.</summary>
-    private async ValueTask<Caller?> CompileAsync(string secret, CancellationToken cancellation)
+    /// <summary>Waits for a token that is large, or that only the primary datacenter has. Null if it is unknown.</summary>
+    private async ValueTask<Caller?> ResolveAsync(string secret, CancellationToken cancellation)
     {
         try
         {
-            return await backend.State.LargeTokens!.ResolveAsync(secret, cancellation).ConfigureAwait(false);
+            return await backend.State.Callers!.ResolveAsync(secret, cancellation).ConfigureAwait(false);
         }
         catch (UnknownTokenException)
         {
@@ -218,6 +218,6 @@ internal readonly record struct PooledReply(byte[]? Array, int Length, IReadOnly
     /// <summary>The query to run in other datacenters, if <see cref="Length"/> is <see cref="Responder.NeedsFailover"/>.</summary>
     public PreparedQuery? Query { get; init; }
 
-    /// <summary>The token to compile, if <see cref="Length"/> is <see cref="Responder.NeedsToken"/>. Secret.</summary>
+    /// <summary>The token to wait for, if <see cref="Length"/> is <see cref="Responder.NeedsToken"/>. Secret.</summary>
     internal string? Token { get; init; }
 }

@@ -295,8 +295,7 @@ internal sealed class ServerAgent : IDatacenter
 
     private DnsState StateForDns() => new(() => _server.Root, () => _server.LeaderId is not null)
     {
-        CallerOf = _tokens.CallerOf,
-        LargeTokens = _tokens.InState,
+        Callers = _tokens.DnsCallers,
         Others = _federation.Names,
         Failover = _federation.Failover,
         SinceLeader = () => _server.SinceLeaderContact,

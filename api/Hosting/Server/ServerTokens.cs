@@ -13,9 +13,12 @@ internal sealed class ServerTokens
     /// <summary>A caller that guesses secrets must not keep the connection to the primary busy.</summary>
     private const int AskedPerSecond = 10_000;
 
+    /// <summary>DNS waits no longer for the primary. A client agent falls back on its last reply after 1.5 s.</summary>
+    private static readonly TimeSpan s_dnsPatience = TimeSpan.FromSeconds(1);
+
     private readonly AgentContext _context;
     private readonly TokenBucket _asked;
-    private readonly SecondaryCallers? _secondary;
+    private readonly RemoteCallers? _ofPrimary;
 
     public ServerTokens(AgentContext context, Func<StateRoot> root)
     {
@@ -25,7 +28,9 @@ internal sealed class ServerTokens
         if (!acl.Enabled)
             return;
         InState = new StateCallers(root, config.Datacenter, acl.DefaultPolicy == "allow", context.Time);
-        _secondary = config.IsPrimary ? null : new SecondaryCallers(InState, RemoteTokens.Of(context, AskPrimaryAsync));
+        _ofPrimary = config.IsPrimary ? null : RemoteTokens.Of(context, AskPrimaryAsync);
+        Callers = _ofPrimary is null ? InState : new SecondaryCallers(InState, _ofPrimary);
+        DnsCallers = _ofPrimary is null ? InState : new SecondaryCallers(InState, _ofPrimary.Within(s_dnsPatience));
     }
 
     /// <summary>The other datacenters. Set it before the server answers requests.</summary>
@@ -35,11 +40,13 @@ internal sealed class ServerTokens
     public StateCallers? InState { get; }
 
     /// <summary>Resolves all tokens; null while access control is off.</summary>
-    public ICallerResolver? Callers => (ICallerResolver?)_secondary ?? InState;
+    public ICallerResolver? Callers { get; }
 
-    /// <summary>Finds a caller without waiting; null while access control is off.</summary>
-    public Func<string, Core.Acl.Caller?>? CallerOf =>
-        _secondary is not null ? _secondary.ReadyCallerOf : InState is not null ? InState.ReadyCallerOf : null;
+    /// <summary>The same, but it gives a silent primary up before a resolver does.</summary>
+    public ICallerResolver? DnsCallers { get; }
+
+    /// <summary>Makes this server ask the primary again for the tokens that it has cached.</summary>
+    public void OutdateCached() => _ofPrimary?.Outdate();
 
     /// <summary>True for a token that is only valid in this datacenter, or only for this agent.</summary>
     public bool IsLocal(string secret) => InState is not null && (InState.IsLocal(secret) || (secret.Length > 0 && secret == _context.Tokens[AgentTokens.Recovery]));

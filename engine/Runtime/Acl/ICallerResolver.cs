@@ -7,7 +7,9 @@ public interface ICallerResolver
 {
     /// <summary>The caller.</summary>
     /// <param name="secret">The token's secret; empty for the anonymous token.</param>
-    /// <param name="cancellation">Ends the wait for a server, where this agent has to ask one.</param>
+    /// <param name="cancellation">
+    /// Ends the wait for a server or for a large token. A verdict that needs no wait is given although it is cancelled.
+    /// </param>
     /// <exception cref="UnknownTokenException">No such token exists, or it has expired.</exception>
     ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation);
 }

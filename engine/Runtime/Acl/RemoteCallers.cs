@@ -58,7 +58,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>While no server answers, each request of the agent fails to resolve its token.</summary>
     private readonly LogPace _pace = new(1, pauseMs: 10_000);
     private readonly Dictionary<string, Entry> _cache = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Task<Entry>> _asked = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Call> _asked = new(StringComparer.Ordinal);
     private TimeSpan _disabledUntil = TimeSpan.MinValue;
 
     /// <summary>Memory for the rules of all tokens. The least recently used ones make room.</summary>
@@ -73,40 +73,31 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>False while gossip holds no server alive.</summary>
     public Func<bool> HasServers { get; init; } = static () => true;
 
-    /// <summary>True for the same rights. While no server answers, each check of a token makes new objects for them.</summary>
-    public static bool AreSame(Caller one, Caller other) =>
-        ReferenceEquals(one.Authorizer, other.Authorizer) || (one.AccessorId == Unresolved && other.AccessorId == Unresolved);
+    /// <summary>The answer for a token that is not cached, while no server answers.</summary>
+    private Entry OfDownPolicy { get; } = new(new Caller(Unresolved, new Authorizer(
+        [], options.DownPolicy == DownPolicy.Allow || (options.DownPolicy != DownPolicy.Deny && options.AllowsByDefault))));
+
+    /// <summary>True for the same rights.</summary>
+    public static bool AreSame(Caller one, Caller other) => ReferenceEquals(one.Authorizer, other.Authorizer);
+
+    /// <summary>True for a caller who may read nothing only because no server answers. Its token may be valid.</summary>
+    public static bool IsDeniedForNow(Caller caller) => caller.AccessorId == Unresolved && !caller.Authorizer.NodeReadAll;
 
     /// <inheritdoc/>
-    public async ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation)
+    public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => ResolveAsync(secret, limit: null, cancellation);
+
+    /// <summary>Returns a resolver with the same cache, for which a server is down while a call is older than a limit.</summary>
+    public ICallerResolver Within(TimeSpan limit) => new Limited(this, limit);
+
+    /// <summary>Makes each token be asked for again at its next use. The answers still count while no server does.</summary>
+    public void Outdate()
     {
         TimeSpan now = time.GetElapsedTime(0);
-        Task<Entry> answer;
-        Entry? cached;
         lock (_gate)
         {
-            if (now < _disabledUntil)
-                return Caller.Unrestricted;
-            cached = _cache.GetValueOrDefault(secret);
-            if (cached is not null)
-                cached.LastUse = now;
-            if (now < cached?.FreshUntil)
-                return cached.CallerNow(time);
-            if (!_asked.TryGetValue(secret, out answer!))
-                _asked[secret] = answer = AskAsync(secret, cached);
-            if (cached is not null && options.DownPolicy == DownPolicy.AsyncCache)
-                return cached.CallerNow(time);
+            foreach (Entry entry in _cache.Values.Where(entry => entry.FreshUntil > now))
+                entry.FreshUntil = now;
         }
-
-        bool isRecent = options.DownPolicy == DownPolicy.ExtendCache && now - cached?.FreshUntil < s_longestOverdue;
-        while (Patience is { } patience && !answer.IsCompleted && !cancellation.IsCancellationRequested)
-        {
-            await ((Task)answer).WithinAsync(patience, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!answer.IsCompleted && !cancellation.IsCancellationRequested && (isRecent || !HasServers()))
-                return (Extended(cached) ?? OfDownPolicy()).CallerNow(time);
-        }
-
-        return (await answer.WaitAsync(cancellation).ConfigureAwait(false)).CallerNow(time);
     }
 
     /// <summary>The caller as cached, whatever its age, or null. Asks in the background if the answer is missing or old. It is the same object until the token or its rules change.</summary>
@@ -121,9 +112,51 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
             if (cached is not null)
                 cached.LastUse = now;
             if (!(now < cached?.FreshUntil) && !_asked.ContainsKey(secret))
-                _asked[secret] = AskAsync(secret, cached);
+                _asked[secret] = new Call(AskAsync(secret, cached), now);
             return cached?.IsExpired(time) == false ? cached.CallerNow(time) : null;
         }
+    }
+
+    private async ValueTask<Caller> ResolveAsync(string secret, TimeSpan? limit, CancellationToken cancellation)
+    {
+        TimeSpan now = time.GetElapsedTime(0);
+        Call? call;
+        Entry? cached;
+        lock (_gate)
+        {
+            if (now < _disabledUntil)
+                return Caller.Unrestricted;
+            cached = _cache.GetValueOrDefault(secret);
+            if (cached is not null)
+                cached.LastUse = now;
+            if (now < cached?.FreshUntil)
+                return cached.CallerNow(time);
+            if (!_asked.TryGetValue(secret, out call))
+                _asked[secret] = call = new Call(AskAsync(secret, cached), now);
+            if (cached is not null && options.DownPolicy == DownPolicy.AsyncCache)
+                return cached.CallerNow(time);
+        }
+
+        Task<Entry> answer = call.Answer;
+        if (limit - (now - call.BegunAt) is { } left && !await EndsWithinAsync(answer, left, cancellation).ConfigureAwait(false))
+            return (Extended(cached) ?? OfDownPolicy).CallerNow(time);
+        bool isRecent = options.DownPolicy == DownPolicy.ExtendCache && now - cached?.FreshUntil < s_longestOverdue;
+        while (Patience is { } patience && !await EndsWithinAsync(answer, patience, cancellation).ConfigureAwait(false))
+        {
+            if (isRecent || !HasServers())
+                return (Extended(cached) ?? OfDownPolicy).CallerNow(time);
+        }
+
+        return (await answer.WaitAsync(cancellation).ConfigureAwait(false)).CallerNow(time);
+    }
+
+    private async ValueTask<bool> EndsWithinAsync(Task answer, TimeSpan limit, CancellationToken cancellation)
+    {
+        if (answer.IsCompleted || limit <= TimeSpan.Zero)
+            return answer.IsCompleted;
+        await answer.WithinAsync(limit, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+        return answer.IsCompleted;
     }
 
     /// <summary>Asks once for all callers that wait for the same token. Never throws.</summary>
@@ -150,7 +183,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         {
             _asked.Remove(secret);
             if (found is null)
-                return OfDownPolicy();
+                return OfDownPolicy;
             if (found.Refusal == TokenAnswer.Disabled)
             {
                 _disabledUntil = now + s_disabledTime;
@@ -170,9 +203,6 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     }
 
     private Entry? Extended(Entry? cached) => options.DownPolicy is DownPolicy.ExtendCache or DownPolicy.AsyncCache ? cached : null;
-
-    private Entry OfDownPolicy() => new(new Caller(Unresolved,
-        new Authorizer([], options.DownPolicy == DownPolicy.Allow || (options.DownPolicy != DownPolicy.Deny && options.AllowsByDefault))));
 
     private Entry EntryOf(TokenAnswer answer, Entry? cached) =>
         answer.Token is not { } token ? new Entry(Caller.Unrestricted) { Refusal = answer.Refusal }
@@ -204,6 +234,15 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     }
 
     private static bool AreEqual(ResolvedToken one, ResolvedToken other) => new TokenAnswer(one).Encode().AsSpan().SequenceEqual(new TokenAnswer(other).Encode());
+
+    /// <summary>A question that is under way, since a time of the monotonic clock.</summary>
+    private sealed record Call(Task<Entry> Answer, TimeSpan BegunAt);
+
+    private sealed class Limited(RemoteCallers callers, TimeSpan limit) : ICallerResolver
+    {
+        public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
+            callers.ResolveAsync(secret, limit, cancellation);
+    }
 
     /// <summary>An answer. The times are those of the monotonic clock, and guarded by the lock.</summary>
     private sealed class Entry(Caller caller, ResolvedToken? token = null)

@@ -8,12 +8,9 @@ namespace Praetor.Runtime.Acl;
 /// </summary>
 /// <param name="own">The tokens of this datacenter.</param>
 /// <param name="primary">Asks the primary datacenter, and caches its answers.</param>
-public sealed class SecondaryCallers(StateCallers own, RemoteCallers primary) : ICallerResolver
+public sealed class SecondaryCallers(StateCallers own, ICallerResolver primary) : ICallerResolver
 {
     /// <inheritdoc/>
     public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
         own.IsValid(secret) ? own.ResolveAsync(secret, cancellation) : primary.ResolveAsync(secret, cancellation);
-
-    /// <summary>As <see cref="StateCallers.ReadyCallerOf"/>; also null for a token of the primary that is not yet known here.</summary>
-    public Caller? ReadyCallerOf(string secret) => own.Has(secret) ? own.ReadyCallerOf(secret) : primary.FindCached(secret);
 }

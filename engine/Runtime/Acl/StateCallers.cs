@@ -39,9 +39,6 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     private Task _compiling = Task.CompletedTask;
     private volatile Resolved _resolved = new(AclTables.Empty);
 
-    /// <summary>Result of <see cref="ReadyCallerOf"/> for a token that needs <see cref="ResolveAsync"/>. It has no rights.</summary>
-    public static Caller Uncompiled { get; } = new("", new Authorizer([], allowsByDefault: false));
-
     /// <summary>Memory for the rules of large tokens. Above it all tokens are forgotten, and compiled again at their next use.</summary>
     public long MaxBytes { get; init; } = 256 * 1024 * 1024;
 
@@ -59,9 +56,11 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
         if (resolved.BySecret.TryGetValue(secret, out Entry? known))
             return Answer(known);
         AclToken? token = TokenOf(resolved.Tables, secret);
-        return token is not null && IsLarge(resolved.Tables, token)
-            ? ResolveLargeAsync(resolved, secret, token, cancellation)
-            : Answer(Resolve(resolved, secret, token));
+        if (token is null || !IsLarge(resolved.Tables, token))
+            return Answer(Resolve(resolved, secret, token));
+        return cancellation.IsCancellationRequested
+            ? ValueTask.FromCanceled<Caller>(cancellation)
+            : ResolveLargeAsync(resolved, secret, token, cancellation);
     }
 
     /// <summary>The caller with a token; null if no such token exists, or it has expired. A large token may take a second.</summary>
@@ -70,16 +69,6 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
         Resolved resolved = Current();
         bool isKnown = resolved.BySecret.TryGetValue(secret, out Entry? known);
         return UnlessExpired(isKnown ? known : Resolve(resolved, secret, TokenOf(resolved.Tables, secret)));
-    }
-
-    /// <summary>The same without compiling a large token: the result is then <see cref="Uncompiled"/>.</summary>
-    public Caller? ReadyCallerOf(string secret)
-    {
-        Resolved resolved = Current();
-        if (resolved.BySecret.TryGetValue(secret, out Entry? known))
-            return UnlessExpired(known);
-        AclToken? token = TokenOf(resolved.Tables, secret);
-        return token is not null && IsLarge(resolved.Tables, token) ? Uncompiled : UnlessExpired(Resolve(resolved, secret, token));
     }
 
     /// <summary>The length of all rules of a token, which tells what compiling them costs; 0 without such a token.</summary>

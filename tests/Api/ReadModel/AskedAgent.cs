@@ -42,7 +42,7 @@ internal sealed class AskedAgent : IReadState, ICallerResolver
         _application = new(new ApiServices(null, http, time, NullLoggerFactory.Instance) { Callers = this }, routes);
 
         OnlyPassing = random.OneIn(4);
-        var state = new DnsState(() => Root, () => true) { CallerOf = _ => _moment.Caller };
+        var state = new DnsState(() => Root, () => true) { Callers = this };
         var options = new DnsOptions { OnlyPassing = OnlyPassing };
         var backend = new DnsBackend(new DnsZone("consul", "", "dc1", ""), "n0", state, options, time, NullLogger.Instance);
         _responder = new Responder(backend, (ulong)random.Next());

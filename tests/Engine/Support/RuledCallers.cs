@@ -9,7 +9,8 @@ internal sealed class RuledCallers(IReadOnlyDictionary<string, string> rulesByTo
 {
     private readonly ConcurrentDictionary<string, Caller?> _known = new();
 
-    public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => new(CallerOf(secret) ?? throw new UnknownTokenException());
+    public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
+        CallerOf(secret) is { } caller ? new(caller) : ValueTask.FromException<Caller>(new UnknownTokenException());
 
     /// <summary>Equal tokens have the same caller, as on a server. Null for tokens that do not exist.</summary>
     public Caller? CallerOf(string secret) => _known.GetOrAdd(secret, Compile);

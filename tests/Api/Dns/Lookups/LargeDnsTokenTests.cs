@@ -5,6 +5,7 @@ using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
+using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.PreparedQueries;
@@ -66,11 +67,7 @@ public sealed class LargeDnsTokenTests
     [InlineData("deleted", "SERVFAIL")]
     public async Task A_query_waits_once_for_each_token_although_the_tokens_change_all_the_time(string token, string code)
     {
-        var state = new DnsState(_world.Root, static () => true)
-        {
-            CallerOf = static _ => StateCallers.Uncompiled,
-            LargeTokens = _callers,
-        };
+        var state = new DnsState(_world.Root, static () => true) { Callers = new NeverReady(_callers) };
         var asker = new LateAsker(DnsTransport.Udp, [], Token: token, Reader: "small");
 
         PooledReply reply = await new ResponderPool(BackendOf(state), seed: 1)
@@ -79,7 +76,7 @@ public sealed class LargeDnsTokenTests
         Assert.Equal(code, DnsMessage.Parse(reply.Array.AsSpan(0, reply.Length)).Code);
     }
 
-    private DnsState State() => new(_world.Root, static () => true) { CallerOf = _callers.ReadyCallerOf, LargeTokens = _callers };
+    private DnsState State() => new(_world.Root, static () => true) { Callers = _callers };
 
     private DnsBackend BackendOf(DnsState state) =>
         new(new DnsZone("consul", "", "dc1", ""), "n1", state, new DnsOptions(), _world.Time, NullLogger.Instance);
@@ -87,4 +84,11 @@ public sealed class LargeDnsTokenTests
     private void SetToken(string name, string rules) => _world
         .Apply(new SetPolicy(new AclPolicyRecord { Id = name, Name = name, Rules = rules }, AclWrite.Create).Encode())
         .Apply(new SetToken(new AclToken { AccessorId = $"of-{name}", SecretId = name, PolicyIds = [name] }, AclWrite.Create).Encode());
+
+    private sealed class NeverReady(ICallerResolver callers) : ICallerResolver
+    {
+        public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => cancellation.IsCancellationRequested
+            ? ValueTask.FromCanceled<Caller>(cancellation)
+            : callers.ResolveAsync(secret, cancellation);
+    }
 }
