@@ -64,7 +64,7 @@ public sealed partial class ApiRequest
 
     /// <summary>Index, leader and back-end headers of a read (http-core 1.5). Only before answering.</summary>
     public void SetMetadata(long index, QueryOptions options, bool effectiveConsistency) =>
-        SetReadHeaders(Math.Max(index, 1), options, effectiveConsistency ? AnswerMetadata.NameOf(options.Consistency) : null);
+        SetReadHeaders(Math.Max(index, LeastIndex), options, effectiveConsistency ? AnswerMetadata.NameOf(options.Consistency) : null);
 
     /// <summary>Headers with the existence of a leader and the time since its last message. Only before answering.</summary>
     public void SetLeaderMetadata(QueryOptions options) => SetReadHeaders(0, options, null);
@@ -182,7 +182,11 @@ public sealed partial class ApiRequest
     {
         LogError(status, text, cause);
         if (cause is NoLeaderException && _exchange is ForwardedCall call)
+        {
             call.HasFoundNoLeader = true;
+            call.MayRepeat = MayRepeat;
+        }
+
         Own?.Failure ??= cause?.ToFailure().Kind;
         if (Rules.HasErrorMetadata && status == 500 && Method == "GET" && Answer.First(HeaderNames.Index) is null)
             Answer.Set(new ReadHeaders(Index: 1, KnowsLeader: false, ContactMs: 0, Consistency: null));
@@ -288,15 +292,18 @@ public sealed partial class ApiRequest
         throw new NoRoomException(int.CreateSaturating(bytes));
     }
 
-    /// <summary>Drops an answer that found no room, waits for room, and answers the read again.</summary>
-    internal async ValueTask RepeatAsync(int bytes, Func<ApiRequest, ValueTask> answer)
+    /// <summary>Drops what was prepared of the answer, and answers the read again.</summary>
+    /// <param name="roomBytes">The room to wait for first, if the answer has found none.</param>
+    /// <param name="answer">Answers the read.</param>
+    internal async ValueTask RepeatAsync(int? roomBytes, Func<ApiRequest, ValueTask> answer)
     {
         if (Services.Fairness is { } gate)
             Bill.Close(this, gate.Clients);
         ReleaseBuffers();
         Answer.Clear();
         ReadOnlyMemory<char> target = _target;
-        using IDisposable room = await Services.Budgets.Unread.WaitForRoomAsync(this, bytes).ConfigureAwait(false);
+        using IDisposable? room =
+            roomBytes is { } bytes ? await Services.Budgets.Unread.WaitForRoomAsync(this, bytes).ConfigureAwait(false) : null;
         try
         {
             _room = room;

@@ -122,7 +122,26 @@ public sealed partial class ApiRequest
     internal IReadState State { get => _state ?? Services.State; set => _state = value; }
 
     /// <summary>Returns a state that is as new as the client wants.</summary>
-    internal ValueTask<StateRoot> ReadStateAsync() => State.ReadAsync(ReadOptions.Consistency, Aborted);
+    internal ValueTask<StateRoot> ReadStateAsync() => ConfirmedAfter(State.ReadAsync(ReadOptions.Consistency, Aborted));
+
+    /// <summary>True if the caller's rights may change during this request. Not in a view, which ends when they do.</summary>
+    internal bool HasChangingRights => _state is null && !ReferenceEquals(Caller.Authorizer, Authorizer.Everything);
+
+    /// <summary>Resolves the token again. Every read calls it between a wait and its answer (acl 7).</summary>
+    /// <exception cref="UnknownTokenException">The token has ended.</exception>
+    /// <exception cref="RightsChangedException">The read is answered anew, with the present rights.</exception>
+    internal async ValueTask ConfirmCallerAsync()
+    {
+        if (!HasChangingRights || Services.Callers is not { } callers)
+            return;
+        Caller now = await callers.ResolveAsync(Token, CancellationToken.None).ConfigureAwait(false);
+        if (!now.Authorizer.HasSameRules(Caller.Authorizer))
+            throw new RightsChangedException();
+    }
+
+    /// <summary>Adds <see cref="ConfirmCallerAsync"/> to a read of the state that has to wait. A stream does that for each event.</summary>
+    internal ValueTask<StateRoot> ConfirmedAfter(ValueTask<StateRoot> reading) =>
+        reading.IsCompleted || !HasChangingRights || HasResponseStarted ? reading : ConfirmAfterAsync(reading);
 
     /// <summary>Refuses the request if its caller lacks a right (acl 4).</summary>
     /// <exception cref="PermissionDeniedException">Answered with 403.</exception>
@@ -165,6 +184,15 @@ public sealed partial class ApiRequest
 
     /// <summary>The common parameters of reads, for routes that have them.</summary>
     public QueryOptions ReadOptions { get; internal set; }
+
+    /// <summary>
+    /// The answer shows no lower index. A wait raises it if the result may have changed without its index: by rights, or by a restore.
+    /// Clients drop an answer that has the index which they sent.
+    /// </summary>
+    internal long LeastIndex { get; set; } = 1;
+
+    /// <summary>True if the request may be sent to a second server although the first may have run it.</summary>
+    internal bool MayRepeat => Rules.MayRepeat(this);
 
     /// <summary>The rules of the route.</summary>
     internal RouteRules Rules { get; set; } = RouteRules.None;
@@ -291,6 +319,7 @@ public sealed partial class ApiRequest
         Rules = RouteRules.None;
         ReadOptions = default;
         IsWait = false;
+        LeastIndex = 1;
     }
 
     /// <summary>Ends a blocking query that has no answer yet, and starts it anew as a plain read.</summary>
@@ -365,6 +394,13 @@ public sealed partial class ApiRequest
         if (_tail.Length < encoded.Length)
             _tail = new byte[(encoded.Length + 15) & ~15];
         return PercentCoding.TryDecode(encoded, _tail, plusIsSpace: false, out _tailLength);
+    }
+
+    private async ValueTask<StateRoot> ConfirmAfterAsync(ValueTask<StateRoot> reading)
+    {
+        StateRoot root = await reading.ConfigureAwait(false);
+        await ConfirmCallerAsync().ConfigureAwait(false);
+        return root;
     }
 
     private void SetTarget(ReadOnlyMemory<char> target)

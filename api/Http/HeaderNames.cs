@@ -23,6 +23,9 @@ internal static class HeaderNames
     public const string KeyWarning = "X-Consul-Kv-Warning";
     /// <summary>Only between agents: the datacenter that passed a request on.</summary>
     public const string Via = "X-Praetor-Via";
+
+    /// <summary>The digest of a secondary's copy of the config entry that a write with <c>cas</c> expects.</summary>
+    public const string ExpectedEntry = "X-Praetor-Expected-Entry";
     public const string DeniedBy = "X-Praetor-Denied-By";
     public const string MissingDatacenters = "X-Praetor-Missing-Datacenters";
     public const string Stamp = "X-Praetor-Stamp";

@@ -69,7 +69,8 @@ public class FrozenEnumTests
         + " ReadNode=10 Http=11 Dns=12 RenewSession=13 HttpStream=14 WithToken=15 ResolveToken=16 RunQuery=17 Replicate=18"
         + " Authority=19 PeeringStreams=20 AutoEncrypt=24 AutoConfig=25 CopyKeys=27 ReportGateways=28 SyncTime=30 WanPacket=31"
         + " WanExchange=32 ProposeTraced=46 Views=47 Doctor=48 Backups=52 Leader=56"
-        + " MoveReport=60 MoveServerReport=61 MoveControl=62 Identify=63 ConfirmKeyChange=64 ReportClock=65", Values<ServerMethod>());
+        + " MoveReport=60 MoveServerReport=61 MoveControl=62 Identify=63 ConfirmKeyChange=64 ReportClock=65"
+        + " CatchUpCopy=66", Values<ServerMethod>());
 
     [Fact]
     public void Views_keep_their_values_on_the_wire()

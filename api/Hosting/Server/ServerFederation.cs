@@ -23,6 +23,7 @@ internal sealed class ServerFederation
     private readonly WanFlooding? _flooding;
     private readonly IReadOnlyList<ReplicationDuty> _duties;
     private readonly GatewayReports _gateways;
+    private readonly CopyBarrier _copies;
 
     public ServerFederation(AgentContext context, ServerRuntime server, ServerTokens tokens, IRpcClient calls, GossipPools pools, ServerRpcHandler callee)
     {
@@ -60,6 +61,8 @@ internal sealed class ServerFederation
         };
         _duties = [.. copied.Select(table => new ReplicationDuty(
             table, host, Datacenters, config.PrimaryDatacenter, ReplicationToken, context.Time, log).Observe(context.Meter))];
+        _copies = new CopyBarrier(server, _duties, context.Time);
+        callee.Serve(ServerMethod.CatchUpCopy, _copies.AnswerAsync);
     }
 
     /// <summary>The other datacenters.</summary>
@@ -125,7 +128,15 @@ internal sealed class ServerFederation
         _tokens.IsLocal)
     {
         Limits = limits,
+        AwaitCopy = AwaitCopyAsync,
     };
+
+    private Task AwaitCopyAsync(ReplicatedTable table)
+    {
+        if (table.IsOfAcl)
+            _tokens.OutdateCached();
+        return _copies.WaitAsync(table);
+    }
 
     private string ReplicationToken() => _context.Tokens[AgentTokens.Replication];
 }

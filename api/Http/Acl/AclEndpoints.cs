@@ -2,6 +2,7 @@ using Praetor.Api.AuthMethods;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Runtime.Datacenters.Replication;
 
 namespace Praetor.Api.Http.Acl;
 
@@ -28,19 +29,19 @@ public sealed class AclEndpoints(string downPolicy, string dataDirectory, Func<G
         // GET /v1/acl/replication: Shows how far this datacenter has copied the ACLs of the primary.
         routes.Map("GET", "/v1/acl/replication", ReplicationEndpoint.AnswerAsync, open);
         // POST /v1/internal/acl/authorize: Tells which of up to 64 rights the request's token has.
-        routes.Map("POST", "/v1/internal/acl/authorize", AuthorizeEndpoint.AnswerAsync, RouteRules.State);
+        routes.Map("POST", "/v1/internal/acl/authorize", AuthorizeEndpoint.AnswerAsync, RouteRules.State.Repeatable());
         // POST /v1/acl/explain: Tells which rule decides about a right, who has the right, or what a draft policy would change.
-        routes.Map("POST", "/v1/acl/explain", ExplainEndpoint.AnswerAsync, RouteRules.State);
-        new TokenEndpoints(newId, downPolicy, hasLocalTokens).Map(routes, read, write);
-        new PolicyEndpoints(newId).Map(routes, read, write.OfPrimary());
-        new RoleEndpoints(newId).Map(routes, read, write.OfPrimary());
+        routes.Map("POST", "/v1/acl/explain", ExplainEndpoint.AnswerAsync, RouteRules.State.Repeatable());
+        new TokenEndpoints(newId, downPolicy, hasLocalTokens).Map(routes, read, write with { WrittenTable = ReplicatedTable.Tokens });
+        new PolicyEndpoints(newId).Map(routes, read, write.Writing(ReplicatedTable.Policies));
+        new RoleEndpoints(newId).Map(routes, read, write.Writing(ReplicatedTable.Roles));
         TemplateEndpoints.Map(routes, read);
         var ofLogins = new RouteTable();
         new AuthMethodEndpoints(logins).Map(ofLogins, read, write);
         new BindingRuleEndpoints(newId, logins).Map(ofLogins, read, write);
         new LoginEndpoints(logins, newId).Map(ofLogins);
         // POST /v1/acl/login/explain: Tells what the binding rules of an auth method would grant for some claims.
-        ofLogins.Map("POST", "/v1/acl/login/explain", new LoginExplainEndpoint(logins).AnswerAsync, read);
+        ofLogins.Map("POST", "/v1/acl/login/explain", new LoginExplainEndpoint(logins).AnswerAsync, read.Repeatable());
         // A login creates a local token.
         routes.AddAll(ofLogins, route => hasLocalTokens ? route : route with { Handler = RefuseLoginAsync });
     }

@@ -13,8 +13,6 @@ internal abstract class AclQuery<T>(Func<AclTables, AclTable<T>> table) : Blocki
 
     public override bool EffectiveConsistencyHeader => false;
 
-    public override bool KeepsRights => true;
-
     public override long IndexOf(StateRoot root) => table(root.Acl).Index;
 }
 

@@ -27,7 +27,8 @@ internal static class TemplateEndpoints
             : AclTemplate.Find(request.Tail) is { } template ? request.RespondJsonAsync(json => Write(json, template))
             : request.RespondErrorAsync(400, $"Invalid templated policy Name: {request.Tail}"), read);
         // POST /v1/acl/templated-policy/preview/: Shows the policy that a template gives for a name.
-        routes.Map("POST", "/v1/acl/templated-policy/preview/", PathName.Required("Missing templated policy Name", PreviewAsync), read);
+        routes.Map("POST", "/v1/acl/templated-policy/preview/", PathName.Required("Missing templated policy Name", PreviewAsync),
+            read.Repeatable());
     }
 
     private static async ValueTask PreviewAsync(ApiRequest request)

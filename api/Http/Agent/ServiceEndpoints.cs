@@ -55,6 +55,7 @@ internal sealed class ServiceEndpoints(LocalAgent agent, LocalMesh? mesh)
         {
             request.Require(ReadOf(service));
             service = await new MergedServices(agent, mesh, request.Services.Time).ReadAsync(id, hash, wait + agent.Jitter(wait / JitterPart), request.Token, request.Aborted).ConfigureAwait(false);
+            await request.ConfirmCallerAsync().ConfigureAwait(false);
             // A registration may have given the id to a service with another name.
             if (service is not null)
                 request.Require(ReadOf(service));

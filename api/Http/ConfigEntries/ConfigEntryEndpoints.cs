@@ -7,6 +7,7 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Exports;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.State;
+using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Mesh;
 
 namespace Praetor.Api.Http.ConfigEntries;
@@ -23,12 +24,13 @@ public static class ConfigEntryEndpoints
     public static void Map(RouteTable routes)
     {
         // The kind of an entry decides whose it is, so the body is read first.
+        RouteRules write = RouteRules.State with { HasDatacenter = false, WrittenTable = ReplicatedTable.ConfigEntries };
         // PUT /v1/config: Creates or replaces a config entry.
-        routes.Map("PUT", "/v1/config", SetAsync, RouteRules.State with { HasDatacenter = false });
+        routes.Map("PUT", "/v1/config", SetAsync, write);
         // GET /v1/config/: Reads a config entry (KIND/NAME), or lists those of a kind (KIND).
         routes.Map("GET", "/v1/config/", GetAsync, RouteRules.Read);
         // DELETE /v1/config/: Deletes a config entry.
-        routes.Map("DELETE", "/v1/config/", DeleteAtOwnerAsync, RouteRules.State with { HasDatacenter = false });
+        routes.Map("DELETE", "/v1/config/", DeleteAtOwnerAsync, write);
         // GET /v1/exported-services: Lists the services that peers may use.
         routes.Map("GET", "/v1/exported-services", GetExportedAsync, RouteRules.Read);
     }
@@ -40,22 +42,24 @@ public static class ConfigEntryEndpoints
             return;
         if (!request.Options.IsPrimary)
         {
-            await SetInPrimaryAsync(request, entry.Kind).ConfigureAwait(false);
+            await SetInPrimaryAsync(request, entry).ConfigureAwait(false);
             return;
         }
 
         if (!WriteCondition.TryRead(request.Query, out long? expected, out Refusal refusal))
             await request.RefuseAsync(refusal).ConfigureAwait(false);
-        else if (await ApplyAsync(request, EntryChange.Set(entry, expected)).ConfigureAwait(false) is { } result)
+        else if (await ApplyAsync(request, ChangeAt).ConfigureAwait(false) is { } result)
             await request.RespondBoolAsync(result.IsApplied).ConfigureAwait(false);
+
+        EntryChange ChangeAt(StateRoot root) => EntryChange.Set(entry, CopiedCondition.At(root, request, entry.Kind, entry.Name, expected));
     }
 
     /// <summary>The primary datacenter owns all entries. Its exports are not copied, so a write of them must name it (mesh 3).</summary>
-    private static ValueTask SetInPrimaryAsync(ApiRequest request, EntryKind kind)
+    private static ValueTask SetInPrimaryAsync(ApiRequest request, ConfigEntry entry)
     {
         string datacenter = CommonParameters.DatacenterOf(request.Query);
-        if (kind.Name != "exported-services" || datacenter == request.Options.PrimaryDatacenter)
-            return request.Services.Datacenters!.ForwardReadAsync(request, request.Options.PrimaryDatacenter);
+        if (entry.Kind.Name != "exported-services" || datacenter == request.Options.PrimaryDatacenter)
+            return ForwardAsync(request, request.Options.PrimaryDatacenter, entry.Kind.Name, entry.Name);
         return request.RespondErrorAsync(500, datacenter.Length == 0
             ? "exported-services writes in secondary datacenters must target the primary datacenter explicitly."
             : "exported-services writes must not target secondary datacenters.");
@@ -83,7 +87,16 @@ public static class ConfigEntryEndpoints
         string owner = EntryKinds.Find(TargetOf(request).Kind) == ExportedServices.Description ? CommonParameters.DatacenterOf(request.Query) : request.Options.PrimaryDatacenter;
         if (owner.Length == 0 || owner == request.Options.Datacenter)
             return DeleteAsync(request);
-        return request.Services.Datacenters?.ForwardReadAsync(request, owner) ?? request.RespondErrorAsync(500, "No path to datacenter");
+        (string kind, string? name) = TargetOf(request);
+        return request.Services.Datacenters is null
+            ? request.RespondErrorAsync(500, "No path to datacenter")
+            : ForwardAsync(request, owner, kind, name ?? "");
+    }
+
+    private static async ValueTask ForwardAsync(ApiRequest request, string owner, string kind, string name)
+    {
+        await CopiedCondition.AddAsync(request, kind, name).ConfigureAwait(false);
+        await request.Services.Datacenters!.ForwardReadAsync(request, owner).ConfigureAwait(false);
     }
 
     private static async ValueTask DeleteAsync(ApiRequest request)
@@ -95,7 +108,8 @@ public static class ConfigEntryEndpoints
             await request.RespondErrorAsync(400, UnknownKind(kindName)).ConfigureAwait(false);
         else if (!WriteCondition.TryRead(request.Query, out long? expected, out Refusal refusal))
             await request.RefuseAsync(refusal).ConfigureAwait(false);
-        else if (await ApplyAsync(request, EntryChange.Delete(kind, name, expected)).ConfigureAwait(false) is not { } result)
+        else if (await ApplyAsync(request, root => EntryChange.Delete(kind, name, CopiedCondition.At(root, request, kind, name, expected)))
+            .ConfigureAwait(false) is not { } result)
             return;
         else if (expected is not null)
             await request.RespondBoolAsync(result.IsApplied).ConfigureAwait(false);
@@ -104,9 +118,9 @@ public static class ConfigEntryEndpoints
     }
 
     /// <summary>Writes a change. If it is refused, answers 500 with the reason and returns null.</summary>
-    private static async ValueTask<CommandResult?> ApplyAsync(ApiRequest request, EntryChange change)
+    private static async ValueTask<CommandResult?> ApplyAsync(ApiRequest request, Func<StateRoot, EntryChange> change)
     {
-        CommandResult result = await request.Services.Entries.ApplyAsync(_ => change, request.Caller).ConfigureAwait(false);
+        CommandResult result = await request.Services.Entries.ApplyAsync(change, request.Caller).ConfigureAwait(false);
         if (result.Outcome != CommandOutcome.Refused)
             return result;
         await request.RespondErrorAsync(500, result.Refusal!).ConfigureAwait(false);

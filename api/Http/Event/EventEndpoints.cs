@@ -74,6 +74,8 @@ public sealed class EventEndpoints(UserEvents events, Func<string, ReadOnlyMemor
 
         CancellationToken aborted = index > 0 ? request.Aborted : default;
         IReadOnlyList<UserEvent> listed = await events.ReadAsync(request.Query.Get("name"), index, wait, aborted).ConfigureAwait(false);
+        if (index > 0)
+            await request.ConfirmCallerAsync().ConfigureAwait(false);
         IReadOnlyList<UserEvent> visible = request.Visible(listed, static (rights, each) => rights.EventRead(each.Name));
         request.SetHeader(HeaderNames.Index, UserEvents.IndexOf(listed).ToString(CultureInfo.InvariantCulture));
         GoJsonWriter json = request.BeginJson();

@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Pipeline;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Datacenters.Replication;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -19,6 +20,9 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
 
     /// <summary>Limits of this server. Optional.</summary>
     public RequestLimits? Limits { get; init; }
+
+    /// <summary>Waits until this datacenter has what the primary has written to a table. Null if there is no copy to wait for.</summary>
+    public Func<ReplicatedTable, Task>? AwaitCopy { get; init; }
 
     /// <summary>The datacenter that a request is for, if it is another one that can be asked; otherwise null.</summary>
     public string? Find(ApiRequest request, RouteRules rules)
@@ -50,8 +54,9 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
     public bool IsElsewhere(ApiRequest request, string datacenter) => datacenter.Length > 0 && datacenter != request.Options.Datacenter && knows(datacenter);
 
     /// <summary>Passes on a request whose body has been read.</summary>
-    public ValueTask ForwardReadAsync(ApiRequest request, string datacenter) =>
-        IsUnderWay(request) ? RefuseAsync(request) : new RequestForwarder(requestsTo(datacenter), Sign, isForeign).ForwardReadAsync(request);
+    public ValueTask ForwardReadAsync(ApiRequest request, string datacenter) => IsUnderWay(request)
+        ? RefuseAsync(request)
+        : new RequestForwarder(WayOf(request, datacenter), Sign, isForeign).ForwardReadAsync(request);
 
     /// <summary>Sends a part of a request to another datacenter, with the rights of its caller. It must be safe to repeat.</summary>
     /// <exception cref="IOException">The datacenter does not answer.</exception>
@@ -72,7 +77,7 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
         string token = RequestToken.Peek(request);
         try
         {
-            await new RequestForwarder(requestsTo(datacenter), Sign, isForeign) { Large = streamsTo(datacenter) }
+            await new RequestForwarder(WayOf(request, datacenter), Sign, isForeign) { Large = streamsTo(datacenter) }
                 .ForwardAsync(request).ConfigureAwait(false);
         }
         catch (NoRoomException)
@@ -81,6 +86,21 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
             request.RequestHeaders.Set(HeaderNames.Token, token.Length > 0 ? token : null);
             throw;
         }
+    }
+
+    /// <summary>Returns the way for a request. That of a write to the primary holds the answer until the copy here has the write.</summary>
+    private ForwardedAsk WayOf(ApiRequest request, string datacenter)
+    {
+        ForwardedAsk ask = requestsTo(datacenter);
+        if (AwaitCopy is null || request.Rules.WrittenTable is not { } table || datacenter != request.Options.PrimaryDatacenter)
+            return ask;
+        return async (encoded, isRead, wait, cancellation) =>
+        {
+            ReadOnlyMemory<byte> answer = await ask(encoded, isRead, wait, cancellation).ConfigureAwait(false);
+            if (ForwardedCodec.ReadAnswer(answer.Span).Status == 200)
+                await AwaitCopy(table).ConfigureAwait(false);
+            return answer;
+        };
     }
 
     /// <summary>Two datacenters that name each other as the primary would pass a write on without end.</summary>

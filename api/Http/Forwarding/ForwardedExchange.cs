@@ -53,6 +53,9 @@ internal sealed class ForwardedCall(ForwardedRequest request, CancellationToken 
     /// <summary>True if the answer is the error that no leader was found.</summary>
     public bool HasFoundNoLeader { get; set; }
 
+    /// <summary>True if such a request may go on to another server, whatever it has done here.</summary>
+    public bool MayRepeat { get; set; }
+
     /// <summary>Null unless the sender is a part of this process.</summary>
     public OwnCall? Own { get; init; }
 

@@ -32,7 +32,7 @@ internal sealed class ForwardedHttp(ApiApplication application)
         }
 
         // A request may write several times, and the error speaks only of its last step.
-        if (call.HasFoundNoLeader && loss is not null && (call.Method is "GET" or "HEAD" || loss.WriteMark == mark))
+        if (call.HasFoundNoLeader && loss is not null && (call.MayRepeat || loss.WriteMark == mark))
             throw LeaderLoss.Refusal();
         return call.Length <= ForwardedCall.MaxBytes
             ? call.Encode(request.Answer)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using System.Text;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
@@ -11,7 +12,9 @@ using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Forwarding;
 
-/// <summary>Sends an encoded request and returns the encoded answer: request, whether it only reads, how long the server may wait for a change.</summary>
+/// <summary>
+/// Sends an encoded request and returns the encoded answer: request, whether it may be repeated, how long the server may wait for a change.
+/// </summary>
 internal delegate ValueTask<ReadOnlyMemory<byte>> ForwardedAsk(ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, CancellationToken cancellation);
 
 /// <summary>
@@ -71,7 +74,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         using TraceSpan? span = RequestTraces.BeginForward(request, isForeign);
         sign(request);
         WanAddresses.Ask(request);
-        request.RequestHeaders.Set(HeaderNames.MayStream, MayRepeat(request) ? "1" : null);
+        request.RequestHeaders.Set(HeaderNames.MayStream, MayStream(request) ? "1" : null);
         ReadOnlyMemory<byte> answer;
         try
         {
@@ -102,7 +105,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         var encoded = new ArrayBufferWriter<byte>(512 + body.Length);
         ForwardedCodec.Write(
             encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, body);
-        return ask(encoded.WrittenMemory, request.Method is "GET" or "HEAD", LongestWait(wait), request.Aborted);
+        return ask(encoded.WrittenMemory, request.MayRepeat, LongestWait(wait), request.Aborted);
     }
 
     /// <summary>False for a request that the server answers or refuses at once.</summary>
@@ -110,13 +113,13 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         request.Method == "GET" && GoStrconv.TryParseUint(request.Query.Get("index"), out ulong index, out _) && index > 0
         && (!request.Query.HasValue("wait") || GoDuration.TryParse(request.Query.Get("wait"), out _, out _));
 
-    private bool MayRepeat(ApiRequest request) => Large is not null && request.Method == "GET";
+    private bool MayStream(ApiRequest request) => Large is not null && request.Method == "GET";
 
     /// <summary>Passes on a request that is signed already. Signing again could add the default token where a local one was removed.</summary>
     private async ValueTask StreamAsync(ApiRequest request, ForwardedStream way)
     {
         var forwarder = new StreamForwarder(way, static _ => { }, isForeign);
-        if (MayRepeat(request))
+        if (MayStream(request))
             await StreamAnswerAsync(request, forwarder).ConfigureAwait(false);
         else
             await StreamRequestAsync(request, forwarder).ConfigureAwait(false);
@@ -174,10 +177,16 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         headers.Set(HeaderNames.Cache, request.Options.UseCache ? "MISS" : null);
     }
 
+    private static void RaiseIndex(HeaderList headers, long least)
+    {
+        if (long.TryParse(headers.First(HeaderNames.Index), CultureInfo.InvariantCulture, out long index) && index < least)
+            headers.Set(HeaderNames.Index, least.ToString(CultureInfo.InvariantCulture));
+    }
+
     private async ValueTask RespondAsync(ApiRequest request, ReadOnlyMemory<byte> answer)
     {
         (int status, var headers, int bodyOffset) = ForwardedCodec.ReadAnswer(answer.Span);
-        if (status == StreamNeededException.Status && MayRepeat(request))
+        if (status == StreamNeededException.Status && MayStream(request))
         {
             request.ExpectLargeAnswer();
             // A blocking query has done its waiting.
@@ -190,6 +199,8 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
             ForeignAnswer.Restrict(headers);
         if (headers.First(HeaderNames.Cache) is not null)
             CorrectCacheHeaders(request, headers);
+        if (request.LeastIndex > 1)
+            RaiseIndex(headers, request.LeastIndex);
         request.Answer.Take(headers);
         bool isText = headers.First(HeaderNames.ContentType) == ContentTypes.Text && headers.First(HeaderNames.ContentEncoding) is null;
         if (FairGate.IsRefusal(request, status))

@@ -5,6 +5,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
+using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Api.Http.Intentions;
@@ -28,9 +29,9 @@ internal sealed class IntentionEndpoints(IntentionDecision otherwise, Func<Guid>
         // GET /v1/connect/intentions/exact: Reads the intention between a source and a destination.
         routes.Map("GET", $"{Root}/exact", GetAsync, RouteRules.State);
         // PUT /v1/connect/intentions/exact: Creates or replaces the intention between a source and a destination.
-        routes.Map("PUT", $"{Root}/exact", IntentionWrites.PutAsync, RouteRules.State.OfPrimary());
+        routes.Map("PUT", $"{Root}/exact", IntentionWrites.PutAsync, RouteRules.State.Writing(ReplicatedTable.ConfigEntries));
         // DELETE /v1/connect/intentions/exact: Deletes the intention between a source and a destination.
-        routes.Map("DELETE", $"{Root}/exact", IntentionWrites.DeleteAsync, RouteRules.State.OfPrimary());
+        routes.Map("DELETE", $"{Root}/exact", IntentionWrites.DeleteAsync, RouteRules.State.Writing(ReplicatedTable.ConfigEntries));
         new LegacyIntentions(newId).Map(routes);
     }
 

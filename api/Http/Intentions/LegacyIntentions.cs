@@ -2,6 +2,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
+using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Intentions;
@@ -16,13 +17,13 @@ internal sealed class LegacyIntentions(Func<Guid> newId)
     public void Map(RouteTable routes)
     {
         // POST /v1/connect/intentions: Creates an intention that has an ID, as older clients do.
-        routes.Map("POST", IntentionEndpoints.Root, CreateAsync, RouteRules.State.OfPrimary());
+        routes.Map("POST", IntentionEndpoints.Root, CreateAsync, RouteRules.State.Writing(ReplicatedTable.ConfigEntries));
         // GET /v1/connect/intentions/: Reads an intention by its ID.
         routes.Map("GET", $"{IntentionEndpoints.Root}/", GetAsync, RouteRules.State);
         // PUT /v1/connect/intentions/: Replaces an intention by its ID.
-        routes.Map("PUT", $"{IntentionEndpoints.Root}/", UpdateAsync, RouteRules.State.OfPrimary());
+        routes.Map("PUT", $"{IntentionEndpoints.Root}/", UpdateAsync, RouteRules.State.Writing(ReplicatedTable.ConfigEntries));
         // DELETE /v1/connect/intentions/: Deletes an intention by its ID.
-        routes.Map("DELETE", $"{IntentionEndpoints.Root}/", DeleteAsync, RouteRules.State.OfPrimary());
+        routes.Map("DELETE", $"{IntentionEndpoints.Root}/", DeleteAsync, RouteRules.State.Writing(ReplicatedTable.ConfigEntries));
     }
 
     private static async ValueTask GetAsync(ApiRequest request)

@@ -24,8 +24,12 @@ internal static class KvEntryGet
         return reading.IsCompletedSuccessfully ? AnswerAsync(request, reading.Result) : AnswerLaterAsync(request, reading);
     }
 
-    private static async ValueTask AnswerLaterAsync(ApiRequest request, ValueTask<StateRoot> reading) =>
-        await AnswerAsync(request, await reading.ConfigureAwait(false)).ConfigureAwait(false);
+    private static async ValueTask AnswerLaterAsync(ApiRequest request, ValueTask<StateRoot> reading)
+    {
+        StateRoot root = await reading.ConfigureAwait(false);
+        await request.ConfirmCallerAsync().ConfigureAwait(false);
+        await AnswerAsync(request, root).ConfigureAwait(false);
+    }
 
     private static async ValueTask AnswerWhenChangedAsync(ApiRequest request)
     {

@@ -100,6 +100,8 @@ internal static class KvListGet
     /// <summary>The entry as it is now; nothing if it was deleted.</summary>
     private static async ValueTask WriteNewestAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry missed)
     {
+        // A slow client may have begun before its token was deleted.
+        await request.ConfirmCallerAsync().ConfigureAwait(false);
         while (request.Services.Runtime.RootAfterMiss(key.Span, missed).Kv.TryGet(key.Span, out KvEntry? entry)
             && !await WriteAsync(request, body, key, entry).ConfigureAwait(false))
         {

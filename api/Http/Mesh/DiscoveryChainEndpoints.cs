@@ -13,7 +13,7 @@ public static class DiscoveryChainEndpoints
         // GET /v1/discovery-chain/: Returns the routes, splits and targets that calls to a service follow.
         routes.Map("GET", "/v1/discovery-chain/", static request => AnswerAsync(request, ChainOverrides.None), RouteRules.State);
         // POST /v1/discovery-chain/: Returns the discovery chain of a service with some settings overridden.
-        routes.Map("POST", "/v1/discovery-chain/", PostAsync, RouteRules.State);
+        routes.Map("POST", "/v1/discovery-chain/", PostAsync, RouteRules.State.Repeatable());
     }
 
     private static async ValueTask PostAsync(ApiRequest request)

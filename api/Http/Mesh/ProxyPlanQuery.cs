@@ -12,13 +12,12 @@ namespace Praetor.Api.Http.Mesh;
 /// so the plan is made from what the caller may read. For one request.
 /// </summary>
 /// <param name="plan">The proxy.</param>
-/// <param name="rights">The caller's rights when the request begins.</param>
+/// <param name="rights">The caller's rights.</param>
 internal sealed class ProxyPlanQuery(PlanRequest plan, Authorizer rights) : BlockingQuery
 {
     // The last result, so that a wait makes a new plan only if something that it depends on has changed.
     private PlannedProxy? _latest;
     private long _latestIndex;
-    private Authorizer _rights = rights;
 
     // For changes: the plan that the proxy has, if it is known here.
     private PlannedProxy? _base;
@@ -44,8 +43,6 @@ internal sealed class ProxyPlanQuery(PlanRequest plan, Authorizer rights) : Bloc
 
     public override ValueTask<StateRoot> VisibleAsync(StateRoot root, ApiRequest request)
     {
-        if (!ReferenceEquals(_rights, request.Caller.Authorizer))
-            (_rights, _latest) = (request.Caller.Authorizer, null);
         request.Require(ProxyRights.Needed(At(root).Service));
         return new ValueTask<StateRoot>(root);
     }
@@ -56,7 +53,7 @@ internal sealed class ProxyPlanQuery(PlanRequest plan, Authorizer rights) : Bloc
         if (current.Service is null)
             return ReadOutcome.Refused(404, ProxyRights.Unknown(plan.Node, plan.Id));
         if (current.Layout is null && (Subscription is null || !current.HasLayoutOf(Subscription.Since)))
-            current = ProxyPlanner.Make(root.VisibleTo(_rights), plan);
+            current = ProxyPlanner.Make(root.VisibleTo(rights), plan);
         if (Subscription is not { } changes)
         {
             PlanJson.Write(json, current.Plan!);
@@ -64,7 +61,7 @@ internal sealed class ProxyPlanQuery(PlanRequest plan, Authorizer rights) : Bloc
         }
 
         PlanChanges.Write(json, current, changes.Since, _base);
-        changes.Recent.Put(changes.Proxy, _rights, current, changes.Time);
+        changes.Recent.Put(changes.Proxy, rights, current, changes.Time);
         return ReadOutcome.Found;
     }
 
@@ -73,8 +70,8 @@ internal sealed class ProxyPlanQuery(PlanRequest plan, Authorizer rights) : Bloc
         if (_latest is not null && _latestIndex == root.Index)
             return _latest;
         if (_latest is null && _base is null)
-            _latest = _base = Subscription?.Recent.Take(Subscription.Proxy, _rights, Subscription.Since);
-        StateRoot visible = root.VisibleTo(_rights);
+            _latest = _base = Subscription?.Recent.Take(Subscription.Proxy, rights, Subscription.Since);
+        StateRoot visible = root.VisibleTo(rights);
         (_latest, _latestIndex) = (_latest?.At(visible) ?? ProxyPlanner.Make(visible, plan), root.Index);
         // Another server may have sent this plan.
         if (Subscription is { Since.Length: > 0 } && _base is null && _latest.ContentHash == Subscription.Since)

@@ -87,6 +87,10 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
         {
             await FinishAsync(request, request.RepeatAsync(full.Bytes, DispatchAsync).AsTask()).ConfigureAwait(false);
         }
+        catch (RightsChangedException) when (!request.HasResponseStarted)
+        {
+            await FinishAsync(request, request.RepeatAsync(roomBytes: null, DispatchAsync).AsTask()).ConfigureAwait(false);
+        }
         catch (OperationCanceledException) when (request.HasResponseStarted || request.ClientGone.IsCancellationRequested)
         {
             // A client that has disconnected gets no answer. Any other must not take a part of one for the whole.

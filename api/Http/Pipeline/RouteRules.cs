@@ -1,5 +1,6 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Fairness;
+using Praetor.Runtime.Datacenters.Replication;
 
 namespace Praetor.Api.Http.Pipeline;
 
@@ -93,6 +94,18 @@ public sealed record RouteRules
     /// </summary>
     public Func<ApiRequest, bool>? IsQuick { get; init; }
 
+    /// <summary>
+    /// True for a request that does no harm if it runs twice, so that an agent may send it to a second server (gossip-raft 8). Its body
+    /// has been read. Routes of GET and HEAD need not say so.
+    /// </summary>
+    public Func<ApiRequest, bool> MayRepeat { get; init; } = static request => request.Method is "GET" or "HEAD";
+
+    /// <summary>The table of the primary datacenter that the route writes, if other datacenters keep a copy (datacenters 4.1).</summary>
+    public ReplicatedTable? WrittenTable { get; init; }
+
+    /// <summary>Returns the same rules for a route that changes no stored data, whatever its method.</summary>
+    public RouteRules Repeatable() => this with { MayRepeat = static _ => true };
+
     /// <summary>Returns the same rules for requests that do not wait behind a flood of their client.</summary>
     public RouteRules Urgent() => this with { Lane = Lane.Urgent };
 
@@ -109,10 +122,14 @@ public sealed record RouteRules
         HasErrorMetadata = HasErrorMetadata,
         KeyCheck = KeyCheck,
         IsQuick = IsQuick,
+        MayRepeat = MayRepeat,
     };
 
     /// <summary>Returns the same rules for something that the primary datacenter owns.</summary>
     public RouteRules OfPrimary() => this with { IsOfPrimary = true, HasDatacenter = false };
+
+    /// <summary>Returns the same rules for a write of a table that the primary datacenter owns.</summary>
+    public RouteRules Writing(ReplicatedTable table) => OfPrimary() with { WrittenTable = table };
 
     /// <summary>Returns the same rules with a required right.</summary>
     public RouteRules Needing(AclResource resource, AclLevel access) => this with { Right = new AclRight(resource, access) };

@@ -83,9 +83,6 @@ public abstract class BlockingQuery : WatchableQuery
     /// <summary>Refuses callers who may not make this read at all, whatever its rows are. Optional.</summary>
     public Action<ApiRequest>? Guard { get; init; }
 
-    /// <summary>Whether the rights at the start of a wait count until its end (acl 7).</summary>
-    public virtual bool KeepsRights => false;
-
     /// <summary>The state as the caller may read it.</summary>
     /// <exception cref="PermissionDeniedException">The caller may not make this read.</exception>
     public virtual ValueTask<StateRoot> VisibleAsync(StateRoot root, ApiRequest request)

@@ -1,10 +1,10 @@
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Fairness;
 using Praetor.Core;
+using Praetor.Core.Acl;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime;
-using Praetor.Runtime.Acl;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Tracing;
 using Praetor.Runtime.Watches;
@@ -14,6 +14,9 @@ namespace Praetor.Api.Http.Reads;
 /// <summary>Executes blocking queries (http-core 2.1, 2.2). Stateless.</summary>
 internal static class BlockingQueryRunner
 {
+    /// <summary>A query with an index from before a restore waits so long, so that a client that keeps it cannot spin.</summary>
+    private static readonly TimeSpan s_replacedIndexWait = TimeSpan.FromSeconds(1);
+
     /// <summary>Answers a query.</summary>
     public static async ValueTask AnswerAsync(ApiRequest request, BlockingQuery query, QueryOptions options)
     {
@@ -21,13 +24,14 @@ internal static class BlockingQueryRunner
             await Task.Yield();
         if (IsTooStale(request, query, options))
             options = options with { Consistency = ReadConsistency.Default };
-        StateRoot root = options.Index > 0 && (request.State as ICallerResolver ?? request.Services.Callers) is { } callers
-            ? await ReadGuardedAsync(request, query, options, callers).ConfigureAwait(false)
-            : await ReadAsync(request, query, options).ConfigureAwait(false);
+        // Who may not read this is refused now, not after the wait.
+        if (options.Index > 0 && !ReferenceEquals(request.Caller.Authorizer, Authorizer.Everything))
+            await query.VisibleAsync(request.State.Root, request).ConfigureAwait(false);
+        StateRoot root = await ReadAsync(request, query, options).ConfigureAwait(false);
         if (IsTooStale(request, query, options))
         {
             options = options with { Consistency = ReadConsistency.Default };
-            root = await request.State.ReadAsync(options.Consistency, request.Aborted).ConfigureAwait(false);
+            root = await request.ConfirmedAfter(request.State.ReadAsync(options.Consistency, request.Aborted)).ConfigureAwait(false);
         }
 
         if (MustLeaveLoop(query, root))
@@ -44,24 +48,11 @@ internal static class BlockingQueryRunner
         options is { Consistency: ReadConsistency.Stale, MaxStale.Ticks: > 0 } && query.EffectiveConsistencyHeader
         && request.State.SinceLeaderContact > options.MaxStale;
 
-    /// <summary>The same as <see cref="ReadAsync"/> with access control: the token may lose rights or be deleted during the wait (acl 7).</summary>
-    private static async ValueTask<StateRoot> ReadGuardedAsync(ApiRequest request, BlockingQuery query, QueryOptions options, ICallerResolver callers)
-    {
-        // Who may not read this is refused now, not after the wait.
-        await query.VisibleAsync(request.State.Root, request).ConfigureAwait(false);
-        if (query.KeepsRights)
-            return await ReadAsync(request, query, options).ConfigureAwait(false);
-        // Requests without a token are those of the anonymous one, which is never deleted.
-        WatchableQuery read = request.Token.Length == 0 ? query : new TokenBoundRead(query, request.Caller, request.State.Root.Acl);
-        StateRoot root = await ReadAsync(request, read, options).ConfigureAwait(false);
-        request.Caller = await callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
-        return root;
-    }
-
     /// <summary>Returns the first root with a result above the requested index, or the root at the end of the wait.</summary>
+    /// <remarks>After a wait it confirms the caller, and throws as <see cref="ApiRequest.ConfirmCallerAsync"/> does.</remarks>
     public static ValueTask<StateRoot> ReadAsync(ApiRequest request, WatchableQuery query, QueryOptions options)
     {
-        ValueTask<StateRoot> reading = request.State.ReadAsync(options.Consistency, default);
+        ValueTask<StateRoot> reading = request.ConfirmedAfter(request.State.ReadAsync(options.Consistency, default));
         return reading.IsCompletedSuccessfully ? ReadFrom(reading.Result, request, query, options)
             : ReadLaterAsync(reading, request, query, options);
     }
@@ -77,11 +68,40 @@ internal static class BlockingQueryRunner
 
     private static ValueTask<StateRoot> ReadFrom(StateRoot root, ApiRequest request, WatchableQuery query, QueryOptions options)
     {
-        if (options.Index == 0 || query.IndexOf(root) > options.Index)
+        if (options.Index == 0)
+            return new(root);
+        long index = query.IndexOf(root);
+        if (index > options.Index)
             return new(root);
         TimeSpan limit = LimitOf(request, options);
-        return WaitAsync(
-            request, query, options.Index, options.Consistency, limit, query.IsMissing(root), query.ContentOf(root), parks: true);
+        // The client has seen a result that the restore has taken back (http-core 2.2).
+        if (index < options.Index && options.Index < root.RestoredAt)
+        {
+            request.LeastIndex = root.RestoredAt;
+            limit = limit < s_replacedIndexWait ? limit : s_replacedIndexWait;
+        }
+
+        WatchableQuery awaited = request.HasChangingRights ? TokenBoundRead.Of(query, request.Caller, root.Acl) : query;
+        ValueTask<StateRoot> waiting = WaitAsync(
+            request, awaited, options.Index, options.Consistency, limit, query.IsMissing(root), query.ContentOf(root), parks: true);
+        return request.HasChangingRights ? ConfirmAfterAsync(waiting, request) : waiting;
+    }
+
+    private static async ValueTask<StateRoot> ConfirmAfterAsync(ValueTask<StateRoot> waiting, ApiRequest request)
+    {
+        StateRoot root = await waiting.ConfigureAwait(false);
+        try
+        {
+            await request.ConfirmCallerAsync().ConfigureAwait(false);
+            return root;
+        }
+        catch (RightsChangedException)
+        {
+            // Not above the state, or the client would sleep through the next write.
+            if (request.ReadOptions.Index < root.ClientIndex)
+                request.LeastIndex = Math.Max(request.LeastIndex, request.ReadOptions.Index + 1);
+            throw;
+        }
     }
 
     private static TimeSpan LimitOf(ApiRequest request, QueryOptions options) => options.Wait + request.Services.NextJitter(options.Wait);

@@ -4,40 +4,67 @@ using Praetor.Core.State.Acl;
 
 namespace Praetor.Api.Http.Reads;
 
-/// <summary>A read whose wait also ends when the caller's token is deleted (acl 7).</summary>
-/// <param name="read">The read.</param>
-/// <param name="caller">Who waits.</param>
-/// <param name="begun">The tables when the caller's rights were resolved. They are not kept.</param>
-internal sealed class TokenBoundRead(WatchableQuery read, Caller caller, AclTables begun) : WatchableQuery
+/// <summary>
+/// A read whose wait also ends when the caller's token, or one of its roles or policies, is written or deleted (acl 7). A write of another
+/// token, such as a login, does not wake it.
+/// </summary>
+internal sealed class TokenBoundRead : WatchableQuery
 {
-    private readonly AclToken? _token = begun.FindToken(caller.AccessorId);
-    private readonly (long Policies, long Roles) _indexes = (begun.Policies.Index, begun.Roles.Index);
+    private readonly WatchableQuery _read;
+    private readonly AclToken _token;
+    private readonly (long Policies, long Roles) _tableIndexes;
+    private readonly long _linksVersion;
 
-    /// <summary>Whether any change of the caller's rights ends the wait, not only the token's end.</summary>
-    public bool FollowsRights { get; init; }
+    private TokenBoundRead(WatchableQuery read, AclToken token, AclTables tables)
+    {
+        _read = read;
+        _token = token;
+        _tableIndexes = (tables.Policies.Index, tables.Roles.Index);
+        _linksVersion = LinksVersionIn(tables);
+    }
 
-    public override WatchTopic Topic => read.Topic;
+    public override WatchTopic Topic => _read.Topic;
 
-    public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) => FollowsRights
-        ? [.. read.FurtherTopics(root), WatchTopic.Named(WatchKind.Token, caller.AccessorId), WatchTopic.Table(WatchTable.AclPolicies), WatchTopic.Table(WatchTable.AclRoles)]
-        : _token is null ? read.FurtherTopics(root) : [.. read.FurtherTopics(root), WatchTopic.Named(WatchKind.Token, caller.AccessorId)];
+    /// <summary>Returns the read itself for a token that only the primary datacenter has: no write here tells of its changes.</summary>
+    /// <param name="read">The read.</param>
+    /// <param name="caller">Who waits.</param>
+    /// <param name="tables">The tables when the wait begins. They are not kept.</param>
+    public static WatchableQuery Of(WatchableQuery read, Caller caller, AclTables tables) =>
+        tables.FindToken(caller.AccessorId) is { } token ? new TokenBoundRead(read, token, tables) : read;
 
-    public override object? TopicsVersion(StateRoot root) => read.TopicsVersion(root);
+    public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root)
+    {
+        List<WatchTopic> topics = [.. _read.FurtherTopics(root), WatchTopic.Named(WatchKind.Token, _token.AccessorId)];
+        if (_token.PolicyIds.Count + _token.RoleIds.Count > 0)
+            topics.Add(WatchTopic.Table(WatchTable.AclPolicies));
+        if (_token.RoleIds.Count > 0)
+            topics.Add(WatchTopic.Table(WatchTable.AclRoles));
+        return topics;
+    }
 
-    public override bool IsQuick(StateRoot root) => read.IsQuick(root);
+    public override object? TopicsVersion(StateRoot root) => _read.TopicsVersion(root);
+
+    public override bool IsQuick(StateRoot root) => _read.IsQuick(root);
 
     /// <summary>Beyond every index once the wait has to end.</summary>
-    public override long IndexOf(StateRoot root) => HasEnded(root.Acl) ? long.MaxValue : read.IndexOf(root);
+    public override long IndexOf(StateRoot root) => HasChanged(root.Acl) ? long.MaxValue : _read.IndexOf(root);
 
-    public override bool IsMissing(StateRoot root) => !HasEnded(root.Acl) && read.IsMissing(root);
+    public override bool IsMissing(StateRoot root) => _read.IsMissing(root) && !HasChanged(root.Acl);
 
-    public override object? ContentOf(StateRoot root) => HasEnded(root.Acl) ? null : read.ContentOf(root);
+    public override object? ContentOf(StateRoot root) => _read.ContentOf(root) is { } content && !HasChanged(root.Acl) ? content : null;
 
-    private bool HasEnded(AclTables tables)
+    private bool HasChanged(AclTables tables) => tables.FindToken(_token.AccessorId)?.ModifyIndex != _token.ModifyIndex
+        || ((tables.Policies.Index, tables.Roles.Index) != _tableIndexes && LinksVersionIn(tables) != _linksVersion);
+
+    /// <summary>Returns a hash of the indexes of the token's roles and of all its policies.</summary>
+    private long LinksVersionIn(AclTables tables)
     {
-        AclToken? token = tables.FindToken(caller.AccessorId);
-        return FollowsRights
-            ? token?.ModifyIndex != _token?.ModifyIndex || (tables.Policies.Index, tables.Roles.Index) != _indexes
-            : _token is not null && token is null;
+        const int Factor = 1_000_003;
+        long version = 0;
+        foreach (AclRole role in tables.RolesOf(_token))
+            version = unchecked((version * Factor) + role.ModifyIndex);
+        foreach (string id in tables.RolesOf(_token).SelectMany(static role => role.PolicyIds).Concat(_token.PolicyIds))
+            version = unchecked((version * Factor) + (tables.FindPolicy(id)?.ModifyIndex ?? 0));
+        return version;
     }
 }

@@ -25,7 +25,7 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
         // PUT /v1/session/destroy/: Ends a session, and releases or deletes the keys that it holds.
         routes.Map("PUT", "/v1/session/destroy/", PathName.Required("Missing session", DestroyAsync), RouteRules.State);
         // PUT /v1/session/renew/: Starts the TTL of a session again.
-        routes.Map("PUT", "/v1/session/renew/", PathName.Required("Missing session", RenewAsync), RouteRules.State.Urgent());
+        routes.Map("PUT", "/v1/session/renew/", PathName.Required("Missing session", RenewAsync), RouteRules.State.Urgent().Repeatable());
         // GET /v1/session/info/: Reads a session; the list is empty if it does not exist.
         routes.Map("GET", "/v1/session/info/", PathName.Required("Missing session",
             static request => new SessionsQuery(request.Tail, null).AnswerAsync(request)), RouteRules.Read);

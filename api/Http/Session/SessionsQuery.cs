@@ -11,8 +11,6 @@ internal sealed class SessionsQuery(string? id, string? node) : BlockingQuery
 
     public override bool EffectiveConsistencyHeader => false;
 
-    public override bool KeepsRights => true;
-
     public override long IndexOf(StateRoot root) => root.Sessions.Index;
 
     public override object? ContentOf(StateRoot root) => id is null && node is null ? null : Rows(root).Hash();

@@ -23,7 +23,23 @@ public static class TxnEndpoints
     private const string Advice = "See https://developer.hashicorp.com/docs/agent/config/config-files#txn_max_req_len.";
 
     /// <summary>PUT /v1/txn: Runs operations on keys, nodes, services and checks: all of them, or none.</summary>
-    public static void Map(RouteTable routes) => routes.Map("PUT", "/v1/txn", AnswerAsync, RouteRules.State with { TakesFence = true });
+    public static void Map(RouteTable routes) =>
+        routes.Map("PUT", "/v1/txn", AnswerAsync, RouteRules.State with { TakesFence = true, MayRepeat = OnlyReads });
+
+    /// <summary>True if the body has no write. What this agent cannot read may be a write to a newer server.</summary>
+    private static bool OnlyReads(ApiRequest request)
+    {
+        try
+        {
+            return !request.AlreadyRead.IsEmpty
+                && TxnBody.Read(request.AlreadyRead.Span, request.Options.KvMaxValueSizeBytes, request.Options.Datacenter)
+                    is { IsRead: true, Errors.Count: 0, TooLong: null };
+        }
+        catch (GoJsonException)
+        {
+            return false;
+        }
+    }
 
     private static async ValueTask AnswerAsync(ApiRequest request)
     {

@@ -20,7 +20,7 @@ internal static class CheckEndpoint
     public static void Map(RouteTable routes)
     {
         // POST /v1/internal/ui/check: Finds the first error in a text without storing it.
-        routes.Map("POST", "/v1/internal/ui/check", AnswerAsync, RouteRules.State);
+        routes.Map("POST", "/v1/internal/ui/check", AnswerAsync, RouteRules.State.Repeatable());
         // GET /v1/internal/ui/fields: Describes the fields of a kind of config entry.
         routes.Map("GET", "/v1/internal/ui/fields", DescribeAsync, RouteRules.State);
     }

@@ -43,10 +43,12 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
         {
             long begun = request.Services.Time.GetTimestamp();
             RouteRules forwarded = request.Rules;
+            bool hadRights = false;
             try
             {
                 if (await OpenAsync(request, view, isCached).ConfigureAwait(false) is { } state)
                 {
+                    hadRights = true;
                     state.IsHit &= wasKnown;
                     (request.State, request.Caller, request.Rules) = (state, state.Rights.Caller, route.Rules);
                     request.SetHeader(HeaderNames.DefaultAclPolicy, state.Rights.AllowsByDefault ? "allow" : "deny");
@@ -70,7 +72,7 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
             }
 
             if (waits)
-                ShortenWait(request, view, request.Services.Time.GetElapsedTime(begun));
+                ShortenWait(request, view, request.Services.Time.GetElapsedTime(begun), hadRights);
         }
 
         await forward(request).ConfigureAwait(false);
@@ -97,11 +99,14 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
         return state;
     }
 
-    /// <summary>A server goes on with what is left of a wait. A restore ends all waits, as it does on a server.</summary>
-    private static void ShortenWait(ApiRequest request, View view, TimeSpan waited)
+    /// <summary>A server goes on with what is left of a wait. A restore or a change of rights ends it, as on a server.</summary>
+    private static void ShortenWait(ApiRequest request, View view, TimeSpan waited, bool hadRights)
     {
+        bool hasOtherRights = hadRights && view.End == ViewEnd.Rights;
+        if (hasOtherRights && request.ReadOptions.Index < view.Follower.Progress.Index)
+            request.LeastIndex = request.ReadOptions.Index + 1;
         long leftMs = (long)(request.ReadOptions.Wait - waited).TotalMilliseconds;
-        bool isOver = leftMs <= 0 || view.End == ViewEnd.Replaced;
+        bool isOver = leftMs <= 0 || view.End == ViewEnd.Replaced || hasOtherRights;
         request.RemoveParameter(isOver ? "index" : "wait");
         if (!isOver)
             request.AddParameter("wait", string.Create(CultureInfo.InvariantCulture, $"{leftMs}ms"));

@@ -1,8 +1,6 @@
-using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
-using Praetor.Runtime.Acl;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Views;
 using Praetor.Runtime.Watches;
@@ -14,7 +12,7 @@ namespace Praetor.Api.Http.Views;
 /// <param name="view">The view.</param>
 /// <param name="time">Clock.</param>
 /// <param name="maxBlindTime">How long the token's rights count without a server (acl.down_policy).</param>
-internal sealed class ViewState(ViewFollower views, View view, TimeProvider time, TimeSpan maxBlindTime) : IReadState, ICallerResolver
+internal sealed class ViewState(ViewFollower views, View view, TimeProvider time, TimeSpan maxBlindTime) : IReadState
 {
     /// <summary>How long a stale read waits for the agent's own writes before it answers what it has.</summary>
     private static readonly TimeSpan s_ownWritesLimit = TimeSpan.FromSeconds(1);
@@ -58,9 +56,6 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
         || (view.Content is not { IsCurrent: true, Progress.Leader.IsLost: false } && !IsStale(consistency));
 
     public TimeSpan? CacheAge(bool isReused) => IsHit ? Age : null;
-
-    /// <summary>A view ends when its rights change, so they are those of its start.</summary>
-    public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => new(Rights.Caller);
 
     /// <summary>Makes a content the one that the answer comes from.</summary>
     public ViewContent Take(ViewContent? content)

@@ -54,7 +54,7 @@ internal sealed class WatchLoop(WatchEvents events, WatchTarget target)
     }
 
     private WatchableQuery AwaitedAfter(StateRoot root) =>
-        Callers is null ? target.Read : new TokenBoundRead(target.Read, events.Request.Caller, root.Acl) { FollowsRights = true };
+        Callers is null ? target.Read : TokenBoundRead.Of(target.Read, events.Request.Caller, root.Acl);
 
     private async ValueTask<long> SendStateAsync(StateRoot root, string kind)
     {
@@ -87,6 +87,6 @@ internal sealed class WatchLoop(WatchEvents events, WatchTarget target)
         ApiRequest request = events.Request;
         Authorizer before = request.Caller.Authorizer;
         request.Caller = await Callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
-        return !ReferenceEquals(before, request.Caller.Authorizer);
+        return !before.HasSameRules(request.Caller.Authorizer);
     }
 }

@@ -45,8 +45,15 @@ public sealed partial class Authorizer
     /// <summary>Allows everything. Used while access control is off.</summary>
     public static Authorizer Everything { get; } = new([], AclLevel.Write, AclLevel.Write);
 
+    private IEnumerable<string> RuleTexts => _policies.Select(static policy => policy.Rules.Text);
+
     /// <summary>Returns the rights that both have: for an answer that one token computes and another reads. Only for decisions, not for <see cref="Explain"/>.</summary>
     public Authorizer And(Authorizer other) => ReferenceEquals(other, Everything) ? this : ReferenceEquals(this, Everything) ? other : new Authorizer(this, other);
+
+    /// <summary>True if both were compiled from equal rules. Caches forget, so equal rights may be two objects.</summary>
+    public bool HasSameRules(Authorizer other) => ReferenceEquals(this, other)
+        || (Array.TrueForAll(s_resources, resource => Of(resource).AllowsByDefault == other.Of(resource).AllowsByDefault)
+            && RuleTexts.ToHashSet(StringComparer.Ordinal).SetEquals(other.RuleTexts));
 
     /// <summary>Returns the right if the caller lacks it, otherwise null.</summary>
     public AclRight? Missing(AclRight right) => Allows(right) ? null : right;

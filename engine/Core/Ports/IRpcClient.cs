@@ -122,6 +122,9 @@ public enum ServerMethod : byte
 
     /// <summary>Sends the name of a client agent by whose clock the server's certificate is not valid.</summary>
     ReportClock = 65,
+
+    /// <summary>Sends the name of a table to the leader of a secondary, which answers when it has compared it with the primary's.</summary>
+    CatchUpCopy = 66,
 }
 
 /// <summary>Address of another server.</summary>

@@ -30,6 +30,8 @@ internal static class SnapshotReader
         {
             SnapshotHeader header = ReadHeader(ReadRecord(input, ref buffer));
             state.Root = state.Root with { Index = header.Index, IndexOffset = header.IndexOffset, LastRestore = header.LastRestore };
+            if (header.LastRestore.Length > 0)
+                state.Root = state.Root with { RestoredAt = state.Root.ClientIndex };
             ReadOnlySpan<byte> record;
             while (!IsEnd(record = LoadRows(input, state, ref buffer)))
             {

@@ -56,6 +56,12 @@ public sealed record StateRoot
     /// <summary>Id of the restore that created this state, so that its last command can be retried; empty if there was none.</summary>
     public string LastRestore { get; init; } = "";
 
+    /// <summary>
+    /// A client's index below this one may be of a state that a restore has replaced; 0 without a restore. It is not stored: after a
+    /// snapshot was loaded, it is the index of that.
+    /// </summary>
+    public long RestoredAt { get; init; }
+
     /// <summary>Keys and tombstones.</summary>
     public KvTable Kv { get; init; } = KvTable.Empty;
 

@@ -129,12 +129,14 @@ internal sealed class TableIndexes
 
     public long ConfigEntries => _all[8];
 
+    public long RestoredAt => _all[9];
+
     public static TableIndexes Of(StateRoot root)
     {
         (long nodes, long services, long checks, long serviceVanished, long nodeRemoved, long endpointsVanished) = root.Catalog.Indexes;
         return new([
             nodes, services, checks, serviceVanished, nodeRemoved, endpointsVanished, root.Kv.TableIndex, root.Kv.Indexes.Reaped,
-            root.ConfigEntries.Index]);
+            root.ConfigEntries.Index, root.RestoredAt]);
     }
 
     /// <summary>Returns the higher of each index; the earlier object if none has risen.</summary>

@@ -130,7 +130,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs, Commits, server.IsCandidate)),
         ServerMethod.Backups or ServerMethod.Leader or ServerMethod.Identify or ServerMethod.ConfirmKeyChange or ServerMethod.ReportClock
             or ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.PeeringStreams
-            or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig => ForwardAsync(_served[(byte)method], request, cancellation),
+            or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig or ServerMethod.CatchUpCopy =>
+            ForwardAsync(_served[(byte)method], request, cancellation),
         _ => server.AnswerAsync(from, method, request, cancellation),
     };
 

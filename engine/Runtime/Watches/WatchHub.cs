@@ -44,7 +44,7 @@ public sealed class WatchHub : IDisposable
             _stripes[i] = new Stripe();
     }
 
-    /// <summary>Number of registered waits.</summary>
+    /// <summary>Number of registered waits, without the topics by which they follow their rights.</summary>
     public int Count => Volatile.Read(ref _count);
 
     internal TimerWheel Timeouts { get; }
@@ -58,13 +58,13 @@ public sealed class WatchHub : IDisposable
     /// <exception cref="TooManyWaitersException">The limit is reached. Shown as 429.</exception>
     public WatchTicket Register(WatchTopic topic, WatchTicket? wakes = null)
     {
-        if (Interlocked.Increment(ref _count) > MaxWaiters)
+        var ticket = new WatchTicket(this, topic, wakes);
+        if (ticket.IsCounted && Interlocked.Increment(ref _count) > MaxWaiters)
         {
             Interlocked.Decrement(ref _count);
             throw new TooManyWaitersException();
         }
 
-        var ticket = new WatchTicket(this, topic, wakes);
         if (topic.Kind == WatchKind.KvPrefix)
             _prefixLengths.Add(topic.Key.Length);
         StripeOf(topic.Kind, topic.Key).Add(ticket);
@@ -115,7 +115,8 @@ public sealed class WatchHub : IDisposable
             return;
         if (ticket.Topic.Kind == WatchKind.KvPrefix)
             _prefixLengths.Remove(ticket.Topic.Key.Length);
-        Interlocked.Decrement(ref _count);
+        if (ticket.IsCounted)
+            Interlocked.Decrement(ref _count);
     }
 
     private void PublishKey(byte[] key)

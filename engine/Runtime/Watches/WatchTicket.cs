@@ -32,6 +32,10 @@ public sealed class WatchTicket : WheelEntry, IDisposable, IValueTaskSource<Wake
 
     internal WatchTopic Topic { get; }
 
+    /// <summary>False for the few topics by which a wait follows its rights, so that as many queries fit with ACLs as without.</summary>
+    internal bool IsCounted => _wakes is null || Topic is not
+        ({ Kind: WatchKind.Token } or { Kind: WatchKind.Table, Key: [(byte)WatchTable.AclPolicies or (byte)WatchTable.AclRoles] });
+
     // Next ticket in the topic's list; guarded by the stripe's lock.
     internal WatchTicket? NextOnTopic { get; set; }
 

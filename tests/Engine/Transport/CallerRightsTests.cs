@@ -10,8 +10,8 @@ public sealed class CallerRightsTests : IDisposable
         + " ReportGateways WanPacket WanExchange Views Doctor Leader MoveReport MoveControl Identify ConfirmKeyChange, HttpStream CopyKeys";
     private const string OfServers = "Propose ReadIndex Configuration RemoveServer TransferLeadership Birth Write ReadNode Http Dns"
         + " RenewSession WithToken ResolveToken RunQuery Replicate Authority PeeringStreams CopyKeys ReportGateways SyncTime WanPacket"
-        + " WanExchange ProposeTraced Views Doctor Backups Leader MoveReport MoveServerReport MoveControl Identify ConfirmKeyChange,"
-        + " Snapshot HttpStream CopyKeys, Raft";
+        + " WanExchange ProposeTraced Views Doctor Backups Leader MoveReport MoveServerReport MoveControl Identify ConfirmKeyChange"
+        + " CatchUpCopy, Snapshot HttpStream CopyKeys, Raft";
 
     private readonly TlsFiles _files = new();
 

@@ -53,8 +53,7 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
         }
 
         // The answer has a private key, so every reader needs the right, not only the one for whom the certificate is signed.
-        var right = new AclRight(AclResource.Service, AclLevel.Write, service);
-        request.Require(right);
+        request.Require(new AclRight(AclResource.Service, AclLevel.Write, service));
         WatchedRead<LeafCertificate> read = await mesh.Leaves
             .ReadAsync(service, request.Token, request.ReadOptions.Index, WaitOf(request), request.Aborted).ConfigureAwait(false);
         if (read.Answer.Value is not { } leaf)
@@ -63,13 +62,7 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
             return;
         }
 
-        if (request.ReadOptions.Index > 0 && request.Services.Callers is { } callers)
-        {
-            // The token may have lost its rights during the wait.
-            request.Caller = await callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
-            request.Require(right);
-        }
-
+        await request.ConfirmCallerAsync().ConfigureAwait(false);
         request.SetHeader(HeaderNames.Index, leaf.Index.ToString(CultureInfo.InvariantCulture));
         request.SetCacheHeaders(read.IsCached ? read.Age : null);
         await request.RespondJsonAsync(json => Write(json, leaf)).ConfigureAwait(false);

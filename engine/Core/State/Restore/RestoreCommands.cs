@@ -107,6 +107,7 @@ public sealed partial record CommitRestore([Field(1)] string Id, [Field(2)] long
             Autopilot = staged.Root.Autopilot ?? before.Autopilot,
             CertificateAuthority = staged.Root.CertificateAuthority.RestoredOver(before.CertificateAuthority),
         });
+        state.Root = state.Root with { RestoredAt = logIndex + state.Root.IndexOffset };
         state.History.Limit(before.History.MaxBytes);
         return new CommandResult(index, CommandOutcome.Applied);
     }

@@ -109,6 +109,8 @@ internal sealed class ViewRows
             _built ??= (Update() ?? _kind!.Build(_name, Head, Values())) with { LacksHiddenRows = Head.HasHidden };
             _earlier = null;
             StateRoot root = _kind!.WithTables(_built, Head, tables);
+            if (tables.RestoredAt > 0)
+                root = root with { RestoredAt = tables.RestoredAt };
             _last = Tuple.Create(tables, root);
             return root;
         }

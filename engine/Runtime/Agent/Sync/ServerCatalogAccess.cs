@@ -22,7 +22,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     public async ValueTask<NodeReading> ReadNodeAsync(string node, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation)
     {
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
-        Authorizer rights = (await callers.CallerAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
+        Authorizer rights = await RightsAsync(token, cancellation).ConfigureAwait(false);
         if (WritesAsLeader)
             return new NodeReading(Math.Max(1, root.Catalog.NodeIndex(node)), ViewOfMember(root.Catalog, node));
         if (afterIndex <= 0)
@@ -32,6 +32,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         if (reading.Index > afterIndex)
             return reading;
         await ticket.WaitAsync(limit, cancellation).ConfigureAwait(false);
+        rights = await RightsAsync(token, cancellation).ConfigureAwait(false);
         return Reading(server.Root, rights, node);
     }
 
@@ -40,7 +41,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         string node, string serviceId, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation)
     {
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
-        Authorizer rights = (await callers.CallerAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
+        Authorizer rights = await RightsAsync(token, cancellation).ConfigureAwait(false);
         NodeReading first = Reading(root, rights, node, serviceId);
         if (first.Index > afterIndex)
             return first;
@@ -53,7 +54,9 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
             TimeSpan left = limit - server.Watches.Time.GetElapsedTime(begun);
             if (left <= TimeSpan.Zero || !IsSame(first.View, reading.View))
                 return reading;
-            if (await ticket.WaitAsync(left, cancellation).ConfigureAwait(false) != WakeReason.Changed)
+            WakeReason reason = await ticket.WaitAsync(left, cancellation).ConfigureAwait(false);
+            rights = await RightsAsync(token, cancellation).ConfigureAwait(false);
+            if (reason != WakeReason.Changed)
                 return Reading(server.Root, rights, node, serviceId);
         }
     }
@@ -100,6 +103,9 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
 
         return isUnchanged(root.Catalog) ? null : (await server.ProposeAsync(root.Encode(command, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal;
     }
+
+    private async ValueTask<Authorizer> RightsAsync(string token, CancellationToken cancellation) =>
+        (await callers.CallerAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
 
     private async ValueTask<RequestFailure?> WriteAsync<T>(
         T command, Func<CatalogTables, bool> isUnchanged, string token, CancellationToken cancellation) where T : IClientCommand<T>

@@ -51,10 +51,14 @@ public abstract class ReplicatedTable
     public abstract string Name { get; }
 
     /// <summary>True for the tables of access control.</summary>
-    internal bool IsOfAcl => this is AclReplica;
+    public bool IsOfAcl => this is AclReplica;
 
     /// <summary>The table for watches.</summary>
     internal abstract WatchTable Table { get; }
+
+    /// <summary>Returns a digest of a config entry that is the same for its copies; null if it is missing, or never copied.</summary>
+    public static string? DigestOfEntry(StateRoot root, string kind, string name) =>
+        ConfigEntries.Find(root, $"{kind}/{name}") is { } record ? Convert.ToHexString(record.Digest) : null;
 
     /// <summary>Log index of the last change.</summary>
     internal abstract long IndexOf(StateRoot root);

@@ -28,6 +28,8 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
     /// <summary>Longer than the pause between two rounds of another table.</summary>
     private static readonly TimeSpan s_linkPatience = TimeSpan.FromSeconds(2);
 
+    private readonly RoundRequests _requests = new();
+
     /// <summary>What has become of the last rounds.</summary>
     public ReplicationStatus Status { get; } = new(table.Name, primary);
 
@@ -43,13 +45,17 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
     }
 
     /// <summary>Runs until cancelled.</summary>
-    public Task RunAsync(CancellationToken cancellation) => new ReplicationRounds(server, federation, time, log)
+    public Task RunAsync(CancellationToken cancellation) => new ReplicationRounds(server, federation, time, log) { Requests = _requests }
         .RunAsync(Status, () => !table.IsOfAcl || token().Length > 0, (followsSuccess, cancelled) => RoundAsync(followsSuccess ? s_wait : TimeSpan.Zero, cancelled), cancellation);
+
+    /// <summary>On the leader: compares at once, and completes when that has succeeded or failed.</summary>
+    public Task CatchUpAsync(CancellationToken cancellation) => _requests.WaitAsync(cancellation);
 
     /// <summary>One comparison, once the primary has changed or the wait is over.</summary>
     private async Task RoundAsync(TimeSpan wait, CancellationToken cancellation)
     {
-        ReplicaList there = ReplicaList.Decode((await AskAsync(wait, null, cancellation).ConfigureAwait(false)).Span);
+        if (await ListAsync(wait, cancellation).ConfigureAwait(false) is not { } there)
+            return;
         StateRoot root = await server.ReadAsync(cancellation).ConfigureAwait(false);
         (IReadOnlyList<string> gone, IReadOnlyList<string> changed) = ReplicaDifference.Of(table, root, there);
         // First of all, so that a copy that breaks off is protected from a new cluster, too.
@@ -68,6 +74,21 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
         if (errors.Count > 0)
             throw new IOException($"failed to update local {table.Name}: {errors[0]}");
         Status.Succeeded(there.Index, Moment.Of(time));
+    }
+
+    /// <summary>Null if a request for a round has ended the wait. That round follows.</summary>
+    private async Task<ReplicaList?> ListAsync(TimeSpan wait, CancellationToken cancellation)
+    {
+        CancellationToken requested = wait > TimeSpan.Zero ? _requests.Made : default;
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, requested);
+        try
+        {
+            return ReplicaList.Decode((await AskAsync(wait, null, either.Token).ConfigureAwait(false)).Span);
+        }
+        catch (OperationCanceledException) when (requested.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        {
+            return null;
+        }
     }
 
     private async Task CopyAsync(string[] keys, List<ReplicaRecord> refused, long begun, CancellationToken cancellation)

@@ -13,6 +13,9 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
 {
     private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(16));
 
+    /// <summary>Asks for rounds that begin at once, whatever the pace. Optional.</summary>
+    internal RoundRequests? Requests { get; init; }
+
     /// <inheritdoc cref="IReplicaHost.NextRestart"/>
     internal Task NextRestart => server.NextRestart;
 
@@ -42,14 +45,18 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
             Task returned = federation.NextJoin;
             bool isAllowed = server.Root.FeatureLevel >= FeatureLevel.Federation && mayRun();
             bool wasFailing = !isDone && status.LastError is not null;
-            isDone = isAllowed && await TryAsync(status, round(isDone, cancellation), cancellation).ConfigureAwait(false);
+            TaskCompletionSource? requested = Requests?.Take();
+            isDone = isAllowed
+                && await TryAsync(status, round(isDone && requested is null, cancellation), cancellation).ConfigureAwait(false);
+            requested?.SetResult();
             if (isDone && wasFailing)
                 ReplicationLog.Recovered(log, status.Table, status.Datacenter);
             if (isDone || !isAllowed)
                 attempt = 1;
             if (isDone && pace.TryTake())
                 continue;
-            await returned.WithinAsync(s_backoff.After(attempt), time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            using var pause = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Requests?.Made ?? default);
+            await returned.WithinAsync(s_backoff.After(attempt), time, pause.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (isAllowed && !isDone)
                 attempt = returned.IsCompleted ? 1 : attempt + 1;
         }

@@ -1,5 +1,7 @@
+using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Praetor.Tests.Dns;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Host.Datacenters;
@@ -75,6 +77,30 @@ public sealed class ReplicationTests(Federated cluster) : IClassFixture<Federate
         Assert.Equal("200 403", await RightsAsync(ofPrimary));
         Assert.Equal("403 200", await RightsAsync(ofAsking));
         Assert.Equal("200 403", await RightsAsync(local));
+    }
+
+    [Fact]
+    public async Task The_first_DNS_question_of_a_token_that_is_not_copied_is_answered()
+    {
+        await cluster.Asking.SendAsync("PUT", "/v1/catalog/register", """{"Node": "first", "Address": "10.3.0.1"}""", Federated.Management);
+        string secret = HeaderOf(await TokenAsync(cluster.Primary, "")).Split(' ')[1];
+        await cluster.Asking.SendAsync("PUT", "/v1/agent/token/dns", $$"""{"Token": "{{secret}}"}""", Federated.Management);
+
+        DnsMessage answer = await DnsClient.AskAsync(new(IPAddress.Parse(cluster.Asking.Address), 8600), new DnsQuery("first.node.consul"));
+
+        Assert.Equal(["10.3.0.1"], answer.AnswerData);
+    }
+
+    [Fact]
+    public async Task A_token_that_is_not_copied_ends_at_once_at_the_server_through_which_it_was_deleted()
+    {
+        Reply token = await TokenAsync(cluster.Asking, "");
+        Assert.Equal(404, (await cluster.Asking.SendAsync("GET", "/v1/kv/none", header: HeaderOf(token))).Status);
+
+        string accessor = JsonDocument.Parse(token.Bytes).RootElement.GetProperty("AccessorID").GetString()!;
+        await cluster.Asking.SendAsync("DELETE", $"/v1/acl/token/{accessor}", header: Federated.Management);
+
+        Assert.Equal(403, (await cluster.Asking.SendAsync("GET", "/v1/kv/none", header: HeaderOf(token))).Status);
     }
 
     private async Task<string> RightsAsync(Reply token)

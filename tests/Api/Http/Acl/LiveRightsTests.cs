@@ -1,8 +1,11 @@
 using System.Text.Json;
 using Praetor.Api.Http.Catalog;
+using Praetor.Api.Http.Kv;
+using Praetor.Api.Http.Reads;
 using Praetor.Api.Http.Session;
 using Praetor.Api.Http.Ui;
 using Praetor.Api.Http.Watch;
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
@@ -47,12 +50,15 @@ public sealed class LiveRightsTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
-    [Fact]
-    public async Task A_wait_ends_when_its_token_is_deleted()
+    [Theory]
+    [InlineData("/v1/catalog/nodes?")]
+    [InlineData("/v1/session/list?")]
+    [InlineData("/v1/kv/a?")]
+    [InlineData("/v1/kv/?recurse")]
+    [InlineData("/v1/kv/?keys")]
+    public async Task A_wait_ends_when_its_token_is_deleted(string target)
     {
-        long index = (await SendAsync("GET", "/v1/catalog/nodes")).Index;
-        Task<Reply> waiting = SendAsync("GET", $"/v1/catalog/nodes?index={index}&wait=60s");
-        await _server.WaitForWaitersAsync(2);
+        (_, Task<Reply> waiting) = await BeginWaitAsync(target);
 
         await ProposeAsync(new DeleteTokens([Accessor]));
 
@@ -63,23 +69,62 @@ public sealed class LiveRightsTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("/v1/session/list")]
-    [InlineData("/v1/kv/a")]
-    [InlineData("/v1/kv/?recurse")]
-    [InlineData("/v1/kv/?keys")]
-    public async Task Reads_of_sessions_and_keys_keep_the_rights_from_the_start(string target)
+    [InlineData("/v1/kv/a?", 403)]
+    [InlineData("/v1/kv/?recurse", 404)]
+    public async Task A_wait_for_keys_ends_without_them_when_its_policy_is_narrowed(string target, int status)
     {
-        long index = (await SendAsync("GET", target)).Index;
-        Task<Reply> waiting = SendAsync("GET", $"{target}{(target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}index={index}&wait=60s");
-        await _server.WaitForWaitersAsync(1);
+        (_, Task<Reply> waiting) = await BeginWaitAsync(target);
 
-        await ProposeAsync(new DeleteTokens([Accessor]));
-        await ProposeAsync(new SetToken(new AclToken { AccessorId = Accessor, SecretId = "other", PolicyIds = [PolicyId] }, AclWrite.Put));
-        await _server.SendAsync("PUT", "/v1/kv/a", "2", ("X-Consul-Token", "other"));
-        Reply created = await _server.SendAsync("PUT", "/v1/session/create", """{"Node":"n1","Checks":[]}""", ("X-Consul-Token", "other"));
-        Assert.True(created.Status == 200, created.Body);
+        await AllowAsync("""key "other" { policy = "read" }""");
 
-        Assert.Equal(200, (await waiting).Status);
+        Assert.Equal(status, (await waiting).Status);
+    }
+
+    [Theory]
+    [InlineData("policy")]
+    [InlineData("role")]
+    [InlineData("token")]
+    public async Task A_wait_ends_with_a_higher_index_when_its_rights_show_more(string changed)
+    {
+        await AllowAsync("");
+        await ProposeAsync(new SetPolicy(new AclPolicyRecord { Id = OtherPolicyId, Name = "other", Rules = Everything }, AclWrite.Put));
+        await ProposeAsync(new SetRole(new AclRole { Id = RoleId, Name = "role" }, AclWrite.Put));
+        await GrantAsync([PolicyId], [RoleId]);
+        (long index, Task<Reply> waiting) = await BeginWaitAsync("/v1/catalog/nodes?");
+
+        await (changed switch
+        {
+            "policy" => AllowAsync(Everything),
+            "role" => ProposeAsync(new SetRole(new AclRole { Id = RoleId, Name = "role", PolicyIds = [OtherPolicyId] }, AclWrite.Put)),
+            _ => GrantAsync([OtherPolicyId], []),
+        });
+
+        Reply reply = await waiting;
+        Assert.Contains("\"n1\"", reply.Body, StringComparison.Ordinal);
+        Assert.InRange(reply.Index, index + 1, _server.Runtime.Root.ClientIndex);
+    }
+
+    [Fact]
+    public async Task A_wait_goes_on_while_other_tokens_and_policies_are_written()
+    {
+        (_, Task<Reply> waiting) = await BeginWaitAsync("/v1/kv/a?raw");
+
+        await ProposeAsync(new SetPolicy(new AclPolicyRecord { Id = OtherPolicyId, Name = "other", Rules = Everything }, AclWrite.Put));
+        await ProposeAsync(new SetToken(new AclToken { AccessorId = RoleId, SecretId = "login" }, AclWrite.Put));
+        await SendAsync("PUT", "/v1/kv/a", "2");
+
+        Assert.Equal("2", (await waiting).Body);
+    }
+
+    [Fact]
+    public void A_login_is_no_topic_of_a_wait()
+    {
+        StateRoot root = _server.Runtime.Root;
+        var caller = new Caller(Accessor, Authorizer.Everything);
+
+        WatchableQuery read = TokenBoundRead.Of(new KvEntryRead([1]), caller, root.Acl);
+
+        Assert.Equal([WatchTopic.Named(WatchKind.Token, Accessor), WatchTopic.Table(WatchTable.AclPolicies)], read.FurtherTopics(root));
     }
 
     [Theory]
@@ -181,6 +226,15 @@ public sealed class LiveRightsTests : IAsyncLifetime
         await ProposeAsync(new DeleteTokens([Accessor]));
 
         Assert.DoesNotContain(": ", await events.ReadToEndAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+    }
+
+    /// <summary>Returns when a blocking query waits.</summary>
+    private async Task<(long Index, Task<Reply> Answer)> BeginWaitAsync(string target)
+    {
+        long index = (await SendAsync("GET", target)).Index;
+        Task<Reply> waiting = SendAsync("GET", $"{target}&index={index}&wait=10m");
+        await _server.WaitForWaitersAsync(1);
+        return (index, waiting);
     }
 
     /// <summary>Topic and keys of the next rows. They have to come before a sign of life, which is sent when nothing has changed for a while.</summary>

@@ -1,0 +1,58 @@
+using System.Text;
+using Praetor.Core.Background;
+using Praetor.Core.Ports;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Runtime.Datacenters.Replication;
+
+/// <summary>
+/// Lets a server of a secondary wait until its copy has what it has just written to the primary (datacenters 4.1). The leader makes the
+/// copies, so a follower asks it. Thread-safe.
+/// </summary>
+/// <param name="server">This server.</param>
+/// <param name="duties">Copy the tables.</param>
+/// <param name="time">Clock.</param>
+public sealed class CopyBarrier(ServerRuntime server, IReadOnlyList<ReplicationDuty> duties, TimeProvider time)
+{
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
+
+    /// <summary>Never fails, and gives up after a limit: the write has happened, and its client must hear so.</summary>
+    public async Task WaitAsync(ReplicatedTable table)
+    {
+        // Without a leader nothing is copied.
+        if (DutyOf(table.Name) is not { } duty || server.LeaderId is null)
+            return;
+        using CancellationTokenSource limit = time.Deadline(s_limit);
+        try
+        {
+            byte[] request = Encoding.UTF8.GetBytes(table.Name);
+            await server.AskLeaderAsync(ServerMethod.CatchUpCopy, request, static () => default, limit.Token).ConfigureAwait(false);
+            if (server.IsReadyLeader)
+                await duty.CatchUpAsync(limit.Token).ConfigureAwait(false);
+            // Tokens are resolved from the state of this server.
+            await server.ReadAsync(ReadConsistency.Default, limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception late) when (late is OperationCanceledException or NoLeaderException or ServerStoppedException
+            or ServerErrorException or IOException)
+        {
+            // The status of the replication tells why. A leader of an older release does not know the call.
+        }
+    }
+
+    /// <summary>Answers the call of a follower.</summary>
+    /// <exception cref="ServerErrorException">This server does not lead.</exception>
+    public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        if (!server.IsReadyLeader)
+            throw new ServerErrorException((byte)ServerError.NotLeader, "this server does not lead");
+        if (DutyOf(Encoding.UTF8.GetString(request.Span)) is { } duty)
+        {
+            await duty.CatchUpAsync(cancellation).WithinAsync(s_limit, time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return default;
+    }
+
+    private ReplicationDuty? DutyOf(string table) => duties.FirstOrDefault(duty => duty.Status.Table == table);
+}
