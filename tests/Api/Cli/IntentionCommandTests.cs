@@ -68,6 +68,8 @@ public class IntentionCommandTests
 
     [Theory]
     [InlineData("create -allow -deny a b", 1, "Only one of -allow or -deny may be specified.\n")]
+    [InlineData("create -allow=false a b", 1, "-allow=false does not deny the calls. Use -deny.\n")]
+    [InlineData("create -allow=false -deny a b", 1, "Error creating intention \"a => b (deny)\": Unexpected response code: 500 (no)\n")]
     [InlineData("create a", 1, "Error: Must specify two arguments: source and destination\n")]
     [InlineData("create web db", 1, "Error creating intention \"web => db (allow)\": Unexpected response code: 500 (no)\n")]
     [InlineData("check a", 2, "Error: command requires exactly two arguments: src and dst\n")]

@@ -54,6 +54,8 @@ internal sealed class IntentionCreateCommand : ClientCommand
     {
         if (_allow.Get(call.Flags) && _deny.Get(call.Flags))
             return call.Io.Fail("Only one of -allow or -deny may be specified.");
+        if (_allow.IsSet(call.Flags) && !_allow.Get(call.Flags) && !_deny.Get(call.Flags) && !_file.Get(call.Flags))
+            return call.Io.Fail("-allow=false does not deny the calls. Use -deny.");
         if (Read(call, out List<Wanted> intentions) is { } error)
             return call.Io.Fail(error);
         using ConsulClient client = Connect(call);

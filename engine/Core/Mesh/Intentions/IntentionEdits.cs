@@ -34,8 +34,8 @@ public static class IntentionEdits
     private const int MaxEditedBytes = CommandEncoding.MaxBytes - (64 * 1024);
 
     /// <summary>
-    /// Creates or replaces the intention of a source and a destination. All ids and times of this destination are removed. Without a source of this cluster, one of a peer
-    /// with the same name is replaced (mesh 2.2).
+    /// Creates or replaces the intention of a source and a destination. All ids and times of this destination are removed (mesh 2.2).
+    /// A peer's source of the same name is another service, and stays.
     /// </summary>
     public static IntentionEdit Put(StateRoot root, Intention wanted)
     {
@@ -45,13 +45,10 @@ public static class IntentionEdits
         // The tokens are those of all sources, so a single intention cannot change them.
         if (wanted.Jwt is { } jwt && !IsSame(jwt, stored?.Jwt))
             return Refuse("JWT must not be specified, or should be unchanged during an update. Use config entries instead");
-        bool changesOnlyOwn = stored?.Sources is SourceList { LegacyCount: 0 } list
-            && (list.Find(wanted.SourceName, "") is not null || !list.HasName(wanted.SourceName));
-        if (changesOnlyOwn && Alone(root, stored, wanted.SourceName, SourceOf(wanted)) is { } alone)
+        if (stored?.Sources is SourceList { LegacyCount: 0 } && Alone(root, stored, wanted.SourceName, SourceOf(wanted)) is { } alone)
             return alone;
         List<IntentionSource> sources = [.. (stored?.Sources ?? []).Select(WithoutId)];
-        bool hasOwn = sources.Exists(source => source.Name == wanted.SourceName && source.Peer.Length == 0);
-        Replace(sources, source => source.Name == wanted.SourceName && (source.Peer.Length == 0 || !hasOwn), SourceOf(wanted));
+        Replace(sources, source => source.Name == wanted.SourceName && source.Peer.Length == 0, SourceOf(wanted));
         return Write(stored, wanted.DestinationName, sources);
     }
 

@@ -75,9 +75,6 @@ internal sealed class SourceList : IReadOnlyList<IntentionSource>
     /// <summary>Finds the source with exactly these names, or null.</summary>
     public IntentionSource? Find(string name, string peer) => _byName.TryGet(KeyOf(name, peer), out Stored? item) ? item.Source : null;
 
-    /// <summary>True if this cluster or any peer has a source with this name.</summary>
-    public bool HasName(string name) => _byName.Scan(KeyOf(name, "")).Any();
-
     /// <summary>Sets or removes a source of this cluster. Null if the text is not that source, or if none would be left.</summary>
     /// <param name="destination">Name of the entry.</param>
     /// <param name="name">Name of the source.</param>

@@ -85,7 +85,7 @@ public sealed class IntentionTests
     }
 
     [Fact]
-    public async Task An_intention_of_a_peer_is_found_with_its_peer_and_replaced_by_one_of_the_same_name()
+    public async Task An_intention_of_a_peer_is_found_with_its_peer_and_stays_beside_one_of_the_same_name()
     {
         await using TestServer server = await IntentionServer.StartAsync();
         await server.StoreAsync("""{"Kind":"service-intentions","Name":"db","Sources":[{"Name":"web","Peer":"east","Action":"allow"}]}""");
@@ -95,7 +95,7 @@ public sealed class IntentionTests
             DELETE /v1/connect/intentions/exact?source=web&destination=db||200|=true
             GET /v1/connect/intentions/exact?source=peer:east/web&destination=db||200|"SourcePeer":"east"
             PUT /v1/connect/intentions/exact?source=web&destination=db|{"Action":"deny"}|200|=true
-            GET /v1/connect/intentions/exact?source=peer:east/web&destination=db||404|=Intention not found
+            GET /v1/connect/intentions/exact?source=peer:east/web&destination=db||200|"SourcePeer":"east"
             GET /v1/connect/intentions/exact?source=web&destination=db||200|"Action":"deny"
             """);
     }
