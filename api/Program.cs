@@ -10,6 +10,9 @@ if (OperatingSystem.IsLinux() && args is [TiedProcess.Argument, string parent, s
     return CliIo.OfProcess().Fail($"==> {TiedProcess.Become(parent, withheld, args[3..])}");
 if (args is ["connect", "proxy", ..] || (args is ["agent", ..] && YoungHeap.CrowdsHeap))
     YoungHeap.Shrink();
+// A reload may be sent as soon as the process exists, and reading the configuration takes a while.
+if (args is ["agent", ..])
+    ProcessSignals.SurviveHangUp();
 var io = CliIo.OfProcess(OperatingSystem.IsWindows() && args is ["agent", ..] ? WindowsService.Begin() : null);
 OpenSsl.Guard(args, io.Error);
 // An agent or a proxy replaces this with its log.

@@ -19,7 +19,10 @@ internal static partial class ProcessSignals
 
     /// <summary>Stays as well: a signal that was sent just before SIGTERM may be handled after it.</summary>
     private static readonly Lazy<PosixSignalRegistration?> s_hangUp = new(static () =>
-        OperatingSystem.IsWindows() ? null : Take(PosixSignal.SIGHUP, static context => context.Cancel = true));
+        OperatingSystem.IsWindows() ? null : Take(PosixSignal.SIGHUP, static context => HasHungUp = context.Cancel = true));
+
+    /// <summary>True if SIGHUP has arrived since <see cref="SurviveHangUp"/>.</summary>
+    public static bool HasHungUp { get; private set; }
 
     /// <summary>Lets the signals pass that have no effect on a Go program, and would end this one. Log rotation often sends them.</summary>
     public static void IgnoreStray() => _ = s_stray.Value;

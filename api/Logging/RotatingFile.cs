@@ -36,7 +36,11 @@ internal sealed class RotatingFile : SequentialStream
         {
             if (_file is not null && IsFull(buffer.Length))
                 Rotate();
+            bool isNew = _file is null;
             (_file ??= Open()).Write(buffer);
+            // Also at the start: an agent that restarts often may never rotate.
+            if (isNew && _settings.RotateMaxFiles != 0)
+                Prune();
         }
         catch (UnauthorizedAccessException e)
         {
@@ -77,15 +81,19 @@ internal sealed class RotatingFile : SequentialStream
         var (stem, extension) = SplitName();
         var nanoseconds = (_time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
         File.Move(_path, $"{stem}-{nanoseconds.ToString(CultureInfo.InvariantCulture)}{extension}", overwrite: true);
-        if (_settings.RotateMaxFiles != 0)
-            Prune(stem, extension, Math.Max(0, _settings.RotateMaxFiles));
     }
 
-    private static void Prune(string stem, string extension, int keep)
+    /// <summary>Deletes the oldest rotated files. Others of a similar name stay, such as consul-audit.log or consul-1.log.</summary>
+    private void Prune()
     {
+        const int NanosecondDigits = 19;
+        var (stem, extension) = SplitName();
         var directory = Path.GetDirectoryName(stem) is { Length: > 0 } parent ? parent : ".";
-        string[] rotated = [.. Directory.EnumerateFiles(directory, $"{Path.GetFileName(stem)}-*{extension}").Order(StringComparer.Ordinal)];
-        for (var i = 0; i < rotated.Length - keep; i++)
+        string prefix = $"{Path.GetFileName(stem)}-";
+        bool IsRotated(string path) =>
+            Path.GetFileName(path)[prefix.Length..^extension.Length] is { Length: NanosecondDigits } time && time.All(char.IsAsciiDigit);
+        string[] rotated = [.. Directory.EnumerateFiles(directory, $"{prefix}*{extension}").Where(IsRotated).Order(StringComparer.Ordinal)];
+        for (var i = 0; i < rotated.Length - Math.Max(0, _settings.RotateMaxFiles); i++)
             File.Delete(rotated[i]);
     }
 

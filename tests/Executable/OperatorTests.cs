@@ -55,6 +55,27 @@ public sealed class OperatorTests : IDisposable
     }
 
     [Fact]
+    public async Task SIGHUP_while_the_agent_reads_its_configuration_is_obeyed_after_the_start()
+    {
+        string pipe = Path.Combine(_data.Path, "pipe.json");
+        using (var mkfifo = System.Diagnostics.Process.Start("mkfifo", pipe))
+            await mkfifo.WaitForExitAsync();
+        using AgentProcess agent = AgentProcess.Launch(Data, null, "-config-file=" + pipe);
+
+        // Opening the pipe waits for the agent, which then waits for its end.
+        FileStream Open() => new(pipe, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        await using (FileStream unfinished = await Task.Run(Open))
+        {
+            File.Move(WriteConfig("""{"service":{"name":"late"}}"""), pipe, overwrite: true);
+            agent.HangUp();
+            unfinished.Write("{}"u8);
+        }
+
+        await agent.WaitAsync(
+            async () => (await agent.Http.GetStringAsync("/v1/catalog/services")).Contains("\"late\"", StringComparison.Ordinal), "reload");
+    }
+
+    [Fact]
     public async Task Systemd_is_notified_when_the_agent_has_joined()
     {
         string path = Path.Combine(_data.Path, "notify");

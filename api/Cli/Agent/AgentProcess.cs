@@ -134,6 +134,7 @@ internal sealed class AgentProcess
                 : AgentHost.StartAsync;
         // On the pool: opening stores may take a while, and a signal must be heard meanwhile.
         var starting = Task.Run(() => start(setup, abandoned.Token), CancellationToken.None);
+        bool wantsReload = false;
         while (!starting.IsCompleted)
         {
             await Task.WhenAny(starting, _signals.Arrived.WaitToReadAsync(abandoned.Token).AsTask()).ConfigureAwait(false);
@@ -145,6 +146,7 @@ internal sealed class AgentProcess
                 if (signal == PosixSignal.SIGHUP)
                 {
                     ProcessLog.ReloadTooEarly(_log);
+                    wantsReload = true;
                     continue;
                 }
 
@@ -156,6 +158,8 @@ internal sealed class AgentProcess
             }
         }
 
+        if (wantsReload)
+            _signals.Repeat(PosixSignal.SIGHUP);
         try
         {
             return await starting.ConfigureAwait(false);

@@ -32,6 +32,9 @@ internal sealed class AgentSignals : IDisposable
         ];
         ProcessSignals.IgnoreStray();
         ProcessSignals.SurviveHangUp();
+        // The files may have changed since they were read.
+        if (ProcessSignals.HasHungUp)
+            Repeat(PosixSignal.SIGHUP);
     }
 
     /// <summary>The signals in order of arrival.</summary>

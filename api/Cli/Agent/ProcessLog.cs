@@ -32,7 +32,7 @@ internal static partial class ProcessLog
     [LoggerMessage(10, LogLevel.Error, "Error starting agent: error={Error}")]
     public static partial void StartFailed(ILogger logger, string error);
 
-    [LoggerMessage(11, LogLevel.Warning, "cannot reload before agent started")]
+    [LoggerMessage(11, LogLevel.Warning, "cannot reload before agent started: the reload follows the start")]
     public static partial void ReloadTooEarly(ILogger logger);
 
     [LoggerMessage(12, LogLevel.Error, "Reload config failed: error={Error}")]

@@ -202,6 +202,21 @@ public partial class AgentLogTests
         Assert.Single(Directory.GetFiles(directory.Path, "consul-*.log"));
     }
 
+    [Fact]
+    public void A_start_deletes_old_log_files_and_no_others()
+    {
+        using var directory = new TemporaryDirectory();
+        foreach (string name in "consul-1700000000000000001.log consul-1700000000000000002.log consul-1.log consul-audit.log".Split(' '))
+            File.WriteAllText(Path.Combine(directory.Path, name), "");
+        var input = new ConfigInput { DevMode = true, Fragments = [$$"""{"log_file":"{{directory.Path}}/","log_rotate_max_files":1}"""] };
+        using var file = new RotatingFile(ConfigLoader.Load(input, new HostFacts("h", () => [])).Config!.Log.ToFile, new ManualTime());
+
+        file.Write("first"u8);
+
+        Assert.Equal(["consul-1.log", "consul-1700000000000000002.log", "consul-audit.log", "consul.log"],
+            Directory.GetFiles(directory.Path).Select(Path.GetFileName).Order(StringComparer.Ordinal));
+    }
+
     [Theory]
     [InlineData(-48, 24, 2)]
     [InlineData(48, 23, 1)]
