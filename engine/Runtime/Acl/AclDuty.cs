@@ -94,6 +94,8 @@ public sealed class AclDuty(ServerRuntime server, Func<string> initialManagement
             yield return command;
         if (isFirst && initialManagement() is [_, ..] secret && tables.FindSecret(secret) is null)
         {
+            if (!isNew)
+                AclLog.ManagementReturns(log);
             var token = new AclToken
             {
                 AccessorId = Guid.NewGuid().ToString(),

@@ -80,6 +80,32 @@ public sealed class BootstrapTests : IDisposable
     }
 
     [Fact]
+    public async Task Only_a_configured_token_that_is_created_after_the_bootstrap_is_logged()
+    {
+        var time = new ManualTime();
+        await using AclServer server = await AclServer.StartAsync(time: time);
+
+        Assert.Empty(await LogOfDutyAsync("first"));
+        Assert.Empty(await LogOfDutyAsync("first"));
+        Assert.Contains("initial_management does not exist", Assert.Single(await LogOfDutyAsync("deleted")), StringComparison.Ordinal);
+
+        async Task<IReadOnlyCollection<string>> LogOfDutyAsync(string secret)
+        {
+            using var lines = new LogLines();
+            using var end = new CancellationTokenSource();
+            var finished = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var duty = new AclDuty(server.Server.Runtime, () => secret, time, lines.CreateLogger("acl"))
+            {
+                Finished = () => finished.TrySetResult(),
+            };
+            _ = duty.RunAsync(end.Token);
+            await finished.Task;
+            await end.CancelAsync();
+            return lines.All;
+        }
+    }
+
+    [Fact]
     public async Task Bad_requests_use_nothing_up()
     {
         await using AclServer server = await AclServer.StartAsync();
