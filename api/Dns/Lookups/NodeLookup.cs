@@ -12,7 +12,7 @@ internal sealed class NodeLookup(KnownNodes nodes, HostResolver hosts)
     public LookupOutcome Answer(LookupScope scope, Question question, RecordList answers, RecordList additional, int depth)
     {
         bool wantsAddress = question.Type is RecordType.A or RecordType.Aaaa or RecordType.Any;
-        if (!wantsAddress && question.Type != RecordType.Txt)
+        if (!wantsAddress && question.Type is not (RecordType.Txt or RecordType.Cname))
             return LookupOutcome.Answered; // other types are empty for every name, even an unknown one
         if (!question.IsLocal(scope.Zone))
             return LookupOutcome.Invalid;
@@ -23,6 +23,12 @@ internal sealed class NodeLookup(KnownNodes nodes, HostResolver hosts)
             return LookupOutcome.NotFound;
 
         uint ttlS = scope.Settings.NodeTtlS;
+        if (question.Type == RecordType.Cname)
+        {
+            AddAlias(scope, question, node, ttlS, answers, depth);
+            return LookupOutcome.Answered;
+        }
+
         if (wantsAddress)
             AddAddress(scope, question, node, ttlS, answers, depth);
         if (!wantsAddress || question.Type == RecordType.Any)
@@ -49,7 +55,13 @@ internal sealed class NodeLookup(KnownNodes nodes, HostResolver hosts)
             if (address.Form != AddressForm.None && address.Form != AddressForm.Host)
                 answers.Add(new AnswerRecord { Type = address.Type, Owner = question.Owner, Data = address.Data, TtlS = ttlS });
         }
-        if (address.Form == AddressForm.Host && (node.Registered ?? address) is { } host)
+        AddAlias(scope, question, node, ttlS, answers, depth);
+    }
+
+    /// <summary>Adds the CNAME of a node whose address is a host name, and the addresses of that.</summary>
+    private void AddAlias(LookupScope scope, Question question, NodeAnswers node, uint ttlS, RecordList answers, int depth)
+    {
+        if (node.For(question.Type) is { Form: AddressForm.Host } address && (node.Registered ?? address) is { } host)
         {
             answers.Add(new AnswerRecord { Type = RecordType.Cname, Owner = question.Owner, Target = host.Target, TtlS = ttlS });
             hosts.Resolve(scope, host, question.Type, answers, depth, isImported: !question.Parts.Peer.IsEmpty);

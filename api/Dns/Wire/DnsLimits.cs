@@ -47,4 +47,7 @@ public static class DnsLimits
 
     /// <summary>Maximum number of SRV answers over TCP, before the size is measured. More do not fit into 64 KiB (dns 7).</summary>
     public const int TcpSrvAnswers = 1024;
+
+    /// <summary>The DO bit in the first byte of the flags of OPT.</summary>
+    public const byte DnssecOkBit = 0x80;
 }

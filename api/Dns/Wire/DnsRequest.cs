@@ -56,6 +56,9 @@ public readonly ref struct EdnsRequest
     /// <summary>EDNS version. Options are read only for version 0.</summary>
     public byte Version { get; init; }
 
+    /// <summary>The DO bit, which a reply repeats (RFC 3225 3).</summary>
+    public bool IsDnssecOk { get; init; }
+
     /// <summary>UDP payload size that the client accepts, as sent.</summary>
     public ushort UdpSizeBytes { get; init; }
 

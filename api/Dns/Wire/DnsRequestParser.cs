@@ -75,7 +75,7 @@ public static class DnsRequestParser
             if (found.Version == 0 && !TryReadOptions(data, size, out found))
                 return false;
             if (i >= skip)
-                edns = found;
+                edns = found with { IsDnssecOk = (packet[offset - data.Length - 4] & DnsLimits.DnssecOkBit) != 0 };
         }
         return true;
     }

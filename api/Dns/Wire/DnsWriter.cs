@@ -139,7 +139,8 @@ public ref struct DnsWriter
         if (size > _buffer.Length - Position)
             return false;
         Span<byte> opt = _buffer.Slice(Position, size);
-        opt.Clear(); // root owner, version and flags are all zero
+        opt.Clear(); // root owner and version are zero
+        opt[7] = edns.IsDnssecOk ? DnsLimits.DnssecOkBit : (byte)0;
         opt[5] = edns.Version == 0 ? (byte)0 : (byte)1; // upper bits of the response code: BADVERS is 16 (RFC 6891 6.1.3)
         BinaryPrimitives.WriteUInt16BigEndian(opt[1..], (ushort)RecordType.Opt);
         BinaryPrimitives.WriteUInt16BigEndian(opt[3..], edns.UdpSizeBytes);

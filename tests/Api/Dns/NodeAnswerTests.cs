@@ -24,6 +24,28 @@ public class NodeAnswerTests
         Assert.Empty(reply.Authority);
     }
 
+    [Theory]
+    [InlineData("ext", "ext.node.consul. 12 CNAME www.example.com.")]
+    [InlineData("n1", null)]
+    public void The_type_CNAME_finds_the_alias_of_a_node(string node, string? alias)
+    {
+        DnsMessage reply = _world.Ask($"{node}.node.consul", "CNAME");
+
+        Assert.Equal(("NOERROR", alias), (reply.Code, reply.Answers.SingleOrDefault()?.ToString()));
+    }
+
+    [Theory]
+    [InlineData(0x00)]
+    [InlineData(0x80)]
+    public void A_reply_repeats_the_DO_bit(byte flags)
+    {
+        // The flags of OPT stand before the length of its data, which ends the message.
+        byte[] query = new DnsQuery("n1.node.consul") { EdnsSize = 1232 }.ToBytes();
+        query[^4] = flags;
+
+        Assert.Equal(flags, _world.AskRaw(query)[^4]);
+    }
+
     [Fact]
     public void A_responder_keeps_no_record_in_memory()
     {
