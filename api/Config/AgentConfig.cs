@@ -71,7 +71,7 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     public bool DisableCoordinates { get; } = Keys.Flag("disable_coordinates");
     [Setting("Accepts unprintable characters in the paths of requests.", Shown = "DisableHTTPUnprintableCharFilter")]
     public bool AllowUnprintableInPaths { get; } = Keys.Flag("disable_http_unprintable_char_filter");
-    [Setting("Answers about other datacenters give their WAN addresses.", Shown = "TranslateWANAddrs")]
+    [Setting("Answers about other datacenters give their WAN addresses.", Reloads = true, Shown = "TranslateWANAddrs")]
     public bool TranslateWanAddresses { get; } = Keys.Flag("translate_wan_addrs");
     [Setting("Secret key for gossip, as `keygen` prints it; a keyring in `data_dir` wins.")]
     public string EncryptKey { get; init; } = Keys.Text("encrypt");

@@ -39,8 +39,11 @@ internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
     /// <summary>The configuration at the start.</summary>
     public AgentConfig Config => Setup.Config;
 
-    /// <summary>The configuration of the last reload, for settings that are read at each use.</summary>
+    /// <summary>The configuration in effect: the keys that reload as they were last loaded, and all others as at the start.</summary>
     public AgentConfig Current => _current;
+
+    /// <summary>All that the files said at the last reload. It serves to judge them; parts use <see cref="Current"/>.</summary>
+    public AgentConfig Loaded { get; private set; } = setup.Config;
 
     /// <summary>The tokens that the agent uses itself.</summary>
     public AgentTokens Tokens { get; private set; } = TokensOf(setup);
@@ -116,7 +119,7 @@ internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
     public void StartWith(AgentConfig config)
     {
         string received = Tokens.Received;
-        _current = config with { NodeId = Config.NodeId };
+        Loaded = _current = config with { NodeId = Config.NodeId };
         Setup = Setup with { Config = _current };
         Tokens = TokensOf(Setup);
         Tokens.Received = received;
@@ -130,7 +133,7 @@ internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
         return part;
     }
 
-    /// <summary>Registers how a part applies a new configuration. It must not fail, and ignores settings that require a restart.</summary>
+    /// <summary>Registers how a part applies a new configuration. It must not fail.</summary>
     public void OnReload(Action<AgentConfig> apply) => OnReload(config =>
     {
         apply(config);
@@ -140,11 +143,13 @@ internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
     /// <inheritdoc cref="OnReload(Action{AgentConfig})"/>
     public void OnReload(Func<AgentConfig, Task> apply) => _reloads.Add(apply);
 
-    /// <summary>Applies a new configuration to all parts.</summary>
-    public Task ApplyAsync(AgentConfig config)
+    /// <summary>Gives all parts the keys of a new configuration that are declared to reload.</summary>
+    public Task ApplyAsync(AgentConfig loaded)
     {
-        _current = config;
-        Tokens.Configure(config.Acl.Tokens, config.Acl.PrefersConfiguredTokens);
+        Loaded = loaded;
+        // The gossip key is only compared with the keyring.
+        _current = ConfigLoader.AfterReload(Config, loaded) with { EncryptKey = loaded.EncryptKey };
+        Tokens.Configure(_current.Acl.Tokens, _current.Acl.PrefersConfiguredTokens);
         return TellPartsAsync();
     }
 

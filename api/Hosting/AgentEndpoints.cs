@@ -39,7 +39,7 @@ internal static class AgentEndpoints
             Mesh = config.Mesh.ConnectEnabled ? context.Keep(MeshOf(context, datacenter)) : null,
             Bootstrap = config.Bootstrap,
             HasCoordinates = !config.DisableCoordinates,
-            DebugConfig = json => DebugConfig.Write(reload.InEffect, json),
+            DebugConfig = json => DebugConfig.Write(context.Current, json),
             LeaveAsync = () => leave.RunAsync(isSignal: false, CancellationToken.None),
             Left = leave.SetAnswered,
             ReloadAsync = reload.RunAsync,

@@ -53,7 +53,7 @@ internal sealed class AutoReload(AgentContext context)
     /// <summary>Keeps the current security settings except for the paths of certificates, and logs that (config 4).</summary>
     public static AgentConfig WithoutSecurityChanges(AgentContext context, AgentConfig loaded)
     {
-        AgentConfig now = context.Current;
+        AgentConfig now = context.Loaded;
         TlsSettings tls = now.Tls with
         {
             InternalRpc = WithFilesOf(now.Tls.InternalRpc, loaded.Tls.InternalRpc),

@@ -10,9 +10,6 @@ internal sealed class ConfigReload(AgentContext context, AgentCertificates certi
     /// <summary>Keys that the last reload found changed, and that only a restart applies.</summary>
     public IReadOnlyList<string> PendingKeys { get; private set; } = [];
 
-    /// <summary>The configuration in effect: that of the last reload, but <see cref="PendingKeys"/> as they were at the start.</summary>
-    public AgentConfig InEffect { get; private set; } = context.Current;
-
     /// <summary>Loads and applies the configuration. Returns null or the error. An error while loading changes nothing.</summary>
     public Task<string?> RunAsync(CancellationToken cancellation) => RunAsync(static config => config, cancellation);
 
@@ -41,7 +38,6 @@ internal sealed class ConfigReload(AgentContext context, AgentCertificates certi
             HostLog.NeedsRestart(context.Log, string.Join(", ", PendingKeys));
         context.Setup.SetLogLevel(config.Log.Level);
         await context.ApplyAsync(config).ConfigureAwait(false);
-        InEffect = ConfigLoader.AfterReload(context.Config, config);
         if (await services.RedefineAsync(config, cancellation).ConfigureAwait(false) is { } refusal)
             return $"Failed reloading services: {refusal}";
         return await watches.RestartAsync(config).ConfigureAwait(false) is { } error ? $"Failed reloading watches: {error}" : null;

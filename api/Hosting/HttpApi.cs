@@ -70,7 +70,7 @@ internal sealed class HttpApi
         RouteTable state = StateEndpoints.Of(context, datacenter.Pools);
         context.Fairness = OpenFairness(context);
         new TopEndpoint(context.Fairness.Clients).Map(routes, state);
-        ApiServices services = datacenter.ServeState(routes, state, OptionsOf(config));
+        ApiServices services = datacenter.ServeState(routes, state, OptionsOf(config) with { Reloaded = () => context.Current });
         services.Audit = OpenAudit(context);
         OpenApi.Map(routes);
         var server = new HttpServer(services, routes);

@@ -126,7 +126,7 @@ internal sealed class LastReplies(DnsBackend backend, Func<string, Caller?> call
     {
         EdnsRequest edns = request.Edns;
         string subnet = edns.HasSubnet ? Convert.ToHexString([(byte)edns.SubnetFamily, edns.SubnetPrefixBits, .. edns.SubnetAddress]) : "";
-        return new Form(request.Type, transport, edns.Present ? edns.UdpSizeBytes : -1, subnet);
+        return new Form(request.Type, transport, edns.Present ? edns.UdpSizeBytes : -1, edns.IsDnssecOk, subnet);
     }
 
     private static int SizeOf(string name, List<Kept> forms)
@@ -175,7 +175,7 @@ internal sealed class LastReplies(DnsBackend backend, Func<string, Caller?> call
     }
 
     /// <summary>What decides a reply besides the name.</summary>
-    private readonly record struct Form(RecordType Type, DnsTransport Transport, int EdnsBytes, string Subnet);
+    private readonly record struct Form(RecordType Type, DnsTransport Transport, int EdnsBytes, bool IsDnssecOk, string Subnet);
 
     private sealed record Kept(Form Form, byte[] Reply, long ReceivedAt);
 }

@@ -1,5 +1,6 @@
 using Praetor.Api.Dns.Lookups;
 using Praetor.Core.Ports;
+using Praetor.Core.State;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Dns.Forwarding;
@@ -7,10 +8,13 @@ namespace Praetor.Api.Dns.Forwarding;
 /// <summary>Sends questions about other datacenters to one of their servers, as a client agent does. Thread-safe.</summary>
 /// <param name="federation">The datacenters.</param>
 /// <param name="isLocalToken">True for a token that is only valid in this datacenter.</param>
-internal sealed class OtherDatacenters(Federation federation, Func<string, bool> isLocalToken) : IOtherDatacenters
+/// <param name="root">Returns the state, which lists the datacenters that have reported to the primary.</param>
+internal sealed class OtherDatacenters(Federation federation, Func<string, bool> isLocalToken, Func<StateRoot> root) : IOtherDatacenters
 {
     /// <inheritdoc/>
-    public bool Knows(string datacenter) => federation.Knows(datacenter);
+    /// <remarks>Gossip does not know one that has been down since this server's start. Its names must fail, and not seem absent.</remarks>
+    public bool Knows(string datacenter) =>
+        federation.Knows(datacenter) || (!federation.HasSeen(datacenter) && root().FederationStates.ByDatacenter.ContainsKey(datacenter));
 
     /// <inheritdoc/>
     public async ValueTask<PooledReply> AskAsync(

@@ -62,7 +62,8 @@ internal sealed class ViewResponder(DnsViews views, DnsBackend backend, LastRepl
     {
         EdnsRequest edns = request.Edns;
         key.Clear();
-        (key[0], key[1], key[2]) = ((char)request.Type, edns.HasSubnet ? 's' : edns.Present ? 'e' : '-', (char)edns.UdpSizeBytes);
+        int flags = (edns.Present ? 1 : 0) | (edns.HasSubnet ? 2 : 0) | (edns.IsDnssecOk ? 4 : 0);
+        (key[0], key[1], key[2]) = ((char)request.Type, (char)flags, (char)edns.UdpSizeBytes);
         (key[3], key[4], key[5]) = ((char)edns.SubnetFamily, (char)edns.SubnetPrefixBits, (char)edns.SubnetAddress.Length);
         Span<byte> rest = MemoryMarshal.AsBytes(key[FormChars..]);
         edns.SubnetAddress.CopyTo(rest);

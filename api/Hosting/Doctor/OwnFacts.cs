@@ -27,12 +27,12 @@ internal sealed class OwnFacts(
         (long heapBytes, long heapLimit) = gauges.Heap();
         int percent = config.Server && current.Limits.State.MemoryPercent is > 0 and var given ? given : 100;
         Transport.Tls.TlsSettings rpc = certificates.Rpc.Settings;
-        ConfigWarnings warnings = current.Keys.Warnings;
+        ConfigWarnings warnings = context.Loaded.Keys.Warnings;
         string[] idle = [.. warnings.Where(static each => each.Kind != WarningKind.Advice).Select(static each => each.Text)
-            .Concat(UnsupportedSettings.Warnings(current))];
+            .Concat(UnsupportedSettings.Warnings(context.Loaded))];
         // No restart gives those an effect.
         string[] pending = [.. reload.PendingKeys.Where(key => !IsOnlyForStart(key) && !warnings.Exists(each => each.Voids(key)))];
-        string[] notes = [.. IdleKeys.Notes(current)];
+        string[] notes = [.. IdleKeys.Notes(context.Loaded)];
         return new AgentFacts
         {
             Now = gauges.Now(context.Time),

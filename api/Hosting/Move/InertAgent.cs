@@ -182,8 +182,7 @@ internal sealed class InertAgent(ConsulApi consul, ChildHttp http, Func<ChildDns
         forgetTokens?.Invoke();
         if (parts?.Context is not { } context)
             return;
-        // Most parts start at the switch, and must not find new values for keys that need a restart. The gossip key is only compared.
-        Task applied = context.ApplyAsync(ConfigLoader.AfterReload(context.Config, config!) with { EncryptKey = config!.EncryptKey });
+        Task applied = context.ApplyAsync(config!);
         Tokens.GiveTo(_parts?.Context.Tokens);
         await applied.ConfigureAwait(false);
     }

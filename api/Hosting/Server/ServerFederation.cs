@@ -39,7 +39,7 @@ internal sealed class ServerFederation
         };
         tokens.Federation = Datacenters;
         Failover = new QueryFailover(server, Datacenters, tokens.Callers, tokens.IsLocal, Random.Shared, context.Time);
-        Names = new OtherDatacenters(Datacenters, tokens.IsLocal);
+        Names = new OtherDatacenters(Datacenters, tokens.IsLocal, () => server.Root);
         callee.Serve(ServerMethod.RunQuery, Failover.AnswerAsync);
         var host = new ReplicaHost(server);
         callee.Serve(ServerMethod.Replicate, new ReplicaServer(host, tokens.Callers).AnswerAsync);

@@ -18,6 +18,10 @@ internal static class AclRequests
     public static async ValueTask<AclTables> TablesAsync(ApiRequest request) =>
         (await request.Services.Runtime.ReadAsync(ReadConsistency.Default, request.Aborted).ConfigureAwait(false)).Acl;
 
+    /// <summary>Returns the current tables for an answer that shows them. The caller is confirmed after a wait.</summary>
+    public static async ValueTask<AclTables> ShownTablesAsync(ApiRequest request) =>
+        (await request.ConfirmedAfter(request.State.ReadAsync(ReadConsistency.Default, request.Aborted)).ConfigureAwait(false)).Acl;
+
     /// <summary>Returns what policies allow here.</summary>
     public static Authorizer RightsOf(ApiRequest request, IEnumerable<AclPolicyRecord> policies) =>
         AclPolicyRecord.RightsOf(policies, request.Options.Datacenter, request.Options.DefaultAclPolicy == "allow");

@@ -40,7 +40,7 @@ internal static class ExplainEndpoint
     /// <summary>Explains one right of one token.</summary>
     private static async ValueTask ExplainAsync(ApiRequest request, string? accessorId, AclRight right, AclPolicyRecord? draft)
     {
-        AclTables tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
+        AclTables tables = await AclRequests.ShownTablesAsync(request).ConfigureAwait(false);
         AclToken? token = tables.FindToken(accessorId ?? request.Caller.AccessorId);
         if (accessorId is not null && token?.IsExpired(request.Services.Time.GetUtcNow()) != false)
         {

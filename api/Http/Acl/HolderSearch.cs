@@ -16,7 +16,7 @@ internal static class HolderSearch
     /// <param name="after">Where the page before has ended: <c>role:ID</c> or <c>token:ID</c>; empty for the first page.</param>
     public static async ValueTask AnswerAsync(ApiRequest request, AclRight right, string after)
     {
-        AclTables tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
+        AclTables tables = await AclRequests.ShownTablesAsync(request).ConfigureAwait(false);
         DateTimeOffset now = request.Services.Time.GetUtcNow();
         (string kind, string id) = after.Split(':', 2) is [var first, var last] ? (first, last) : (Role, "");
         IEnumerable<AclGrants> roles = kind == Role ? tables.Roles.Behind(id) : [];

@@ -22,7 +22,7 @@ internal sealed class LoginExplainEndpoint(LoginMethods logins)
         (bool isRead, (string name, string claims)) = await JsonBody.ReadAsync(request, "Failed to decode request body", Read).ConfigureAwait(false);
         if (!isRead)
             return;
-        AclTables tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
+        AclTables tables = await AclRequests.ShownTablesAsync(request).ConfigureAwait(false);
         if (tables.FindAuthMethod(name) is not { } method)
         {
             await request.RespondErrorAsync(404, "Requested auth method does not exist: ACL not found").ConfigureAwait(false);

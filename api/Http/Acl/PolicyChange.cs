@@ -25,7 +25,7 @@ internal static class PolicyChange
     /// <param name="rules">Its new rules.</param>
     public static async ValueTask AnswerAsync(ApiRequest request, AclPolicyRecord draft, AclRules rules)
     {
-        AclTables tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
+        AclTables tables = await AclRequests.ShownTablesAsync(request).ConfigureAwait(false);
         AclRight[] samples = tables.FindPolicy(draft.Id) is { } saved ? [.. AclSamples.Between(saved.Compile().Rules, rules)] : [];
         AclRight[] asked = samples[..Math.Min(samples.Length, MaxQuestions)];
         int count = 0;

@@ -26,13 +26,15 @@ internal sealed class ReadEndpoint(QueryMaker make, string meters = "")
     private readonly Kept?[] _recent = new Kept?[SlotCount];
 
     /// <summary>A regular expression holds 200 KB and more, so a query with one is only kept until the next garbage collection.</summary>
-    private sealed class Kept(string target, BlockingQuery query, bool mayHaveRegex)
+    private sealed class Kept(string target, bool isTranslated, BlockingQuery query, bool mayHaveRegex)
     {
         private readonly BlockingQuery? _strong = mayHaveRegex ? null : query;
         private readonly WeakReference<BlockingQuery>? _weak = mayHaveRegex ? new(query) : null;
 
-        public BlockingQuery? QueryOf(ReadOnlySpan<char> wanted) =>
-            !wanted.SequenceEqual(target) ? null : _strong ?? (_weak!.TryGetTarget(out BlockingQuery? alive) ? alive : null);
+        /// <summary>Null also after a reload has changed <c>translate_wan_addrs</c>, which decides the query, too.</summary>
+        public BlockingQuery? QueryOf(ReadOnlySpan<char> wanted, bool translates) =>
+            !wanted.SequenceEqual(target) || translates != isTranslated ? null
+            : _strong ?? (_weak!.TryGetTarget(out BlockingQuery? alive) ? alive : null);
     }
 
     /// <summary>For <see cref="RouteRules.IsQuick"/>: compiling a filter can take long.</summary>
@@ -45,13 +47,14 @@ internal sealed class ReadEndpoint(QueryMaker make, string meters = "")
             (_queries ??= counted.QueriesOf(meters)).Count(request);
         ReadOnlySpan<char> target = request.TargetChars;
         ref Kept? slot = ref _recent[(uint)QuickHash.Of(target) % SlotCount];
-        if (slot?.QueryOf(target) is { } kept)
+        bool translates = request.Options.TranslateWanAddresses;
+        if (slot?.QueryOf(target, translates) is { } kept)
             return kept.AnswerAsync(request);
         if (make(request, out Refusal refusal) is not { } query)
             return request.RefuseAsync(refusal);
         query = ImportedQuery.IfWanted(request, query);
         if (MayBeKept(request))
-            slot = new Kept(request.RawTarget, query, FilterPace.Concerns(request));
+            slot = new Kept(request.RawTarget, translates, query, FilterPace.Concerns(request));
         return query.AnswerAsync(request);
     }
 

@@ -1,6 +1,7 @@
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Server;
 
@@ -22,10 +23,7 @@ internal static class CopiedCondition
         if (!WriteCondition.TryRead(request.Query, out long? expected, out _) || expected is null or 0
             || CommonParameters.DatacenterOf(request.Query) == request.Options.PrimaryDatacenter)
             return;
-        // A write needs no leader in this datacenter.
-        StateRoot root = request.State.KnowsLeader
-            ? await request.State.ReadAsync(ReadConsistency.Default, request.Aborted).ConfigureAwait(false)
-            : request.State.Root;
+        StateRoot root = await NewestCopyAsync(request).ConfigureAwait(false);
         if (root.ConfigEntries.Find(kind, name)?.ModifyIndex == expected)
             request.RequestHeaders.Set(HeaderNames.ExpectedEntry, ReplicatedTable.DigestOfEntry(root, kind, name));
     }
@@ -39,5 +37,20 @@ internal static class CopiedCondition
         return digest == ReplicatedTable.DigestOfEntry(root, kind.Name, name)
             ? root.ConfigEntries.Find(kind.Name, name)!.ModifyIndex
             : Unmatched;
+    }
+
+    /// <summary>A write needs no leader in this datacenter, so this server's own copy serves without one.</summary>
+    private static async ValueTask<StateRoot> NewestCopyAsync(ApiRequest request)
+    {
+        try
+        {
+            return request.State.KnowsLeader
+                ? await request.State.ReadAsync(ReadConsistency.Default, request.Aborted).ConfigureAwait(false)
+                : request.State.Root;
+        }
+        catch (NoLeaderException)
+        {
+            return request.State.Root;
+        }
     }
 }

@@ -41,7 +41,7 @@ internal static class KvPastGet
             VisibleKeys.RequireOne(request);
         QueryOptions options = request.ReadOptions;
         // What has been acknowledged anywhere is in the history of the server that answers.
-        StateRoot root = await request.Services.Runtime.ReadAsync(options.Consistency, request.Aborted).ConfigureAwait(false);
+        StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
         if (request.Query.Has("history"))
         {
             request.SetMetadata(root.ClientIndex, options, effectiveConsistency: false);

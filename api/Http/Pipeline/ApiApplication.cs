@@ -27,13 +27,18 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
     /// <summary>A stored value is never loaded as a script of this origin (ui 1.6).</summary>
     private static readonly Header s_noSniffing = new("X-Content-Type-Options", "nosniff");
     private static readonly PreparedHeaders s_least = new(s_noSniffing);
+    private static readonly Header s_translated = new(HeaderNames.TranslateAddresses, "true");
 
     private readonly HttpOptions _options = listener ?? services.Options;
     private readonly PreparedHeaders _configured = new([s_noSniffing, .. ConfiguredOf(services.Options)]);
     private readonly PreparedHeaders _conventions =
         new([s_noSniffing, .. ConfiguredOf(services.Options), .. ConventionsOf(services.Options)]);
+    private readonly PreparedHeaders _translatedConventions =
+        new([s_noSniffing, .. ConfiguredOf(services.Options), s_translated, .. ConventionsOf(services.Options)]);
 
     public ApiServices Services => services;
+
+    private PreparedHeaders Conventions => services.Options.TranslateWanAddresses ? _translatedConventions : _conventions;
 
     /// <summary>Answers a request that has begun.</summary>
     /// <exception cref="BadMessageException">Its body is malformed.</exception>
@@ -167,7 +172,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
     /// <summary>Steps 4 to 10 of the order of processing (http-core 1.2).</summary>
     private ValueTask EnterAsync(ApiRequest request, PathRoutes path)
     {
-        request.Answer.Set(_conventions);
+        request.Answer.Set(Conventions);
         if (!request.TryParseQuery())
         {
             HttpLog.BadQuery(services.Log, request.Method, request.LoggedPath);
@@ -223,8 +228,6 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
 
     private static IEnumerable<Header> ConventionsOf(HttpOptions options)
     {
-        if (options.TranslateWanAddresses)
-            yield return new Header(HeaderNames.TranslateAddresses, "true");
         yield return new Header(HeaderNames.DefaultAclPolicy, options.DefaultAclPolicy);
         yield return new Header("Vary", "Accept-Encoding");
     }
@@ -269,7 +272,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
         string path = request.Path;
         if (MissingFeatures.Find(path, request.Options) is { } missing)
         {
-            request.Answer.Set(_conventions);
+            request.Answer.Set(Conventions);
             return request.RefuseAsync(missing);
         }
 

@@ -79,7 +79,10 @@ public sealed record HttpOptions(AgentConfig Config)
     public TimeSpan DiscoveryMaxStale { get; init; } = Config.DiscoveryMaxStale;
 
     /// <summary><c>translate_wan_addrs</c>: announced by a header.</summary>
-    public bool TranslateWanAddresses { get; init; } = Config.TranslateWanAddresses;
+    public bool TranslateWanAddresses { get => Reloaded?.Invoke().TranslateWanAddresses ?? field; init; } = Config.TranslateWanAddresses;
+
+    /// <summary>Returns the configuration in effect, for the settings that reload. Optional.</summary>
+    public Func<AgentConfig>? Reloaded { get; init; }
 
     public bool HasAccessControl { get; init; } = Config.Acl.Enabled;
 

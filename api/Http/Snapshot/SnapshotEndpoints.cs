@@ -34,7 +34,7 @@ public sealed class SnapshotEndpoints(ArchiveJobs archives, Func<FileStream> new
     private async ValueTask SaveAsync(ApiRequest request)
     {
         QueryOptions options = request.ReadOptions;
-        StateRoot root = await request.Services.Runtime.ReadAsync(options.Consistency, request.Aborted).ConfigureAwait(false);
+        StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
         request.SetMetadata(root.ClientIndex, options, effectiveConsistency: false);
         // A server of an older release would ignore the condition.
         if (root.FeatureLevel >= CommitRestoreIf.Level)

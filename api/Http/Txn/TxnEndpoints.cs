@@ -118,6 +118,9 @@ public static class TxnEndpoints
         using (request.Services.Runtime.Pin(root))
             outcome = await StateMachine.ReadAsync(root, request.Services.Runtime.Heap, ops, request.Aborted).ConfigureAwait(false);
         request.Services.Meters?.TxnRead.Record(Stopwatch.GetElapsedTime(begun).TotalMilliseconds);
+        // The body is consumed, so the request cannot run again. The present rights decide which results are shown.
+        if (request is { HasChangingRights: true, Services.Callers: { } callers })
+            request.Caller = await callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
         await RespondAsync(request, options, outcome, isRead: true).ConfigureAwait(false);
     }
 

@@ -23,7 +23,7 @@ internal static class KvLevelEndpoint
         int limit = int.TryParse(request.Query.Get("limit"), NumberStyles.None, CultureInfo.InvariantCulture, out int given) ? Math.Clamp(given, 1, MaxRows) : MaxRows;
         byte[] after = Encoding.UTF8.GetBytes(request.Query.Get("after"));
         VisibleKeys visible = VisibleKeys.Below(request, prefix);
-        StateRoot root = await request.Services.Runtime.ReadAsync(request.ReadOptions.Consistency, request.Aborted).ConfigureAwait(false);
+        StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
         List<Row> rows = RowsOf(root.Kv, prefix, after, limit + 1, visible);
         request.SetMetadata(root.Kv.PrefixIndex(prefix), request.ReadOptions, effectiveConsistency: true);
         // This concerns the whole prefix, so the first page tells it for all.

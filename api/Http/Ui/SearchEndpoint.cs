@@ -32,7 +32,7 @@ internal static class SearchEndpoint
         var found = new List<Match>();
         if (words.Length > 0)
         {
-            StateRoot root = await request.Services.Runtime.ReadAsync(request.ReadOptions.Consistency, request.Aborted).ConfigureAwait(false);
+            StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
             StateRoot visible = root.VisibleTo(request.Caller.Authorizer);
             foreach (string kind in kinds.Split(','))
             {

@@ -53,6 +53,8 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>A slow server must not revive a token that was deleted long ago, so older answers wait for the call.</summary>
     private static readonly TimeSpan s_longestOverdue = TimeSpan.FromMinutes(5);
 
+    private static readonly Caller s_deniedForNow = new(Unresolved, new Authorizer([], allowsByDefault: false));
+
     private readonly Lock _gate = new();
 
     /// <summary>While no server answers, each request of the agent fails to resolve its token.</summary>
@@ -60,6 +62,9 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     private readonly Dictionary<string, Entry> _cache = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Call> _asked = new(StringComparer.Ordinal);
     private TimeSpan _disabledUntil = TimeSpan.MinValue;
+
+    /// <summary>Counts <see cref="Outdate"/>. The answer to a question from before it may be outdated, too.</summary>
+    private long _generation;
 
     /// <summary>Memory for the rules of all tokens. The least recently used ones make room.</summary>
     public long MaxBytes { get; init; } = 128 * 1024 * 1024;
@@ -95,6 +100,8 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         TimeSpan now = time.GetElapsedTime(0);
         lock (_gate)
         {
+            _generation++;
+            _asked.Clear();
             foreach (Entry entry in _cache.Values.Where(entry => entry.FreshUntil > now))
                 entry.FreshUntil = now;
         }
@@ -112,7 +119,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
             if (cached is not null)
                 cached.LastUse = now;
             if (!(now < cached?.FreshUntil) && !_asked.ContainsKey(secret))
-                _asked[secret] = new Call(AskAsync(secret, cached), now);
+                _asked[secret] = new Call(AskAsync(secret, cached, _generation), now);
             return cached?.IsExpired(time) == false ? cached.CallerNow(time) : null;
         }
     }
@@ -132,15 +139,15 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
             if (now < cached?.FreshUntil)
                 return cached.CallerNow(time);
             if (!_asked.TryGetValue(secret, out call))
-                _asked[secret] = call = new Call(AskAsync(secret, cached), now);
+                _asked[secret] = call = new Call(AskAsync(secret, cached, _generation), now);
             if (cached is not null && options.DownPolicy == DownPolicy.AsyncCache)
                 return cached.CallerNow(time);
         }
 
         Task<Entry> answer = call.Answer;
-        if (limit - (now - call.BegunAt) is { } left && !await EndsWithinAsync(answer, left, cancellation).ConfigureAwait(false))
-            return (Extended(cached) ?? OfDownPolicy).CallerNow(time);
         bool isRecent = options.DownPolicy == DownPolicy.ExtendCache && now - cached?.FreshUntil < s_longestOverdue;
+        if (limit - (now - call.BegunAt) is { } left && !await EndsWithinAsync(answer, left, cancellation).ConfigureAwait(false))
+            return Extended(cached) is not null && !isRecent ? s_deniedForNow : (Extended(cached) ?? OfDownPolicy).CallerNow(time);
         while (Patience is { } patience && !await EndsWithinAsync(answer, patience, cancellation).ConfigureAwait(false))
         {
             if (isRecent || !HasServers())
@@ -160,7 +167,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     }
 
     /// <summary>Asks once for all callers that wait for the same token. Never throws.</summary>
-    private async Task<Entry> AskAsync(string secret, Entry? cached)
+    private async Task<Entry> AskAsync(string secret, Entry? cached, long generation)
     {
         // The lock is held until here.
         await Task.Yield();
@@ -181,7 +188,9 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         TimeSpan now = time.GetElapsedTime(0);
         lock (_gate)
         {
-            _asked.Remove(secret);
+            bool isCurrent = generation == _generation;
+            if (isCurrent)
+                _asked.Remove(secret);
             if (found is null)
                 return OfDownPolicy;
             if (found.Refusal == TokenAnswer.Disabled)
@@ -197,7 +206,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
                 _cache.Remove(_cache.MinBy(static entry => entry.Value.LastUse).Key);
             if (found != cached && found.BytesBeside([]) >= LargeBytes)
                 MakeRoomFor(found);
-            (found.FreshUntil, found.LastUse) = (now + options.Ttl, now);
+            (found.FreshUntil, found.LastUse) = (isCurrent ? now + options.Ttl : now, now);
             return _cache[secret] = found;
         }
     }

@@ -31,6 +31,7 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     // Counter [datacenter]: Requests sent to another datacenter.
     private readonly Counter<long>? _crossed = meter?.CreateCounter<long>("rpc.cross-dc");
     private readonly ConcurrentDictionary<string, Remote> _remotes = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> _seen = new(StringComparer.Ordinal);
     private readonly LogPace _pace = new(kinds: 2);
     private readonly ChangeSignal _joined = new();
     private readonly TaskCompletionSource _firstOther = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -50,6 +51,9 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
 
     /// <summary>True if another datacenter has this name and at least one server that has not left.</summary>
     public bool Knows(string datacenter) => Find(datacenter) is not null;
+
+    /// <summary>True if the WAN pool has had a server of a datacenter since the start, even one that has left.</summary>
+    public bool HasSeen(string datacenter) => _seen.ContainsKey(datacenter);
 
     /// <summary>True if a living server of another datacenter belongs to this cluster.</summary>
     public bool IsCluster(string datacenter, string clusterId) => Find(datacenter)?.Servers.All.Any(server => server.Status == MemberStatus.Alive && server.ClusterId == clusterId) == true;
@@ -94,6 +98,7 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     public void OnMember(MemberChange change)
     {
         string datacenter = change.Member.Tags.GetValueOrDefault("dc", "");
+        _seen.TryAdd(datacenter, true);
         if (datacenter != own)
             _firstOther.TrySetResult();
         if (_remotes.TryGetValue(datacenter, out Remote? remote))

@@ -296,7 +296,12 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     /// <summary>Calls the leader until it answers or the hold time has passed; <paramref name="here"/> answers as soon as this server leads. Use it only for requests that are safe to repeat.</summary>
     /// <exception cref="NoLeaderException">No leader was found within the hold time.</exception>
     public Task<ReadOnlyMemory<byte>> AskLeaderAsync(ServerMethod method, ReadOnlyMemory<byte> request, Func<ReadOnlyMemory<byte>> here, CancellationToken cancellation) =>
-        _leader.AskAsync(() => Task.FromResult(here()), static answer => answer, method, request, cancellation);
+        AwaitLeaderAsync(method, request, () => Task.FromResult(here()), cancellation);
+
+    /// <summary>The same for an answer that takes time.</summary>
+    internal Task<ReadOnlyMemory<byte>> AwaitLeaderAsync(
+        ServerMethod method, ReadOnlyMemory<byte> request, Func<Task<ReadOnlyMemory<byte>>> here, CancellationToken cancellation) =>
+        _leader.AskAsync(here, static answer => answer, method, request, cancellation);
 
     /// <summary>Reports a broken connection to a server.</summary>
     public void OnPeerUnreachable(string serverId) => _raftLoop.Post(RaftEvent.PeerUnreachable(_raftLoop.NowMs, serverId));

@@ -19,16 +19,15 @@ public sealed class CopyBarrier(ServerRuntime server, IReadOnlyList<ReplicationD
     /// <summary>Never fails, and gives up after a limit: the write has happened, and its client must hear so.</summary>
     public async Task WaitAsync(ReplicatedTable table)
     {
-        // Without a leader nothing is copied.
-        if (DutyOf(table.Name) is not { } duty || server.LeaderId is null)
+        // An election is worth the wait, a lost majority is not.
+        if (DutyOf(table.Name) is null || server.SinceLeaderContact > s_limit)
             return;
         using CancellationTokenSource limit = time.Deadline(s_limit);
         try
         {
             byte[] request = Encoding.UTF8.GetBytes(table.Name);
-            await server.AskLeaderAsync(ServerMethod.CatchUpCopy, request, static () => default, limit.Token).ConfigureAwait(false);
-            if (server.IsReadyLeader)
-                await duty.CatchUpAsync(limit.Token).ConfigureAwait(false);
+            await server.AwaitLeaderAsync(ServerMethod.CatchUpCopy, request, () => AnswerAsync(request, limit.Token).AsTask(), limit.Token)
+                .ConfigureAwait(false);
             // Tokens are resolved from the state of this server.
             await server.ReadAsync(ReadConsistency.Default, limit.Token).ConfigureAwait(false);
         }
@@ -39,19 +38,20 @@ public sealed class CopyBarrier(ServerRuntime server, IReadOnlyList<ReplicationD
         }
     }
 
-    /// <summary>Answers the call of a follower.</summary>
-    /// <exception cref="ServerErrorException">This server does not lead.</exception>
+    /// <summary>On the leader: answers when a round that begins now has ended, or after the limit.</summary>
+    /// <exception cref="ServerErrorException">This server does not lead, or no longer. The caller asks the next leader.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
-        if (!server.IsReadyLeader)
-            throw new ServerErrorException((byte)ServerError.NotLeader, "this server does not lead");
-        if (DutyOf(Encoding.UTF8.GetString(request.Span)) is { } duty)
+        Task change = server.NextLeadershipChange;
+        if (server.IsReadyLeader && DutyOf(Encoding.UTF8.GetString(request.Span)) is { } duty)
         {
-            await duty.CatchUpAsync(cancellation).WithinAsync(s_limit, time, cancellation)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Task ended = Task.WhenAny(duty.CatchUpAsync(cancellation), change);
+            await ended.WithinAsync(s_limit, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return default;
+        return server.IsReadyLeader && !change.IsCompleted
+            ? ReadOnlyMemory<byte>.Empty
+            : throw new ServerErrorException((byte)ServerError.NotLeader, "this server does not lead");
     }
 
     private ReplicationDuty? DutyOf(string table) => duties.FirstOrDefault(duty => duty.Status.Table == table);

@@ -22,11 +22,12 @@ public sealed class SecondaryDnsTokenTests
     private readonly TaskCompletionSource<TokenAnswer> _silence = new();
     private string _primary = "there";
     private bool _isDeleted;
+    private DateTimeOffset? _end;
 
     public static IEnumerable<TheoryDataRow<DownPolicy, bool, string, string>> Cases =>
         from policy in Enum.GetValues<DownPolicy>()
         from allowsByDefault in new[] { false, true }
-        from token in "new cached outdated deleted copied".Split(' ')
+        from token in "new cached outdated expired deleted copied".Split(' ')
         from primary in "there away silent".Split(' ')
         select new TheoryDataRow<DownPolicy, bool, string, string>(policy, allowsByDefault, token, primary);
 
@@ -40,10 +41,10 @@ public sealed class SecondaryDnsTokenTests
         await PrepareAsync(token, remote);
         _primary = primary;
         bool extends = policy is DownPolicy.ExtendCache or DownPolicy.AsyncCache;
-        bool reads = token is "cached" or "copied"
+        bool reads = token != "expired" && (token is "cached" or "copied"
             || (primary == "there" ? token != "deleted"
                 : extends ? token == "outdated" || allowsByDefault
-                : policy == DownPolicy.Allow);
+                : policy == DownPolicy.Allow));
 
         string code = await AskDnsAsync(new SecondaryCallers(own, remote.Within(s_patience)));
         _silence.SetException(new IOException("i/o timeout"));
@@ -67,8 +68,11 @@ public sealed class SecondaryDnsTokenTests
     private async Task PrepareAsync(string token, RemoteCallers remote)
     {
         _isDeleted = token == "deleted";
-        if (token is "cached" or "outdated")
+        _end = token == "expired" ? _world.Time.GetUtcNow() + s_patience : null;
+        if (token is "cached" or "outdated" or "expired")
             await remote.ResolveAsync("secret", default);
+        if (token == "expired")
+            _world.Time.Advance(s_patience);
         if (token == "outdated")
             _world.Time.Advance(s_ttl);
         if (token == "copied")
@@ -96,6 +100,6 @@ public sealed class SecondaryDnsTokenTests
     {
         "away" => Task.FromException<TokenAnswer>(new IOException("Remote DC has no server currently reachable")),
         "silent" => _silence.Task,
-        _ => Task.FromResult(_isDeleted ? new TokenAnswer(null, "ACL not found") : new TokenAnswer(new("a", null, [s_policy]))),
+        _ => Task.FromResult(_isDeleted ? new TokenAnswer(null, "ACL not found") : new TokenAnswer(new("a", _end, [s_policy]))),
     };
 }

@@ -1,4 +1,6 @@
+using System.Net;
 using System.Text.Json;
+using Praetor.Tests.Dns;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Host.Datacenters;
@@ -65,6 +67,46 @@ public sealed class FailingDatacenterTests
         Assert.Equal("10.2.0.1 10.2.0.5 80", await PlaceAsync(near.Agents[0], "?dc=dc2"));
         Assert.Equal("10.2.0.1 10.2.0.5 80", await PlaceAsync(far.Agents[0], ""));
         Assert.Equal("192.0.2.1", (await translating.JsonAsync("/v1/catalog/nodes?dc=dc2&filter=Node==%22web-1%22"))[0].GetProperty("Address").GetString());
+    }
+
+    [Fact]
+    public async Task A_reload_turns_the_translation_on_for_HTTP_and_DNS_and_applies_no_key_that_needs_a_restart()
+    {
+        using var folder = new Storage.TemporaryDirectory();
+        string file = Path.Combine(folder.Path, "reloaded.json");
+        await File.WriteAllTextAsync(file, "{}");
+        await using AgentCluster near = await AgentCluster.StartAsync(servers: 1);
+        HostedAgent agent = await near.RestartAloneAsync("{}", file);
+        await using AgentCluster far = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc2", agent.Address));
+        await far.Agents[0].SendAsync("PUT", "/v1/catalog/register", """
+            {"Node": "web-1", "Address": "10.2.0.1", "TaggedAddresses": {"wan": "192.0.2.1"}}
+            """);
+        await agent.UntilBodyAsync("/v1/catalog/node/web-1?dc=dc2", "\"Address\":\"10.2.0.1\"");
+
+        // With the other datacenter's name in effect, DNS would take it for its own.
+        await File.WriteAllTextAsync(file, """{"translate_wan_addrs": true, "datacenter": "dc2"}""");
+        Assert.Null(await agent.Host.ReloadAsync(default));
+
+        Reply node = await agent.GetAsync("/v1/catalog/node/web-1?dc=dc2");
+        Assert.Contains("\"Address\":\"192.0.2.1\"", node.Body, StringComparison.Ordinal);
+        Assert.Equal("true", node.Header("X-Consul-Translate-Addresses"));
+        Assert.Equal(["192.0.2.1"], (await AskAsync(agent, "web-1.node.dc2.consul")).AnswerData);
+    }
+
+    [Fact]
+    public async Task Names_of_a_datacenter_that_is_down_at_the_start_fail_and_do_not_seem_absent()
+    {
+        await using AgentCluster near = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc1"));
+        string settings = TwoDatacenters.Settings("dc2", near.Agents[0].Address, """{"primary_datacenter": "dc1"}""");
+        await using AgentCluster far = await AgentCluster.StartAsync(servers: 1, settings: settings);
+        await near.Agents[0].UntilBodyAsync("/v1/internal/federation-states", "\"dc2\"");
+        await far.Agents[0].StopAsync();
+
+        HostedAgent agent = await near.RestartAsync(near.Agents[0]);
+        await agent.UntilBodyAsync("/v1/internal/federation-states", "\"dc2\"");
+
+        Assert.Equal("SERVFAIL", (await AskAsync(agent, "web.service.dc2.consul")).Code);
+        Assert.Equal("NXDOMAIN", (await AskAsync(agent, "web.service.dc3.consul")).Code);
     }
 
     [Fact]
@@ -137,4 +179,7 @@ public sealed class FailingDatacenterTests
         JsonElement found = (await agent.JsonAsync($"/v1/health/service/web{query}"))[0];
         return $"{found.GetProperty("Node").GetProperty("Address")} {found.GetProperty("Service").GetProperty("Address")} {found.GetProperty("Service").GetProperty("Port")}";
     }
+
+    private static Task<DnsMessage> AskAsync(HostedAgent agent, string name) =>
+        DnsClient.AskAsync(new IPEndPoint(IPAddress.Parse(agent.Address), 8600), new DnsQuery(name));
 }

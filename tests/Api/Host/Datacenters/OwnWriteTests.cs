@@ -137,7 +137,7 @@ public sealed class Secondary : IAsyncLifetime
     }
 
     private static string SettingsOf(string datacenter, string joins, string token) => TwoDatacenters.Settings(datacenter, joins, $$"""
-        {"primary_datacenter": "dc1",
+        {"primary_datacenter": "dc1", "performance": {"raft_multiplier": 10},
          "acl": {"enabled": true, "default_policy": "deny", "enable_token_replication": true, "tokens": {"{{token}}": "{{Secret}}"} } }
         """);
 }

@@ -266,6 +266,38 @@ public class RemoteCallersTests
         Assert.Equal(RemoteCallers.Unresolved, (await resolved).AccessorId);
     }
 
+    [Theory]
+    [InlineData(4, false)]
+    [InlineData(6, true)]
+    public async Task A_limit_does_not_revive_an_answer_that_is_long_overdue(int minutes, bool isDenied)
+    {
+        Task<TokenAnswer> answer = Task.FromResult(AnswerOf("web"));
+        var callers = new RemoteCallers(_ => answer, new(false, DownPolicy.ExtendCache, s_ttl), _time, NullLogger.Instance);
+        await ResolveAsync(callers);
+        answer = new TaskCompletionSource<TokenAnswer>().Task;
+        _time.Advance(TimeSpan.FromMinutes(minutes));
+
+        Caller caller = await callers.Within(TimeSpan.Zero).ResolveAsync("secret", CancellationToken.None);
+
+        Assert.Equal((isDenied, !isDenied), (RemoteCallers.IsDeniedForNow(caller), caller.Authorizer.ServiceRead("web")));
+    }
+
+    [Fact]
+    public async Task An_answer_that_was_under_way_is_outdated_with_the_others()
+    {
+        var late = new TaskCompletionSource<TokenAnswer>();
+        Task<TokenAnswer> answer = late.Task;
+        var callers = new RemoteCallers(_ => answer, new(false, DownPolicy.ExtendCache, s_ttl), _time, NullLogger.Instance);
+        Task<Caller> before = ResolveAsync(callers);
+
+        callers.Outdate();
+        late.SetResult(AnswerOf("web"));
+        await before;
+        answer = Task.FromResult(AnswerOf("db"));
+
+        Assert.True((await ResolveAsync(callers)).Authorizer.ServiceRead("db"));
+    }
+
     [Fact]
     public void An_answer_survives_its_encoding()
     {
