@@ -34,7 +34,7 @@ class Rest:
         for compare in (agreement.members, agreement.catalog, agreement.replicas, agreement.peering):
             waits.append(self.await_agreement(partial(compare, self.world)))
         waits.append(self.await_agreement(self.stock.differences))
-        # A restore lowers indexes, as in Consul. A watcher that was between two queries then waits with its old one.
+        # A restore lowers indexes. In the last release, a watcher that was between two queries then waits with its old one.
         if self.world.restored:
             self.world.restart_watches()
         for compare in (agreement.dns, agreement.mesh, agreement.answers, agreement.doctor):
@@ -77,7 +77,7 @@ class Rest:
             insist(primary.put, "config", intentions(destination, opposite))
 
     def demand_event(self):
-        """Fires until each watch has run. As in Consul, a watch that has asked before its token could be resolved loses an event."""
+        """Fires until each watch has run. In the last release, one that asked before its token was resolved loses an event."""
         text = str(time.time()).encode()
         payload = base64.b64encode(text).decode()
 
