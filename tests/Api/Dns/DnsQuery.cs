@@ -116,7 +116,7 @@ internal sealed record DnsQuery(string Name, string Type = "A")
         Add16(message, 41);
         Add16(message, size);
         Add16(message, 0);
-        Add16(message, 0x8000); // DO, to be cleared
+        Add16(message, 0x0040); // a reserved flag, to be cleared
         Add16(message, (ushort)options.Count);
         message.AddRange(options);
     }
