@@ -61,8 +61,8 @@ public sealed class ChildDnsTests
         await AskAsync(front, query, client: IPAddress.Parse(client));
 
         byte[] expected = (query with { Subnet = passed }).ToBytes(), got = Assert.Single(consul.Requests).Request;
-        // The flag DO is dropped with the subnet; Consul ignores it.
-        int flags = 12 + DnsQuery.WireName(name).Length + 4 + 7;
+        // The flags of OPT are dropped with the subnet; Consul ignores them.
+        int flags = 12 + DnsQuery.WireName(name).Length + 4 + 8;
         (expected[flags], got[flags]) = (0, 0);
         Assert.Equal(expected[2..], got[2..]);
     }
