@@ -24,7 +24,7 @@ internal static class BlockingQueryRunner
             await Task.Yield();
         if (IsTooStale(request, query, options))
             options = options with { Consistency = ReadConsistency.Default };
-        // Who may not read this is refused now, not after the wait.
+        // Checks the right to read before the wait, so that a caller without it is refused at once.
         if (options.Index > 0 && !ReferenceEquals(request.Caller.Authorizer, Authorizer.Everything))
             await query.VisibleAsync(request.State.Root, request).ConfigureAwait(false);
         StateRoot root = await ReadAsync(request, query, options).ConfigureAwait(false);

@@ -107,7 +107,10 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         }
     }
 
-    /// <summary>The caller as cached, whatever its age, or null. Asks in the background if the answer is missing or old. It is the same object until the token or its rules change.</summary>
+    /// <summary>
+    /// The caller as cached, whatever its age, or null. Asks in the background if the answer is missing or old.
+    /// It is the same object until the token or its rules change.
+    /// </summary>
     public Caller? FindCached(string secret)
     {
         TimeSpan now = time.GetElapsedTime(0);

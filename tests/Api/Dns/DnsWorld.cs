@@ -66,7 +66,14 @@ internal sealed class DnsWorld
     public bool IsFresh { get; set; } = true;
 
     /// <summary>What answers are made from.</summary>
-    public DnsState State() => new(() => Root(), () => HasLeader) { Callers = Callers, SinceLeader = () => SinceLeader, HasHadLeader = () => HasHadLeader, IsFresh = () => IsFresh, ReadFreshAsync = cancellation => ReadFreshAsync(cancellation) };
+    public DnsState State() => new(() => Root(), () => HasLeader)
+    {
+        Callers = Callers,
+        SinceLeader = () => SinceLeader,
+        HasHadLeader = () => HasHadLeader,
+        IsFresh = () => IsFresh,
+        ReadFreshAsync = cancellation => ReadFreshAsync(cancellation),
+    };
 
     /// <summary>Asks the leader; it is as new as this server.</summary>
     public Func<CancellationToken, ValueTask<StateRoot>> ReadFreshAsync { get; set; } = static _ => throw new InvalidOperationException("nobody asks");
