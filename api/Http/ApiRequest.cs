@@ -6,6 +6,7 @@ using System.Text;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Uploads;
@@ -201,7 +202,7 @@ public sealed partial class ApiRequest
     public bool TryReachDatacenter(string datacenter, out Refusal refusal)
     {
         bool own = datacenter.Length == 0 || datacenter == Options.Datacenter;
-        refusal = own ? default : new Refusal(500, "No path to datacenter");
+        refusal = own ? default : new Refusal(500, RequestFailure.NoPath);
         return own;
     }
 

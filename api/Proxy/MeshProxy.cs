@@ -6,6 +6,7 @@ using Praetor.Api.Proxy.Listeners;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 
 namespace Praetor.Api.Proxy;
 
@@ -45,6 +46,16 @@ internal sealed class MeshProxy : IAsyncDisposable
     }
 
     public IReadOnlyList<StatGroup> Stats => _parts.Stats;
+
+    /// <inheritdoc cref="PlanParts.Problems"/>
+    public IReadOnlyList<ProxyProblem> Problems
+    {
+        get
+        {
+            lock (_gate)
+                return _parts.Problems;
+        }
+    }
 
     /// <summary>True while a connection that drains is open.</summary>
     public bool HasDraining => Array.Exists(Listeners(), static listener => listener.HasDraining);

@@ -12,6 +12,7 @@ using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 
 namespace Praetor.Api.Proxy;
 
@@ -43,6 +44,9 @@ internal sealed class PlanParts(ProxyServices services)
 
     public IReadOnlyCollection<Cluster> Clusters => _clusters.All;
 
+    /// <summary>The clusters and entrances of the last setup that could not be made.</summary>
+    public List<ProxyProblem> Problems { get; private set; } = [];
+
     /// <summary>Any thread may read this.</summary>
     public IReadOnlyList<StatGroup> Stats => _stats;
 
@@ -56,14 +60,15 @@ internal sealed class PlanParts(ProxyServices services)
     public List<ListenerRules> Compile(ProxySetup setup)
     {
         _setup = setup;
+        Problems = [];
         _local = BundleOf("", Plan.TrustDomain, setup.Roots);
         _credentialsByName = setup.Certificates.Keys.ToDictionary(static name => name, name => CredentialOf(name, setup.Certificates[name]));
         Log = Plan.AccessLogs is { } logs ? _logs.Get(logs.ToString(), () => Try("access logs", () => new AccessLog(logs, NoteLogFailure))) : null;
         Log?.Open();
         (_clustersByName, _byServerName) = ([], new(StringComparer.OrdinalIgnoreCase));
         foreach (PlanCluster cluster in Plan.Clusters.OrderBy(static cluster => cluster.Members.Count))
-            Add(cluster);
-        List<ListenerRules> listeners = [.. Plan.Listeners.Select(listener => new ListenerRules(listener, [.. listener.Entrances.Select(entrance => new Entrance(entrance, listener, this))], Log))];
+            AddOrEmpty(cluster);
+        List<ListenerRules> listeners = [.. Plan.Listeners.Select(listener => new ListenerRules(listener, [.. listener.Entrances.Select(entrance => EntranceOrRefusal(entrance, listener))], Log))];
         // The socket of :: takes both families by itself.
         foreach (ListenerRules first in listeners.FindAll(static each => each.Plan.SecondAddress is not ("" or Hosts.Any4)))
             listeners.Add(first with { Plan = first.Plan with { Address = first.Plan.SecondAddress, SecondAddress = first.Plan.Address } });
@@ -119,6 +124,38 @@ internal sealed class PlanParts(ProxyServices services)
         return text => limited(text.ToString());
     }
 
+    /// <summary>Adds a cluster, or an empty one in its place: the rest of the plan may have a deny.</summary>
+    private void AddOrEmpty(PlanCluster plan)
+    {
+        try
+        {
+            Add(plan);
+        }
+        catch (Exception error) when (IsOfOnePart(error))
+        {
+            Problems.Add(new ProxyProblem($"the cluster {plan.Name} has no endpoints, because it cannot be set up: {error.Message}"));
+            Add(new PlanCluster(plan.Name));
+        }
+    }
+
+    /// <summary>Makes an entrance, or one that refuses the same clients. Without any, these could match another entrance.</summary>
+    private Entrance EntranceOrRefusal(PlanEntrance plan, PlanListener listener)
+    {
+        try
+        {
+            return new Entrance(plan, listener, this);
+        }
+        catch (Exception error) when (IsOfOnePart(error))
+        {
+            Problems.Add(new ProxyProblem($"a part of the listener {listener.Name} refuses calls, because it cannot be set up: {error.Message}"));
+            var refusing = new PlanEntrance { ServerNames = plan.ServerNames, Addresses = plan.Addresses, DestinationPort = plan.DestinationPort };
+            return new Entrance(refusing, listener, this);
+        }
+    }
+
+    /// <summary>True for a failure that costs only the part that met it. The end of the time for expressions ends all the work.</summary>
+    private bool IsOfOnePart(Exception error) => error is not OutOfMemoryException && Regexes is null;
+
     private void Add(PlanCluster plan)
     {
         Cluster cluster = _clusters.Get(plan.Name, () => new Cluster(plan, new ClusterStats(StatLabels.Of(Plan, plan.Name)), services));
@@ -173,7 +210,7 @@ internal sealed class PlanParts(ProxyServices services)
             return make();
         }
         catch (Exception error) when (error is FormatException or JsonException or InvalidOperationException
-            || Security.Credential.IsUnreadable(error))
+            || Security.Credential.IsUnreadable(error) || IsOfOnePart(error))
         {
             ProxyLog.Unusable(services.Log, part, error.Message);
             return null;

@@ -40,6 +40,9 @@ internal static class ProxyLimits
 
     public static readonly TimeSpan Connect = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long an instance is avoided whose host name has not resolved. Envoy resolves names as often.</summary>
+    public static readonly TimeSpan Unresolved = TimeSpan.FromSeconds(5);
+
     /// <summary>Enough openings run at once for one to end in this time, so a pool grows by 125 connections a second or more.</summary>
     public static readonly TimeSpan OpeningPace = TimeSpan.FromMilliseconds(8);
 

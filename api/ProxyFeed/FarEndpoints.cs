@@ -1,62 +1,75 @@
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.ProxyFeed;
 
-/// <summary>Fills in the endpoints that the servers of this datacenter cannot plan: results of prepared queries, and instances in other datacenters (dataplane 5.6, 6.2).</summary>
+/// <summary>
+/// Follows what the servers of this datacenter cannot plan: results of prepared queries, and instances in other datacenters (dataplane
+/// 5.6, 6.2). A <see cref="FarSupply"/> decides what the proxy gets of it.
+/// </summary>
 internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
 {
     private static readonly TimeSpan s_queryInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>True for the clusters that are filled in here.</summary>
-    public static bool IsFar(PlanCluster cluster) => cluster.Query.Length > 0 || cluster.Remote is not null;
+    private readonly FarSupply _supply = new();
 
-    /// <summary>Returns the clusters with their endpoints. While these are unknown, those of the plan in use stay.</summary>
-    public PlanCluster[] Complete(ProxyPlan plan, ProxyPlan? inUse)
+    /// <summary>Returns the clusters of a plan with their endpoints.</summary>
+    /// <param name="plan">The plan.</param>
+    /// <param name="inUse">Its endpoints stay while no others are known. Optional.</param>
+    /// <param name="isPlanCurrent">False while the plan's source fails.</param>
+    public PlanCluster[] Complete(ProxyPlan plan, ProxyPlan? inUse, bool isPlanCurrent)
     {
-        ILookup<string, PlanCluster>? before = null;
-        PlanCluster AsBefore(PlanCluster cluster) =>
-            (before ??= (inUse?.Clusters ?? []).ToLookup(static old => old.Name))[cluster.Name].FirstOrDefault() is { } old
-                ? With(cluster, new FoundInstances(old.Endpoints, old.Tls?.Identities ?? []))
-                : cluster;
-
-        return [.. plan.Clusters.Select(cluster => Find(cluster, plan) ?? AsBefore(cluster))];
+        var seen = new FarEvent(plan, [.. plan.Clusters.Select(cluster => ReportOf(cluster, plan))], inUse)
+        {
+            IsPlanCurrent = isPlanCurrent,
+            WallMs = inputs.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+        };
+        PlanCluster[] clusters = _supply.Step(seen, inputs.Alarm.NowMs);
+        inputs.WakeAt(_supply.WakeAtMs);
+        return clusters;
     }
-
-    private PlanCluster? Find(PlanCluster cluster, ProxyPlan plan) =>
-        cluster.Query.Length > 0 ? OfQuery(cluster, plan) : cluster.Remote is { } remote ? OfRemote(cluster, remote) : cluster;
-
-    private static PlanCluster With(PlanCluster cluster, FoundInstances found) =>
-        cluster with { Endpoints = found.Endpoints, Tls = cluster is { Query.Length: > 0, Tls: { } tls } ? tls with { Identities = found.Identities } : cluster.Tls };
 
     private static FoundInstances? InstancesOf(Followed<FoundInstances> input) => input.IsRefused ? FoundInstances.None : input.Value;
 
-    private PlanCluster? OfQuery(PlanCluster cluster, ProxyPlan plan)
+    private static Contact ContactOf(Followed<FoundInstances> input) => input switch
+    {
+        { Failure.Kind: FailureKind.DatacenterFailed } => Contact.Failed,
+        { Failure.Kind: FailureKind.UnknownDatacenter } => Contact.Absent,
+        { IsRefused: true } or { Value: not null, Failure: null } => Contact.Answers,
+        _ => Contact.Silent,
+    };
+
+    private FarReport? ReportOf(PlanCluster cluster, ProxyPlan plan)
+    {
+        if (cluster.Query.Length > 0)
+            return OfQuery(cluster, plan);
+        return cluster.Remote is { } remote ? OfRemote(remote) : null;
+    }
+
+    private FarReport OfQuery(PlanCluster cluster, ProxyPlan plan)
     {
         var query = new WantedQuery(cluster.Query, plan.TrustDomain, plan.Datacenter, cluster.Remote?.Datacenter ?? "");
         Followed<FoundInstances> result = inputs.Get($"prepared query {query.Name}", $"{query.Name}\0{query.Far}\0{query.TrustDomain}",
             follow.Polled(query, query.Read, s_queryInterval));
-        return InstancesOf(result) is { } found ? With(cluster, found) : null;
+        FoundInstances? found = InstancesOf(result);
+        return new FarReport(ContactOf(result), found?.Endpoints) { Identities = found?.Identities ?? [] };
     }
 
-    private PlanCluster? OfRemote(PlanCluster cluster, PlanRemote remote)
+    private FarReport OfRemote(PlanRemote remote)
     {
         // Terminating gateways lead to all subsets.
         string filter = remote.Subset is { Filter.Length: > 0 } subset ? $"Service.Kind == \"{ServiceKinds.TerminatingGateway}\" or ({subset.Filter})" : "";
-        IReadOnlyList<PlanEndpoint>? instances =
+        Followed<FoundInstances> instances =
             Health(new(remote.Service, remote.Datacenter, filter, remote.Subset?.OnlyPassing == true, InMesh: true));
-        IReadOnlyList<PlanEndpoint>? endpoints = remote.GatewayMode switch
+        return new FarReport(ContactOf(instances), InstancesOf(instances)?.Endpoints)
         {
-            "local" => cluster.Endpoints,
-            "remote" => GatewaysOf(remote.Datacenter),
-            _ => instances,
+            Gateways = remote.GatewayMode == "remote" ? GatewaysOf(remote.Datacenter) : null,
         };
-        // Gateways are only as healthy as the service behind them, or no failover would pass them.
-        bool isDown = instances?.Any(static instance => instance.IsHealthy) == false;
-        return endpoints is null ? null : cluster with { Endpoints = isDown ? [.. endpoints.Select(static endpoint => endpoint with { IsHealthy = false })] : endpoints };
     }
 
     private PlanEndpoint[]? GatewaysOf(string datacenter)
@@ -65,15 +78,15 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
         var request = new DatacenterRequest("GET", target) { Datacenter = datacenter };
         if (inputs.Get($"mesh gateways of {datacenter}", target, follow.Blocking(request, ReadNames)).Value is not { } names)
             return null;
-        IReadOnlyList<PlanEndpoint>?[] found =
-            [.. names.Select(name => Health(new(name, datacenter, $"Service.Kind == \"{ServiceKinds.MeshGateway}\"", OnlyPassing: false)))];
-        return found.Any(static each => each is null) ? null : [.. found.SelectMany(static each => each!)];
+        string filter = $"Service.Kind == \"{ServiceKinds.MeshGateway}\"";
+        FoundInstances?[] found = [.. names.Select(name => InstancesOf(Health(new(name, datacenter, filter, OnlyPassing: false))))];
+        return found.Any(static each => each is null) ? null : [.. found.SelectMany(static each => each!.Endpoints)];
     }
 
-    private IReadOnlyList<PlanEndpoint>? Health(WantedInstances wanted) => InstancesOf(inputs.Get(
+    private Followed<FoundInstances> Health(WantedInstances wanted) => inputs.Get(
         $"instances of {wanted.Service} in {wanted.Datacenter}",
         wanted.ToString(),
-        wanted.Follow(follow, static all => new FoundInstances(all, []))))?.Endpoints;
+        wanted.Follow(follow, static all => new FoundInstances(all, [])));
 
     private static string[] ReadNames(ReadOnlyMemory<byte> answer)
     {

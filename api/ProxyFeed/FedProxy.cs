@@ -5,6 +5,7 @@ using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Runtime;
 
 namespace Praetor.Api.ProxyFeed;
@@ -19,10 +20,16 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     /// <summary>Keeping writes the whole setup, so changed endpoints alone cause it only this often.</summary>
     private static readonly TimeSpan s_keepInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>Changes that follow each other faster are applied together.</summary>
+    private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(50);
+
     private readonly MeshProxy _proxy = new(time, loggers, meter, options);
     private readonly ILogger _log = loggers.CreateLogger("proxy");
     private Duties? _following;
     private volatile ProxySetup? _inUse;
+
+    /// <summary>The same as the proxy has it: with lost members of failovers passed over.</summary>
+    private ProxySetup? _applied;
     private volatile ProxyProblem[] _problems = [];
     private bool _isUnkept;
     private long _keptAt;
@@ -57,14 +64,17 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     {
         bool hasMetrics = OpensMetricsAddress && IsLeftToEnvoy?.Invoke(setup.Plan.PrometheusAddress) != true;
         setup = setup with { Plan = fence.Confine(hasMetrics ? setup.Plan : setup.Plan with { PrometheusAddress = "" }) };
-        if (_inUse is not null && SetupDifference.EndpointsOnly(_inUse, setup) is { } changed)
+        ProxySetup applied = setup with { Plan = Failovers.PassOverLost(setup.Plan) };
+        if (_applied is not null && SetupDifference.EndpointsOnly(_applied, applied) is { } changed)
         {
             _proxy.ApplyEndpoints(changed);
+            _applied = applied;
             (_inUse, _isUnkept) = (setup, _isUnkept || changed.Count > 0);
             return;
         }
 
-        await _proxy.ApplyAsync(setup).ConfigureAwait(false);
+        await _proxy.ApplyAsync(applied).ConfigureAwait(false);
+        _applied = applied;
         if (_inUse is null)
             FeedLog.Ready(_log, setup.Plan.Id);
         (_inUse, _isUnkept) = (setup, true);
@@ -121,23 +131,50 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     private async Task RunAsync(ProxySource source, CancellationToken stopping)
     {
         long begun = time.GetTimestamp();
-        var inputs = new FollowedInputs(time);
+        var changed = new ChangeSignal();
+        var presence = new ProxyPresence();
+        var inputs = new ProxyInputs(source, fence, time, changed.Raise, changed.Raise);
         await using (inputs.ConfigureAwait(false))
         {
-            var composer = new SetupComposer(source, inputs, source.FollowersOf(time), fence);
+            if (_inUse is not null)
+                inputs.Plan.Tell(new PlanEvent.Recalled(_inUse.Plan));
+            ProxyPlan? lastPlan = null;
             var pace = new LoopPace(time, stopping);
             while (await pace.NextRoundAsync().ConfigureAwait(false))
             {
-                inputs.BeginRound();
-                ProxySetup? setup = composer.Compose(_inUse);
+                Task change = changed.Next;
+                Followed<ProxyPlan> offer = inputs.Plan.Offer();
+                ProxySetup? setup = await inputs.ComposeAsync(offer, _inUse, lastPlan, presence).ConfigureAwait(false);
+                bool isForgotten = presence.State == Presence.Forgotten;
                 if (setup is not null)
-                    await UseAsync(setup).ConfigureAwait(false);
-                await inputs.EndRoundAsync().ConfigureAwait(false);
+                {
+                    lastPlan = offer.Value ?? lastPlan;
+                    await UseAsync(isForgotten ? WithoutInbound(setup) : setup).ConfigureAwait(false);
+                }
+
                 if (setup is not null || time.GetElapsedTime(begun) > s_quietStart)
-                    Note(source.Id, [.. inputs.Failures.Concat(_inUse?.Plan.Problems ?? []).Distinct()]);
-                await KeepWhileAsync(inputs.ChangeAsync(stopping)).ConfigureAwait(false);
+                    Note(source.Id, ProblemsOf(offer, inputs, isForgotten));
+                if (setup is not null)
+                    await time.Delay(s_shortestPause, stopping).ConfigureAwait(false);
+                await KeepWhileAsync(change.WaitAsync(stopping)).ConfigureAwait(false);
             }
         }
+    }
+
+    private static ProxySetup WithoutInbound(ProxySetup setup) =>
+        setup with { Plan = setup.Plan with { Listeners = [.. setup.Plan.Listeners.Where(static listener => !listener.IsInbound)] } };
+
+    private ProxyProblem[] ProblemsOf(Followed<ProxyPlan> offer, ProxyInputs inputs, bool isForgotten)
+    {
+        ProxyProblem?[] all =
+        [
+            offer.ProblemOf("plan", ProblemKind.Plan),
+            isForgotten ? FeedLog.Forgotten : null,
+            .. inputs.Failures,
+            .. _inUse?.Plan.Problems ?? [],
+            .. _proxy.Problems,
+        ];
+        return [.. all.OfType<ProxyProblem>().Distinct()];
     }
 
     private async Task KeepWhileAsync(Task change)

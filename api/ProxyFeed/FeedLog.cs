@@ -1,10 +1,15 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Mesh.Proxies;
 
 namespace Praetor.Api.ProxyFeed;
 
 /// <summary>Log events of proxies and their setups. Event ids 9300 to 9399.</summary>
 internal static partial class FeedLog
 {
+    /// <summary>The problem of a proxy that has outlived its registration.</summary>
+    public static ProxyProblem Forgotten { get; } =
+        new("it is no longer registered, so it admits no new calls until it is registered again", ProblemKind.Plan);
+
     [LoggerMessage(9300, LogLevel.Information, "Proxy loaded config and ready to serve: proxy={Proxy}")]
     public static partial void Ready(ILogger log, string proxy);
 

@@ -9,7 +9,7 @@ namespace Praetor.Api.ProxyFeed;
 /// <param name="changed">Takes the place of <see cref="ChangeAsync"/>, and is called on any thread. Optional.</param>
 internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) : IAsyncDisposable
 {
-    /// <summary>A change waits this long for new inputs, however many follow each other. A datacenter that never answers must not hold back a new intention.</summary>
+    /// <summary>A change waits this long for new inputs, however many follow each other. Other intentions wait less.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<(Type, string), IInput> _inputs = [];
@@ -19,12 +19,20 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
     /// <summary>Cancelled when the current wait has lasted long enough. Null between waits.</summary>
     private CancellationTokenSource? _patience;
 
+    /// <summary>The earliest time at which a core has asked for another round, in this one.</summary>
+    private long? _wakeAtMs;
+
+    public TimeProvider Time => time;
+
+    /// <summary>Begins a round at the time that <see cref="WakeAt"/> has named.</summary>
+    public Alarm Alarm => field ??= new Alarm(time, Wake);
+
     /// <summary>True if a new input of this round may still get its first value in time.</summary>
     public bool IsWaiting => _patience is { IsCancellationRequested: false }
         && _inputs.Values.Any(static input => input is { IsNew: true, IsUsed: true, IsPending: true });
 
     /// <summary>False if another round would see the same. A repeated failure is no change.</summary>
-    public bool HasNews => _patience is not null || _inputs.Values.Any(static input => input.HasNews);
+    public bool HasNews => _patience is not null || Alarm.HasRung || _inputs.Values.Any(static input => input.HasNews);
 
     /// <summary>Why inputs are not current.</summary>
     public IEnumerable<ProxyProblem> Failures => _inputs.Values.Select(static input => input.Problem).OfType<ProxyProblem>();
@@ -47,9 +55,17 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
         return ((Input<T>)input).State;
     }
 
+    /// <summary>Asks for another round at a time, unless a later round no longer asks for it. Null asks for none.</summary>
+    public void WakeAt(long? dueMs)
+    {
+        if (_wakeAtMs is null || dueMs < _wakeAtMs)
+            _wakeAtMs = dueMs;
+    }
+
     /// <summary>Begins a round. Within it, no input changes.</summary>
     public void BeginRound()
     {
+        _wakeAtMs = null;
         foreach (IInput input in _inputs.Values)
             input.BeginRound();
     }
@@ -57,6 +73,7 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
     /// <summary>Ends a round, and stops following the inputs that it did not ask for.</summary>
     public async Task EndRoundAsync()
     {
+        Alarm.Set(_wakeAtMs);
         if (_patience is { } over && !IsWaiting)
         {
             // The time may have run out after the round decided to wait, and disposing can drop the callback.

@@ -17,6 +17,9 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
     /// <summary>The id of the proxy follows.</summary>
     public const string Path = "/v1/internal/mesh/node/";
 
+    /// <summary>True if the agent has no such proxy. One of 0.4.0 never says so.</summary>
+    public bool IsUnregistered { get; init; }
+
     /// <summary>Returns the facts for one proxy. Its id is empty if it is on another node.</summary>
     public static NodeFacts Of(LocalAgent agent, IReadOnlyList<string> domains, string id)
     {
@@ -32,11 +35,11 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
             checks.Add(new ExposePath(check.Record.ExposedPort, path, url.Port, protocol, ParsedFromCheck: true));
         }
 
-        return new NodeFacts(agent.Options.Address, domains, checks);
+        return new NodeFacts(agent.Options.Address, domains, checks) { IsUnregistered = !local.Services.ContainsKey(id) };
     }
 
-    public bool Equals(NodeFacts? other) =>
-        Address == other?.Address && Domains.SequenceEqual(other.Domains) && Checks.SequenceEqual(other.Checks);
+    public bool Equals(NodeFacts? other) => Address == other?.Address && IsUnregistered == other.IsUnregistered
+        && Domains.SequenceEqual(other.Domains) && Checks.SequenceEqual(other.Checks);
 
     public override int GetHashCode() => Checks.Count;
 
@@ -45,6 +48,7 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
     {
         json.BeginObject();
         json.Member("Address"u8, Address);
+        json.MemberIfTrue("Unregistered"u8, IsUnregistered);
         json.Name("Domains"u8);
         json.StringListOrEmpty(Domains);
         json.Name("Checks"u8);
@@ -70,7 +74,10 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
         JsonElement facts = json.RootElement;
         return new NodeFacts(facts.Text(nameof(Address)), [.. facts.Field(nameof(Domains)).Elements().Select(static domain => domain.AsText())],
             [.. facts.Field(nameof(Checks)).Elements().Select(static check =>
-                new ExposePath((int)check.Number("ListenerPort"), check.Text(nameof(ExposePath.Path)), (int)check.Number("LocalPathPort"), check.Text("Protocol"), ParsedFromCheck: true))]);
+                new ExposePath((int)check.Number("ListenerPort"), check.Text(nameof(ExposePath.Path)), (int)check.Number("LocalPathPort"), check.Text("Protocol"), ParsedFromCheck: true))])
+        {
+            IsUnregistered = facts.IsSet("Unregistered"),
+        };
     }
 
     /// <summary>Returns a sidecar's plan with a listener for each check, which only this machine may call (dataplane 12.11).</summary>

@@ -15,11 +15,19 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
     private (IReadOnlyList<PlanListener>? Planned, NodeFacts? Facts, IReadOnlyList<PlanListener> All) _exposed = (null, null, []);
     private (IReadOnlyList<PlanListener>? Planned, IReadOnlyList<PlanListener> All) _closed = (null, []);
 
-    /// <summary>Returns the setup; null while an input is missing that it cannot do without.</summary>
-    public ProxySetup? Compose(ProxySetup? inUse) =>
-        Complete(inputs.Get("plan", "plan", follow.Plan(source), ProblemKind.Plan).Value, inUse);
+    /// <summary>True if the plan may have a deny that can wait no longer. The setup then goes without inputs that are still missing.</summary>
+    public bool IsOverdue { get; set; }
 
-    /// <summary>The same for a plan that the caller follows by itself.</summary>
+    /// <summary>False while the source of the plan fails.</summary>
+    public bool IsPlanCurrent { get; set; } = true;
+
+    /// <summary>Gives far endpoints that are not known yet to a proxy that has no setup in use. Optional.</summary>
+    public ProxyPlan? Predecessor { get; set; }
+
+    /// <summary>Returns what only the proxy's agent knows; null until it has answered.</summary>
+    public NodeFacts? Facts() => inputs.Get("agent", "agent", FollowFacts()).Value;
+
+    /// <summary>Returns the setup; null while an input is missing that it cannot do without.</summary>
     /// <param name="plan">Null while there is none.</param>
     /// <param name="inUse">Only its certificates and its far clusters count. Optional.</param>
     public ProxySetup? Complete(ProxyPlan? plan, ProxySetup? inUse)
@@ -34,20 +42,23 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
         bool namesHosts = NodeFacts.NamesHosts(plan);
         if (plan.ExposesChecks || namesHosts)
         {
-            if (inputs.Get("agent", "agent", FollowFacts()).Value is not { } facts)
+            // A deny does not wait for the listeners of exposed checks.
+            if (Facts() is { } facts)
+                (plan, hosts) = namesHosts ? (plan, facts.HostsOf(plan)) : (Expose(plan, facts), hosts);
+            else if (namesHosts || !IsOverdue)
                 return null;
-            (plan, hosts) = namesHosts ? (plan, facts.HostsOf(plan)) : (Expose(plan, facts), hosts);
         }
 
         ProxyPlan complete = plan with
         {
             // A proxy that only calls others has no public port.
             Listeners = [.. plan.Listeners.Where(static listener => listener.Port > 0 || listener.SocketPath.Length > 0)],
-            Clusters = _endpoints.Complete(plan, inUse?.Plan),
+            Clusters = _endpoints.Complete(plan, inUse?.Plan ?? Predecessor, IsPlanCurrent),
         };
         SortedList<string, ProxyCertificate> certificates = _certificates.Of(complete, roots, hosts, inUse, out bool isPending);
         // An open port passes the proxy's check, so it must not open before it can take calls.
-        return inputs.IsWaiting || (isPending && inUse is null) ? null : new ProxySetup(complete, roots.Pems, certificates);
+        bool isEarly = (inputs.IsWaiting && !IsOverdue) || (isPending && inUse is null);
+        return isEarly ? null : new ProxySetup(complete, roots.Pems, certificates);
     }
 
     /// <summary>Equal listeners stay the same objects, so that a changed instance is seen as only that.</summary>

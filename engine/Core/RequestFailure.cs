@@ -26,6 +26,12 @@ public enum FailureKind : byte
 
     /// <summary>A certificate request has names that the authority never signs.</summary>
     WrongNames,
+
+    /// <summary>The WAN pool calls all servers of the datacenter failed.</summary>
+    DatacenterFailed,
+
+    /// <summary>The WAN pool has no server of the datacenter.</summary>
+    UnknownDatacenter,
 }
 
 /// <summary>A failure, with a text for people and a kind for code.</summary>
@@ -37,6 +43,12 @@ public sealed record RequestFailure(string Text, FailureKind Kind = FailureKind.
     /// <summary>The text of <see cref="FailureKind.NoLocalTokens"/>.</summary>
     public const string NoLocalTokens = "Token replication is required for auth methods to function";
 
+    /// <summary>The text of <see cref="FailureKind.DatacenterFailed"/>.</summary>
+    public const string NoLivingServer = "Remote DC has no server currently reachable";
+
+    /// <summary>The text of <see cref="FailureKind.UnknownDatacenter"/>.</summary>
+    public const string NoPath = "No path to datacenter";
+
     /// <summary>True if the token is unknown or lacks a permission.</summary>
     public bool IsOfToken => Kind is FailureKind.UnknownToken or FailureKind.Denied;
 
@@ -46,6 +58,8 @@ public sealed record RequestFailure(string Text, FailureKind Kind = FailureKind.
         : text.Contains("Permission denied", StringComparison.Ordinal) ? FailureKind.Denied
         : text.Contains(CertificateFault.CallerRefused, StringComparison.Ordinal) ? FailureKind.AgentRefused
         : text == NoLocalTokens ? FailureKind.NoLocalTokens
+        : text.Contains(NoLivingServer, StringComparison.Ordinal) ? FailureKind.DatacenterFailed
+        : text.Contains(NoPath, StringComparison.Ordinal) ? FailureKind.UnknownDatacenter
         : text.Contains("leader", StringComparison.Ordinal) ? FailureKind.NoLeader
         : FailureKind.Unspecified);
 }

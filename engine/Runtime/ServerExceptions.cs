@@ -40,6 +40,8 @@ public static class ServerExceptions
         PermissionDeniedException denial => denial.Kind,
         NoLeaderException or NotLeaderException or LeadershipLostException => FailureKind.NoLeader,
         IOException { InnerException: ServerErrorException answered } => RequestFailure.OfWire(answered.Message).Kind,
+        IOException { Message: RequestFailure.NoLivingServer } => FailureKind.DatacenterFailed,
+        IOException { Message: RequestFailure.NoPath } => FailureKind.UnknownDatacenter,
         _ => FailureKind.Unspecified,
     });
 }

@@ -20,7 +20,7 @@ public class RoomOrderTests
         ("engine/Core", "State"),
         ("engine/Core", "Mesh"),
         ("engine/Core", "Doctor Mesh/Plans Mesh/Xds Move"),
-        ("engine/Core", "Import Views"),
+        ("engine/Core", "Import Mesh/Supply Views"),
 
         ("engine/Storage", "."),
         ("engine/Storage", "Log"),

@@ -34,10 +34,10 @@ def family_of(address):
     return socket.AF_INET6 if ":" in address else socket.AF_INET
 
 
-def exchange(address, port, method, path, body=None, token=ROOT):
+def exchange(address, port, method, path, body=None, token=ROOT, seconds=15):
     """Returns the status and the body of the answer."""
     data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
-    with contextlib.closing(http.client.HTTPConnection(address, port, timeout=15)) as connection:
+    with contextlib.closing(http.client.HTTPConnection(address, port, timeout=seconds)) as connection:
         connection.request(method, path, data, {"X-Consul-Token": token})
         answer = connection.getresponse()
         return answer.status, answer.read()

@@ -10,6 +10,7 @@ from clients import Clients
 from deeds import Deeds
 from deployment import Deployment
 from hosts import create_hub
+from losses import play_losses
 from off_loopback import OffLoopback
 from outages import outage, silence_a_callee
 from report import Broken, age_seconds, say, spawn, violation, violations
@@ -22,8 +23,13 @@ def live(options, shapes):
     """Returns true if there was no violation."""
     create_hub()
     start_backends()
+    if options.losses:
+        spawn(play_losses, options.praetor, options.seed).join()
+        return not violations
     world = Deployment(options.praetor, options.previous, shapes)
     trials = [spawn(OffLoopback(options.praetor, version).play) for version in (4, 6)]
+    if options.minutes > 0:
+        trials.append(spawn(play_losses, options.praetor, options.seed))
     try:
         world.start()
         play_rounds(world, options)

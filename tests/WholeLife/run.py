@@ -27,6 +27,7 @@ def parse_options():
     parser.add_argument("--deeds", nargs="+", choices=WEIGHTS, default=list(WEIGHTS), help="only these, to reduce a violation")
     parser.add_argument("--previous", type=os.path.abspath, default=os.environ.get("PRAETOR_PREVIOUS") or None,
                         help="the program of the last release; the default is PRAETOR_PREVIOUS")
+    parser.add_argument("--losses", action="store_true", help="only lose a datacenter and a peer, as a life with --minutes does, too")
     parser.add_argument("--shapes", action="store_true", help="only print the hosts of the seed")
     parser.add_argument("--inside", help=argparse.SUPPRESS)
     return parser.parse_args()

@@ -100,12 +100,25 @@ internal sealed class AdsClient : IDisposable
 
     /// <summary>Sets all that the client should have. Only within an update of the feed.</summary>
     /// <inheritdoc cref="XdsStream.Configure"/>
-    public void Configure(IReadOnlyList<XdsResource> resources, Func<string, XdsResource?>? standIns = null)
+    public void Configure(
+        IReadOnlyList<XdsResource> resources, Func<string, XdsResource?>? standIns = null, IReadOnlyList<string>? unknown = null)
     {
         lock (_gate)
         {
-            Queue(_wire.Stream.Configure(resources, standIns));
+            Queue(_wire.Stream.Configure(resources, standIns, unknown));
             _revision++;
+        }
+    }
+
+    /// <summary>See <see cref="XdsStream.CloseInbound"/>. Returns true if the client had such a listener. Only within an update.</summary>
+    public bool CloseInbound(Predicate<string> isInbound)
+    {
+        lock (_gate)
+        {
+            XdsStep step = _wire.Stream.CloseInbound(isInbound);
+            Queue(step);
+            _revision++;
+            return step.Responses.Count > 0;
         }
     }
 

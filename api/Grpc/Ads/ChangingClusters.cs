@@ -18,7 +18,7 @@ internal static class ChangingClusters
     /// </summary>
     public static string EndpointsOf(PlanCluster cluster) =>
         cluster.Tls is { } tls
-        && (cluster.Query.Length > 0 || tls.Peer.Length > 0 || cluster.Name.StartsWith("failover-target~", StringComparison.Ordinal))
+        && (cluster.Query.Length > 0 || tls.Peer.Length > 0 || cluster.IsFailoverMember)
             ? $"{cluster.Name}#{GuardedRoutes.Digest(string.Join(' ', [tls.ServerName, tls.Peer, .. tls.Identities]))}"
             : cluster.Name;
 

@@ -6,6 +6,7 @@ using Praetor.Core;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Ads;
@@ -19,13 +20,16 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
     /// <summary>Gives the routes for the connections of older listeners. Null if no routes of this proxy decide who may call.</summary>
     public Func<string, XdsResource?>? StandIns { get; private init; }
 
+    /// <summary>The clusters that are empty only because their endpoints are not known.</summary>
+    public IReadOnlyList<string> Unknown { get; private init; } = [];
+
     /// <summary>Translates, patches and encodes a setup.</summary>
     /// <exception cref="PatchException">An override or a required extension has failed.</exception>
     /// <exception cref="FormatException">A resource does not fit the schema.</exception>
     /// <exception cref="ArgumentException">A resource has no name.</exception>
     public static EnvoyConfiguration Of(ProxySetup setup, string envoyVersion, AdsResources shared, OverrideNaming? naming = null)
     {
-        (ProxyPlan plan, PlanEnvoy envoy) = (setup.Plan, setup.Plan.Envoy!);
+        (ProxyPlan plan, PlanEnvoy envoy) = (Failovers.PassOverLost(setup.Plan), setup.Plan.Envoy!);
         bool isPatched = envoy.Extensions.Count > 0 || envoy.Called.Any(static called => called.Extensions.Count > 0)
             || envoy.Upstreams.Any(static upstream => new OverrideConfig(upstream.ConfigJson).Has(OverrideKey.Cluster));
         // Endpoints that other streams have already are not translated again.
@@ -58,6 +62,7 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
         return new(resources, [.. plan.Problems, .. all.Problems.Select(static text => new ProxyProblem(text))], isPatched)
         {
             StandIns = guarded.StandInsAmong(resources),
+            Unknown = [.. plan.Clusters.Where(static each => each.IsUnknown).Select(static each => each.Name)],
         };
     }
 }

@@ -8,6 +8,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime.Acl;
 
@@ -26,6 +27,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private readonly Action _wake = client.Wake;
     private readonly BuildSchedule _schedule = new(parts.Pacing);
     private readonly OverrideTrial _trial = new(client);
+    private readonly ProxyPresence _presence = new();
     private EnvoyInputs? _inputs;
 
     /// <summary>Of the last configuration, only the certificates and the far clusters: what must outlast a failure.</summary>
@@ -69,6 +71,25 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 
     public async ValueTask UpdateAsync(CancellationToken ending)
     {
+        await SupplyAsync(ending).ConfigureAwait(false);
+        FollowPresence();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        // In a later outage, nobody could tell that a token was refused.
+        if (client.EndCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied)
+            Revoke(client.Token);
+        else if (client.EndCode == StatusCode.Aborted)
+            Revoke(_admission.ReaderToken);
+        await StopFollowingAsync().ConfigureAwait(false);
+        _admission.Dispose();
+        if (_hasTakenOver)
+            parts.OwnProxies!.Resume(client.Node.Id);
+    }
+
+    private async ValueTask SupplyAsync(CancellationToken ending)
+    {
         _admission.Authorize();
         (string token, Caller? reader) = await _admission.FindAsync(ending).ConfigureAwait(false);
         if (_admission.Envoy is null && !_hasWaited)
@@ -84,6 +105,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         if (_inputs is null)
         {
             _inputs = new EnvoyInputs(parts, _admission.Request, token, reader, OnPlanChanged, OnOthersChanged);
+            if (_inUse is not null || _admission.HasReconnected)
+                _inputs.Plan.Tell(new PlanEvent.Recalled(InUse: null));
             _keptAtUs = client.NowUs + KeptEnvoys.PatienceUs;
             _schedule.Invalidate();
         }
@@ -98,17 +121,20 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             await BuildInTurnAsync(_inputs, ending).ConfigureAwait(false);
     }
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Closes the inbound listeners of an Envoy that stays without a registration, because no deny could reach it.</summary>
+    private void FollowPresence()
     {
-        // In a later outage, nobody could tell that a token was refused.
-        if (client.EndCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied)
-            Revoke(client.Token);
-        else if (client.EndCode == StatusCode.Aborted)
-            Revoke(_admission.ReaderToken);
-        await StopFollowingAsync().ConfigureAwait(false);
-        _admission.Dispose();
-        if (_hasTakenOver)
-            parts.OwnProxies!.Resume(client.Node.Id);
+        Presence before = _presence.State;
+        bool? isRegistered = _inputs is null ? false : _admission.IsLocal ? true : _inputs.IsInCatalog;
+        _presence.Step(isRegistered, client.NowUs / 1000);
+        if (_presence.WakeAtMs is { } dueMs)
+            client.WakeAt(dueMs * 1000);
+        // The listeners of an earlier stream are known only by their names: that of a sidecar, and the usual one of a gateway.
+        if (_presence.State == Presence.Forgotten && before != Presence.Forgotten
+            && client.CloseInbound(static name => name.Split(':')[0] is "public_listener" or "default"))
+        {
+            parts.Log.Problem(client.Node.Id, FeedLog.Forgotten.Text);
+        }
     }
 
     private void Revoke(string token)
@@ -203,7 +229,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         if (_keptFor is null)
         {
             _servedFor = new ServedTokens(complete.Plan.Service, _admission.ReaderToken, client.Token, rights);
-            parts.Kept.Follow(_admission.Request, _servedFor, OnAskedToKeep);
+            parts.Kept.Follow(_admission.Request, _servedFor, _inUse!.Plan, OnAskedToKeep);
         }
 
         UpdateProblems(inputs);
@@ -223,6 +249,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         try
         {
             setup = await inputs.ComposeAsync(_inUse).ConfigureAwait(false);
+            if (_inUse is null && setup is not null && await InheritAsync(inputs, setup.Plan).ConfigureAwait(false))
+                setup = await inputs.ComposeAsync(_inUse).ConfigureAwait(false);
         }
         catch (PermissionDeniedException ofRegistration) when (_admission.IsLocal)
         {
@@ -239,6 +267,16 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         _schedule.Invalidate();
         client.Wake();
         return null;
+    }
+
+    /// <summary>Gives a first plan that lacks far endpoints those of an earlier stream. Returns true if it must be composed again.</summary>
+    private async ValueTask<bool> InheritAsync(EnvoyInputs inputs, ProxyPlan first)
+    {
+        if (inputs.Predecessor is not null || !first.Clusters.Any(static cluster => cluster is { IsFar: true, IsUnknown: true }))
+            return false;
+        inputs.Predecessor =
+            await parts.Kept.FarPlanAsync(_admission.Request, _admission.ReaderToken, client.Token, client.Caller).ConfigureAwait(false);
+        return inputs.Predecessor is not null;
     }
 
     /// <summary>The stream's own inputs come first, because kept ones may lag behind a write that has just been answered.</summary>
@@ -294,14 +332,19 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         _leftOut = [.. denied.Select(Denied), .. built.Problems];
     }
 
-    private static ProxyPlan FarPartOf(ProxyPlan plan) => plan with
+    /// <summary>Keeps the clusters whose endpoints cannot be sent alone. While a member is lost, the others decide whether it is used.</summary>
+    internal static ProxyPlan FarPartOf(ProxyPlan plan)
     {
-        Listeners = [],
-        Clusters = [.. plan.Clusters.Where(FarEndpoints.IsFar)],
-        Peers = [],
-        TokenProviders = [],
-        Envoy = null,
-    };
+        bool hasLost = plan.Clusters.Any(static cluster => cluster.IsLost);
+        return plan with
+        {
+            Listeners = [],
+            Clusters = [.. plan.Clusters.Where(cluster => cluster.IsFar || (hasLost && cluster.IsFailoverMember))],
+            Peers = [],
+            TokenProviders = [],
+            Envoy = null,
+        };
+    }
 
     private void UpdateProblems(EnvoyInputs inputs)
     {

@@ -15,14 +15,10 @@ internal sealed class EnvoyInputs : IAsyncDisposable
 {
     private readonly string _token;
     private readonly Caller _reader;
-    private readonly FollowedInputs _inputs;
-    private readonly SetupComposer _composer;
+    private readonly ProxyInputs _inputs;
     private ProxyProblem? _planFailure;
     private volatile Action _planChanged;
     private volatile Action? _othersChanged;
-
-    /// <summary>A changed plan that waits for other inputs. It may have a deny, so a later plan that waits must not hide it.</summary>
-    private ProxyPlan? _unsent;
 
     /// <param name="parts">Of the agent.</param>
     /// <param name="request">The proxy.</param>
@@ -33,7 +29,6 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     public EnvoyInputs(EnvoyParts parts, PlanRequest request, string token, Caller reader, Action planChanged, Action othersChanged)
     {
         (_token, _reader, _planChanged, _othersChanged) = (token, reader, planChanged, othersChanged);
-        _inputs = new FollowedInputs(parts.Time, () => _othersChanged?.Invoke());
         string localId = request.Node == parts.Request.Node ? request.Id : "";
         var agent = new FeedingAgent(parts.Followers, token, request.Node, () => NodeFacts.Of(parts.Agent, parts.Domains, localId));
         ProxySource source = ProxySource.In(agent, request.Id) with
@@ -44,11 +39,20 @@ internal sealed class EnvoyInputs : IAsyncDisposable
             RootChangeSpread = parts.RootChangeSpread,
             Leaves = parts.Leaves,
         };
-        _composer = new SetupComposer(source, _inputs, source.FollowersOf(parts.Time), ProxyFence.None);
-        Plan = new FollowedPlan(source, parts.Time, () => _planChanged());
+        _inputs = new ProxyInputs(source, ProxyFence.None, parts.Time, () => _planChanged(), () => _othersChanged?.Invoke());
     }
 
-    public FollowedPlan Plan { get; }
+    public FollowedPlan Plan => _inputs.Plan;
+
+    /// <summary>Whether the catalog had the proxy at the last setup. Null if that could not be told.</summary>
+    public bool? IsInCatalog { get; private set; }
+
+    /// <inheritdoc cref="SetupComposer.Predecessor"/>
+    public ProxyPlan? Predecessor
+    {
+        get => _inputs.Predecessor;
+        set => _inputs.Predecessor = value;
+    }
 
     /// <summary>True if an input beside the plan has changed since the last setup.</summary>
     public bool HasNews => _inputs.HasNews;
@@ -85,25 +89,16 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     /// <summary>Returns the newest setup; null while an input is missing.</summary>
     public async ValueTask<ProxySetup?> ComposeAsync(ProxySetup? inUse)
     {
-        Followed<ProxyPlan> plan = Plan.Whole();
+        Followed<ProxyPlan> offer = Plan.Offer();
+        bool isMissing = offer.Failure?.Rejection is Rejection.NotFound;
+        IsInCatalog = isMissing || offer.Value is not null ? !isMissing : null;
         // The catalog gets a new registration a moment after the agent. That is no failure.
-        _planFailure = inUse is null && plan.Failure?.Rejection is Rejection.NotFound ? null : plan.ProblemOf("plan", ProblemKind.Plan);
-        if (plan.IsRefused)
-            _unsent = null;
-        ProxyPlan? newest = PlanOf(plan) ?? _unsent;
+        _planFailure = inUse is null && isMissing ? null : offer.ProblemOf("plan", ProblemKind.Plan);
         // A round without a plan would drop the certificates.
-        if (newest is null && inUse is not null)
+        if (PlanOf(offer) is null && inUse is not null)
             return null;
-        _inputs.BeginRound();
-        ProxySetup? setup = _composer.Complete(newest, inUse);
-        _unsent = setup is null && inUse is not null ? newest : null;
-        await _inputs.EndRoundAsync().ConfigureAwait(false);
-        return setup;
+        return await _inputs.ComposeAsync(offer, inUse).ConfigureAwait(false);
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await Plan.DisposeAsync().ConfigureAwait(false);
-        await _inputs.DisposeAsync().ConfigureAwait(false);
-    }
+    public ValueTask DisposeAsync() => _inputs.DisposeAsync();
 }

@@ -29,9 +29,10 @@ internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerRes
     /// <summary>Notes that a stream has current inputs, and drops older ones. It must call <see cref="Keep"/> in the end.</summary>
     /// <param name="proxy">Its proxy.</param>
     /// <param name="tokens">Its tokens.</param>
+    /// <param name="far">The far clusters of its configuration.</param>
     /// <param name="askToKeep">Has it call that soon. Called on any thread.</param>
-    public void Follow(PlanRequest proxy, ServedTokens tokens, Action askToKeep) =>
-        Put(KeyOf(proxy), new Entry(tokens) { AskToKeep = askToKeep });
+    public void Follow(PlanRequest proxy, ServedTokens tokens, ProxyPlan? far, Action askToKeep) =>
+        Put(KeyOf(proxy), new Entry(tokens) { Far = far, AskToKeep = askToKeep });
 
     /// <summary>Takes over the inputs of a stream.</summary>
     public void Keep(PlanRequest proxy, ServedTokens tokens, KeptInputs inputs)
@@ -59,6 +60,14 @@ internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerRes
             return null;
         entry.AskToKeep?.Invoke();
         return entry.Inputs is { } inputs ? (inputs, rights) : null;
+    }
+
+    /// <summary>Returns a plan with the newest far endpoints that an earlier stream knows; null if the new one may have none.</summary>
+    public async ValueTask<ProxyPlan?> FarPlanAsync(PlanRequest proxy, string reader, string token, Caller caller)
+    {
+        if (EntryOf(proxy) is not { } entry || entry.Tokens.RightsOf(reader, token, caller) is null)
+            return null;
+        return entry.Inputs is { } inputs ? await inputs.FarPlanAsync().ConfigureAwait(false) : entry.Far;
     }
 
     public async ValueTask DisposeAsync()
@@ -119,6 +128,8 @@ internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerRes
     private sealed class Entry(ServedTokens tokens)
     {
         public ServedTokens Tokens => tokens;
+
+        public ProxyPlan? Far { get; init; }
 
         public Action? AskToKeep { get; init; }
 

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Praetor.Api.Proxy;
 using Praetor.Core.Acl;
+using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -18,6 +19,10 @@ internal sealed class KeptInputs(EnvoyInputs inputs, ProxySetup inUse)
 
     /// <summary>Returns the newest setup; null while an input is missing or refused, and after the end.</summary>
     public Task<ProxySetup?> ComposeAsync() => InTurnAsync(isEnd: false);
+
+    /// <summary>Returns the far clusters of the newest setup, or else those of the stream's last one.</summary>
+    public async Task<ProxyPlan> FarPlanAsync() =>
+        await ComposeAsync().ConfigureAwait(false) is { } newest ? EnvoyFeed.FarPartOf(newest.Plan) : inUse.Plan;
 
     /// <summary>Stops following. Call it once.</summary>
     public Task EndAsync() => InTurnAsync(isEnd: true);

@@ -30,7 +30,7 @@ internal sealed class OverrideTrial(AdsClient client)
         tried.RemoveAll(each => all.Exists(other => other.Type == each.Type && other.Own == each.Before));
         (_all, _state) = (all, tried.Count == 0 ? null : new(tried, built, build(TrialName)));
         if (!Review())
-            client.Configure(built.Resources, built.StandIns);
+            client.Configure(built.Resources, built.StandIns, built.Unknown);
         // Endpoints that were sent alone would be missing in both lists.
         return built with { IsPatched = built.IsPatched || _state is not null };
     }
@@ -52,7 +52,7 @@ internal sealed class OverrideTrial(AdsClient client)
             return false;
         (state.IsTrying, state.IsProven) = (tries, !tries);
         EnvoyConfiguration chosen = tries ? state.Trial : state.Final;
-        client.Configure(chosen.Resources, chosen.StandIns);
+        client.Configure(chosen.Resources, chosen.StandIns, chosen.Unknown);
         return true;
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Praetor.Api.Proxy;
 using Praetor.Core;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
@@ -42,15 +43,23 @@ internal sealed class ClusterResources(Translation work)
             made.With(("type", "ORIGINAL_DST"), ("lbPolicy", "CLUSTER_PROVIDED"));
         else
             AddInstances(made, cluster);
-        bool followsCaller = cluster.Protocol == "http2" && MeshPorts.IsApplication(cluster.Name);
-        JsonObject? options = cluster.Protocol is "http2" or "grpc" ? Http2Options(followsCaller) : null;
-        made.With(("typedExtensionProtocolOptions", options), ("transportSocket", socket));
+        made.With(("typedExtensionProtocolOptions", ProtocolOptions(cluster)), ("transportSocket", socket));
     }
 
     /// <summary>Returns the options of a cluster that speaks HTTP/2: always, or only for callers that do.</summary>
     public static JsonObject Http2Options(bool followsCaller) => Message(($"envoy.extensions.{HttpOptions}", Typed(HttpOptions,
         (followsCaller ? "useDownstreamProtocolConfig" : "explicitHttpConfig",
             Message(("http2ProtocolOptions", Message()), ("httpProtocolOptions", followsCaller ? Message() : null))))));
+
+    private static JsonObject? ProtocolOptions(PlanCluster cluster)
+    {
+        bool isHttp2 = cluster.Protocol is "http2" or "grpc";
+        if (cluster.MaxConnectionAgeNs == 0)
+            return isHttp2 ? Http2Options(followsCaller: cluster.Protocol == "http2" && MeshPorts.IsApplication(cluster.Name)) : null;
+        return Message(($"envoy.extensions.{HttpOptions}", Typed(HttpOptions,
+            ("commonHttpProtocolOptions", Message(("maxConnectionDuration", Duration(cluster.MaxConnectionAgeNs)))),
+            ("explicitHttpConfig", Message((isHttp2 ? "http2ProtocolOptions" : "httpProtocolOptions", Message()))))));
+    }
 
     private void AddInstances(JsonObject made, PlanCluster cluster)
     {
@@ -72,7 +81,10 @@ internal sealed class ClusterResources(Translation work)
         if (EndpointResources.IsLocal(cluster.Name))
         {
             long? limit = work.Plan.Listeners.FirstOrDefault(static each => each.Id == EntranceName.Public)?.MaxConnections;
-            made.With(("circuitBreakers", MeshPorts.IsApplication(cluster.Name) ? Breakers(limit > 0 ? limit : null) : null));
+            // A few connections of HTTP/2 may carry many requests, so a low limit leaves theirs at the default.
+            long? requests = limit > ProxyLimits.Concurrency ? limit : null;
+            JsonObject? breakers = Breakers(limit > 0 ? limit : null, requests, requests);
+            made.With(("circuitBreakers", MeshPorts.IsApplication(cluster.Name) ? breakers : null));
             return;
         }
 

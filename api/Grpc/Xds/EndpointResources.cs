@@ -31,7 +31,7 @@ internal static class EndpointResources
 
     /// <summary>Envoy fails over in part as soon as it knows of unhealthy instances. A failover is for when none is left.</summary>
     private static IEnumerable<PlanEndpoint> Offered(string cluster, IEnumerable<PlanEndpoint> all) =>
-        cluster.StartsWith("failover-target~", StringComparison.Ordinal) && all.Any(static each => each.IsHealthy)
+        cluster.StartsWith(PlanCluster.MemberPrefix, StringComparison.Ordinal) && all.Any(static each => each.IsHealthy)
             ? all.Where(static each => each.IsHealthy)
             : all;
 

@@ -127,6 +127,7 @@ internal sealed class ServerFederation
         datacenter => (request, body, reply, cancelled) => Datacenters.StreamAsync(datacenter, ServerMethod.HttpStream, request, body, reply, cancelled),
         _tokens.IsLocal)
     {
+        IsAlive = Datacenters.IsAlive,
         Limits = limits,
         AwaitCopy = AwaitCopyAsync,
     };

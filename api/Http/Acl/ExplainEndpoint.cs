@@ -44,7 +44,9 @@ internal static class ExplainEndpoint
         AclToken? token = tables.FindToken(accessorId ?? request.Caller.AccessorId);
         if (accessorId is not null && token?.IsExpired(request.Services.Time.GetUtcNow()) != false)
         {
-            await request.RespondErrorAsync(403, TokenEndpoints.NotThere).ConfigureAwait(false);
+            string elsewhere = request.Options.IsPrimary ? "" : ". Without token replication this datacenter has no global tokens: ask "
+                + $"datacenter {request.Options.PrimaryDatacenter}, or ask here with that token itself";
+            await request.RespondErrorAsync(403, TokenEndpoints.NotThere + elsewhere).ConfigureAwait(false);
             return;
         }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
@@ -89,7 +90,7 @@ public static class ConfigEntryEndpoints
             return DeleteAsync(request);
         (string kind, string? name) = TargetOf(request);
         return request.Services.Datacenters is null
-            ? request.RespondErrorAsync(500, "No path to datacenter")
+            ? request.RespondErrorAsync(500, RequestFailure.NoPath)
             : ForwardAsync(request, owner, kind, name ?? "");
     }
 

@@ -113,7 +113,9 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
         {
             var example = new ExampleRequest(call, headers, visible, plans, FilterTime.Regexes) { IsOpen = isOpen };
             VisibleReports reports = Live.VisibleTo(request);
-            CallQuestion asked = call with { Send = example.Send, HasEnvoy = reports.HasEnvoy };
+            Func<string, bool> isAlive = request.Services.Datacenters?.IsAlive ?? (static _ => true);
+            var lost = new LostMembers(call.Source, reports, isAlive, request.Services.Time.GetUtcNow());
+            CallQuestion asked = call with { Send = example.Send, HasEnvoy = reports.HasEnvoy, LossOf = lost.LossOf };
             CallExplanation explained = CallExplainer.Explain(visible, asked, FilterTime.Regexes);
             json.BeginObject();
             new CallVerdict(explained, example, reports).WriteMembers(json, visible.Viewer is { HasHidden: true });

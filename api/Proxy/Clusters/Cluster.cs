@@ -51,6 +51,9 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServic
     /// <summary>How many unused HTTP/1.1 connections each instance may keep.</summary>
     public long MaxIdle { get; private set; }
 
+    /// <inheritdoc cref="PlanCluster.MaxConnectionAgeNs"/>
+    public TimeSpan? MaxConnectionAge => Plan.MaxConnectionAgeNs > 0 ? ProxyLimits.Of(Plan.MaxConnectionAgeNs, default) : null;
+
     public ClusterStatus Status
     {
         get
@@ -78,7 +81,8 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServic
         lock (_gate)
         {
             Instance[] before = _instances;
-            Dictionary<string, Instance> kept = TrustsSameServers(Plan.Tls, plan.Tls) ? before.ToDictionary(static instance => instance.Address) : [];
+            bool keepsPools = TrustsSameServers(Plan.Tls, plan.Tls) && Plan.MaxConnectionAgeNs == plan.MaxConnectionAgeNs;
+            Dictionary<string, Instance> kept = keepsPools ? before.ToDictionary(static instance => instance.Address) : [];
             var next = new Dictionary<string, Instance>();
             foreach (PlanEndpoint endpoint in plan.Endpoints)
             {
@@ -149,6 +153,17 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServic
         Report(instance, isSuccess: false);
     }
 
+    /// <summary>Avoids an instance whose host name does not resolve, for a while. Returns true if another one can take its call.</summary>
+    public bool PassOver(Instance instance)
+    {
+        lock (_gate)
+        {
+            instance.Errors.UnresolvedUntil = Now + ProxyLimits.Unresolved;
+            Rebalance();
+            return Array.Exists(_instances, static each => IsUsable(each) && each.Errors.UnresolvedUntil is null);
+        }
+    }
+
     /// <summary>A counted TCP session has failed after all. That ejects no instance, because an intention may be the cause.</summary>
     public void NoteUndelivered(Instance instance)
     {
@@ -197,6 +212,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServic
         {
             if (Now - _reviewedAt >= _health!.Interval)
                 _health.Review(_reviewedAt = Now);
+            RetryUnresolved();
         }
     }
 
@@ -228,7 +244,29 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServic
         MaxIdle = Math.Clamp(connections / Math.Max(1, _instances.Length), 1, ProxyLimits.Concurrency);
     }
 
-    private void Rebalance() => _balancer = new Balancer(Array.FindAll(_instances, static each => each.Endpoint.IsHealthy && each.Errors.EjectedUntil is null), Plan.LoadBalancer);
+    private static bool IsUsable(Instance instance) => instance.Endpoint.IsHealthy && instance.Errors.EjectedUntil is null;
+
+    private void Rebalance()
+    {
+        Instance[] usable = Array.FindAll(_instances, IsUsable);
+        Instance[] resolved = Array.FindAll(usable, static each => each.Errors.UnresolvedUntil is null);
+        _balancer = new Balancer(resolved.Length > 0 ? resolved : usable, Plan.LoadBalancer);
+    }
+
+    private void RetryUnresolved()
+    {
+        bool isAnyDue = false;
+        foreach (Instance instance in _instances)
+        {
+            if (instance.Errors.UnresolvedUntil is not { } until || Now < until)
+                continue;
+            instance.Errors.UnresolvedUntil = null;
+            isAnyDue = true;
+        }
+
+        if (isAnyDue)
+            Rebalance();
+    }
 
     private void OnHealthChanged(Instance instance, TimeSpan ejectedFor)
     {

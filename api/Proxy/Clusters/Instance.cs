@@ -101,8 +101,13 @@ internal sealed class Instance
             link?.Dispose();
             cancellation.ThrowIfCancellationRequested();
             Cluster.Stats.ConnectFailures.Add(1);
-            throw late.Reason == Expiry.None ? new UpstreamException(Failure.Connect, error.Message, error as AuthenticationException)
-                : new UpstreamException(Failure.ConnectTimeout, "connection timeout");
+            if (late.Reason != Expiry.None)
+                throw new UpstreamException(Failure.ConnectTimeout, "connection timeout");
+            throw new UpstreamException(Failure.Connect, error.Message, error as AuthenticationException)
+            {
+                IsUnresolved =
+                    error is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData },
+            };
         }
     }
 }

@@ -19,6 +19,9 @@ internal sealed class ErrorRecord
 
     /// <summary>Null while the instance is in use.</summary>
     public TimeSpan? EjectedUntil { get; set; }
+
+    /// <summary>Until then, other instances are preferred, because its host name has not resolved. Otherwise null.</summary>
+    public TimeSpan? UnresolvedUntil { get; set; }
 }
 
 /// <summary>The rules by which failing instances are ejected and readmitted (dataplane 12.7). Times count from any fixed start. Not thread-safe.</summary>

@@ -29,5 +29,8 @@ internal sealed class UpstreamException(Failure failure, string message, Authent
     /// <summary>True if the connection has ended within the handshake, without an objection from either side.</summary>
     public bool IsHandshakeCut => ofTls?.InnerException is IOException;
 
-    public UpstreamException Copy() => new(failure, Message, ofTls);
+    /// <summary>True if the host name of the instance does not resolve.</summary>
+    public bool IsUnresolved { get; init; }
+
+    public UpstreamException Copy() => new(failure, Message, ofTls) { IsUnresolved = IsUnresolved };
 }

@@ -25,6 +25,9 @@ internal sealed class Http1Call(Link link, Http1Pool pool) : IUpstreamCall, IDis
 
     public Link Link => link;
 
+    /// <summary>When its connection was opened, as a timestamp.</summary>
+    public long OpenedAt { get; init; }
+
     /// <summary>When it was last put into the pool; null for a new connection.</summary>
     public long? IdleSince { get; set; }
 

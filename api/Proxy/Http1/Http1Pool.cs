@@ -31,7 +31,7 @@ internal sealed class Http1Pool(Instance instance)
     {
         while (Pop() is { } call)
         {
-            if (call.IsQuiet)
+            if (IsUsable(call))
                 return call;
             call.Dispose();
         }
@@ -48,7 +48,7 @@ internal sealed class Http1Pool(Instance instance)
     {
         while (await WaitAsync(cancellation).ConfigureAwait(false) is { } free)
         {
-            if (free.IsQuiet)
+            if (IsUsable(free))
                 return free;
             free.Dispose();
         }
@@ -58,7 +58,7 @@ internal sealed class Http1Pool(Instance instance)
         {
             Link link = await instance.ConnectAsync(HttpVersion.Version11, cancellation).ConfigureAwait(false);
             EndOpening(instance.Cluster.Time.GetElapsedTime(began), null);
-            return new Http1Call(link, this);
+            return new Http1Call(link, this) { OpenedAt = instance.Cluster.Time.GetTimestamp() };
         }
         catch (Exception error)
         {
@@ -93,6 +93,9 @@ internal sealed class Http1Pool(Instance instance)
     public void Sweep() => Close(all: false);
 
     public void Clear() => Close(all: true);
+
+    private bool IsUsable(Http1Call call) =>
+        (instance.Cluster.MaxConnectionAge is not { } age || instance.Cluster.Time.GetElapsedTime(call.OpenedAt) < age) && call.IsQuiet;
 
     private Http1Call? Pop()
     {
@@ -162,7 +165,8 @@ internal sealed class Http1Pool(Instance instance)
         {
             for (int at = _idle.Count - 1; at >= 0; at--)
             {
-                if (!all && instance.Cluster.Time.GetElapsedTime(_idle[at].IdleSince!.Value) < ProxyLimits.IdleConnection && _idle[at].IsQuiet)
+                if (!all && instance.Cluster.Time.GetElapsedTime(_idle[at].IdleSince!.Value) < ProxyLimits.IdleConnection
+                    && IsUsable(_idle[at]))
                     continue;
                 _idle[at].Dispose();
                 _idle.RemoveAt(at);

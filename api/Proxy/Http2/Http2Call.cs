@@ -30,6 +30,7 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
         try
         {
             _received = await lane.Client.SendAsync(_sent = MessageOf(request, body), cancellation).ConfigureAwait(false);
+            (_sent.Content as Upload)?.NoteResponse();
             Response.Status = (int)_received.StatusCode;
             Copy(_received.Headers, Response);
             Copy(_received.Content.Headers, Response);
@@ -118,9 +119,22 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
         private readonly Lock _gate = new();
         private readonly CancellationTokenSource _stopped = new();
         private Task? _copying;
-        private TaskCompletionSource? _repeated;
+        private bool _hasResponse;
+
+        /// <summary>Completes when the failure of the present try can no longer hide the code of a reset.</summary>
+        private TaskCompletionSource? _mayFail;
 
         public Lane.Share Share { get; } = new(lane);
+
+        /// <summary>Notes that the head of the response has arrived.</summary>
+        public void NoteResponse()
+        {
+            lock (_gate)
+            {
+                _hasResponse = true;
+                _mayFail?.TrySetResult();
+            }
+        }
 
         /// <summary>Completes when the body is no longer read.</summary>
         public Task StopAsync()
@@ -136,10 +150,13 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
         {
             lock (_gate)
             {
-                _repeated?.SetResult();
-                _repeated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                _mayFail?.TrySetResult();
+                _mayFail = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 _copying = CopyAsync(_copying, stream, cancellationToken);
-                return KeepResetVisibleAsync(_copying, _repeated.Task, cancellationToken);
+                Task sent = KeepResetVisibleAsync(_copying, _hasResponse ? Task.CompletedTask : _mayFail.Task, cancellationToken);
+                if (!sent.IsCompleted)
+                    cancellationToken.UnsafeRegister(_ => lane.Cancelled.Add(sent), null);
+                return sent;
             }
         }
 
@@ -151,10 +168,10 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
 
         /// <summary>
         /// The client cancels the upload of a stream that is reset. If the upload fails first, the client reports that in place of the
-        /// reset's code, and does not repeat a refused stream. So a cancelled upload fails only when it is repeated or the call ends.
-        /// The client does not wait for that, since this content is duplex.
+        /// reset's code, and does not repeat a refused stream. So a cancelled upload fails only when it is repeated, has its response, or
+        /// the call ends. The client does not wait for that, since this content is duplex.
         /// </summary>
-        private async Task KeepResetVisibleAsync(Task copying, Task repeated, CancellationToken cancellation)
+        private async Task KeepResetVisibleAsync(Task copying, Task mayFail, CancellationToken cancellation)
         {
             try
             {
@@ -162,7 +179,7 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
             }
             catch when (cancellation.IsCancellationRequested)
             {
-                await repeated.WaitAsync(_stopped.Token).ConfigureAwait(false);
+                await mayFail.WaitAsync(_stopped.Token).ConfigureAwait(false);
                 throw;
             }
         }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Links;
 using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Proxy.Http2;
@@ -9,7 +10,7 @@ namespace Praetor.Api.Proxy.Http2;
 /// Calls that share their connections to an instance. Many servers give all streams of a connection one small window, which an upload that
 /// is not read fills. New calls therefore take another lane. Thread-safe.
 /// </summary>
-internal sealed class Lane(Instance instance, Greeting greeting)
+internal sealed class Lane
 {
     /// <summary>Half of the window that HTTP/2 begins with. A smaller upload is not counted.</summary>
     private const int LargeBytes = 32 * 1024;
@@ -17,20 +18,32 @@ internal sealed class Lane(Instance instance, Greeting greeting)
     private int _large;
     private int _waiting;
 
-    public HttpMessageInvoker Client { get; } = new HttpClientFactory(ProxyUse.Never)
+    public Lane(Instance instance, Greeting greeting)
     {
-        Connect = async (_, cancellation) =>
-            greeting.Watch((await instance.ConnectAsync(HttpVersion.Version20, cancellation).ConfigureAwait(false)).AsStream()),
-        Tune = static handler =>
+        Greeting = greeting;
+        Client = new HttpClientFactory(ProxyUse.Never)
         {
-            handler.EnableMultipleHttp2Connections = true;
-            handler.Expect100ContinueTimeout = ProxyLimits.Continue;
-            handler.PooledConnectionIdleTimeout = ProxyLimits.IdleConnection;
-            handler.RequestHeaderEncodingSelector = handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1;
-        },
-    }.CreateInvoker();
+            Connect = async (_, cancellation) =>
+            {
+                Link link = await instance.ConnectAsync(HttpVersion.Version20, cancellation).ConfigureAwait(false);
+                return new OrderlyEnd(greeting.Watch(link.AsStream()), Cancelled, instance.Cluster.Time);
+            },
+            Tune = handler =>
+            {
+                handler.EnableMultipleHttp2Connections = true;
+                handler.Expect100ContinueTimeout = ProxyLimits.Continue;
+                handler.PooledConnectionIdleTimeout = ProxyLimits.IdleConnection;
+                handler.PooledConnectionLifetime = instance.Cluster.MaxConnectionAge ?? Timeout.InfiniteTimeSpan;
+                handler.RequestHeaderEncodingSelector = handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1;
+            },
+        }.CreateInvoker();
+    }
 
-    public Greeting Greeting => greeting;
+    public HttpMessageInvoker Client { get; }
+
+    public CancelledUploads Cancelled { get; } = new();
+
+    public Greeting Greeting { get; }
 
     /// <summary>The open calls with a large upload. Their bytes may lie unread in the window, also when no write waits.</summary>
     public int Large => Volatile.Read(ref _large);

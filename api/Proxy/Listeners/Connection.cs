@@ -19,6 +19,7 @@ internal sealed class Connection : IDisposable
     private readonly Listener _listener;
     private readonly TaskCompletionSource _drain = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Entrance? _entrance;
+    private volatile bool _isSession;
     private long _drainBegan;
 
     public Connection(Socket socket, Listener listener)
@@ -88,7 +89,7 @@ internal sealed class Connection : IDisposable
             Services.DeadPeers.Watch(Link, Source);
         entrance.Stats.Connections.Add(1);
         if (entrance.Routes is null)
-            return TcpSession.RunAsync(this);
+            return BeginSession();
         // The first bytes tell the version, with and without TLS.
         Watchdog.Watch(ProxyLimits.IdleRequest, isResting: true);
         using ITimer silence = WatchSilence(entrance.Stats.Requests.Completed);
@@ -117,6 +118,8 @@ internal sealed class Connection : IDisposable
         }
 
         Drain();
+        if (_isSession && EscapesIntentions())
+            Abort();
     }
 
     /// <summary>Lets HTTP end after its running requests. TCP sessions go on.</summary>
@@ -159,6 +162,19 @@ internal sealed class Connection : IDisposable
         Watchdog.Dispose();
         Link.Dispose();
     }
+
+    /// <summary>Hands over to TCP. The rules may have changed during the handshake.</summary>
+    private Task BeginSession()
+    {
+        _isSession = true;
+        return IsDraining && EscapesIntentions() ? Task.CompletedTask : TcpSession.RunAsync(this);
+    }
+
+    /// <summary>
+    /// True if the service now speaks HTTP, and its intentions do not allow all requests of this caller. A TCP session from before may
+    /// carry requests for ever, and nothing would check them.
+    /// </summary>
+    private bool EscapesIntentions() => _listener.Rules.Find(this) is { Routes: not null, Access: { } access } && !access.Allows(Caller);
 
     /// <summary>Browsers and pools open spare connections, so silence counts only while the entrance serves no other request.</summary>
     private DutyTimer WatchSilence(long servedBefore) => new DutyTimer(Services.Time, "silent caller", () =>

@@ -25,7 +25,7 @@ internal static class TcpSession
             if (instance is null)
                 return;
             connection.Watchdog.Watch(idle.Nanoseconds > 0 ? ProxyLimits.Of(idle.Nanoseconds, default) : ProxyLimits.Never);
-            using Link upstream = await instance.ConnectAsync(http: null, connection.Watchdog.Token).ConfigureAwait(false);
+            using Link upstream = await ConnectAsync().ConfigureAwait(false);
             instance.Cluster.Report(instance, isSuccess: true);
             instance.Cluster.Calls.Add(Outcome.Good);
             record.UpstreamSource = upstream.Socket.LocalEndPoint;
@@ -44,6 +44,28 @@ internal static class TcpSession
             instance?.Cluster.Connections.Return();
             instance?.Leave();
             connection.Entrance!.Log?.Write(record);
+        }
+
+        // Takes another instance of the same cluster for one whose host name does not resolve.
+        async Task<Link> ConnectAsync()
+        {
+            while (true)
+            {
+                try
+                {
+                    return await instance.ConnectAsync(http: null, connection.Watchdog.Token).ConfigureAwait(false);
+                }
+                catch (UpstreamException error) when (error.IsUnresolved)
+                {
+                    if (!instance.Cluster.PassOver(instance) || instance.Cluster.Pick(null, null) is not { } next)
+                        throw;
+                    instance.Cluster.Report(instance, error);
+                    instance.Leave();
+                    instance = next;
+                    instance.Enter();
+                    record.Upstream = instance.Address;
+                }
+            }
         }
 
         void Received(int count)

@@ -64,6 +64,7 @@ internal sealed class Forwarder(Exchange exchange)
         share.RequestRules.Apply(Request, Record);
         ulong? hash = RequestHash.Of(route.HashPolicies, Request, exchange.Connection.Source, out string? cookie);
         Cluster tried = cluster;
+        string? askedHost = Request.Host;
         (_outcome, _stream) = (null, null);
         try
         {
@@ -73,11 +74,19 @@ internal sealed class Forwarder(Exchange exchange)
                 if (cluster.Pick(hash, exchange.Connection.OriginalDestination) is not { } instance)
                     return Answer.NoInstance;
                 tried = instance.Cluster;
-                if (route.Plan.RewritesHost && instance.HostName is { } host && HttpSyntax.IsHost(host))
-                    Request.Host = host;
+                if (route.Plan.RewritesHost)
+                    Request.Host = instance.HostName is { } host && HttpSyntax.IsHost(host) ? host : askedHost;
                 if (!await EnterAsync(instance).ConfigureAwait(false))
                     return Answer.Overflow;
                 UpstreamException? failure = await TryAsync(instance).ConfigureAwait(false);
+                if (failure is { IsUnresolved: true } && instance.Cluster.PassOver(instance))
+                {
+                    // Nothing was sent, so the next instance costs no retry.
+                    retries--;
+                    await LeaveAsync().ConfigureAwait(false);
+                    continue;
+                }
+
                 if (!route.Retries.Wants(retries, failure, _call?.Response) || _body?.CanRewind == false || !TakeRetry(instance.Cluster))
                 {
                     return failure is null ? await RespondAsync(_call!, route, share, cookie).ConfigureAwait(false)

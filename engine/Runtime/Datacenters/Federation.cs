@@ -52,6 +52,9 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     /// <summary>True if another datacenter has this name and at least one server that has not left.</summary>
     public bool Knows(string datacenter) => Find(datacenter) is not null;
 
+    /// <summary>True if the WAN pool has a living server of another datacenter.</summary>
+    public bool IsAlive(string datacenter) => Find(datacenter) is { IsAlive: true };
+
     /// <summary>True if the WAN pool has had a server of a datacenter since the start, even one that has left.</summary>
     public bool HasSeen(string datacenter) => _seen.ContainsKey(datacenter);
 
@@ -118,13 +121,13 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
 
     private ServerRouter RouterTo(string datacenter)
     {
-        Remote remote = Find(datacenter) ?? throw new IOException("No path to datacenter");
+        Remote remote = Find(datacenter) ?? throw new IOException(RequestFailure.NoPath);
         _crossed?.Add(1, KeyValuePair.Create<string, object?>("datacenter", datacenter));
         if (remote.IsAlive)
             return remote.Router;
         if (_pace.MayWrite(0, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
             DatacenterLog.Unreachable(log, datacenter, LogPace.More(leftOut));
-        throw new IOException("Remote DC has no server currently reachable");
+        throw new IOException(RequestFailure.NoLivingServer);
     }
 
     /// <summary>Only names in the pool are kept, so that requests with invented ones cannot fill the memory.</summary>

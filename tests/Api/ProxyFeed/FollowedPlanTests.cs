@@ -184,7 +184,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         await ShowAsync();
         Followed<ProxyPlan> late = await UntilAsync(static state => state.Value is not null);
 
-        Assert.Equal(MeshState.Json(Planned), MeshState.Json(late.Value!));
+        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(late.Value!));
         Assert.NotNull(late.Failure);
     }
 
@@ -293,8 +293,10 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         return null;
     }
 
-    private static ProxyPlan WithoutSet(ProxyPlan plan) =>
-        plan with { Clusters = [.. plan.Clusters.SkipLast(1), plan.Clusters[^1] with { Endpoints = [] }] };
+    private static ProxyPlan WithoutSet(ProxyPlan plan) => plan with
+    {
+        Clusters = [.. plan.Clusters.Select(static each => each.Tls is null ? each : each with { Endpoints = [], IsUnknown = true })],
+    };
 
     private async Task<(EnvoyInputs Envoy, ProxySetup InUse, ProxyPlan Denied)> DenyWithoutRootsAsync()
     {

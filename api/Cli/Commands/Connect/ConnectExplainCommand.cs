@@ -159,6 +159,8 @@ internal sealed class ConnectExplainCommand : ClientCommand
             string failover = part.IsSet("Failover") ? ", by failover" : "";
             page.Section($"{part.Text("Percent")}% to {part.Text("Target")}{failover}", () =>
             {
+                foreach (string earlier in part.Strings("PassedOver"))
+                    page.Line(earlier);
                 page.Line(part.Text("Reason"));
                 foreach (JsonElement instance in part.Field("Instances").Elements())
                     page.Line($"{instance.Text("Node")}/{instance.Text("ID")} at {instance.Text("Address")}:{instance.Text("Port")} is {(instance.Field("Healthy").ValueKind == JsonValueKind.True ? "healthy" : "not healthy")}");

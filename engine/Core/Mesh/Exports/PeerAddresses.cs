@@ -27,8 +27,12 @@ public static class PeerAddresses
         .Select(static server => int.TryParse(server.Service.Meta?.GetValueOrDefault("grpc_tls_port"), out int port) ? Text(WanOf(server) with { Port = port }) : null).OfType<string>();
 
     /// <summary>The addresses of the local mesh gateways, if peerings pass them.</summary>
-    public static IEnumerable<string> OfLocalGateways(StateRoot root) => !IsThroughGateways(root) ? [] : Gateways(root, GatewayNames(root)).Where(static gateway => gateway.NotCritical)
-        .Select(LanOf).Select(Text);
+    public static IEnumerable<string> OfLocalGateways(StateRoot root) =>
+        !IsThroughGateways(root) ? [] : HealthyOrAll(Gateways(root, GatewayNames(root))).Select(LanOf).Select(Text);
+
+    /// <summary>Returns the gateways that servers try. If none is healthy these are all, because servers have no other way.</summary>
+    internal static ServiceInstance[] HealthyOrAll(ServiceInstance[] gateways) =>
+        Array.FindAll(gateways, static gateway => gateway.NotCritical) is { Length: > 0 } healthy ? healthy : gateways;
 
     internal static ServiceAddress LanOf(ServiceInstance instance) => new(Texts.FirstOf(instance.Service.Address, instance.Node.Address), instance.Service.Port);
 

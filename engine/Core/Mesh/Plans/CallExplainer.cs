@@ -37,6 +37,9 @@ public sealed record CallQuestion(string Source, string Destination, string Path
     /// <summary>True for a service with an Envoy among its proxies. Unlike the built-in proxy, that applies extensions.</summary>
     public Func<string, bool> HasEnvoy { get; init; } = static _ => false;
 
+    /// <summary>Says why a failover passes over a member in another datacenter or in a peer. Empty if it does not.</summary>
+    public Func<ChainTarget, string> LossOf { get; init; } = static _ => "";
+
     /// <summary>The calling service, with its peer.</summary>
     public string FullSource => NameOf(SourcePeer, Source);
 
@@ -239,15 +242,23 @@ public sealed class CallExplainer
 
     private CallPart PartOf(DiscoveryChain chain, ChainNode node, double percent, ArrivedRequest? request)
     {
-        ChainTarget primary = chain.Targets[node.Resolver!.Target];
-        ChainTarget target = (node.Resolver.Failover ?? []).Select(id => chain.Targets[id]).Prepend(primary)
-            .FirstOrDefault(each => IsRemote(each) || InstancesOf(each).Any(static instance => instance.IsHealthy)) ?? primary;
+        ChainTarget[] members = [.. (node.Resolver!.Failover ?? []).Prepend(node.Resolver.Target).Select(id => chain.Targets[id])];
+        string LossOf(ChainTarget member) => IsRemote(member) || IsInPeer(member) ? _call.LossOf(member) : "";
+        ChainTarget[] usable = Array.FindAll(members, each => IsRemote(each) || InstancesOf(each).Any(static one => one.IsHealthy));
+        ChainTarget target = Array.Find(usable, each => LossOf(each).Length == 0) ?? usable.FirstOrDefault() ?? members[0];
+        string[] passedOver = [.. members.TakeWhile(each => each != target)
+            .Select(each => $"{each.Id} is passed over: {Texts.FirstOf(LossOf(each), $"it has no healthy instance{AsFarAsVisible}")}")];
+        return PartOf(target, percent, isFailover: passedOver.Length > 0, request) with { PassedOver = passedOver };
+    }
+
+    private CallPart PartOf(ChainTarget target, double percent, bool isFailover, ArrivedRequest? request)
+    {
         if (IsInPeer(target))
-            return PartOf(Imported(target.Name), percent, target != primary);
+            return PartOf(Imported(target.Name), percent, isFailover);
         if (!MayRead(target.Name.Service))
         {
             Hinder($"the way ends at {target.Name.Service}, which the token may not read");
-            return new CallPart(target.Id, percent, target != primary, false, "", []) { HasWay = true, IsUndecided = true };
+            return new CallPart(target.Id, percent, isFailover, false, "", []) { HasWay = true, IsUndecided = true };
         }
 
         _usesGateways |= target.Name.Datacenter != _call.Datacenter && (target.MeshGatewayMode == "local" || UsesLocalGateways());
@@ -267,7 +278,7 @@ public sealed class CallExplainer
         if (doubt.Length > 0)
             Hinder($"whether {called} allows {_call.FullSource} {doubt}");
         bool hasWay = (isHealthy || IsRemote(target)) && !isClosed && request is not { Status: > 0 };
-        return new CallPart(target.Id, percent, target != primary, hasWay && isAllowed, reason, instances)
+        return new CallPart(target.Id, percent, isFailover, hasWay && isAllowed, reason, instances)
         {
             HasWay = hasWay,
             IsUndecided = doubt.Length > 0,

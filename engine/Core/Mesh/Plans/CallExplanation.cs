@@ -50,7 +50,7 @@ public sealed record CallExplanation(
 /// <summary>A part of the requests.</summary>
 /// <param name="Target">Id of the target that answers.</param>
 /// <param name="Percent">Size of the part.</param>
-/// <param name="IsFailover">True if the target answers for another one, which has no healthy instance.</param>
+/// <param name="IsFailover">True if the target answers for another one, which is lost or has no healthy instance.</param>
 /// <param name="Arrives">True if it is allowed, and an instance is healthy.</param>
 /// <param name="Reason">Why it is allowed or not.</param>
 /// <param name="Instances">The instances of the target.</param>
@@ -58,6 +58,9 @@ public sealed record CallPart(string Target, double Percent, bool IsFailover, bo
 {
     /// <summary>The service of the target, if its instances are known here.</summary>
     public string Service { get; init; } = "";
+
+    /// <summary>For each earlier member of a failover, why it gets no calls.</summary>
+    public IReadOnlyList<string> PassedOver { get; init; } = [];
 
     /// <summary>The name of the target's cluster in plans.</summary>
     public string Cluster { get; init; } = "";
@@ -96,6 +99,10 @@ public sealed record CallPart(string Target, double Percent, bool IsFailover, bo
         });
         json.MemberIfNotEmpty("Service"u8, Service);
         json.MemberIfNotEmpty("Request"u8, Request?.Line ?? "");
+        if (PassedOver.Count == 0)
+            return;
+        json.Name("PassedOver"u8);
+        json.StringList(PassedOver);
     }
 }
 

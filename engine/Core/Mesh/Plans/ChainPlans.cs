@@ -58,7 +58,7 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
         return [.. names];
     }
 
-    private static string MemberOf(string cluster, int place) => $"failover-target~{place}~{cluster}";
+    private static string MemberOf(string cluster, int place) => $"{PlanCluster.MemberPrefix}{place}~{cluster}";
 
     /// <summary>The cluster of a chain without routes and splits.</summary>
     public string Cluster => ClusterOf(chain.Start);
@@ -119,7 +119,8 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
         {
             string memberName = MemberOf(name, members.Count);
             members.Add(memberName);
-            builder.Add(MakeCluster(memberName, member, balancer));
+            PlanCluster made = MakeCluster(memberName, member, balancer);
+            builder.Add(made.Tls is { Peer.Length: > 0 } tls ? made with { PeerLostAtMs = builder.Peers.LostAtMs(tls.Peer) } : made);
         }
 
         builder.Add(new PlanCluster(name) { Protocol = chain.Protocol, ConnectTimeoutNs = target.ConnectTimeoutNs, Members = members });

@@ -50,15 +50,25 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
 
     private void AddDatacenter(string datacenter, ServiceInstance[] gateways)
     {
-        Lead($"{datacenter}.internal.{builder.TrustDomain}", gateways);
+        Lead($"{datacenter}.internal.{builder.TrustDomain}", gateways.Select(InWan));
         if (ServerGateways.LeadsToServers(registration))
-            Lead(ServerGateways.NameOf(null, datacenter, builder.Request.Domain), gateways.Where(static gateway => ServerGateways.LeadsToServers(gateway.Service)));
-
-        void Lead(string name, IEnumerable<ServiceInstance> through)
         {
-            Pass(name, through.Select(InWan));
+            IEnumerable<ServiceInstance> toServers = gateways.Where(static gateway => ServerGateways.LeadsToServers(gateway.Service));
+            Lead(ServerGateways.NameOf(null, datacenter, builder.Request.Domain), NeverClosed(toServers.Select(InWan)));
+        }
+
+        void Lead(string name, IEnumerable<PlanEndpoint> through)
+        {
+            Pass(name, through);
             _entrances.Add(new PlanEntrance { ServerNames = [$"*.{name}"], Cluster = name });
         }
+    }
+
+    /// <summary>Marks all endpoints of a way to servers healthy if none is, because the news of their recovery must take that way.</summary>
+    private static IEnumerable<PlanEndpoint> NeverClosed(IEnumerable<PlanEndpoint> endpoints)
+    {
+        PlanEndpoint[] all = [.. endpoints.Where(static endpoint => endpoint.Port > 0)];
+        return Array.Exists(all, static each => each.IsHealthy) ? all : all.Select(static each => each with { IsHealthy = true });
     }
 
     private static PlanEndpoint InWan(ServiceInstance gateway)
@@ -71,7 +81,8 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
     private void AddFederatedServers()
     {
         ServiceInstance[] servers = [.. builder.Instances(ServiceRecord.OfServers, inMesh: false)?.Instances ?? []];
-        Pass(ServerGateways.NameOf(null, builder.Request.Datacenter, builder.Request.Domain), servers.Select(static server => EndpointPlans.Of(server, null)));
+        Pass(ServerGateways.NameOf(null, builder.Request.Datacenter, builder.Request.Domain),
+            NeverClosed(servers.Select(static server => EndpointPlans.Of(server, null))));
         foreach (ServiceInstance server in servers)
             Pass(ServerGateways.NameOf(server.Node.Name, builder.Request.Datacenter, builder.Request.Domain), [EndpointPlans.Of(server, null) with { IsHealthy = true }]);
     }
@@ -103,8 +114,9 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
     {
         if (builder.Mesh?.Peering?.PeerThroughMeshGateways != true)
             return;
-        Pass(new PeerFacts { Datacenter = builder.Request.Datacenter, TrustDomain = builder.TrustDomain }.ServerName, (builder.Instances(ServiceRecord.OfServers, inMesh: false)?.Instances ?? [])
-            .Select(static server => EndpointPlans.Of(server, null) with { Port = PortOf(server.Service.Meta?.GetValueOrDefault("grpc_tls_port")) }));
+        IEnumerable<PlanEndpoint> servers = (builder.Instances(ServiceRecord.OfServers, inMesh: false)?.Instances ?? []).Select(
+            static server => EndpointPlans.Of(server, null) with { Port = PortOf(server.Service.Meta?.GetValueOrDefault("grpc_tls_port")) });
+        Pass(new PeerFacts { Datacenter = builder.Request.Datacenter, TrustDomain = builder.TrustDomain }.ServerName, NeverClosed(servers));
         foreach (PeeringRecord peering in peerings.Where(static peering => peering is { IsDialer: true, HasEnded: false }))
             Pass(peering.Remote.ServerName, (peering.ManualAddresses.Count > 0 ? peering.ManualAddresses : peering.Remote.Addresses).Select(EndpointOf));
     }

@@ -20,6 +20,9 @@ internal sealed class PeerPlans(PlanBuilder builder)
     public PeerService Find(TargetName name) =>
         new(name, TrustIn(name.Peer), (PeerMeta?)builder.AboutEndpoints(name.Service, PeerService.MetaOf, name.Peer));
 
+    /// <inheritdoc cref="PlanCluster.PeerLostAtMs"/>
+    public long LostAtMs(string peer) => (long)builder.Ask(TableRead.LossOf(peer))!;
+
     /// <summary>Returns the peers whose calls can arrive at a service.</summary>
     public string[] CallersOf(string service)
     {

@@ -8,6 +8,9 @@ namespace Praetor.Core.Mesh.Plans;
 /// <param name="Name">Unique within the plan.</param>
 public sealed record PlanCluster([Field(FieldStyle.Shown)] string Name)
 {
+    /// <summary>Begins the name of each member of a failover.</summary>
+    public const string MemberPrefix = "failover-target~";
+
     /// <summary>tcp, http, http2 or grpc.</summary>
     [Field(FieldStyle.Shown)] public string Protocol { get; init; } = "tcp";
 
@@ -41,8 +44,25 @@ public sealed record PlanCluster([Field(FieldStyle.Shown)] string Name)
     /// <summary>How instances are taken out of use after errors. Null: the default.</summary>
     public PassiveHealthCheck? PassiveHealthCheck { get; init; }
 
+    /// <summary>After this time a pooled connection gets no further request; 0 for no limit.</summary>
+    public long MaxConnectionAgeNs { get; init; }
+
+    /// <summary>For a member of a failover in a peer whose stream is lost: since when, in milliseconds since 1970. Otherwise 0.</summary>
+    public long PeerLostAtMs { get; init; }
+
+    /// <summary>Set by the proxy's supply if it has never had the endpoints. That is not the same as having none.</summary>
+    [Field("Unknown")] public bool IsUnknown { get; init; }
+
+    /// <summary>Set by the proxy's supply for a member of a failover whose datacenter or peer is lost.</summary>
+    [Field("Lost")] public bool IsLost { get; init; }
+
     /// <summary>The instances, in the order of the catalog.</summary>
     public IReadOnlyList<PlanEndpoint> Endpoints { get; init; } = [];
+
+    /// <summary>True if the servers of this datacenter cannot plan its endpoints, so that the proxy's supply fills them in.</summary>
+    public bool IsFar => Query.Length > 0 || Remote is not null;
+
+    public bool IsFailoverMember => Name.StartsWith(MemberPrefix, StringComparison.Ordinal);
 
     /// <summary>Set by planners in place of <see cref="Endpoints"/>, if these follow the catalog. Finished plans have none.</summary>
     internal EndpointSource? Source { get; init; }

@@ -297,6 +297,10 @@ internal sealed class TableRead(WatchTable table, Func<StateRoot, long> indexOf,
     public static TableRead TrustIn(string peer, bool mustOwnDomain = false) => new(WatchTable.Peerings, static root => root.Peerings.Index,
         root => mustOwnDomain && root.Peerings.Find(peer)?.OwnsTrustDomain != true ? null : PeerTrust.Of(root, peer));
 
+    /// <summary>When the stream of a peer was lost, in milliseconds since 1970; 0 while it is not.</summary>
+    public static TableRead LossOf(string peer) => new(WatchTable.Peerings, static root => root.Peerings.Index,
+        root => root.Peerings.Find(peer)?.LostAt?.ToUnixTimeMilliseconds() ?? 0L);
+
     public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(WatchTopic.Table(table));
 
     public override object? Ask(StateRoot root) => ask is null ? indexOf(root) : ask(root);

@@ -30,6 +30,9 @@ internal sealed partial class ProxyConfig : IDocument
     /// <summary>As a text, because a wrong number would be read as 0, which is no limit.</summary>
     public string IdleTimeoutMs { get; private set; } = "";
 
+    /// <summary>The age of pooled connections that pass a mesh gateway. A text for the same reason.</summary>
+    public string GatewayConnectionAgeMs { get; private set; } = "";
+
     /// <summary>Largest head of a request in KiB; 0 for the default.</summary>
     [Field("MaxRequestHeadersKB")] public long MaxHeadKb { get; private set; }
 

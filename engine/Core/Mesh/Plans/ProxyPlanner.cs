@@ -99,11 +99,13 @@ public static class ProxyPlanner
             builder.AddProblem($"max_request_headers_kb is ignored: it must be a whole number from 0 to {HttpRules.MaxHeadKb}");
         if (builder.Envoy is null && builder.Mesh?.HasCurves == true)
             builder.AddProblem("ECDHCurves of the mesh entry need Envoy: the built-in proxy uses the curves of the system's TLS library");
+        var pools = new GatewayPools(builder, proxy, config);
         ProxyPlan plan = builder.Build(proxy with { Proxy = central.Proxy }, service, identity);
         // The listeners are left out here, and not by the proxy, so that proxies of older releases close them, too.
         return plan with
         {
             Listeners = isClosed ? [] : plan.Listeners,
+            Clusters = [.. plan.Clusters.Select(pools.Apply)],
             PrometheusAddress = config.PrometheusAddress,
             MaxHeadKb = hasHeadLimit ? (int)config.MaxHeadKb : 0,
             IdleTimeoutNs = hasIdle ? ProxyConfig.TimeoutNs(idleMs) : 0,

@@ -14,17 +14,44 @@ public static class ServerGateways
     public static string NameOf(string? node, string datacenter, string domain) =>
         $"{(node is null ? "" : new string(Array.ConvertAll(node.ToCharArray(), static c => char.IsAsciiLetterOrDigit(c) || c == '.' ? c : '-')) + ".")}server.{datacenter}.{domain}".ToLowerInvariant();
 
-    /// <summary>The healthy gateways of this datacenter, as host:port in the LAN.</summary>
-    public static IEnumerable<string> Local(StateRoot root) => PeerAddresses.Gateways(root, PeerAddresses.GatewayNames(root)).Where(IsUsable).Select(PeerAddresses.LanOf).Select(PeerAddresses.Text);
+    /// <summary>The gateways of this datacenter to try, as host:port in the LAN.</summary>
+    public static IEnumerable<string> Local(StateRoot root) =>
+        ToTry(PeerAddresses.Gateways(root, PeerAddresses.GatewayNames(root))).Select(PeerAddresses.LanOf).Select(PeerAddresses.Text);
 
-    /// <summary>The healthy gateways of another datacenter, as host:port in the WAN.</summary>
+    /// <summary>The gateways of another datacenter to try, as host:port in the WAN.</summary>
     public static IEnumerable<string> Of(StateRoot root, string datacenter) =>
-        (root.FederationStates.ByDatacenter.GetValueOrDefault(datacenter)?.MeshGateways ?? []).Where(IsUsable).Select(PeerAddresses.WanOf).Select(PeerAddresses.Text);
+        ToTry(root.FederationStates.ByDatacenter.GetValueOrDefault(datacenter)?.MeshGateways ?? [])
+            .Select(PeerAddresses.WanOf).Select(PeerAddresses.Text);
 
-    /// <summary>The datacenters with a healthy gateway.</summary>
+    /// <summary>The datacenters with a gateway.</summary>
     public static IEnumerable<string> Datacenters(StateRoot root) => root.FederationStates.ByDatacenter.Keys.Where(datacenter => Of(root, datacenter).Any());
+
+    /// <summary>
+    /// Returns the gateways to store for a datacenter. If it reports none that leads to servers, those that did stay as critical ones:
+    /// with a copy that has no address, other datacenters could never learn that a gateway is back.
+    /// </summary>
+    public static ServiceInstance[] KeepingLast(ServiceInstance[] reported, ServiceInstance[] stored)
+    {
+        if (Array.Exists(reported, static gateway => LeadsToServers(gateway.Service)))
+            return reported;
+        bool IsReplaced(ServiceInstance old) =>
+            Array.Exists(reported, each => each.Node.Name == old.Node.Name && each.Service.Id == old.Service.Id);
+        return [.. reported, .. stored.Where(old => LeadsToServers(old.Service) && !IsReplaced(old)).Select(AsDeregistered)];
+    }
 
     internal static bool LeadsToServers(ServiceRecord gateway) => gateway.Meta?.GetValueOrDefault(MetaKey) == "1";
 
-    private static bool IsUsable(ServiceInstance gateway) => gateway.NotCritical && LeadsToServers(gateway.Service);
+    private static ServiceInstance[] ToTry(ServiceInstance[] gateways) =>
+        PeerAddresses.HealthyOrAll(Array.FindAll(gateways, static gateway => LeadsToServers(gateway.Service)));
+
+    private static ServiceInstance AsDeregistered(ServiceInstance gateway) => new(gateway.Node, gateway.Service,
+    [
+        new CheckRecord
+        {
+            Node = gateway.Node.Name,
+            CheckId = "_deregistered",
+            Name = "The gateway is no longer registered",
+            Status = CheckStatus.Critical,
+        },
+    ]);
 }

@@ -23,6 +23,9 @@ public abstract class XdsStream
     private readonly bool _isDelta;
     private List<XdsResponse>? _responses;
     private Func<string, XdsResource?>? _standIns;
+
+    /// <summary>The clusters that the proxy keeps as it has them from an earlier stream.</summary>
+    private HashSet<string>? _leftAlone;
     private uint _nonces;
     private bool _mayRelease;
     private bool _isConfigured;
@@ -48,8 +51,10 @@ public abstract class XdsStream
     /// <summary>Sets all that the proxy should have. Nothing is sent before the first call.</summary>
     /// <param name="resources">The configuration.</param>
     /// <param name="standIns">Gives the routes for a name that has left it, or null if the last ones are to stay. Optional.</param>
+    /// <param name="unknown">Clusters that are empty only because their endpoints are not known. Optional.</param>
     /// <exception cref="ArgumentException">Two resources have the same type and name. The stream is as it was.</exception>
-    public XdsStep Configure(IReadOnlyList<XdsResource> resources, Func<string, XdsResource?>? standIns = null)
+    public XdsStep Configure(
+        IReadOnlyList<XdsResource> resources, Func<string, XdsResource?>? standIns = null, IReadOnlyList<string>? unknown = null)
     {
         HashSet<string>[] names = Array.ConvertAll(_senders, static _ => new HashSet<string>(StringComparer.Ordinal));
         foreach (XdsResource resource in resources)
@@ -58,7 +63,7 @@ public abstract class XdsStream
                 throw new ArgumentException($"two resources of the type {resource.Type.Url()} are named \"{resource.Name}\"");
         }
 
-        bool changed = Put(resources);
+        bool changed = Put(WithoutLeftAlone(resources, unknown ?? []));
         foreach (TypeSender sender in _senders)
         {
             if (_isConfigured && sender.Ledger.RetiredCount > MaxRetired)
@@ -76,6 +81,18 @@ public abstract class XdsStream
 
     /// <summary>Replaces or adds some resources, at a cost that does not depend on the others. It is meant for endpoints.</summary>
     public XdsStep Change(params IReadOnlyList<XdsResource> resources) => Put(resources) ? Retry() : new([]);
+
+    /// <summary>Removes the listeners with intentions, and those with some names. The next configuration brings them back.</summary>
+    public XdsStep CloseInbound(Predicate<string> isInbound)
+    {
+        foreach (TrackedResource entry in _listeners.MaySendEarly ? _listeners.Ledger.Entries.ToArray() : [])
+        {
+            if (entry.Wanted is { Rules: not 0 } || isInbound(entry.Name))
+                CloseEarly(entry);
+        }
+
+        return new(TakeResponses());
+    }
 
     /// <summary>Offers one refused resource of each type again, as each change does. A taken port, say, may be free by now.</summary>
     public XdsStep Retry()
@@ -122,6 +139,21 @@ public abstract class XdsStream
         sender.Ledger.IsOpen = true;
         _mayRelease |= !_isDelta || type != XdsType.Endpoints;
         return new(Round(), words is null ? null : $"proxy {XdsRefusal.Clean(Node.Id)} has refused an update of the type {type}: {words}");
+    }
+
+    /// <summary>
+    /// Leaves out each unknown cluster that the proxy has from an earlier stream, with its endpoints: what the proxy has may work.
+    /// It is told that these endpoints do not exist, which ends a wait for them and removes nothing.
+    /// </summary>
+    private IReadOnlyList<XdsResource> WithoutLeftAlone(IReadOnlyList<XdsResource> resources, IReadOnlyList<string> unknown)
+    {
+        HashSet<string> left = [.. unknown.Where(name => _clusters.Ledger.Find(name) is { Wanted: null, IsAtWork: true })];
+        _leftAlone = left.Count > 0 ? left : null;
+        if (_leftAlone is null)
+            return resources;
+        bool IsLeft(XdsResource each) => each.Type == XdsType.Cluster && left.Contains(each.Name);
+        HashSet<string> endpoints = [.. resources.Where(IsLeft).SelectMany(static cluster => cluster.Children)];
+        return [.. resources.Where(each => !IsLeft(each) && !(each.Type == XdsType.Endpoints && endpoints.Contains(each.Name)))];
     }
 
     private bool Put(IReadOnlyList<XdsResource> resources)
@@ -186,6 +218,11 @@ public abstract class XdsStream
         // Last, so that a cluster which is refused again and again does not keep the listeners waiting.
         Send(_clusters, retries: true);
         Send(_endpoints, retries: false);
+        return TakeResponses();
+    }
+
+    private IReadOnlyList<XdsResponse> TakeResponses()
+    {
         IReadOnlyList<XdsResponse> responses = _responses ?? (IReadOnlyList<XdsResponse>)[];
         _responses = null;
         return responses;
@@ -247,12 +284,17 @@ public abstract class XdsStream
             return;
         foreach (TrackedResource entry in ledger.Entries)
         {
-            if (!_listeners.MaySendEarly || entry is not { IsRetired: true, Wanted.Rules: not 0 })
-                continue;
-            ledger.Release(entry);
-            if (ledger.Covers(entry) && (entry.IsInFlight || entry.Held is not null))
-                (_responses ??= []).Add(_listeners.Early([entry], ref _nonces));
+            if (_listeners.MaySendEarly && entry is { IsRetired: true, Wanted.Rules: not 0 })
+                CloseEarly(entry);
         }
+    }
+
+    /// <summary>Removes a listener without waiting for any answer.</summary>
+    private void CloseEarly(TrackedResource listener)
+    {
+        _listeners.Ledger.Release(listener);
+        if (_listeners.Ledger.Covers(listener) && (listener.IsInFlight || listener.Held is not null))
+            (_responses ??= []).Add(_listeners.Early([listener], ref _nonces));
     }
 
     /// <summary>A draining listener keeps its routes, whose clusters may be gone. A new one that names them uses them at once.</summary>
@@ -295,6 +337,7 @@ public abstract class XdsStream
         HashSet<string> used =
             [.. _routes.Ledger.Entries.SelectMany(static each => each is { IsNamed: true, IsRetired: true } ? each.Wanted!.Clusters : [])];
         used.UnionWith([.. used.SelectMany(name => _clusters.Ledger.Find(name)?.Wanted?.Members ?? [])]);
+        used.UnionWith(_leftAlone ?? []);
         bool keepsAll = _routes.Ledger.Entries.Any(static each => each is { Wanted: null, IsInherited: true } or { Refusal: not null })
             || _clusters.Ledger.Refused.Any(each => used.Contains(each.Name));
         foreach (TypeSender sender in _senders)

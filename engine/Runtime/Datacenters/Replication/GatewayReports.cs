@@ -1,5 +1,6 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -106,9 +107,11 @@ public sealed class GatewayReports(ServerRuntime server, Federation federation, 
     private async Task<string?> StoreAsync(string datacenter, byte[] gateways, CancellationToken cancellation)
     {
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
-        if (root.FederationStates.ByDatacenter.TryGetValue(datacenter, out FederationState? stored) && gateways.AsSpan().SequenceEqual(InstanceCodec.Encode(stored.MeshGateways)))
+        FederationState? stored = root.FederationStates.ByDatacenter.GetValueOrDefault(datacenter);
+        ServiceInstance[] all = ServerGateways.KeepingLast(InstanceCodec.Decode(gateways), stored?.MeshGateways ?? []);
+        if (stored is not null && InstanceCodec.Encode(all).AsSpan().SequenceEqual(InstanceCodec.Encode(stored.MeshGateways)))
             return null;
-        var wanted = new FederationState(datacenter, InstanceCodec.Decode(gateways), time.GetUtcNow().UtcDateTime);
+        var wanted = new FederationState(datacenter, all, time.GetUtcNow().UtcDateTime);
         return (await server.ProposeAsync(new SetFederationState(wanted).Encode(), cancellation).ConfigureAwait(false)).Refusal;
     }
 

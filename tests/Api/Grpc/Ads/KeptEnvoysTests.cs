@@ -42,7 +42,7 @@ public sealed class KeptEnvoysTests
     {
         bool isAsked = false;
         await using var kept = new KeptEnvoys(static (_, _) => true, null, _time);
-        kept.Follow(s_proxy, _tokens, () => isAsked = true);
+        kept.Follow(s_proxy, _tokens, far: null, () => isAsked = true);
 
         kept.Find(s_proxy, reader, token, isChecked ? Caller.Unrestricted : s_unresolved);
 

@@ -108,6 +108,8 @@ internal static class SidecarScenes
             Sidecar(ofUpstreams: "{'protocol':'grpc','connect_timeout_ms':66000,'mesh_gateway':{'mode':'local'}}").Resolver("db", Slow),
         ["Upstreams/failover"] = () => Sidecar().InMesh("fail", "10.20.1.1", "10.20.1.2")
             .Resolver("db", Slow + ",'Failover':{'*':{'Service':'fail'}}"),
+        ["Upstreams/aged-grpc"] = () => BehindGateway("grpc"),
+        ["Upstreams/aged-http"] = () => BehindGateway("http"),
         ["Upstreams/failover-remote"] = () => FailingOver("remote"),
         ["Upstreams/failover-local"] = () => FailingOver("local")
             .With(["10.10.1.1", "10.10.1.2"], new() { Kind = ServiceKinds.MeshGateway, Id = "gw", Name = "gw", Port = 8443 }),
@@ -180,6 +182,11 @@ internal static class SidecarScenes
         Calling().Proxy(proxy => proxy with { ExposePaths = paths }).Registered(proxy => proxy with { Address = "1.2.3.4", Port = 8080 });
 
     private static Scene Logging(string more) => Sidecar().Entry("proxy-defaults", "global", $"'AccessLogs':{{'Enabled':true{more}}}");
+
+    private static Scene BehindGateway(string protocol) => Sidecar()
+        .Entry("service-defaults", "db", $"'Protocol':'{protocol}','MeshGateway':{{'Mode':'remote'}}")
+        .Entry("service-defaults", "web", "'MaxInboundConnections':5000")
+        .Resolver("db", "'Redirect':{'Datacenter':'dc2'}");
 
     private static Scene FailingOver(string mode) => Sidecar().Entry("service-defaults", "db", $"'MeshGateway':{{'Mode':'{mode}'}}")
         .Resolver("db", Slow + ",'Failover':{'*':{'Datacenters':['dc2']}}");

@@ -1,0 +1,75 @@
+using Praetor.Api.Proxy;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Supply;
+using Praetor.Runtime.Datacenters;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>All that is followed for one proxy, built-in or Envoy: its plan, and what that refers to. For one caller at a time.</summary>
+internal sealed class ProxyInputs : IAsyncDisposable
+{
+    private readonly FollowedInputs _others;
+    private readonly SetupComposer _composer;
+
+    /// <param name="source">Of the proxy.</param>
+    /// <param name="fence">Limits its files.</param>
+    /// <param name="time">Clock.</param>
+    /// <param name="planChanged">Called on any thread.</param>
+    /// <param name="othersChanged">The same for all inputs but the plan.</param>
+    public ProxyInputs(ProxySource source, ProxyFence fence, TimeProvider time, Action planChanged, Action othersChanged)
+    {
+        _others = new FollowedInputs(time, othersChanged);
+        _composer = new SetupComposer(source, _others, source.FollowersOf(time), fence);
+        Plan = new FollowedPlan(source, time, planChanged);
+    }
+
+    public FollowedPlan Plan { get; }
+
+    /// <summary>True if an input beside the plan has changed since the last setup.</summary>
+    public bool HasNews => _others.HasNews;
+
+    /// <summary>Why inputs beside the plan are not current.</summary>
+    public IEnumerable<ProxyProblem> Failures => _others.Failures;
+
+    /// <inheritdoc cref="SetupComposer.Predecessor"/>
+    public ProxyPlan? Predecessor
+    {
+        get => _composer.Predecessor;
+        set => _composer.Predecessor = value;
+    }
+
+    /// <summary>Makes a setup that the caller must give to the proxy. Null while an input is missing.</summary>
+    /// <param name="offer">The newest result of <see cref="FollowedPlan.Offer"/>.</param>
+    /// <param name="inUse">The setup that the proxy has. Optional.</param>
+    /// <param name="otherwise">The plan to go on with if none is offered, so that certificates are still renewed. Optional.</param>
+    /// <param name="presence">Is told whether the proxy's agent still knows it. Optional.</param>
+    public async ValueTask<ProxySetup?> ComposeAsync(
+        Followed<ProxyPlan> offer, ProxySetup? inUse, ProxyPlan? otherwise = null, ProxyPresence? presence = null)
+    {
+        _others.BeginRound();
+        presence?.Step(IsRegistered(offer), _others.Alarm.NowMs);
+        _others.WakeAt(presence?.WakeAtMs);
+        _composer.IsOverdue = Plan.IsOverdue;
+        _composer.IsPlanCurrent = offer.Failure is null;
+        ProxySetup? setup = _composer.Complete(offer.Value ?? otherwise, inUse);
+        if (offer.Value is { } plan)
+            Plan.Tell(setup is null ? new PlanEvent.Postponed(plan) : new PlanEvent.Taken());
+        await _others.EndRoundAsync().ConfigureAwait(false);
+        return setup;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Plan.DisposeAsync().ConfigureAwait(false);
+        await _others.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>A catalog without the proxy proves nothing by itself: after a restore, its agent is about to register it again.</summary>
+    private bool? IsRegistered(Followed<ProxyPlan> offer)
+    {
+        if (offer.Failure?.Rejection == Rejection.NotFound)
+            return _composer.Facts() is { } facts ? !facts.IsUnregistered : null;
+        return offer is { Value: not null, Failure: null } ? true : null;
+    }
+}

@@ -1,0 +1,214 @@
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Supply;
+
+namespace Praetor.Tests.Simulation.Supply;
+
+/// <summary>One proxy with a failover and a lone far target, while datacenters and peers go and come. The README has the rules.</summary>
+internal sealed class FarScenario
+{
+    private const long StepMs = 1_000, TroubleMs = 900_000, EndMs = TroubleMs + 400_000, WallAtStartMs = 1_800_000_000_000;
+    private const string Far = "far", Peer = "peer", Local = "local", Lone = "lone";
+
+    private static readonly string[] s_modes = ["none", "local", "remote"];
+
+    private readonly int _seed;
+    private readonly SupplySabotage _sabotage;
+    private readonly Random _random;
+    private readonly bool _isEnvoy;
+    private readonly string _mode;
+    private readonly string[] _members = [Far, Peer];
+    private readonly Dictionary<string, Place> _places = new() { [Far] = new(), [Peer] = new() };
+    private FarSupply _supply = new();
+
+    /// <summary>The last result of the supply, and what the data plane has.</summary>
+    private ProxyPlan? _inUse, _running;
+    private bool _isLocalHealthy = true;
+    private bool _hasInstances;
+    private bool _mayLackLone;
+    private bool _isWoken = true;
+    private long _serversBackMs;
+    private long _startedMs;
+    private long _nowMs;
+
+    public FarScenario(int seed, SupplySabotage sabotage)
+    {
+        _seed = seed;
+        _sabotage = sabotage;
+        _random = new Random(seed);
+        _isEnvoy = seed % 2 == 0;
+        _mode = s_modes[seed % s_modes.Length];
+        _random.Shuffle(_members);
+        _members = [.. _members, Local];
+    }
+
+    private bool HasServers => _nowMs >= _serversBackMs;
+
+    public void Run()
+    {
+        for (; _nowMs < EndMs; _nowMs += StepMs)
+        {
+            if (_nowMs is > 0 and < TroubleMs && _random.Next(20) == 0)
+                Trouble();
+            foreach (Place place in _places.Values)
+                _isWoken |= place.Advance(_nowMs, HasServers);
+            if (_isWoken || _nowMs >= _supply.WakeAtMs)
+                Supply();
+            Judge();
+        }
+
+        Demand(Serving() == _members[0], "no return");
+    }
+
+    private void Trouble()
+    {
+        bool isPeer = _random.Next(2) == 0;
+        Place place = _places[isPeer ? Peer : Far];
+        switch (_random.Next(9))
+        {
+            case 0:
+                // An election. The stream of a peer breaks at it.
+                place.Suffer(isPeer ? Contact.Absent : Contact.Silent, _nowMs, _random.Next(1, 10));
+                break;
+            case 1:
+                place.Suffer(Contact.Absent, _nowMs, _random.Next(1, 25));
+                break;
+            case 2 or 3:
+                // Short losses in a row are a flapping link.
+                place.Suffer(isPeer ? Contact.Absent : Contact.Failed, _nowMs, _random.Next(1, 75));
+                break;
+            case 4:
+                _serversBackMs = _nowMs + (_random.Next(1, 70) * StepMs);
+                break;
+            case 5 or 6:
+                _isLocalHealthy = _random.Next(4) > 0;
+                _isWoken = true;
+                break;
+            case 7 or 8 when HasServers:
+                Restart(ofAgent: _random.Next(2) == 0);
+                break;
+        }
+    }
+
+    /// <summary>A built-in proxy has its setup on disk. An Envoy keeps its own over a restart of its agent, and else gets the agent's.</summary>
+    private void Restart(bool ofAgent)
+    {
+        _supply = new FarSupply();
+        _hasInstances = false;
+        _isWoken = true;
+        _startedMs = _nowMs;
+        if ((_isEnvoy && ofAgent) || _sabotage == SupplySabotage.PredecessorUntold)
+            _inUse = null;
+        if (_isEnvoy && !ofAgent)
+        {
+            _mayLackLone |= _inUse is not null && _inUse.Clusters[^1].IsUnknown;
+            _running = null;
+        }
+    }
+
+    private void Supply()
+    {
+        _isWoken = false;
+        Contact contact = _places[Far].Seen;
+        _hasInstances |= contact == Contact.Answers;
+        PlanEndpoint[]? instances = _hasInstances ? Plans.Healthy(1) : null;
+        contact = (_sabotage, contact) switch
+        {
+            (SupplySabotage.LossUntold, Contact.Failed) => Contact.Silent,
+            (SupplySabotage.SilenceAsLoss, Contact.Silent) => Contact.Failed,
+            _ => contact,
+        };
+        var report = new FarReport(contact, instances) { Gateways = instances };
+        PlanCluster failover = new("api") { Members = [.. _members.Select(NameOf)] };
+        ProxyPlan plan = Plans.Of([failover, .. _members.Select(ClusterOf), ClusterOf(Lone) with { Name = Lone }]);
+        var seen = new FarEvent(plan, [.. plan.Clusters.Select(each => each.IsFar ? report : null)], _inUse)
+        {
+            IsPlanCurrent = HasServers,
+            WallMs = WallAtStartMs + _nowMs,
+        };
+        _inUse = plan with { Clusters = _supply.Step(seen, _nowMs) };
+        _running = Plans.Applied(Failovers.PassOverLost(_inUse), _isEnvoy && _sabotage != SupplySabotage.UnknownAsNone ? _running : null);
+    }
+
+    private static string NameOf(string member) => PlanCluster.MemberPrefix + member;
+
+    private PlanCluster ClusterOf(string member)
+    {
+        var cluster = new PlanCluster(NameOf(member)) { Tls = new PlanClientTls(member, "leaf/web", []), Endpoints = Plans.Healthy(2) };
+        return member switch
+        {
+            Local => cluster with { Endpoints = [cluster.Endpoints[0] with { IsHealthy = _isLocalHealthy }] },
+            Peer => cluster with
+            {
+                Tls = cluster.Tls with { Peer = "east" },
+                PeerLostAtMs = _places[Peer].MarkedMs is { } marked ? WallAtStartMs + marked : 0,
+            },
+            _ => cluster with { Remote = new PlanRemote("dc2", member, null, _mode), Endpoints = _mode == "local" ? cluster.Endpoints : [] },
+        };
+    }
+
+    private bool IsHealthy(string name) => _running!.Clusters.Single(each => each.Name == name).Endpoints.Any(static each => each.IsHealthy);
+
+    private string? Serving() => Array.Find(_members, member => IsHealthy(NameOf(member)));
+
+    private void Judge()
+    {
+        // An Envoy and its agent that both restart within an outage have nothing left.
+        _mayLackLone &= !_hasInstances;
+        Demand(IsHealthy(Lone) || _mayLackLone, "a lone target has lost its endpoints");
+        bool hasRestarted = _isEnvoy && !_hasInstances;
+        Demand(Serving() is not null || hasRestarted, "no member serves");
+        foreach ((string name, Place place) in _places)
+        {
+            long limitMs = place.Seen == Contact.Failed ? 5_000 : FarPlace.AbsentGraceMs + StepMs;
+            bool isLongLost = _nowMs - Math.Max(place.BadSinceMs ?? _nowMs, _startedMs) > limitMs;
+            Demand(!(isLongLost && _isLocalHealthy && Serving() == name), "no failover");
+            bool isLost = _inUse!.Clusters.Single(each => each.Name == NameOf(name)).IsLost;
+            bool isNews = place.WasLost != isLost;
+            Demand(!(isNews && isLost) || place.IsLossReal(_nowMs), "traffic has moved without a loss");
+            Demand(!(isNews && !isLost) || _nowMs == _startedMs || _nowMs - place.GoodSinceMs >= FarPlace.SettleMs, "traffic swings");
+            place.WasLost = isLost;
+        }
+    }
+
+    private void Demand(bool holds, string violation) => Assert.True(holds, $"seed {_seed} at {_nowMs} ms: {violation}");
+
+    /// <summary>A datacenter or a peer, and what the caller's servers see of it.</summary>
+    private sealed class Place
+    {
+        private Contact _trouble = Contact.Answers;
+        private long _untilMs;
+
+        public Contact Seen { get; private set; } = Contact.Answers;
+
+        /// <summary>Since when it is seen as failed or absent without a break, and the same for answering.</summary>
+        public long? BadSinceMs { get; private set; }
+
+        public long? GoodSinceMs { get; private set; } = 0;
+
+        /// <summary>The time in the stored mark of a lost stream. Without servers, the plan keeps it.</summary>
+        public long? MarkedMs { get; private set; }
+
+        public bool WasLost { get; set; }
+
+        public void Suffer(Contact trouble, long nowMs, int seconds)
+        {
+            _trouble = trouble;
+            _untilMs = nowMs + (seconds * StepMs);
+        }
+
+        public bool IsLossReal(long nowMs) => Seen == Contact.Failed || nowMs - MarkedMs >= FarPlace.AbsentGraceMs;
+
+        /// <summary>Returns true if the servers see something else than before.</summary>
+        public bool Advance(long nowMs, bool hasServers)
+        {
+            Contact before = Seen;
+            Seen = !hasServers ? Contact.Silent : nowMs < _untilMs ? _trouble : Contact.Answers;
+            bool isBad = Seen is Contact.Absent or Contact.Failed;
+            BadSinceMs = !isBad ? null : Seen == before ? BadSinceMs : nowMs;
+            GoodSinceMs = Seen == Contact.Answers ? GoodSinceMs ?? nowMs : null;
+            if (hasServers)
+                MarkedMs = isBad ? MarkedMs ?? nowMs : null;
+            return Seen != before;
+        }
+    }
+}

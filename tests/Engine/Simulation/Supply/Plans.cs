@@ -1,0 +1,29 @@
+using Praetor.Core.Mesh.Plans;
+
+namespace Praetor.Tests.Simulation.Supply;
+
+/// <summary>The small plans of the scenarios.</summary>
+internal static class Plans
+{
+    public static PlanEndpoint[] Healthy(int port) => [new("10.0.0.1", port, IsHealthy: true, Weight: 1)];
+
+    public static ProxyPlan Of(IEnumerable<PlanCluster> clusters) => new()
+    {
+        Node = "n",
+        Id = "web",
+        Kind = "connect-proxy",
+        Service = "web",
+        Datacenter = "dc1",
+        TrustDomain = "td",
+        Identity = "",
+        Roots = [],
+        Listeners = [],
+        Clusters = [.. clusters],
+    };
+
+    /// <summary>Returns what a data plane has after a plan. An Envoy keeps the clusters that it is told are unknown.</summary>
+    public static ProxyPlan Applied(ProxyPlan plan, ProxyPlan? held) => plan with
+    {
+        Clusters = [.. plan.Clusters.Select(each => each.IsUnknown ? held?.Clusters.FirstOrDefault(old => old.Name == each.Name) ?? each : each)],
+    };
+}
