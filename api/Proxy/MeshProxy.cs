@@ -89,7 +89,7 @@ internal sealed class MeshProxy : IAsyncDisposable
         lock (_gate)
         {
             foreach (PlanCluster plan in _isStopping ? [] : changed)
-                _parts.Cluster(plan.Name)?.UpdateEndpoints(plan);
+                _parts.UpdateEndpoints(plan);
         }
     }
 

@@ -28,6 +28,7 @@ internal sealed class PlanParts(ProxyServices services)
     private readonly Kept<RateLimiter> _limiters = new();
     private readonly Kept<EntranceStats> _entranceStats = new();
     private readonly LogPace _logFailures = new(services.Time);
+    private readonly HashSet<string> _brokenClusters = [];
     private Dictionary<string, Cluster> _clustersByName = [];
     private Dictionary<string, Credential?> _credentialsByName = [];
     private Dictionary<string, Cluster> _byServerName = [];
@@ -61,6 +62,7 @@ internal sealed class PlanParts(ProxyServices services)
     {
         _setup = setup;
         Problems = [];
+        _brokenClusters.Clear();
         _local = BundleOf("", Plan.TrustDomain, setup.Roots);
         _credentialsByName = setup.Certificates.Keys.ToDictionary(static name => name, name => CredentialOf(name, setup.Certificates[name]));
         Log = Plan.AccessLogs is { } logs ? _logs.Get(logs.ToString(), () => Try("access logs", () => new AccessLog(logs, NoteLogFailure))) : null;
@@ -68,7 +70,8 @@ internal sealed class PlanParts(ProxyServices services)
         (_clustersByName, _byServerName) = ([], new(StringComparer.OrdinalIgnoreCase));
         foreach (PlanCluster cluster in Plan.Clusters.OrderBy(static cluster => cluster.Members.Count))
             AddOrEmpty(cluster);
-        List<ListenerRules> listeners = [.. Plan.Listeners.Select(listener => new ListenerRules(listener, [.. listener.Entrances.Select(entrance => EntranceOrRefusal(entrance, listener))], Log))];
+        List<ListenerRules> listeners = [.. Plan.Listeners.Select(listener =>
+            new ListenerRules(listener, [.. listener.Entrances.Select(entrance => EntranceOrRefusal(entrance, listener))], Log))];
         // The socket of :: takes both families by itself.
         foreach (ListenerRules first in listeners.FindAll(static each => each.Plan.SecondAddress is not ("" or Hosts.Any4)))
             listeners.Add(first with { Plan = first.Plan with { Address = first.Plan.SecondAddress, SecondAddress = first.Plan.Address } });
@@ -93,6 +96,13 @@ internal sealed class PlanParts(ProxyServices services)
     }
 
     public Cluster? Cluster(string name) => _clustersByName.GetValueOrDefault(name);
+
+    /// <summary>Gives a cluster other endpoints. One that could not be set up stays empty, because it lacks its TLS.</summary>
+    public void UpdateEndpoints(PlanCluster plan)
+    {
+        if (!_brokenClusters.Contains(plan.Name))
+            Cluster(plan.Name)?.UpdateEndpoints(plan);
+    }
 
     public Credential? Credential(string name) => _credentialsByName.GetValueOrDefault(name);
 
@@ -134,6 +144,7 @@ internal sealed class PlanParts(ProxyServices services)
         catch (Exception error) when (IsOfOnePart(error))
         {
             Problems.Add(new ProxyProblem($"the cluster {plan.Name} has no endpoints, because it cannot be set up: {error.Message}"));
+            _brokenClusters.Add(plan.Name);
             Add(new PlanCluster(plan.Name));
         }
     }
@@ -147,13 +158,21 @@ internal sealed class PlanParts(ProxyServices services)
         }
         catch (Exception error) when (IsOfOnePart(error))
         {
-            Problems.Add(new ProxyProblem($"a part of the listener {listener.Name} refuses calls, because it cannot be set up: {error.Message}"));
-            var refusing = new PlanEntrance { ServerNames = plan.ServerNames, Addresses = plan.Addresses, DestinationPort = plan.DestinationPort };
+            Problems.Add(new($"a part of the listener {listener.Name} refuses calls, because it cannot be set up: {error.Message}"));
+            var refusing = new PlanEntrance
+            {
+                ServerNames = plan.ServerNames,
+                Addresses = plan.Addresses,
+                DestinationPort = plan.DestinationPort,
+            };
             return new Entrance(refusing, listener, this);
         }
     }
 
-    /// <summary>True for a failure that costs only the part that met it. The end of the time for expressions ends all the work.</summary>
+    /// <summary>
+    /// True for a failure that costs only the part that met it. Whoever sets <see cref="Regexes"/> gets every failure, since the end of
+    /// that time is an exception, too.
+    /// </summary>
     private bool IsOfOnePart(Exception error) => error is not OutOfMemoryException && Regexes is null;
 
     private void Add(PlanCluster plan)

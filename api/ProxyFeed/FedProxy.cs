@@ -148,8 +148,10 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
                 bool isForgotten = presence.State == Presence.Forgotten;
                 if (setup is not null)
                 {
+                    await UseAsync(isForgotten ? WithoutGuarded(setup) : setup).ConfigureAwait(false);
+                    if (offer.Value is not null)
+                        inputs.Plan.Tell(new PlanEvent.Taken());
                     lastPlan = offer.Value ?? lastPlan;
-                    await UseAsync(isForgotten ? WithoutInbound(setup) : setup).ConfigureAwait(false);
                 }
 
                 if (setup is not null || time.GetElapsedTime(begun) > s_quietStart)
@@ -161,8 +163,12 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         }
     }
 
-    private static ProxySetup WithoutInbound(ProxySetup setup) =>
-        setup with { Plan = setup.Plan with { Listeners = [.. setup.Plan.Listeners.Where(static listener => !listener.IsInbound)] } };
+    /// <summary>Leaves out the listeners that ask intentions.</summary>
+    private static ProxySetup WithoutGuarded(ProxySetup setup)
+    {
+        static bool IsOpen(PlanListener listener) => listener.Entrances.All(static entrance => entrance.Access is null);
+        return setup with { Plan = setup.Plan with { Listeners = [.. setup.Plan.Listeners.Where(IsOpen)] } };
+    }
 
     private ProxyProblem[] ProblemsOf(Followed<ProxyPlan> offer, ProxyInputs inputs, bool isForgotten)
     {

@@ -8,7 +8,7 @@ internal static partial class FeedLog
 {
     /// <summary>The problem of a proxy that has outlived its registration.</summary>
     public static ProxyProblem Forgotten { get; } =
-        new("it is no longer registered, so it admits no new calls until it is registered again", ProblemKind.Plan);
+        new("it is no longer registered, and would learn of no deny: its listeners with intentions are closed", ProblemKind.Plan);
 
     [LoggerMessage(9300, LogLevel.Information, "Proxy loaded config and ready to serve: proxy={Proxy}")]
     public static partial void Ready(ILogger log, string proxy);

@@ -197,12 +197,12 @@ internal sealed class FollowedPlan : IAsyncDisposable
         return changed;
     }
 
-    /// <summary>Returns the clusters in which two offers differ. Null if more differs, or if other intentions are still to be taken.</summary>
+    /// <summary>Returns the clusters in which two offers differ. Null if more differs, or if other intentions are not taken yet.</summary>
     private List<(string Cluster, EndpointSet Set)>? Difference(Followed<ProxyPlan>? before, Followed<ProxyPlan> after)
     {
         if (after.Value is not null && _supply.State is SupplyState.Waiting or SupplyState.Overdue)
             return null;
-        if (after.IsPending || before?.IsSameAs(after) == true)
+        if ((after.IsPending && before?.Failure is null) || before?.IsSameAs(after) == true)
             return [];
         if (before?.Value is not { } old || after.Value is not { } plan
             || before.Failure?.Text != after.Failure?.Text || before.Obstacle != after.Obstacle)

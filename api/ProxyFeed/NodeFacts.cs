@@ -74,7 +74,8 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
         JsonElement facts = json.RootElement;
         return new NodeFacts(facts.Text(nameof(Address)), [.. facts.Field(nameof(Domains)).Elements().Select(static domain => domain.AsText())],
             [.. facts.Field(nameof(Checks)).Elements().Select(static check =>
-                new ExposePath((int)check.Number("ListenerPort"), check.Text(nameof(ExposePath.Path)), (int)check.Number("LocalPathPort"), check.Text("Protocol"), ParsedFromCheck: true))])
+                new ExposePath((int)check.Number("ListenerPort"), check.Text(nameof(ExposePath.Path)), (int)check.Number("LocalPathPort"),
+                    check.Text("Protocol"), ParsedFromCheck: true))])
         {
             IsUnregistered = facts.IsSet("Unregistered"),
         };

@@ -32,14 +32,7 @@ internal sealed class ProxyInputs : IAsyncDisposable
     /// <summary>Why inputs beside the plan are not current.</summary>
     public IEnumerable<ProxyProblem> Failures => _others.Failures;
 
-    /// <inheritdoc cref="SetupComposer.Predecessor"/>
-    public ProxyPlan? Predecessor
-    {
-        get => _composer.Predecessor;
-        set => _composer.Predecessor = value;
-    }
-
-    /// <summary>Makes a setup that the caller must give to the proxy. Null while an input is missing.</summary>
+    /// <summary>Makes a setup; null while an input is missing. The caller tells <see cref="Plan"/> when the proxy has taken it.</summary>
     /// <param name="offer">The newest result of <see cref="FollowedPlan.Offer"/>.</param>
     /// <param name="inUse">The setup that the proxy has. Optional.</param>
     /// <param name="otherwise">The plan to go on with if none is offered, so that certificates are still renewed. Optional.</param>
@@ -48,13 +41,11 @@ internal sealed class ProxyInputs : IAsyncDisposable
         Followed<ProxyPlan> offer, ProxySetup? inUse, ProxyPlan? otherwise = null, ProxyPresence? presence = null)
     {
         _others.BeginRound();
-        presence?.Step(IsRegistered(offer), _others.Alarm.NowMs);
+        presence?.Step(IsRegistered(offer, presence.State), _others.Alarm.NowMs);
         _others.WakeAt(presence?.WakeAtMs);
-        _composer.IsOverdue = Plan.IsOverdue;
-        _composer.IsPlanCurrent = offer.Failure is null;
-        ProxySetup? setup = _composer.Complete(offer.Value ?? otherwise, inUse);
-        if (offer.Value is { } plan)
-            Plan.Tell(setup is null ? new PlanEvent.Postponed(plan) : new PlanEvent.Taken());
+        ProxySetup? setup = _composer.Complete(offer.Value ?? otherwise, inUse, Plan.IsOverdue, isCurrent: offer.Failure is null);
+        if (setup is null && offer.Value is { } plan)
+            Plan.Tell(new PlanEvent.Postponed(plan));
         await _others.EndRoundAsync().ConfigureAwait(false);
         return setup;
     }
@@ -65,11 +56,12 @@ internal sealed class ProxyInputs : IAsyncDisposable
         await _others.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>A catalog without the proxy proves nothing by itself: after a restore, its agent is about to register it again.</summary>
-    private bool? IsRegistered(Followed<ProxyPlan> offer)
+    /// <summary>Tells whether the proxy is registered. If the catalog lacks it, its agent decides: that mends a restored catalog.</summary>
+    private bool? IsRegistered(Followed<ProxyPlan> offer, Presence before)
     {
-        if (offer.Failure?.Rejection == Rejection.NotFound)
-            return _composer.Facts() is { } facts ? !facts.IsUnregistered : null;
-        return offer is { Value: not null, Failure: null } ? true : null;
+        if (offer is { Value: not null, Failure: null })
+            return true;
+        bool isInDoubt = offer.Failure?.Rejection == Rejection.NotFound || before != Presence.Registered;
+        return isInDoubt && _composer.Facts() is { } facts ? !facts.IsUnregistered : null;
     }
 }

@@ -1,4 +1,5 @@
 using Praetor.Api.Client;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
@@ -45,6 +46,9 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
 
     /// <summary>True if calls without an intention are denied, even if the plan of the servers allows them.</summary>
     public bool DeniesByDefault { get; init; }
+
+    /// <summary>The far clusters of the proxy's last run, which count until it has a setup in use. Optional.</summary>
+    public ProxyPlan? Predecessor { get; init; }
 
     /// <summary>Follows roots and leaves together with other proxies. Optional.</summary>
     public FollowerShare? Share { get; init; }

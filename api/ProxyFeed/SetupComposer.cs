@@ -15,22 +15,15 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
     private (IReadOnlyList<PlanListener>? Planned, NodeFacts? Facts, IReadOnlyList<PlanListener> All) _exposed = (null, null, []);
     private (IReadOnlyList<PlanListener>? Planned, IReadOnlyList<PlanListener> All) _closed = (null, []);
 
-    /// <summary>True if the plan may have a deny that can wait no longer. The setup then goes without inputs that are still missing.</summary>
-    public bool IsOverdue { get; set; }
-
-    /// <summary>False while the source of the plan fails.</summary>
-    public bool IsPlanCurrent { get; set; } = true;
-
-    /// <summary>Gives far endpoints that are not known yet to a proxy that has no setup in use. Optional.</summary>
-    public ProxyPlan? Predecessor { get; set; }
-
     /// <summary>Returns what only the proxy's agent knows; null until it has answered.</summary>
     public NodeFacts? Facts() => inputs.Get("agent", "agent", FollowFacts()).Value;
 
     /// <summary>Returns the setup; null while an input is missing that it cannot do without.</summary>
     /// <param name="plan">Null while there is none.</param>
     /// <param name="inUse">Only its certificates and its far clusters count. Optional.</param>
-    public ProxySetup? Complete(ProxyPlan? plan, ProxySetup? inUse)
+    /// <param name="isOverdue">True if the plan may have a deny that can wait no longer. It then goes without missing inputs.</param>
+    /// <param name="isCurrent">False while the source of the plan fails.</param>
+    public ProxySetup? Complete(ProxyPlan? plan, ProxySetup? inUse, bool isOverdue = false, bool isCurrent = true)
     {
         // Roots are public, and a query without a token outlasts the proxy that has started it.
         Followed<TrustedRoots> trusted = inputs.Get("roots", "roots", source.Share?.Public("roots", FollowRoots) ?? FollowRoots(follow));
@@ -45,7 +38,7 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
             // A deny does not wait for the listeners of exposed checks.
             if (Facts() is { } facts)
                 (plan, hosts) = namesHosts ? (plan, facts.HostsOf(plan)) : (Expose(plan, facts), hosts);
-            else if (namesHosts || !IsOverdue)
+            else if (namesHosts || !isOverdue)
                 return null;
         }
 
@@ -53,11 +46,11 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
         {
             // A proxy that only calls others has no public port.
             Listeners = [.. plan.Listeners.Where(static listener => listener.Port > 0 || listener.SocketPath.Length > 0)],
-            Clusters = _endpoints.Complete(plan, inUse?.Plan ?? Predecessor, IsPlanCurrent),
+            Clusters = _endpoints.Complete(plan, inUse?.Plan ?? source.Predecessor, isCurrent),
         };
         SortedList<string, ProxyCertificate> certificates = _certificates.Of(complete, roots, hosts, inUse, out bool isPending);
         // An open port passes the proxy's check, so it must not open before it can take calls.
-        bool isEarly = (inputs.IsWaiting && !IsOverdue) || (isPending && inUse is null);
+        bool isEarly = (inputs.IsWaiting && !isOverdue) || (isPending && inUse is null);
         return isEarly ? null : new ProxySetup(complete, roots.Pems, certificates);
     }
 

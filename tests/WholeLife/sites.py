@@ -82,20 +82,21 @@ class Sites:
         return settings | {"server": True, "bootstrap_expect": 1}
 
     def services_on(self, agent):
+        hub = agent.host.hub
         services = []
         if agent.name in ("ag", "bg", "e1"):
             services.append({"name": "gate", "kind": "mesh-gateway", "address": agent.address, "port": GATEWAY_PORT,
                              "meta": {"consul-wan-federation": "1"}})
         for site in (site for site, host in INSTANCES.items() if host == agent.name):
-            services += [meshed(agent, f"api-{protocol}", f"{site}-{protocol}", local_service_address=agent.host.hub, local_service_port=port)
+            services += [meshed(agent, f"api-{protocol}", f"{site}-{protocol}", local_service_address=hub, local_service_port=port)
                          for protocol, port in start_site(site).items()]
         if agent.name == "a2":
             services += [meshed(agent, caller, caller, upstreams=self.upstreams(agent, port)) for caller, port in FIRST_PORTS.items()]
         return services
 
     def upstreams(self, agent, first_port):
-        targets = [{"destination_name": f"api-{protocol}", "datacenter": "dc2"} if place == "dc2" else {"destination_name": f"shop-{protocol}"}
-                   for place, protocol in UPSTREAMS]
+        targets = [{"destination_name": f"api-{protocol}", "datacenter": "dc2"} if place == "dc2"
+                   else {"destination_name": f"shop-{protocol}"} for place, protocol in UPSTREAMS]
         return [target | {"local_bind_address": agent.address, "local_bind_port": first_port + number, "mesh_gateway": {"mode": self.mode}}
                 for number, target in enumerate(targets)]
 

@@ -110,12 +110,12 @@ internal sealed class AdsClient : IDisposable
         }
     }
 
-    /// <summary>See <see cref="XdsStream.CloseInbound"/>. Returns true if the client had such a listener. Only within an update.</summary>
-    public bool CloseInbound(Predicate<string> isInbound)
+    /// <summary>See <see cref="XdsStream.CloseGuarded"/>. Returns true if the client had such a listener. Only within an update.</summary>
+    public bool CloseGuarded(Predicate<string> isGuarded)
     {
         lock (_gate)
         {
-            XdsStep step = _wire.Stream.CloseInbound(isInbound);
+            XdsStep step = _wire.Stream.CloseGuarded(isGuarded);
             Queue(step);
             _revision++;
             return step.Responses.Count > 0;

@@ -104,7 +104,9 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             return;
         if (_inputs is null)
         {
-            _inputs = new EnvoyInputs(parts, _admission.Request, token, reader, OnPlanChanged, OnOthersChanged);
+            ProxyPlan? predecessor = _inUse is not null ? null
+                : await parts.Kept.FarPlanAsync(_admission.Request, token, client.Token, client.Caller).ConfigureAwait(false);
+            _inputs = new EnvoyInputs(parts, _admission.Request, token, reader, OnPlanChanged, OnOthersChanged, predecessor);
             if (_inUse is not null || _admission.HasReconnected)
                 _inputs.Plan.Tell(new PlanEvent.Recalled(InUse: null));
             _keptAtUs = client.NowUs + KeptEnvoys.PatienceUs;
@@ -121,7 +123,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             await BuildInTurnAsync(_inputs, ending).ConfigureAwait(false);
     }
 
-    /// <summary>Closes the inbound listeners of an Envoy that stays without a registration, because no deny could reach it.</summary>
+    /// <summary>Closes the listeners with intentions of an Envoy that stays without a registration, because no deny could reach it.</summary>
     private void FollowPresence()
     {
         Presence before = _presence.State;
@@ -129,12 +131,12 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         _presence.Step(isRegistered, client.NowUs / 1000);
         if (_presence.WakeAtMs is { } dueMs)
             client.WakeAt(dueMs * 1000);
+        if (_presence.State != Presence.Forgotten || before == Presence.Forgotten)
+            return;
+        _trial.End();
         // The listeners of an earlier stream are known only by their names: that of a sidecar, and the usual one of a gateway.
-        if (_presence.State == Presence.Forgotten && before != Presence.Forgotten
-            && client.CloseInbound(static name => name.Split(':')[0] is "public_listener" or "default"))
-        {
+        if (client.CloseGuarded(static name => name.Split(':')[0] is "public_listener" or "default"))
             parts.Log.Problem(client.Node.Id, FeedLog.Forgotten.Text);
-        }
     }
 
     private void Revoke(string token)
@@ -194,7 +196,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         {
             (string cluster, EndpointSet set) = sets[i];
             string? name = _isPatched ? null : client.EndpointsOf(cluster);
-            if (name is not null && (name == cluster || !_isPlanAhead) && EndpointResources.AreDiscovered(cluster, set) && !IsFar(cluster))
+            bool canGoAlone = EndpointResources.AreDiscovered(cluster, set) && !NeedsBuild(cluster);
+            if (name is not null && (name == cluster || !_isPlanAhead) && canGoAlone)
                 changed.Add(parts.Resources.Endpoints(name, set));
             else
                 _schedule.Invalidate();
@@ -204,7 +207,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         client.Change(changed);
     }
 
-    private bool IsFar(string cluster) => _inUse!.Plan.Clusters is { Count: > 0 } far && far.Any(each => each.Name == cluster);
+    private bool NeedsBuild(string cluster) => _inUse!.Plan.Clusters is { Count: > 0 } far && far.Any(each => each.Name == cluster);
 
     private async ValueTask BuildInTurnAsync(EnvoyInputs inputs, CancellationToken ending)
     {
@@ -228,6 +231,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             parts.Log.Kept(client.Node.Id);
         if (_keptFor is null)
         {
+            inputs.Plan.Tell(new PlanEvent.Taken());
             _servedFor = new ServedTokens(complete.Plan.Service, _admission.ReaderToken, client.Token, rights);
             parts.Kept.Follow(_admission.Request, _servedFor, _inUse!.Plan, OnAskedToKeep);
         }
@@ -249,8 +253,6 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         try
         {
             setup = await inputs.ComposeAsync(_inUse).ConfigureAwait(false);
-            if (_inUse is null && setup is not null && await InheritAsync(inputs, setup.Plan).ConfigureAwait(false))
-                setup = await inputs.ComposeAsync(_inUse).ConfigureAwait(false);
         }
         catch (PermissionDeniedException ofRegistration) when (_admission.IsLocal)
         {
@@ -267,16 +269,6 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         _schedule.Invalidate();
         client.Wake();
         return null;
-    }
-
-    /// <summary>Gives a first plan that lacks far endpoints those of an earlier stream. Returns true if it must be composed again.</summary>
-    private async ValueTask<bool> InheritAsync(EnvoyInputs inputs, ProxyPlan first)
-    {
-        if (inputs.Predecessor is not null || !first.Clusters.Any(static cluster => cluster is { IsFar: true, IsUnknown: true }))
-            return false;
-        inputs.Predecessor =
-            await parts.Kept.FarPlanAsync(_admission.Request, _admission.ReaderToken, client.Token, client.Caller).ConfigureAwait(false);
-        return inputs.Predecessor is not null;
     }
 
     /// <summary>The stream's own inputs come first, because kept ones may lag behind a write that has just been answered.</summary>
@@ -332,7 +324,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         _leftOut = [.. denied.Select(Denied), .. built.Problems];
     }
 
-    /// <summary>Keeps the clusters whose endpoints cannot be sent alone. While a member is lost, the others decide whether it is used.</summary>
+    /// <summary>Keeps the clusters whose endpoints cannot be sent alone: far ones, and all members while one of them is lost.</summary>
     internal static ProxyPlan FarPartOf(ProxyPlan plan)
     {
         bool hasLost = plan.Clusters.Any(static cluster => cluster.IsLost);

@@ -26,7 +26,9 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     /// <param name="reader">Its rights.</param>
     /// <param name="planChanged">Called on any thread.</param>
     /// <param name="othersChanged">The same for all inputs but the plan.</param>
-    public EnvoyInputs(EnvoyParts parts, PlanRequest request, string token, Caller reader, Action planChanged, Action othersChanged)
+    /// <param name="predecessor">See <see cref="ProxySource.Predecessor"/>.</param>
+    public EnvoyInputs(EnvoyParts parts, PlanRequest request, string token, Caller reader, Action planChanged, Action othersChanged,
+        ProxyPlan? predecessor = null)
     {
         (_token, _reader, _planChanged, _othersChanged) = (token, reader, planChanged, othersChanged);
         string localId = request.Node == parts.Request.Node ? request.Id : "";
@@ -38,6 +40,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
             Share = new FollowerShare(parts.Followers, token, reader.Authorizer),
             RootChangeSpread = parts.RootChangeSpread,
             Leaves = parts.Leaves,
+            Predecessor = predecessor,
         };
         _inputs = new ProxyInputs(source, ProxyFence.None, parts.Time, () => _planChanged(), () => _othersChanged?.Invoke());
     }
@@ -46,13 +49,6 @@ internal sealed class EnvoyInputs : IAsyncDisposable
 
     /// <summary>Whether the catalog had the proxy at the last setup. Null if that could not be told.</summary>
     public bool? IsInCatalog { get; private set; }
-
-    /// <inheritdoc cref="SetupComposer.Predecessor"/>
-    public ProxyPlan? Predecessor
-    {
-        get => _inputs.Predecessor;
-        set => _inputs.Predecessor = value;
-    }
 
     /// <summary>True if an input beside the plan has changed since the last setup.</summary>
     public bool HasNews => _inputs.HasNews;
@@ -70,7 +66,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     public void LeaveStream()
     {
         // The sets of a new layout could not be had any more in an outage.
-        (_planChanged, _othersChanged) = (() => Duties.OfProcess.Track("plan of an Envoy", Task.Run(Plan.Changes)), null);
+        (_planChanged, _othersChanged) = (() => Duties.OfProcess.Track("plan of an Envoy", Task.Run(KeepUp)), null);
         _planChanged();
     }
 
@@ -91,7 +87,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     {
         Followed<ProxyPlan> offer = Plan.Offer();
         bool isMissing = offer.Failure?.Rejection is Rejection.NotFound;
-        IsInCatalog = isMissing || offer.Value is not null ? !isMissing : null;
+        IsInCatalog = isMissing || offer.Failure is null ? !isMissing : null;
         // The catalog gets a new registration a moment after the agent. That is no failure.
         _planFailure = inUse is null && isMissing ? null : offer.ProblemOf("plan", ProblemKind.Plan);
         // A round without a plan would drop the certificates.
@@ -101,4 +97,11 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _inputs.DisposeAsync();
+
+    /// <summary>Takes each offer in the place of the Envoy that has left.</summary>
+    private void KeepUp()
+    {
+        if (Plan.Changes() is null)
+            Plan.Whole();
+    }
 }

@@ -22,7 +22,9 @@ internal sealed class KeptInputs(EnvoyInputs inputs, ProxySetup inUse)
 
     /// <summary>Returns the far clusters of the newest setup, or else those of the stream's last one.</summary>
     public async Task<ProxyPlan> FarPlanAsync() =>
-        await ComposeAsync().ConfigureAwait(false) is { } newest ? EnvoyFeed.FarPartOf(newest.Plan) : inUse.Plan;
+        inUse.Plan.Clusters.Count > 0 && await ComposeAsync().ConfigureAwait(false) is { } newest
+            ? EnvoyFeed.FarPartOf(newest.Plan)
+            : inUse.Plan;
 
     /// <summary>Stops following. Call it once.</summary>
     public Task EndAsync() => InTurnAsync(isEnd: true);

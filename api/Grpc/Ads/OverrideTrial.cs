@@ -35,6 +35,9 @@ internal sealed class OverrideTrial(AdsClient client)
         return built with { IsPatched = built.IsPatched || _state is not null };
     }
 
+    /// <summary>Drops a trial under way, whose configurations must not be sent any more.</summary>
+    public void End() => _state = null;
+
     /// <summary>Begins or ends a trial if it is time. Returns true if it has.</summary>
     /// <param name="next">A request that the stream is about to take. It may tell what Envoy has from an earlier stream.</param>
     public bool Review(DeltaRequest? next = null)

@@ -154,13 +154,16 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServic
     }
 
     /// <summary>Avoids an instance whose host name does not resolve, for a while. Returns true if another one can take its call.</summary>
-    public bool PassOver(Instance instance)
+    /// <param name="instance">The instance.</param>
+    /// <param name="tries">How many the call has tried. Slow lookups may outlast the first marks.</param>
+    public bool PassOver(Instance instance, int tries)
     {
         lock (_gate)
         {
             instance.Errors.UnresolvedUntil = Now + ProxyLimits.Unresolved;
             Rebalance();
-            return Array.Exists(_instances, static each => IsUsable(each) && each.Errors.UnresolvedUntil is null);
+            return tries < _instances.Length
+                && Array.Exists(_instances, static each => IsUsable(each) && each.Errors.UnresolvedUntil is null);
         }
     }
 

@@ -33,7 +33,7 @@ internal sealed class AnsweredStreams
         _payloadLeft -= bytes.Length;
     }
 
-    /// <summary>Returns a frame RST_STREAM with NO_ERROR for each of them. None amid a frame, where they would be read as its rest.</summary>
+    /// <summary>Returns RST_STREAM with NO_ERROR for each of them. None amid a frame, where they would be read as its rest.</summary>
     public byte[] Resets()
     {
         if (_headLength + _payloadLeft > 0)

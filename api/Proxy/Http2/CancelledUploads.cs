@@ -16,7 +16,7 @@ internal sealed class CancelledUploads
         }
     }
 
-    /// <summary>Adds the task of an upload. The client has awaited it earlier, so it has dealt with the end when this learns of it.</summary>
+    /// <summary>Adds the task of an upload. The client began to await it earlier, and so deals with its end before this does.</summary>
     public void Add(Task upload)
     {
         Task seen = upload.ContinueWith(

@@ -44,7 +44,7 @@ internal sealed class OrderlyEnd(Stream connection, CancelledUploads uploads, Ti
         return _resets is { IsEmpty: false } resets ? Pass(resets, buffer) : await EndAsync().ConfigureAwait(false);
     }
 
-    /// <summary>A write fails as soon as the instance has closed, while its last responses are still unread. So the reader goes first.</summary>
+    /// <summary>Holds back a failure until the reader is done: the instance may have closed after responses that are unread.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {

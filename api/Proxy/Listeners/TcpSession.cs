@@ -49,7 +49,7 @@ internal static class TcpSession
         // Takes another instance of the same cluster for one whose host name does not resolve.
         async Task<Link> ConnectAsync()
         {
-            while (true)
+            for (int tries = 1; ; tries++)
             {
                 try
                 {
@@ -57,7 +57,7 @@ internal static class TcpSession
                 }
                 catch (UpstreamException error) when (error.IsUnresolved)
                 {
-                    if (!instance.Cluster.PassOver(instance) || instance.Cluster.Pick(null, null) is not { } next)
+                    if (!instance.Cluster.PassOver(instance, tries) || instance.Cluster.Pick(null, null) is not { } next)
                         throw;
                     instance.Cluster.Report(instance, error);
                     instance.Leave();

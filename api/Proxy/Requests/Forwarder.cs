@@ -69,7 +69,7 @@ internal sealed class Forwarder(Exchange exchange)
         try
         {
             Begin(route, body);
-            for (int retries = 0; ; retries++)
+            for (int retries = 0, unresolved = 0; ; retries++)
             {
                 if (cluster.Pick(hash, exchange.Connection.OriginalDestination) is not { } instance)
                     return Answer.NoInstance;
@@ -79,7 +79,7 @@ internal sealed class Forwarder(Exchange exchange)
                 if (!await EnterAsync(instance).ConfigureAwait(false))
                     return Answer.Overflow;
                 UpstreamException? failure = await TryAsync(instance).ConfigureAwait(false);
-                if (failure is { IsUnresolved: true } && instance.Cluster.PassOver(instance))
+                if (failure is { IsUnresolved: true } && instance.Cluster.PassOver(instance, ++unresolved))
                 {
                     // Nothing was sent, so the next instance costs no retry.
                     retries--;

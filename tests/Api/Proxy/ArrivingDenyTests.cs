@@ -35,12 +35,25 @@ public sealed class ArrivingDenyTests : ProxyTest
     public async Task A_cluster_that_cannot_be_made_holds_back_no_deny()
     {
         await StartAsync("http", await ServeAsync("db"));
-        await ChangeAsync(Db, static plan => plan with { Clusters = [new PlanCluster("broken") { Endpoints = [null!] }, .. plan.Clusters] });
+        var broken = new PlanCluster("broken") { Endpoints = [null!] };
+        await ChangeAsync(Db, plan => plan with { Clusters = [broken, .. plan.Clusters] });
 
         await IntendAsync("{'Name':'web','Action':'deny'}");
 
         Assert.Equal(403, (await CallAsync()).Status);
         Assert.StartsWith("the cluster broken has no endpoints", Assert.Single(Db.Proxy.Problems).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Such_a_cluster_gets_no_endpoints_later_because_it_lacks_its_TLS()
+    {
+        await StartAsync("tcp");
+        var broken = new PlanCluster("broken") { Endpoints = [null!] };
+        await ChangeAsync(Db, plan => plan with { Clusters = [broken, .. plan.Clusters] });
+
+        Db.Proxy.ApplyEndpoints([broken with { Endpoints = At(App.Port) }]);
+
+        Assert.Empty(Db.Proxy.Status.Clusters.Single(static each => each.Name == "broken").Instances);
     }
 
     [Fact]

@@ -25,7 +25,8 @@ internal sealed class LostMembers(string source, VisibleReports reports, Func<st
             return $"no server of {name.Datacenter} is alive";
         // Only the proxies know the instances there, and how long they still wait after a loss.
         string cluster = PlanWay.Short(member.Sni);
-        ReportedUpstream[] seen = [.. reports.Of(source).SelectMany(static each => each.Facts.Upstreams).Where(each => each.Name == cluster)];
+        ReportedUpstream[] seen =
+            [.. reports.Of(source).SelectMany(static each => each.Facts.Upstreams).Where(each => each.Name == cluster)];
         return seen.Length > 0 && Array.TrueForAll(seen, static each => each.LacksInstances)
             ? $"it has no healthy instance, or {name.Datacenter} has only just returned"
             : "";

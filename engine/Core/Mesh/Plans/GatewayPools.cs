@@ -6,7 +6,7 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans;
 
-/// <summary>Gives an age to the connections that pass a mesh gateway, and limits to those of a gateway (dataplane 12.7). Use once.</summary>
+/// <summary>Gives an age to connections that pass a mesh gateway, and limits to those of a gateway (dataplane 12.7). Use once.</summary>
 internal sealed class GatewayPools
 {
     private const int DefaultAgeMs = 20_000;
@@ -46,7 +46,8 @@ internal sealed class GatewayPools
     {
         if (_limits is not null && cluster.Members.Count == 0)
             cluster = cluster with { Limits = _limits };
-        return PassesGateway(cluster) && DiscoveryChain.HasRequests(cluster.Protocol) ? cluster with { MaxConnectionAgeNs = _ageNs } : cluster;
+        bool hasPools = DiscoveryChain.HasRequests(cluster.Protocol);
+        return hasPools && PassesGateway(cluster) ? cluster with { MaxConnectionAgeNs = _ageNs } : cluster;
     }
 
     /// <summary>True if a gateway ties each connection to an endpoint whose health the caller does not see.</summary>

@@ -64,7 +64,7 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
         }
     }
 
-    /// <summary>Marks all endpoints of a way to servers healthy if none is, because the news of their recovery must take that way.</summary>
+    /// <summary>Marks all endpoints of a way to servers healthy if none is: the news of their recovery must take that way.</summary>
     private static IEnumerable<PlanEndpoint> NeverClosed(IEnumerable<PlanEndpoint> endpoints)
     {
         PlanEndpoint[] all = [.. endpoints.Where(static endpoint => endpoint.Port > 0)];
@@ -115,7 +115,7 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
         if (builder.Mesh?.Peering?.PeerThroughMeshGateways != true)
             return;
         IEnumerable<PlanEndpoint> servers = (builder.Instances(ServiceRecord.OfServers, inMesh: false)?.Instances ?? []).Select(
-            static server => EndpointPlans.Of(server, null) with { Port = PortOf(server.Service.Meta?.GetValueOrDefault("grpc_tls_port")) });
+            static each => EndpointPlans.Of(each, null) with { Port = PortOf(each.Service.Meta?.GetValueOrDefault("grpc_tls_port")) });
         Pass(new PeerFacts { Datacenter = builder.Request.Datacenter, TrustDomain = builder.TrustDomain }.ServerName, NeverClosed(servers));
         foreach (PeeringRecord peering in peerings.Where(static peering => peering is { IsDialer: true, HasEnded: false }))
             Pass(peering.Remote.ServerName, (peering.ManualAddresses.Count > 0 ? peering.ManualAddresses : peering.Remote.Addresses).Select(EndpointOf));

@@ -2,7 +2,7 @@ using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Core.Mesh.Supply;
 
-/// <summary>Turns the marks of lost clusters into the health of endpoints, which is all that data planes know (dataplane 12.5). Pure.</summary>
+/// <summary>Turns the marks of lost clusters into the health of endpoints, which data planes act on (dataplane 12.5). Pure.</summary>
 public static class Failovers
 {
     /// <summary>

@@ -187,7 +187,7 @@ public sealed class PlanSupply
                 break;
             case SupplyState.Waiting or SupplyState.Overdue when isTaken:
                 State = SupplyState.Current;
-                // It has the intentions that were just taken back.
+                // An offer that waits has intentions which no longer apply.
                 _postponed = null;
                 break;
         }

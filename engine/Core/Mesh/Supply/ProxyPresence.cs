@@ -26,7 +26,7 @@ public sealed class ProxyPresence
     public long? WakeAtMs => State == Presence.Missing ? _dueMs : null;
 
     /// <summary>Takes what the agent says now.</summary>
-    /// <param name="isRegistered">Null while it says nothing, which changes nothing.</param>
+    /// <param name="isRegistered">Null while it says nothing. What it has said last then stands.</param>
     /// <param name="nowMs">The time of a steady clock.</param>
     public void Step(bool? isRegistered, long nowMs)
     {

@@ -63,7 +63,7 @@ public abstract class XdsStream
                 throw new ArgumentException($"two resources of the type {resource.Type.Url()} are named \"{resource.Name}\"");
         }
 
-        bool changed = Put(WithoutLeftAlone(resources, unknown ?? []));
+        bool changed = Put(WithoutUnknown(resources, unknown ?? []));
         foreach (TypeSender sender in _senders)
         {
             if (_isConfigured && sender.Ledger.RetiredCount > MaxRetired)
@@ -82,12 +82,13 @@ public abstract class XdsStream
     /// <summary>Replaces or adds some resources, at a cost that does not depend on the others. It is meant for endpoints.</summary>
     public XdsStep Change(params IReadOnlyList<XdsResource> resources) => Put(resources) ? Retry() : new([]);
 
-    /// <summary>Removes the listeners with intentions, and those with some names. The next configuration brings them back.</summary>
-    public XdsStep CloseInbound(Predicate<string> isInbound)
+    /// <summary>Removes the listeners with access rules. The next configuration brings them back.</summary>
+    /// <param name="isGuarded">Tells by its name whether a listener from an earlier stream has such rules.</param>
+    public XdsStep CloseGuarded(Predicate<string> isGuarded)
     {
         foreach (TrackedResource entry in _listeners.MaySendEarly ? _listeners.Ledger.Entries.ToArray() : [])
         {
-            if (entry.Wanted is { Rules: not 0 } || isInbound(entry.Name))
+            if (entry.Wanted is { } listener ? listener.Rules != 0 : isGuarded(entry.Name))
                 CloseEarly(entry);
         }
 
@@ -142,18 +143,28 @@ public abstract class XdsStream
     }
 
     /// <summary>
-    /// Leaves out each unknown cluster that the proxy has from an earlier stream, with its endpoints: what the proxy has may work.
-    /// It is told that these endpoints do not exist, which ends a wait for them and removes nothing.
+    /// Lets the proxy keep what it has of the unknown clusters, since that may work. One from an earlier stream is left out with its
+    /// endpoints. The proxy is then told that these do not exist, which ends a wait for them and removes nothing.
     /// </summary>
-    private IReadOnlyList<XdsResource> WithoutLeftAlone(IReadOnlyList<XdsResource> resources, IReadOnlyList<string> unknown)
+    private IReadOnlyList<XdsResource> WithoutUnknown(IReadOnlyList<XdsResource> resources, IReadOnlyList<string> unknown)
     {
-        HashSet<string> left = [.. unknown.Where(name => _clusters.Ledger.Find(name) is { Wanted: null, IsAtWork: true })];
-        _leftAlone = left.Count > 0 ? left : null;
-        if (_leftAlone is null)
+        _leftAlone = null;
+        if (unknown.Count == 0)
             return resources;
-        bool IsLeft(XdsResource each) => each.Type == XdsType.Cluster && left.Contains(each.Name);
-        HashSet<string> endpoints = [.. resources.Where(IsLeft).SelectMany(static cluster => cluster.Children)];
-        return [.. resources.Where(each => !IsLeft(each) && !(each.Type == XdsType.Endpoints && endpoints.Contains(each.Name)))];
+        HashSet<string> names = [.. unknown];
+        XdsResource[] clusters = [.. resources.Where(each => each.Type == XdsType.Cluster && names.Contains(each.Name))];
+        XdsResource[] inherited = Array.FindAll(clusters, each => _clusters.Ledger.Find(each.Name) is { Wanted: null, IsAtWork: true });
+        _leftAlone = [.. inherited.Select(static each => each.Name)];
+        HashSet<string> unknownEndpoints = [.. clusters.SelectMany(static each => each.Children)];
+        HashSet<string> leftEndpoints = [.. inherited.SelectMany(static each => each.Children)];
+        XdsResource? Kept(XdsResource each) => each.Type switch
+        {
+            XdsType.Cluster when _leftAlone.Contains(each.Name) => null,
+            XdsType.Endpoints when leftEndpoints.Contains(each.Name) => null,
+            XdsType.Endpoints when unknownEndpoints.Contains(each.Name) => _endpoints.Ledger.Find(each.Name)?.Wanted ?? each,
+            _ => each,
+        };
+        return [.. resources.Select(Kept).OfType<XdsResource>()];
     }
 
     private bool Put(IReadOnlyList<XdsResource> resources)

@@ -57,7 +57,8 @@ public sealed class GatewayPoolTests
     private static ProxyPlan CallerPlan(string mode, string config)
     {
         var mesh = new MeshState($$"""{"Kind":"proxy-defaults","MeshGateway":{"Mode":"{{mode}}"},"Config":{ {{config}} } }""");
-        mesh.RegisterSidecar("web", 21000, proxy: new() { Upstreams = [new() { DestinationName = "api", Datacenter = "dc2", LocalBindPort = 1 }] });
+        var upstream = new ServiceUpstream { DestinationName = "api", Datacenter = "dc2", LocalBindPort = 1 };
+        mesh.RegisterSidecar("web", 21000, proxy: new() { Upstreams = [upstream] });
         return mesh.Plan("web-21000");
     }
 }

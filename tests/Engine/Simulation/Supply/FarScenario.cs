@@ -89,7 +89,7 @@ internal sealed class FarScenario
         }
     }
 
-    /// <summary>A built-in proxy has its setup on disk. An Envoy keeps its own over a restart of its agent, and else gets the agent's.</summary>
+    /// <summary>A built-in proxy has its setup on disk. An Envoy and its agent each keep it while the other restarts.</summary>
     private void Restart(bool ofAgent)
     {
         _supply = new FarSupply();
@@ -142,11 +142,12 @@ internal sealed class FarScenario
                 Tls = cluster.Tls with { Peer = "east" },
                 PeerLostAtMs = _places[Peer].MarkedMs is { } marked ? WallAtStartMs + marked : 0,
             },
-            _ => cluster with { Remote = new PlanRemote("dc2", member, null, _mode), Endpoints = _mode == "local" ? cluster.Endpoints : [] },
+            _ => cluster with { Remote = new("dc2", member, null, _mode), Endpoints = _mode == "local" ? cluster.Endpoints : [] },
         };
     }
 
-    private bool IsHealthy(string name) => _running!.Clusters.Single(each => each.Name == name).Endpoints.Any(static each => each.IsHealthy);
+    private bool IsHealthy(string name) =>
+        _running!.Clusters.Single(each => each.Name == name).Endpoints.Any(static each => each.IsHealthy);
 
     private string? Serving() => Array.Find(_members, member => IsHealthy(NameOf(member)));
 

@@ -243,7 +243,8 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
             Demand(_mayLackEndpoints, "a layout has not waited for its endpoints");
         }
 
-        _mayLackEndpoints &= _source != Source.View || AccessOf(offer) != _access || offer.Clusters.Any(each => _sets[each.Name].Last is null);
+        bool isNewest = _source == Source.View && AccessOf(offer) == _access;
+        _mayLackEndpoints &= !isNewest || offer.Clusters.Any(each => _sets[each.Name].Last is null);
         _running = applied;
     }
 

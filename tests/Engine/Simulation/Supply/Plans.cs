@@ -22,8 +22,9 @@ internal static class Plans
     };
 
     /// <summary>Returns what a data plane has after a plan. An Envoy keeps the clusters that it is told are unknown.</summary>
-    public static ProxyPlan Applied(ProxyPlan plan, ProxyPlan? held) => plan with
+    public static ProxyPlan Applied(ProxyPlan plan, ProxyPlan? held)
     {
-        Clusters = [.. plan.Clusters.Select(each => each.IsUnknown ? held?.Clusters.FirstOrDefault(old => old.Name == each.Name) ?? each : each)],
-    };
+        PlanCluster Kept(PlanCluster next) => next.IsUnknown ? held?.Clusters.FirstOrDefault(old => old.Name == next.Name) ?? next : next;
+        return plan with { Clusters = [.. plan.Clusters.Select(Kept)] };
+    }
 }
