@@ -59,7 +59,13 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
             .. all.Listeners.Select(each => shared.Share(XdsType.Listener, each)),
             .. all.Routes.Select(each => shared.Share(XdsType.Route, each)),
         ];
-        return new(resources, [.. plan.Problems, .. all.Problems.Select(static text => new ProxyProblem(text))], isPatched)
+        ProxyProblem[] problems =
+        [
+            .. plan.Problems,
+            .. all.Problems.Select(static text => new ProxyProblem(text)),
+            .. all.Remarks.Select(static text => new ProxyProblem(text, ProblemKind.Remark)),
+        ];
+        return new(resources, problems, isPatched)
         {
             StandIns = guarded.StandInsAmong(resources),
             Unknown = [.. plan.Clusters.Where(static each => each.IsUnknown).Select(static each => each.Name)],

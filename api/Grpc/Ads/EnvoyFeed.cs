@@ -123,7 +123,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             await BuildInTurnAsync(_inputs, ending).ConfigureAwait(false);
     }
 
-    /// <summary>Closes the listeners with intentions of an Envoy that stays without a registration, because no deny could reach it.</summary>
+    /// <summary>Closes the listeners with intentions of an Envoy that stays without a registration: no deny could reach it.</summary>
     private void FollowPresence()
     {
         Presence before = _presence.State;

@@ -138,16 +138,16 @@ internal sealed class Arguments
     public List<Arguments> Parts(string name) =>
         [.. Items(name).Select((item, i) => Below(AsObject(item) ?? throw Error(name, "must be a list of objects"), $"{name}[{i}]"))];
 
-    /// <summary>Refuses the first argument, at any depth, that nothing has asked for.</summary>
-    public void RefuseUnread()
+    /// <summary>Notes the arguments, at any depth, that nothing has asked for.</summary>
+    public void NoteUnread()
     {
         foreach ((string key, _) in _members)
         {
             if (!_read.Contains(key))
-                throw new FormatException($"unknown argument {GoQuote.Quote(_path + key)}");
+                Findings.Unknown.Add($"unknown argument {GoQuote.Quote(_path + key)}");
         }
 
-        _parts.ForEach(static part => part.RefuseUnread());
+        _parts.ForEach(static part => part.NoteUnread());
     }
 
     public FormatException Error(string name, string problem) => new($"{_path}{name} {problem}");
@@ -183,6 +183,9 @@ internal sealed class Findings(EnvoyRelease envoy)
 
     /// <summary>The first argument that this Envoy would refuse; null if there is none.</summary>
     public string? Refusal { get; set; }
+
+    /// <summary>The unknown arguments. A write is refused for them. A stored extension applies without them, as in Consul.</summary>
+    public List<string> Unknown { get; } = [];
 
     /// <summary>The operators that <see cref="Formats"/> has left out.</summary>
     public List<string> Problems { get; } = [];

@@ -33,7 +33,7 @@ internal abstract class Extension
             arguments.Choice("ProxyType", ServiceKinds.ConnectProxy, ServiceKinds.ConnectProxy, ServiceKinds.ApiGateway);
         else if (extension is not Lambda)
             arguments.Choice("ProxyType", ServiceKinds.ConnectProxy, ServiceKinds.ConnectProxy);
-        arguments.RefuseUnread();
+        arguments.NoteUnread();
         return extension;
     }
 

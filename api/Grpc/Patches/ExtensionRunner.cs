@@ -58,7 +58,8 @@ internal static class ExtensionRunner
             EnvoyResources patched = CopyOf(resources);
             extension.Apply(patched, roles, service);
             if (!Adopt(resources, patched))
-                patched.Problems.Add("it changes nothing in this proxy");
+                resources.Remarks.Add($"{subject}: it changes nothing in this proxy");
+            resources.Problems.AddRange(findings.Unknown.Select(unknown => $"{subject}: {unknown} is ignored"));
             resources.Problems.AddRange(findings.Problems.Union(patched.Problems).Select(problem => $"{subject}: {problem}"));
         }
         catch (FormatException error)

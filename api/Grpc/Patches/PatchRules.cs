@@ -19,6 +19,8 @@ internal static class PatchRules
                 VersionConstraints.Parse(nameof(extension.ConsulVersion), extension.ConsulVersion);
                 VersionConstraints.Parse(nameof(extension.EnvoyVersion), extension.EnvoyVersion);
                 Extension.Of(extension, EnvoyRelease.Any, out Findings findings);
+                if (findings.Unknown is [string unknown, ..])
+                    throw new FormatException(unknown);
                 return findings.Refusal is { } refusal ? patch.Place + prefix + refusal : null;
             }
 

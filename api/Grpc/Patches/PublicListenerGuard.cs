@@ -62,7 +62,9 @@ internal static class PublicListenerGuard
     private static void CheckManager(JsonObject manager)
     {
         // A route can switch a filter off, so all routes must be in sight.
-        foreach (string field in (string[])["rds", "scopedRoutes", "earlyHeaderMutationExtensions"])
+        // A listener from Envoy's /config_dump has discovered routes.
+        Refuse(Spellings(manager, "rds").Count > 0, "rds", ": write a route_config that leads to the cluster local_app");
+        foreach (string field in (string[])["scopedRoutes", "earlyHeaderMutationExtensions"])
             Refuse(Spellings(manager, field).Count > 0, field);
         Refuse(manager["routeConfig"]?["vhds"] is not null, "vhds");
         foreach (JsonObject part in Objects(manager["routeConfig"]))
@@ -141,9 +143,9 @@ internal static class PublicListenerGuard
 
     private static bool IsSet(JsonObject? part) => part is not null;
 
-    private static void Refuse(bool isUsed, string what)
+    private static void Refuse(bool isUsed, string what, string advice = "")
     {
         if (isUsed)
-            throw new FormatException($"{what} is not allowed, because calls could get past the intentions");
+            throw new FormatException($"{what} is not allowed, because calls could get past the intentions{advice}");
     }
 }

@@ -52,7 +52,7 @@ internal sealed record EntranceName(string Stats, string Routes = "", bool IsInl
             return new($"upstream.{routes}", routes);
         }
 
-        if (entrance.Cluster.Split("passthrough~") is ["", string direct])
+        if (entrance.Cluster.Split(PlanCluster.DirectPrefix) is ["", string direct])
             return new(Upstream(plan, direct.Split(".default.")[0]));
         string first = entrance.Addresses is [string address, ..] ? address : "";
         return work.Envoy.Redirected.FirstOrDefault(each => each.Address == first) is PlanRedirected found

@@ -18,4 +18,7 @@ internal sealed class EnvoyResources
 
     /// <summary>What is wrong with the settings, and was therefore left out.</summary>
     public List<string> Problems { get; } = [];
+
+    /// <summary>What is worth a line in the log, although nothing is left out.</summary>
+    public List<string> Remarks { get; } = [];
 }

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 using static Praetor.Api.Grpc.Xds.Messages;
 
@@ -23,7 +24,7 @@ internal sealed class FilterChains(Translation work, PlanListener listener)
                 ports.Add(entrance.DestinationPort);
         }
 
-        foreach (PlanEntrance entrance in listener.Entrances)
+        foreach (PlanEntrance entrance in listener.Entrances.SelectMany(ByAddress))
         {
             if (entrance.IsByServerName)
                 AddServerNames();
@@ -47,6 +48,12 @@ internal sealed class FilterChains(Translation work, PlanListener listener)
         return _hasOpen || !_hasFailed;
     }
 
+    /// <summary>Gives each instance that is dialed directly a chain. A change of one list of addresses would drain them all.</summary>
+    private static IEnumerable<PlanEntrance> ByAddress(PlanEntrance entrance) =>
+        entrance.Cluster.StartsWith(PlanCluster.DirectPrefix, StringComparison.Ordinal)
+            ? entrance.Addresses.Select(address => entrance with { Addresses = [address] })
+            : [entrance];
+
     /// <summary>The clusters that the filter for server names must not choose, and those that it cannot find.</summary>
     private void AddServerNames()
     {
@@ -63,8 +70,15 @@ internal sealed class FilterChains(Translation work, PlanListener listener)
         }
     }
 
+    /// <summary>True for the entrance of the named ports that a service does not have.</summary>
+    private static bool IsOfUnknownPorts(PlanEntrance entrance) =>
+        entrance.Cluster == MeshPorts.LocalPrefix || entrance.Hosts is [{ Routes: [{ Shares: [{ Cluster: MeshPorts.LocalPrefix }] }] }];
+
     private JsonObject Chain(PlanEntrance entrance)
     {
+        // It must keep no connection: a caller's pool would stay in it after the port is added, since that does not drain this chain.
+        if (IsOfUnknownPorts(entrance))
+            return Message();
         JsonObject? socket = entrance.Tls is { } tls ? new TlsSockets(work).Server(tls, entrance.Protocol, CertificatesOf(tls)) : null;
         if (entrance.Tls is not null && socket is null)
         {

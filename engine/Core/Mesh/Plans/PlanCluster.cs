@@ -11,6 +11,9 @@ public sealed record PlanCluster([Field(FieldStyle.Shown)] string Name)
     /// <summary>Begins the name of each member of a failover.</summary>
     public const string MemberPrefix = "failover-target~";
 
+    /// <summary>Begins the name of a cluster whose instances are dialed directly, by their own addresses.</summary>
+    public const string DirectPrefix = "passthrough~";
+
     /// <summary>tcp, http, http2 or grpc.</summary>
     [Field(FieldStyle.Shown)] public string Protocol { get; init; } = "tcp";
 

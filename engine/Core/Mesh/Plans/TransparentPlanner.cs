@@ -89,7 +89,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         string[] addresses = (builder.AboutEndpoints(target.Name.Service, AddressesOf(target.Subset)) as Sequence<string>)?.Items ?? [];
         if (addresses.Length == 0 || !builder.MayRead(target.Name.Service))
             return;
-        string cluster = $"passthrough~{target.ClusterName}";
+        string cluster = PlanCluster.DirectPrefix + target.ClusterName;
         builder.Add(new PlanCluster(cluster)
         {
             IsOriginalDestination = true,

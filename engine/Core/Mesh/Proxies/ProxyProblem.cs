@@ -34,6 +34,9 @@ public enum ProblemKind
 
     /// <summary>The same because of an older server. It is only logged, since an older leader would take it for a fault.</summary>
     OlderServer,
+
+    /// <summary>Nothing is left out, as for an extension that has nothing to do. It is only logged, for the same reason.</summary>
+    Remark,
 }
 
 /// <summary>Something that is wrong with a plan, an input or a proxy. Immutable.</summary>
@@ -46,7 +49,7 @@ public sealed record ProxyProblem(string Text, ProblemKind Kind = ProblemKind.Co
     public bool IsOfToken { get; init; }
 
     /// <summary>False if the leader must not get it.</summary>
-    public bool IsReported => Kind != ProblemKind.OlderServer;
+    public bool IsReported => Kind is not (ProblemKind.OlderServer or ProblemKind.Remark);
 
     /// <summary>The problem that all calls to a service fail.</summary>
     public static ProxyProblem OfCalls(string service, string reason) =>

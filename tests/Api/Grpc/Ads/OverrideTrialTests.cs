@@ -62,6 +62,32 @@ public sealed class OverrideTrialTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
         Assert.Equal([generated], envoy.Names(XdsType.Listener));
     }
 
+    [Theory]
+    [InlineData("http")]
+    [InlineData("tcp")]
+    public async Task A_cluster_that_another_override_names_comes_under_its_own_name_at_once(string protocol)
+    {
+        MeshedProxy web = await mesh.ProxyAsync(Place.Catalog);
+        await web.RegisterAsync();
+        await using ScriptedEnvoy envoy = await web.StartAsync();
+        string filter = protocol == "tcp" ? TestProxy.Tcp("mine") : TestProxy.Manager(TestProxy.Inline("mine"));
+        // Envoy refuses a listener that leads to a cluster which it lacks.
+        envoy.Refuse = response =>
+            response.TypeUrl == XdsType.Listener.Url() && Has(response, "mine") && !envoy.Names(XdsType.Cluster).Contains("mine")
+                ? "unknown cluster"
+                : null;
+
+        string cluster = Setting("envoy_local_cluster_json", "{'name':'mine'}");
+        string listener = Setting("envoy_public_listener_json", $"{{'name':'own','filter_chains':[{TestProxy.Chain(filter)}]}}");
+        await web.RegisterAsync($"'LocalServicePort':8080,'Config':{{ {cluster},{listener} }}");
+        await envoy.UntilAsync(() => envoy.Names(XdsType.Listener) is ["own"] && envoy.Names(XdsType.Cluster) is ["mine"]);
+
+        Assert.Equal(0, Refusals(envoy));
+        Assert.DoesNotContain(envoy.Responses.Skip(1).SelectMany(static each => each.Resources), static each => each.Name == "local_app");
+    }
+
+    private static string Setting(string key, string json) => $"'{key}':'{json.Replace("'", "\\'", StringComparison.Ordinal)}'";
+
     private static bool Has(DeltaDiscoveryResponse response, string word) =>
         response.Resources.Any(each => ScriptedEnvoy.TextOf(each).Contains(word, StringComparison.Ordinal));
 
@@ -75,6 +101,6 @@ public sealed class OverrideTrialTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
             ? ("envoy_local_cluster_json", $"{{'name':'{name}','alt_stat_name':'{word}'}}")
             : ("envoy_public_listener_json",
                 $"{{'name':'{name}','stat_prefix':'{word}','filter_chains':[{TestProxy.Chain(TestProxy.Tcp("local_app"))}]}}");
-        return $"'LocalServicePort':8080,'Config':{{'{key}':'{json.Replace("'", "\\'", StringComparison.Ordinal)}'}}";
+        return $"'LocalServicePort':8080,'Config':{{ {Setting(key, json)} }}";
     }
 }

@@ -108,7 +108,23 @@ public sealed class ExtensionRunnerTests
         Assert.Equal(new TestProxy().Text, new TestProxy().WithCalled("pay", Extension("lua", Script)).Patch().Text);
 
     [Fact]
-    public void An_extension_without_effect_says_so() => Assert.Equal(
-        ["extension \"builtin/lua\" for service \"stock\": it changes nothing in this proxy"],
-        new TestProxy(isHttp: false).With(Extension("lua", Script)).Patch().Resources.Problems);
+    public void A_stored_extension_applies_without_its_unknown_argument_and_names_it()
+    {
+        const string Authorizer = "'Config':{'GrpcService':{'Target':{'URI':'127.0.0.1:9191'}}";
+        TestProxy known = new TestProxy().With(Extension("ext-authz", $"{{{Authorizer}}}}}")).Patch();
+
+        TestProxy stored = new TestProxy().With(Extension("ext-authz", $"{{{Authorizer},'timeout':'0.25s'}}}}")).Patch();
+
+        Assert.Equal(known.Text, stored.Text);
+        Assert.EndsWith("unknown argument \"Config.timeout\" is ignored", Assert.Single(stored.Resources.Problems));
+    }
+
+    [Fact]
+    public void An_extension_without_effect_says_so_and_is_no_problem()
+    {
+        var patched = new TestProxy(isHttp: false).With(Extension("lua", Script)).Patch().Resources;
+
+        Assert.Equal(["extension \"builtin/lua\" for service \"stock\": it changes nothing in this proxy"], patched.Remarks);
+        Assert.Empty(patched.Problems);
+    }
 }

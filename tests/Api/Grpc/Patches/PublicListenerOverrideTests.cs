@@ -175,7 +175,8 @@ public sealed class PublicListenerOverrideTests
 
     private static void AssertRefused(string listener, string what)
     {
-        string expected = $"invalid {Key}: {what} is not allowed, because calls could get past the intentions";
+        string expected = $"invalid {Key}: {what} is not allowed, because calls could get past the intentions"
+            + (what == "rds" ? ": write a route_config that leads to the cluster local_app" : "");
         Assert.Equal(expected, new TestProxy().With(Key, listener).Failure().Message);
         Assert.Equal([expected], PatchRulesTests.ProblemsOf(ConfigOf(Key, listener), null));
     }

@@ -155,6 +155,8 @@ internal static class SidecarScenes
         ["Transparent/permissive"] = () => Sidecar().Transparent().Entry("service-defaults", "web", "'MutualTLSMode':'permissive'"),
         ["Transparent/directly"] = () => Sidecar().Transparent().InMesh("kafka", "9.9.9.9").Intentions(WebAllowed, "kafka")
             .Entry("service-defaults", "kafka", "'TransparentProxy':{'DialedDirectly':true}"),
+        ["Transparent/directly-two"] = () => Sidecar().Transparent().InMesh("kafka", "9.9.9.9", "9.9.9.10").Intentions(WebAllowed, "kafka")
+            .Entry("service-defaults", "kafka", "'TransparentProxy':{'DialedDirectly':true}"),
         ["Transparent/peer"] = () => Sidecar().Transparent().Peered("tcp", "db"),
         ["Transparent/destinations"] = () => Destinations("tcp"),
         ["Transparent/destinations-http"] = () => Destinations("http"),
