@@ -96,6 +96,12 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         var leave = new GracefulLeave(context, datacenter, proxies);
         var reload = new ConfigReload(context, certificates, services, watches);
         AgentDependencies agent = AgentEndpoints.Of(context, datacenter, services.Agent, dns, telemetry.Store, leave, reload);
+        if (agent.Mesh is { } mesh)
+        {
+            var defaults = new CentralExposures(mesh.Answers);
+            context.Keep(await services.Agent.FollowCentralDefaultsAsync(defaults, cancellation).ConfigureAwait(false));
+        }
+
         HttpApi http = _http = HttpApi.Start(context, certificates, datacenter, agent, events,
             AgentDoctor.Start(context, certificates, datacenter, reload), proxies, listeners);
         proxies?.Start(services.Agent, datacenter.Followers);

@@ -87,7 +87,9 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
         if (plan.Listeners.FirstOrDefault(static listener => listener.Id == "public_listener") is not { } inbound || plan.Clusters.FirstOrDefault(static cluster => cluster.Name == "local_app") is not { } app)
             return plan;
         string[] sources = ["127.0.0.0/8", "::1", Address];
-        foreach (ExposePath check in Checks)
+        // A listener that is configured keeps its port.
+        HashSet<int> taken = [.. plan.Listeners.Where(static listener => listener.IsInbound).Select(static listener => listener.Port)];
+        foreach (ExposePath check in Checks.Where(each => !taken.Contains(each.ListenerPort)))
         {
             var cluster = new PlanCluster($"{MeshPorts.ExposedPrefix}check_{check.ListenerPort}")
             {

@@ -87,7 +87,7 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
     }
 
     /// <summary>Asks for the entries of a kind with these names, or with any.</summary>
-    private static WatchedQuestion<ConfigEntry[]> QuestionOf(EntryKind kind, string[]? names)
+    internal static WatchedQuestion<ConfigEntry[]> QuestionOf(EntryKind kind, string[]? names)
     {
         string filter = names is null ? ""
             : "?filter=" + Uri.EscapeDataString(string.Join(" or ", names.Select(static name => $"Name == \"{name}\"")));
@@ -101,7 +101,7 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
     }
 
     /// <summary>The config entries of some answers. Without an answer there are none, and the proxy is shown as it was registered.</summary>
-    private sealed class ReceivedEntries(DatacenterAnswer<ConfigEntry[]>[] answers) : IConfigEntries
+    internal sealed class ReceivedEntries(DatacenterAnswer<ConfigEntry[]>[] answers) : IConfigEntries
     {
         private readonly ConfigEntry[] _entries = [.. answers.SelectMany(static answer => answer.Value ?? [])];
 

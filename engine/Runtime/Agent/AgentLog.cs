@@ -46,6 +46,10 @@ internal static partial class AgentLog
     [LoggerMessage(339, LogLevel.Warning, "{Warning}")]
     public static partial void RepeatedId(ILogger logger, string warning);
 
+    [LoggerMessage(336, LogLevel.Warning,
+        "central defaults expose a check, but no port is free up to ports.expose_max_port; it goes to its service: check={Check}")]
+    public static partial void NoExposedPort(ILogger logger, string check);
+
     [LoggerMessage(306, LogLevel.Warning, "failed to sync changes: error={Error}")]
     public static partial void SyncFailed(ILogger logger, string error);
 

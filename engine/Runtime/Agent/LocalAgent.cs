@@ -55,6 +55,7 @@ public sealed class LocalAgent : IAsyncDisposable
     private readonly CriticalReaper _reaper;
     private readonly SemaphoreSlim _changes = new(1, 1);
     private readonly Random _jitter;
+    private CentralFollowers? _central;
     private volatile HashSet<string> _frozenServices = [];
     private volatile bool _hasStarted;
     private int _disposing;
@@ -70,7 +71,7 @@ public sealed class LocalAgent : IAsyncDisposable
         _running = new RunningChecks(_state, parts, Split(parts.Random));
         _registry = new LocalRegistry(_state, _running, options, parts);
         var schedule = new SyncSchedule(options.SyncInterval, parts.LanMembers, Split(parts.Random));
-        _antiEntropy = new AntiEntropy(_state, parts, schedule, _registry.Ceilings);
+        _antiEntropy = new AntiEntropy(_state, parts, schedule, _registry.Ceilings) { BeforeComparison = AdoptPortsAsync };
         _reaper = new CriticalReaper(this, parts.Time, parts.Logger);
     }
 
@@ -116,17 +117,34 @@ public sealed class LocalAgent : IAsyncDisposable
         return null;
     }
 
+    /// <summary>Lets central defaults decide which checks are exposed (mesh 6), until the result is disposed. Call it once.</summary>
+    public async Task<IAsyncDisposable> FollowCentralDefaultsAsync(ICentralDefaults source, CancellationToken cancellation)
+    {
+        using (await BeginChangeAsync(cancellation).ConfigureAwait(false))
+        {
+            _central = new CentralFollowers(this, _parts, source);
+            _registry.Concerned = _central.Update;
+            foreach (string id in Snapshot.Services.Keys)
+                _central.Update(id);
+            return _central;
+        }
+    }
+
     /// <summary>Replaces the definitions of files in one step (http-agent 2.4).</summary>
     /// <returns>Null, or the first definition that is refused. Definitions before it are registered.</returns>
     public async Task<string?> ReloadAsync(AgentDefinitions definitions, CancellationToken cancellation)
     {
+        Task? defaults;
         using (await BeginChangeAsync(cancellation).ConfigureAwait(false))
         {
             if (await _registry.ReloadAsync(definitions).ConfigureAwait(false) is { } refusal)
                 return refusal;
+            defaults = _central?.TakeFirstReads();
         }
 
         _antiEntropy.TriggerChanges();
+        if (defaults is not null)
+            await defaults.WithinAsync(s_catalogPatience, _parts.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return null;
     }
 
@@ -217,7 +235,7 @@ public sealed class LocalAgent : IAsyncDisposable
         _registry.Files.PutResult(checkId, status, kept, _parts.Time.GetUtcNow() + ttl.Ttl);
         LocalSnapshot local = Snapshot;
         if (local.Checks.GetValueOrDefault(checkId) is { InSync: false } check && local.IsShown(check))
-            await TellCatalogAsync(cancellation).ConfigureAwait(false);
+            await TellCatalogAsync(defaults: null, cancellation).ConfigureAwait(false);
         return null;
     }
 
@@ -250,6 +268,14 @@ public sealed class LocalAgent : IAsyncDisposable
         _changes.Release();
     }
 
+    /// <summary>Applies the central defaults of a proxy, unless they are outdated when their turn comes. False if the disk fails.</summary>
+    internal async Task<bool> TrySetCentralAsync(
+        string proxyId, CentralExposure central, Func<bool> isOutdated, CancellationToken cancellation)
+    {
+        using (await BeginChangeAsync(cancellation).ConfigureAwait(false))
+            return isOutdated() || await _registry.PutCentralAsync(proxyId, central).ConfigureAwait(false) is null;
+    }
+
     private static Random Split(Random random) => new(random.Next());
 
     private bool IsFrozen(LocalCheck check) =>
@@ -264,15 +290,25 @@ public sealed class LocalAgent : IAsyncDisposable
             _registry.Files.PutResult(spec.CheckId, check.Record.Status, check.Record.Output, _parts.Time.GetUtcNow() + life);
     }
 
+    private async Task AdoptPortsAsync(NodeView? held, CancellationToken cancellation)
+    {
+        if (!_registry.HasGuessedPorts)
+            return;
+        using (await BeginChangeAsync(cancellation).ConfigureAwait(false))
+            await _registry.AdoptPortsAsync(held?.Checks ?? []).ConfigureAwait(false);
+    }
+
     private async Task<AgentRefusal?> ChangeAsync(Func<Task<AgentRefusal?>> change, CancellationToken cancellation)
     {
+        Task? defaults;
         using (await BeginChangeAsync(cancellation).ConfigureAwait(false))
         {
             if (await change().ConfigureAwait(false) is { } refusal)
                 return refusal;
+            defaults = _central?.TakeFirstReads();
         }
 
-        await TellCatalogAsync(cancellation).ConfigureAwait(false);
+        await TellCatalogAsync(defaults, cancellation).ConfigureAwait(false);
         return null;
     }
 
@@ -288,14 +324,22 @@ public sealed class LocalAgent : IAsyncDisposable
         }
 
         MaintenanceChecks.Log(_parts.Logger, check.ServiceId, enable);
-        await TellCatalogAsync(cancellation).ConfigureAwait(false);
+        await TellCatalogAsync(defaults: null, cancellation).ConfigureAwait(false);
         return null;
     }
 
     /// <summary>Waits a moment for the sync. The answer is the same without it, and a caller's TTL must not expire meanwhile.</summary>
-    private async Task TellCatalogAsync(CancellationToken cancellation)
+    /// <param name="defaults">The first read of central defaults, after which <c>redirect-traffic</c> finds the exposed ports.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    private async Task TellCatalogAsync(Task? defaults, CancellationToken cancellation)
     {
-        await _antiEntropy.SyncChangesAsync(cancellation).WithinAsync(s_catalogPatience, _parts.Time, CancellationToken.None)
+        async Task SyncAfterAsync(Task first)
+        {
+            await first.WaitAsync(cancellation).ConfigureAwait(false);
+            await _antiEntropy.SyncChangesAsync(cancellation).ConfigureAwait(false);
+        }
+
+        await SyncAfterAsync(defaults ?? Task.CompletedTask).WithinAsync(s_catalogPatience, _parts.Time, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
     }

@@ -30,9 +30,23 @@ public sealed record LocalService
     /// <summary>Opaque hex: equal for equal content, locality aside (http-agent 2.7).</summary>
     public string ContentHash => _contentHash ??= Agent.ContentHash.Of(Record);
 
+    /// <summary>What the central defaults say about the service behind this proxy; null while that is unknown.</summary>
+    internal CentralExposure? Central { get; init; }
+
+    /// <summary>Id of the service behind this proxy; null if it is no sidecar of a certain instance.</summary>
+    internal string? DestinationId =>
+        Record is { Kind: ServiceKinds.ConnectProxy, Proxy.DestinationServiceId: { Length: > 0 } id } ? id : null;
+
+    /// <summary>Its registration has <c>Expose.Checks</c>.</summary>
+    internal bool ExposesByItself => Record.Proxy?.ExposeChecks == true;
+
     /// <summary>Id of the service whose checks this proxy exposes; null if it exposes none.</summary>
-    internal string? ExposedServiceId =>
-        Record is { Kind: ServiceKinds.ConnectProxy, Proxy: { ExposeChecks: true, DestinationServiceId: { Length: > 0 } id } } ? id : null;
+    internal string? ExposedServiceId => ExposesByItself || Central?.ExposesChecks == true ? DestinationId : null;
+
+    /// <summary>The ports at which this proxy listens for exposed paths and for upstreams.</summary>
+    internal IEnumerable<int> ListenerPorts => Record.Proxy is not { } proxy ? [] : (Central?.PathPorts ?? [])
+        .Concat((proxy.ExposePaths ?? []).Select(static path => path.ListenerPort))
+        .Concat((proxy.Upstreams ?? []).Select(static upstream => upstream.LocalBindPort));
 
     /// <summary>Ids of its checks that were registered for others since. They count until it is registered, or gets a check.</summary>
     internal string[] LostChecks { get; init; } = [];
@@ -61,6 +75,17 @@ public sealed record LocalCheck
 
     /// <summary>The catalog is known to agree, a deferred output aside.</summary>
     public bool InSync { get; init; }
+
+    /// <summary>True for an HTTP or gRPC check without TLS. An exposed path is plain.</summary>
+    public bool CanBeExposed => Spec is { } spec && CheckRules.KindThatRuns(spec) switch
+    {
+        CheckKind.Grpc => !spec.GrpcUseTls,
+        CheckKind.Http => !spec.Http.StartsWith("https:", StringComparison.OrdinalIgnoreCase),
+        _ => false,
+    };
+
+    /// <summary>Only central defaults lead it through a proxy, so it may fall back to its own address.</summary>
+    internal bool IsCentrallyExposed { get; init; }
 
     /// <summary>A result has arrived. Until then, the status is that of the definition.</summary>
     internal bool HasResult { get; init; }

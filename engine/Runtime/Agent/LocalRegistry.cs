@@ -11,7 +11,7 @@ namespace Praetor.Runtime.Agent;
 /// undone, so that a restart restores exactly what the agent has acknowledged. Callers make one change at a time.
 /// Without <paramref name="running"/> no check runs.
 /// </summary>
-internal sealed class LocalRegistry(LocalState state, RunningChecks? running, AgentOptions options, AgentParts parts)
+internal sealed partial class LocalRegistry(LocalState state, RunningChecks? running, AgentOptions options, AgentParts parts)
 {
     /// <summary>Ids that the current change concerns. Only these are exposed anew, or undone.</summary>
     private readonly SortedSet<string> _touchedServices = new(StringComparer.Ordinal);
@@ -29,6 +29,8 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
     /// <summary>The warnings of <see cref="RepeatedIds"/> about the files that were last applied. Thread-safe.</summary>
     public IReadOnlyList<string> RepeatedInFiles { get; private set; } = [];
 
+    private SidecarPorts Sidecars => field ??= new(Files);
+
     /// <summary>Registers what files define, and then what the disk kept. Files win over the disk.</summary>
     /// <returns>Null, or why the agent cannot start.</returns>
     public async Task<string?> StartAsync(AgentDefinitions definitions)
@@ -37,8 +39,12 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         _isLoading = true;
         // A file that defines a check of the same id removes the stored one.
         List<StoredCheck> storedChecks = [.. Files.Checks()];
+        List<StoredCheckState> results = Files.Results();
+        Ports.TakeFrom(results);
+        Sidecars.TakeFrom(results, definitions);
         if (await PutDefinitionsAsync(definitions, freshTags: false, [], []).ConfigureAwait(false) is { } refusal)
             return refusal;
+        Sidecars.EndLoading();
         foreach (StoredService stored in Files.Services())
         {
             var service = new LocalService { Record = stored.Record with { Node = options.NodeName }, Token = stored.Token };
@@ -50,12 +56,16 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
 
         foreach (StoredCheck stored in storedChecks)
             await RestoreAsync(stored).ConfigureAwait(false);
-        List<StoredCheckState> results = Files.Results(parts.BootId, out bool isRebooted);
+        bool isRebooted = Files.TakeBootId(results, parts.BootId);
         Ceilings.TakeFrom(results, state.Snapshot);
-        RestorePorts(results);
+        Ports.KeepOnly(state.Snapshot);
+        RestoreCentral();
         _touchedChecks.UnionWith(state.Snapshot.Checks.Keys);
         AgentRefusal? notExposed = await ExposeAsync().ConfigureAwait(false);
         ForgetTouched();
+        foreach (LocalCheck check in state.Snapshot.Checks.Values)
+            Ports.Note(check);
+        HasGuessedPorts = _guessedPorts.Count > 0;
         _isLoading = false;
         if (notExposed is null && running is not null)
         {
@@ -101,13 +111,13 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
             return AgentRefusal.Failed(notHere);
         CheckRecord record = Registration.Check(spec, options.NodeName);
         LocalSnapshot before = state.Snapshot;
-        LocalCheck check = ExposedChecks.Kept(new LocalCheck
+        LocalCheck check = WithKeptPort(new LocalCheck
         {
             Record = record,
             Spec = spec with { CheckId = record.CheckId },
             Token = token.Length > 0 ? token : spec.Token,
             Source = source,
-        }, before, options);
+        }, before);
         if (!state.Put(check))
             return new AgentRefusal(AgentRefusalKind.NotFound, NoSuchService(spec.ServiceId));
         if (before.Services.TryGetValue(spec.ServiceId, out LocalService? owner) && owner.LostChecks.Length > 0)
@@ -196,15 +206,18 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         if (Sidecar.Of(definition, hasIPv6) is { } sidecar)
         {
             ServiceRecord record = sidecar.Service;
-            if (record.Port < 1 && record.SocketPath.Length == 0)
+            bool needsPort = record.Port < 1 && record.SocketPath.Length == 0;
+            if (needsPort)
             {
-                if (Sidecar.AssignPort(record.Id, definition.Service, state.Snapshot, options, out string? noPort) is not { } port)
+                LocalSnapshot local = Sidecars.Expected ?? state.Snapshot;
+                if (Sidecar.AssignPort(record.Id, definition.Service, local, options, out string? noPort) is not { } port)
                     return AgentRefusal.Failed(noPort!);
                 record = record with { Port = port };
             }
 
             IReadOnlyList<CheckSpec> checks = sidecar.Checks.Count > 0 ? sidecar.Checks : Sidecar.DefaultChecks(record, hasIPv6);
-            planned.Add(new ServicePart(Registration.Service(record, options.NodeName), checks, sidecar.Token.Length > 0 ? sidecar.Token : token, IsSidecar: true));
+            string sidecarToken = sidecar.Token.Length > 0 ? sidecar.Token : token;
+            planned.Add(new ServicePart(Registration.Service(record, options.NodeName), checks, sidecarToken, IsSidecar: true, needsPort));
         }
 
         foreach (ServicePart part in planned)
@@ -225,19 +238,28 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         LocalSnapshot before = state.Snapshot;
         if (!before.Services.ContainsKey(record.Id) && !ServiceRules.IsDnsName(record.Name))
             AgentLog.NotDnsName(parts.Logger, record.Name);
-        var service = new LocalService { Record = record, Token = part.Token, Source = source.Defined, IsSidecar = part.IsSidecar, HasFreshTags = source.FreshTags };
-        List<LocalCheck> checks = [.. Registration.ServiceChecks(record, part.Checks).Select(check => ExposedChecks.Kept(new LocalCheck
+        var service = new LocalService
+        {
+            Record = record,
+            Token = part.Token,
+            Source = source.Defined,
+            IsSidecar = part.IsSidecar,
+            HasFreshTags = source.FreshTags,
+            Central = CentralOf(record, before),
+        };
+        List<LocalCheck> checks = [.. Registration.ServiceChecks(record, part.Checks).Select(check => WithKeptPort(new LocalCheck
         {
             Record = check.Record,
             Spec = check.Spec with { CheckId = check.Record.CheckId },
             Token = part.Token,
             Source = source.Defined,
-        }, before, options))];
+        }, before))];
         HashSet<string> named = [.. checks.Select(check => check.Record.CheckId)];
         Touch(before.Services.GetValueOrDefault(record.Id));
         Touch(service);
         state.Put(service, checks);
         Files.Put(service);
+        Sidecars.Note(service, part.HasAssignedPort);
         bool isNewOverHttp = source.Defined == DefinitionSource.Api && !before.Services.ContainsKey(record.Id);
         if (isNewOverHttp && before.FindServiceIgnoringCase(record.Id) is { } twin)
             Warn(RepeatedIds.Twins("service", twin.Record.Id, record.Id));
@@ -285,22 +307,6 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
                 state.Report(saved.CheckId, CheckStatus.Critical, TtlCheck.ExpiredAfter(saved.Output));
             if (!isTtl)
                 Files.RemoveResult(saved.CheckId);
-        }
-    }
-
-    /// <summary>Gives exposed checks the ports at which running proxies expect them. The others get free ones afterwards.</summary>
-    private void RestorePorts(List<StoredCheckState> results)
-    {
-        var kept = results.Where(each => each.ExposedPort > 0 && each.ExposedPort <= options.ExposeMaxPort)
-            .DistinctBy(static each => each.ExposedPort).ToList();
-        if (kept.Count == 0)
-            return;
-        foreach (LocalCheck exposed in state.Snapshot.Checks.Values.Where(static each => each.Record.ExposedPort != 0))
-            state.Put(ExposedChecks.Direct(exposed));
-        foreach (StoredCheckState saved in kept)
-        {
-            if (state.Snapshot.Checks.TryGetValue(saved.CheckId, out LocalCheck? check))
-                state.Put(check with { Record = check.Record with { ExposedPort = saved.ExposedPort } });
         }
     }
 
@@ -365,6 +371,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
         if (state.RemoveService(id) is not { } checkIds)
             return;
         Files.RemoveService(id);
+        Sidecars.Forget(id);
         foreach (string checkId in checkIds)
             await ForgetCheckAsync(checkId).ConfigureAwait(false);
         if (state.Snapshot.Services.TryGetValue(id + Sidecar.Suffix, out LocalService? sidecar) && sidecar.IsSidecar)
@@ -384,6 +391,8 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
             await running.StopAsync(id).ConfigureAwait(false);
         Files.RemoveCheck(id);
         Files.RemoveResult(id);
+        Ports.Free(id);
+        _guessedPorts.Remove(id);
     }
 
     /// <summary>Notes a service that comes or goes, with the checks that it exposes.</summary>
@@ -398,22 +407,9 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
 
     private void ForgetTouched()
     {
+        ReportConcerned();
         _touchedServices.Clear();
         _touchedChecks.Clear();
-    }
-
-    /// <summary>Sends touched checks through the proxies that expose them, and the others to their services.</summary>
-    /// <returns>Null, or why a check cannot be exposed.</returns>
-    private async Task<AgentRefusal?> ExposeAsync()
-    {
-        IReadOnlyList<LocalCheck> changes = ExposedChecks.Changes(state.Snapshot, _touchedChecks, options, out string? refusal);
-        foreach (LocalCheck check in changes)
-        {
-            state.Put(check);
-            await RunAsync(check, isNew: false).ConfigureAwait(false);
-        }
-
-        return refusal is null ? null : AgentRefusal.Failed(refusal);
     }
 
     /// <summary>Completes a change and waits until it is on disk. If it cannot be written, or a check cannot be exposed, undoes all that it added, replaced or removed.</summary>
@@ -446,6 +442,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
             if (state.Snapshot.Checks.TryGetValue(check.Record.CheckId, out LocalCheck? now) && ReferenceEquals(now.Spec, check.Spec))
                 continue;
             state.Put(check);
+            Ports.Note(check);
             await RunAsync(check, isNew: false).ConfigureAwait(false);
         }
 
@@ -457,5 +454,6 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks? running, Ag
     private readonly record struct RegistrationSource(DefinitionSource Defined, string Token, bool ReplaceExistingChecks, bool FreshTags);
 
     /// <summary>The service or its sidecar, defaulted.</summary>
-    private sealed record ServicePart(ServiceRecord Record, IReadOnlyList<CheckSpec> Checks, string Token, bool IsSidecar);
+    private sealed record ServicePart(
+        ServiceRecord Record, IReadOnlyList<CheckSpec> Checks, string Token, bool IsSidecar, bool HasAssignedPort = false);
 }

@@ -24,9 +24,6 @@ public sealed record LocalSnapshot
     /// <summary>Ports of services.</summary>
     internal UsedPorts ServicePorts { get; private init; } = UsedPorts.Empty;
 
-    /// <summary>Ports on which proxies expose checks.</summary>
-    internal UsedPorts ExposedPorts { get; private init; } = UsedPorts.Empty;
-
     /// <summary>Services that the catalog does not know as they are, in id order.</summary>
     internal IEnumerable<LocalService> UnsyncedServices => UnsyncedServiceIds.Select(id => Services[id]);
 
@@ -44,7 +41,9 @@ public sealed record LocalSnapshot
 
     private IdIndex ServicesByIdIgnoringCase { get; init; } = IdIndex.EmptyIgnoringCase;
 
-    private IdIndex ProxiesByExposedService { get; init; } = IdIndex.Empty;
+    private IdIndex ProxiesByDestination { get; init; } = IdIndex.Empty;
+
+    private UsedPorts ListenerPorts { get; init; } = UsedPorts.Empty;
 
     private IdIndex ChecksByService { get; init; } = IdIndex.Empty;
 
@@ -97,9 +96,26 @@ public sealed record LocalSnapshot
     /// <summary>True if a registered check or its service has another spelling.</summary>
     internal bool HasTwin(CheckRecord check) => HasTwins && (ChecksByIdIgnoringCase[check.CheckId].Count > 1 || HasTwin(check.ServiceId));
 
-    /// <summary>The first proxy that exposes the checks of a service; null if there is none.</summary>
-    internal ServiceRecord? FindExposingProxy(string serviceId) =>
-        ProxiesByExposedService[serviceId].Min is { } found ? Services[found].Record : null;
+    /// <summary>The proxies in front of a service, in id order.</summary>
+    internal IEnumerable<LocalService> ProxiesOf(string serviceId) => ProxiesByDestination[serviceId].Select(id => Services[id]);
+
+    /// <summary>The first proxy that exposes the checks of a service; null if there is none. A registration wins over defaults.</summary>
+    internal LocalService? FindExposingProxy(string serviceId) =>
+        ProxiesOf(serviceId).FirstOrDefault(static proxy => proxy.ExposesByItself)
+        ?? ProxiesOf(serviceId).FirstOrDefault(static proxy => proxy.ExposedServiceId is not null);
+
+    /// <summary>True for a proxy whose central defaults decide the way of a check.</summary>
+    internal bool NeedsCentralDefaults(LocalService proxy) =>
+        proxy is { ExposesByItself: false, DestinationId: { } id } && ChecksOfService(id).Any(static check => check.CanBeExposed);
+
+    /// <summary>The lowest port from <paramref name="min"/> on that no service has, and no listener of a proxy.</summary>
+    internal int FirstUnnamedPort(int min)
+    {
+        int port = ServicePorts.FirstFree(min);
+        while (ListenerPorts.FirstFree(port) is var free && free != port)
+            port = ServicePorts.FirstFree(free);
+        return port;
+    }
 
     /// <summary>Puts a service, or removes it for null. Its checks stay.</summary>
     internal LocalSnapshot WithService(string id, LocalService? service)
@@ -112,7 +128,8 @@ public sealed record LocalSnapshot
             ServicePorts = ServicePorts.Replace(old?.Record, service?.Record),
             ServicesByName = ServicesByName.Move(id, old?.Record.Name, service?.Record.Name),
             ServicesByIdIgnoringCase = ServicesByIdIgnoringCase.Move(id, old?.Record.Id, service?.Record.Id),
-            ProxiesByExposedService = ProxiesByExposedService.Move(id, old?.ExposedServiceId, service?.ExposedServiceId),
+            ProxiesByDestination = ProxiesByDestination.Move(id, old?.DestinationId, service?.DestinationId),
+            ListenerPorts = ListenerPorts.ReplaceAll(old?.ListenerPorts ?? [], service?.ListenerPorts ?? []),
         };
     }
 
@@ -124,7 +141,6 @@ public sealed record LocalSnapshot
         {
             Checks = check is null ? Checks.Remove(id) : Checks.SetItem(id, check),
             UnsyncedCheckIds = check is { InSync: false } ? UnsyncedCheckIds.Add(id) : UnsyncedCheckIds.Remove(id),
-            ExposedPorts = ExposedPorts.Replace(old?.ExposedPort ?? 0, check?.Record.ExposedPort ?? 0),
             ChecksByService = ChecksByService.Move(id, old?.ServiceId, check?.Record.ServiceId),
             ChecksByIdIgnoringCase = ChecksByIdIgnoringCase.Move(id, old?.CheckId, check?.Record.CheckId),
         };

@@ -31,13 +31,27 @@ public static class TrialRegistration
     }
 
     /// <summary>Returns what an agent has after a start on a store; null if a definition is refused.</summary>
-    public static async Task<LocalSnapshot?> LoadAsync(
-        AgentOptions node, CheckRunnerOptions checks, AgentDefinitions definitions, MemoryAgentStore store)
+    /// <param name="node">The agent.</param>
+    /// <param name="checks">Which checks it may run.</param>
+    /// <param name="definitions">What the files define.</param>
+    /// <param name="store">What the disk has.</param>
+    /// <param name="central">Reads the central defaults of a proxy, or returns null if they are unknown. Optional.</param>
+    public static async Task<LocalSnapshot?> LoadAsync(AgentOptions node, CheckRunnerOptions checks, AgentDefinitions definitions,
+        MemoryAgentStore store, Func<LocalService, Task<CentralExposure?>>? central = null)
     {
         var parts = new AgentParts(new NoCatalog(), store, checks, TimeProvider.System, new Random(0), NullLogger.Instance);
         using var state = new LocalState(node, checks, parts.Time, parts.Random, parts.Logger);
         var registry = new LocalRegistry(state, running: null, node, parts);
-        return await registry.StartAsync(definitions).ConfigureAwait(false) is null ? state.Snapshot : null;
+        if (await registry.StartAsync(definitions).ConfigureAwait(false) is not null)
+            return null;
+        LocalSnapshot loaded = state.Snapshot;
+        foreach (LocalService proxy in loaded.Services.Values.Where(loaded.NeedsCentralDefaults))
+        {
+            if (central is not null && await central(proxy).ConfigureAwait(false) is { } exposure)
+                await registry.PutCentralAsync(proxy.Record.Id, exposure).ConfigureAwait(false);
+        }
+
+        return state.Snapshot;
     }
 
     private sealed class NoCatalog : ICatalogAccess

@@ -30,6 +30,15 @@ internal sealed class UsedPorts
         return used;
     }
 
+    /// <summary>Frees some ports, and takes others.</summary>
+    public UsedPorts ReplaceAll(IEnumerable<int> from, IEnumerable<int> to)
+    {
+        if (from.SequenceEqual(to))
+            return this;
+        UsedPorts freed = from.Aggregate(this, static (used, port) => used.AddUsers(port, -1));
+        return to.Aggregate(freed, static (used, port) => used.AddUsers(port, 1));
+    }
+
     /// <summary>The lowest port from <paramref name="min"/> on that is not used. The caller checks its upper limit.</summary>
     public int FirstFree(int min)
     {

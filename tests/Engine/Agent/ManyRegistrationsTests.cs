@@ -81,7 +81,7 @@ public sealed class ManyRegistrationsTests : IDisposable
                 0 => local.WithService(id, null),
                 1 => local.WithCheck(id, null),
                 2 or 3 => local.WithService(id, Service(id, Any(), random.Next(8), Any()) with { InSync = random.Next(2) == 0 }),
-                _ => local.WithCheck(id, Check(id, Any(), random.Next(8)) with { InSync = random.Next(2) == 0 }),
+                _ => local.WithCheck(id, Check(id, Any()) with { InSync = random.Next(2) == 0 }),
             };
 
             (string key, int min) = (Any(), random.Next(1, 8));
@@ -95,9 +95,8 @@ public sealed class ManyRegistrationsTests : IDisposable
             Assert.Equal(services.Where(static service => !service.InSync), local.UnsyncedServices);
             Assert.Same(Array.Find(checks, check => IsKey(check.Record.CheckId)), local.FindCheckIgnoringCase(key));
             Assert.Same(Array.Find(services, service => IsKey(service.Record.Id)), local.FindServiceIgnoringCase(key));
-            Assert.Same(Array.Find(services, service => service.ExposedServiceId == key)?.Record, local.FindExposingProxy(key));
+            Assert.Same(Array.Find(services, service => service.ExposedServiceId == key), local.FindExposingProxy(key));
             Assert.Equal(FirstFree(services.Select(static service => service.Record.Port)), local.ServicePorts.FirstFree(min));
-            Assert.Equal(FirstFree(checks.Select(static check => check.Record.ExposedPort)), local.ExposedPorts.FirstFree(min));
         }
     }
 
@@ -113,8 +112,8 @@ public sealed class ManyRegistrationsTests : IDisposable
         },
     };
 
-    private static LocalCheck Check(string id, string serviceId, int exposedPort = 0) => new()
+    private static LocalCheck Check(string id, string serviceId) => new()
     {
-        Record = new CheckRecord { CheckId = id, ServiceId = serviceId, Status = CheckStatus.Critical, ExposedPort = exposedPort },
+        Record = new CheckRecord { CheckId = id, ServiceId = serviceId, Status = CheckStatus.Critical },
     };
 }

@@ -14,8 +14,17 @@ public static class CheckRunners
     /// </summary>
     public static ICheckRunner? Create(CheckSpec spec, CheckRunnerOptions options, ICheckReport report, TimeProvider time, Random random, ILogger logger)
     {
-        ICheckProbe? probe = options.Probes is { } simulated ? simulated(spec) : CreateProbe(spec, options, time);
+        ICheckProbe? probe = ProbeOf(spec, options, time);
         return probe is null ? null : new IntervalRunner(spec, probe, options, report, time, random, logger);
+    }
+
+    /// <summary>The same for an exposed check that goes to its own address if the way through the proxy fails.</summary>
+    internal static ICheckRunner CreateWithFallback(
+        CheckSpec spec, CheckRunnerOptions options, ICheckReport report, TimeProvider time, Random random, ILogger logger)
+    {
+        CheckSpec direct = spec with { ProxyHttp = "", ProxyGrpc = "" };
+        var probe = new FallbackProbe(ProbeOf(spec, options, time)!, ProbeOf(direct, options, time)!, time);
+        return new IntervalRunner(spec, probe, options, report, time, random, logger);
     }
 
     /// <summary>What looks once for <see cref="Create"/>; null where that is null.</summary>
@@ -37,4 +46,7 @@ public static class CheckRunners
             _ => null,
         };
     }
+
+    private static ICheckProbe? ProbeOf(CheckSpec spec, CheckRunnerOptions options, TimeProvider time) =>
+        options.Probes is { } simulated ? simulated(spec) : CreateProbe(spec, options, time);
 }

@@ -26,6 +26,9 @@ internal interface ICheckProbe : IDisposable
 /// <param name="BypassesThresholds">Reported at once, whatever the thresholds say, and not counted.</param>
 internal readonly record struct CheckResult(string Status, string Output, bool BypassesThresholds = false)
 {
+    /// <summary>An HTTP or gRPC check has got no response at all.</summary>
+    public bool IsUnanswered { get; init; }
+
     public static CheckResult Passing(string output) => new(CheckStatus.Passing, output);
 
     public static CheckResult Critical(string output) => new(CheckStatus.Critical, output);

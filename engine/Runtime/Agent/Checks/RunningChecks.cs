@@ -29,6 +29,7 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
     public async ValueTask StartAsync(CheckSpec spec, bool renewsTtl)
     {
         bool isRepeated = _running.TryGetValue(spec.CheckId, out Running? before)
+            && before.FallsBack == FallsBack(spec)
             && before.Definition.AsSpan().SequenceEqual(AgentFiles.EncodeSpec(spec));
         if (isRepeated && !(renewsTtl && before!.Runner is TtlCheck))
             return;
@@ -77,12 +78,15 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
         {
             CheckKind.Ttl => new TtlCheck(spec.CheckId, spec, _options.OutputMaxSizeBytes, state, parts.Time, parts.Logger),
             CheckKind.Alias => new AliasCheck(spec, state, parts, TokenNews, isResumed),
+            _ when FallsBack(spec) => CheckRunners.CreateWithFallback(spec, _options, state, parts.Time, random, parts.Logger),
             _ => CheckRunners.Create(spec, _options, state, parts.Time, random, parts.Logger),
         };
         if (runner is not null)
-            _running[spec.CheckId] = new Running(runner, AgentFiles.EncodeSpec(spec));
+            _running[spec.CheckId] = new Running(runner, AgentFiles.EncodeSpec(spec), FallsBack(spec));
         return runner;
     }
+
+    private bool FallsBack(CheckSpec spec) => state.Snapshot.Checks.GetValueOrDefault(spec.CheckId)?.IsCentrallyExposed == true;
 
     /// <summary>An undecided check may pass in the catalog, so it has to fail as often as one that passes.</summary>
     private string? StatusBefore(string checkId) => state.Snapshot.Checks.GetValueOrDefault(checkId) switch
@@ -92,5 +96,5 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
         _ => null,
     };
 
-    private sealed record Running(ICheckRunner Runner, byte[] Definition);
+    private sealed record Running(ICheckRunner Runner, byte[] Definition, bool FallsBack);
 }

@@ -21,10 +21,10 @@ public static class ConsulRegistrations
 
     /// <summary>Returns in memory what <see cref="Copy"/> would write.</summary>
     /// <exception cref="IOException">A file cannot be read.</exception>
-    public static MemoryAgentStore Read(string dataDirectory)
+    public static MemoryAgentStore Read(string dataDirectory, ListedChecks? listed = null)
     {
         var store = new MemoryAgentStore(isPersistent: true);
-        ForEach(dataDirectory, null, store.Put);
+        ForEach(dataDirectory, listed, store.Put);
         return store;
     }
 

@@ -19,18 +19,20 @@ internal sealed class RegistrationFiles(IAgentStore store, ILogger logger)
         return [.. checks, .. damaged.Select(file => DamagedCheck.For(file, services)).OfType<StoredCheck>()];
     }
 
+    /// <summary>Results of the last run, expired or not, and what else is stored in their form.</summary>
+    public List<StoredCheckState> Results() => Load(AgentFileKind.CheckState, AgentFiles.DecodeState);
+
     /// <summary>
-    /// Results of the last run, expired or not. Also tells whether that run had another boot id, and queues this one. The id is stored as
+    /// Takes the boot id of the last run out of its results, and queues this one. Returns true if they differ. The id is stored as
     /// an expired result of no check, so that an earlier release removes it and leaves no outdated one.
     /// </summary>
-    public List<StoredCheckState> Results(string? bootId, out bool isRebooted)
+    public bool TakeBootId(List<StoredCheckState> results, string? bootId)
     {
-        List<StoredCheckState> results = Load(AgentFileKind.CheckState, AgentFiles.DecodeState);
         string? lastBoot = results.Find(static result => result.CheckId.Length == 0)?.Output;
-        isRebooted = bootId is not null && lastBoot is not null && lastBoot != bootId;
+        results.RemoveAll(static result => result.CheckId.Length == 0);
         if (bootId is not null && lastBoot != bootId)
             PutResult("", "", bootId, DateTimeOffset.UnixEpoch);
-        return results.FindAll(static result => result.CheckId.Length > 0);
+        return bootId is not null && lastBoot is not null && lastBoot != bootId;
     }
 
     /// <summary>Queues the result of a check, which counts at a start before <paramref name="expires"/>.</summary>
@@ -51,7 +53,7 @@ internal sealed class RegistrationFiles(IAgentStore store, ILogger logger)
             RemoveService(service.Record.Id);
     }
 
-    /// <summary>Queues a check's file. Where a proxy exposes it is not kept, because the proxy may be another one after a restart.</summary>
+    /// <summary>Queues a check's file. It has no address of a proxy, because the proxy may be another one after a restart.</summary>
     public void Put(LocalCheck check)
     {
         if (check.Record.Type == DamagedCheck.Type)

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
+using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Store;
 using Praetor.Runtime.Routing;
 
@@ -56,6 +57,9 @@ internal sealed class AntiEntropy : IAsyncDisposable
 
     /// <summary>What the catalog refuses.</summary>
     public SyncRefusals Refusals { get; }
+
+    /// <summary>Gets the node as the catalog has it, before each comparison.</summary>
+    public Func<NodeView?, CancellationToken, Task> BeforeComparison { get; init; } = static (_, _) => Task.CompletedTask;
 
     /// <inheritdoc cref="LocalAgent.IsSynced"/>
     public bool IsSynced { get; private set; }
@@ -212,6 +216,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
         {
             NodeReading reading =
                 await _parts.Catalog.ReadNodeAsync(node, 0, TimeSpan.Zero, _parts.Tokens.OfAgent, _duties.Stopping).ConfigureAwait(false);
+            await BeforeComparison(reading.View, _duties.Stopping).ConfigureAwait(false);
             if (HasUndecided)
                 _state.Decide(await HeldNode.OfAsync(reading.View, _parts, _duties.Stopping).ConfigureAwait(false));
             _hasAnswer = true;

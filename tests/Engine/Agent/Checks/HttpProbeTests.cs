@@ -205,6 +205,18 @@ public class HttpProbeTests
             await Probe.RunAsync(new CheckSpec { Http = $"http://127.0.0.1:{port}/x" }));
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n", false)]
+    public async Task A_failure_says_whether_there_was_a_response(string answer, bool isUnanswered)
+    {
+        await using var server = new CannedServer(answer);
+        var spec = new CheckSpec { Http = server.Url, Interval = TimeSpan.FromSeconds(10) };
+        using ICheckProbe probe = CheckRunners.CreateProbe(spec, new CheckRunnerOptions(), TimeProvider.System)!;
+
+        Assert.Equal(isUnanswered, (await probe.RunAsync(TestContext.Current.CancellationToken)).IsUnanswered);
+    }
+
     [Fact]
     public async Task A_name_that_does_not_exist_is_worded_as_a_lookup_error()
     {

@@ -18,11 +18,11 @@ internal static class Probe
         return await RunAsync(spec, limit.Token, options);
     }
 
-    /// <summary>One run that the test ends.</summary>
+    /// <summary>One run that the test ends. The result has only what a runner reports.</summary>
     public static async Task<CheckResult> RunAsync(CheckSpec spec, CancellationToken deadline, CheckRunnerOptions? options = null)
     {
         using var probe = CheckRunners.CreateProbe(spec with { Interval = TimeSpan.FromSeconds(10) }, options ?? new CheckRunnerOptions(), TimeProvider.System)!;
-        return await probe.RunAsync(deadline);
+        return await probe.RunAsync(deadline) with { IsUnanswered = false };
     }
 
     /// <summary>A port of 127.0.0.1 on which nobody listens, as long as the returned socket is bound.</summary>

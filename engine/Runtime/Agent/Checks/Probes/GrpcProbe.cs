@@ -61,13 +61,13 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
         }
         catch (OperationCanceledException)
         {
-            return Failed("DeadlineExceeded", SocketErrors.DeadlineExceeded);
+            return Unanswered("DeadlineExceeded", SocketErrors.DeadlineExceeded);
         }
         catch (Exception error) when (error is DialException or HttpRequestException or IOException)
         {
             return deadline.IsCancellationRequested
-                ? Failed("DeadlineExceeded", SocketErrors.DeadlineExceeded)
-                : Failed("Unavailable", tls.Explain(Describe(error)));
+                ? Unanswered("DeadlineExceeded", SocketErrors.DeadlineExceeded)
+                : Unanswered("Unavailable", tls.Explain(Describe(error)));
         }
     }
 
@@ -170,6 +170,8 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
         var stage = isOfTls ? "authentication handshake failed" : "Error while dialing";
         return $"connection error: desc = \"transport: {stage}: {dial.Message}\"";
     }
+
+    private static CheckResult Unanswered(string code, string description) => Failed(code, description) with { IsUnanswered = true };
 
     private static CheckResult Failed(string code, string description) => CheckResult.Critical($"rpc error: code = {code} desc = {description}");
 }

@@ -184,7 +184,8 @@ internal sealed class HttpProbe : ICheckProbe
         return new CheckResult(status, $"HTTP {_method} {HttpTarget.WithoutPassword(_url)}: {statusLine} Output: {body}");
     }
 
-    private CheckResult Failed(string url, string reason) => CheckResult.Critical(HttpTarget.Failure(_method, url, reason));
+    private CheckResult Failed(string url, string reason) =>
+        CheckResult.Critical(HttpTarget.Failure(_method, url, reason)) with { IsUnanswered = true };
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {

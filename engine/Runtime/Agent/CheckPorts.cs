@@ -1,0 +1,133 @@
+using System.Globalization;
+using Praetor.Runtime.Agent.Store;
+
+namespace Praetor.Runtime.Agent;
+
+/// <summary>
+/// The ports at which proxies expose checks (mesh 6). A check keeps its port for as long as it exists, also on disk and while no proxy
+/// exposes it, because <c>redirect-traffic</c> has opened only that one. Callers make one change at a time.
+/// </summary>
+internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
+{
+    /// <summary>A port is stored as an expired result with this prefix, so an earlier release removes it.</summary>
+    private const string Prefix = "\0port:";
+
+    // How a port is used. These texts are stored.
+    private const string Idle = "idle", ByDefaults = "central", ByRegistration = "registered";
+
+    private readonly Dictionary<string, Holding> _byCheck = new(StringComparer.Ordinal);
+    private readonly Dictionary<int, string> _holders = [];
+    private UsedPorts _used = UsedPorts.Empty;
+
+    /// <summary>The checks that central defaults may have exposed last.</summary>
+    public IEnumerable<string> Central => _byCheck.Where(static each => each.Value.Use == ByDefaults).Select(static each => each.Key);
+
+    private int Min => Math.Max(1, options.ExposeMinPort);
+
+    /// <summary>Returns the port of a check; 0 if it has none.</summary>
+    public int Of(string checkId) => _byCheck.GetValueOrDefault(checkId)?.Port ?? 0;
+
+    /// <summary>Returns the check that has a port; null if it is free.</summary>
+    public string? HolderOf(int port) => _holders.GetValueOrDefault(port);
+
+    /// <summary>True for a port that the configuration allows.</summary>
+    public bool IsInRange(int port) => port >= Min && port <= options.ExposeMaxPort;
+
+    /// <summary>Takes the ports out of the results of the last run. A move from Consul leaves them in the results of the checks.</summary>
+    public void TakeFrom(List<StoredCheckState> results)
+    {
+        foreach (StoredCheckState stored in results.FindAll(IsPort))
+        {
+            if (int.TryParse(stored.Output, CultureInfo.InvariantCulture, out int port) && IsInRange(port) && HolderOf(port) is null)
+                Hold(stored.CheckId[Prefix.Length..], new(port, stored.Status));
+            else
+                files.RemoveResult(stored.CheckId);
+        }
+
+        results.RemoveAll(IsPort);
+        // Consul does not say why it exposes a check. A registration that asks for it corrects this.
+        foreach (StoredCheckState moved in results.Where(each => IsInRange(each.ExposedPort)).DistinctBy(static each => each.ExposedPort))
+            Set(moved.CheckId, new(moved.ExposedPort, ByDefaults));
+    }
+
+    /// <summary>Frees the ports of the checks that a start has not found.</summary>
+    public void KeepOnly(LocalSnapshot local)
+    {
+        foreach (string id in _byCheck.Keys.Where(id => !local.Checks.ContainsKey(id)).ToList())
+            Free(id);
+    }
+
+    /// <summary>Stores the port of a check, and how it is used now.</summary>
+    public void Note(LocalCheck check)
+    {
+        string id = check.Record.CheckId;
+        if (check.Record.ExposedPort != 0)
+            Set(id, new(check.Record.ExposedPort, check.IsCentrallyExposed ? ByDefaults : ByRegistration));
+        else if (_byCheck.TryGetValue(id, out Holding? held))
+            Set(id, held with { Use = Idle });
+    }
+
+    /// <summary>Gives a check a certain port. The check that had it has none afterwards.</summary>
+    public void Give(string checkId, int port) => Set(checkId, new(port, ByRegistration));
+
+    /// <summary>Frees the port of a check, if it has one.</summary>
+    public void Free(string checkId)
+    {
+        if (Release(checkId))
+            files.RemoveResult(Prefix + checkId);
+    }
+
+    /// <summary>Returns a port for a check that has none; 0 if there is none. In a full range, it is that of another check.</summary>
+    /// <param name="local">All services and checks.</param>
+    /// <param name="isCentral">Only defaults ask for the port, so it must not be one that a registration names.</param>
+    public int Find(LocalSnapshot local, bool isCentral)
+    {
+        int port = _used.FirstFree(Min);
+        while (isCentral && local.FirstUnnamedPort(port) is var unnamed && unnamed != port)
+            port = _used.FirstFree(unnamed);
+        if (IsInRange(port))
+            return port;
+        IEnumerable<int> spare = PortsWhere((_, use) => use == Idle);
+        if (isCentral)
+            return spare.FirstOrDefault(each => local.FirstUnnamedPort(each) == each);
+        // A registration would be refused. But a check that only defaults expose can go to its service, and a stored one may be gone.
+        return spare
+            .Concat(PortsWhere((_, use) => use == ByDefaults))
+            .Concat(PortsWhere((id, _) => !local.Checks.ContainsKey(id)))
+            .FirstOrDefault();
+    }
+
+    private static bool IsPort(StoredCheckState stored) => stored.CheckId.StartsWith(Prefix, StringComparison.Ordinal);
+
+    private IEnumerable<int> PortsWhere(Func<string, string, bool> fits) =>
+        _byCheck.Where(each => fits(each.Key, each.Value.Use)).Select(static each => each.Value.Port).OrderDescending();
+
+    private void Set(string checkId, Holding holding)
+    {
+        if (_byCheck.GetValueOrDefault(checkId) == holding)
+            return;
+        Release(checkId);
+        if (HolderOf(holding.Port) is { } other)
+            Free(other);
+        Hold(checkId, holding);
+        files.PutResult(Prefix + checkId, holding.Use, holding.Port.ToString(CultureInfo.InvariantCulture), DateTimeOffset.UnixEpoch);
+    }
+
+    private void Hold(string checkId, Holding holding)
+    {
+        _byCheck[checkId] = holding;
+        _holders[holding.Port] = checkId;
+        _used = _used.Replace(0, holding.Port);
+    }
+
+    private bool Release(string checkId)
+    {
+        if (!_byCheck.Remove(checkId, out Holding? held))
+            return false;
+        _holders.Remove(held.Port);
+        _used = _used.Replace(held.Port, 0);
+        return true;
+    }
+
+    private sealed record Holding(int Port, string Use);
+}

@@ -1,0 +1,75 @@
+using System.Globalization;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Agent.Store;
+
+namespace Praetor.Runtime.Agent;
+
+/// <summary>
+/// Stores the ports that sidecars from configuration files were assigned, because <c>redirect-traffic</c> leads calls there. A sidecar
+/// from the API has its port in its own file. Callers make one change at a time.
+/// </summary>
+internal sealed class SidecarPorts(RegistrationFiles files)
+{
+    /// <summary>A port is stored as an expired result with this prefix, so an earlier release removes it.</summary>
+    private const string Prefix = "\0sidecar:";
+
+    private readonly Dictionary<string, int> _ports = new(StringComparer.Ordinal);
+
+    /// <summary>During a start: the services so far, and a stand-in for each sidecar that is yet to get its port back.</summary>
+    public LocalSnapshot? Expected { get; private set; }
+
+    /// <summary>Takes the ports out of the results of the last run. Drops those whose sidecar is gone, or that a file names.</summary>
+    public void TakeFrom(List<StoredCheckState> results, AgentDefinitions definitions)
+    {
+        ServiceRecord[] sidecars = [.. definitions.Services.Select(static each => Sidecar.Of(each)?.Service).OfType<ServiceRecord>()];
+        HashSet<string> ids = [.. sidecars.Select(static each => each.Id)];
+        IEnumerable<ServiceRecord> defined = definitions.Services.Select(static each => each.Service).Concat(sidecars);
+        HashSet<int> named = [.. defined.Select(static each => each.Port)];
+        foreach (StoredCheckState stored in results.FindAll(IsPort))
+        {
+            string id = stored.CheckId[Prefix.Length..];
+            if (ids.Contains(id) && int.TryParse(stored.Output, CultureInfo.InvariantCulture, out int port) && named.Add(port))
+            {
+                _ports[id] = port;
+                var standIn = new LocalService { Record = new ServiceRecord { Id = id, Name = id, Port = port } };
+                Expected = (Expected ?? LocalSnapshot.Empty).WithService(id, standIn);
+            }
+            else
+            {
+                files.RemoveResult(stored.CheckId);
+            }
+        }
+
+        results.RemoveAll(IsPort);
+    }
+
+    /// <summary>All files are registered.</summary>
+    public void EndLoading() => Expected = null;
+
+    /// <summary>Notes a service that was registered.</summary>
+    /// <param name="service">The service.</param>
+    /// <param name="isAssigned">The agent has chosen its port.</param>
+    public void Note(LocalService service, bool isAssigned)
+    {
+        ServiceRecord record = service.Record;
+        Expected = Expected?.WithService(record.Id, service);
+        if (!isAssigned || service.Source != DefinitionSource.File)
+        {
+            Forget(record.Id);
+        }
+        else if (_ports.GetValueOrDefault(record.Id) != record.Port)
+        {
+            _ports[record.Id] = record.Port;
+            files.PutResult(Prefix + record.Id, "", record.Port.ToString(CultureInfo.InvariantCulture), DateTimeOffset.UnixEpoch);
+        }
+    }
+
+    /// <summary>Forgets the port of a service, if one is stored.</summary>
+    public void Forget(string id)
+    {
+        if (_ports.Remove(id))
+            files.RemoveResult(Prefix + id);
+    }
+
+    private static bool IsPort(StoredCheckState stored) => stored.CheckId.StartsWith(Prefix, StringComparison.Ordinal);
+}
