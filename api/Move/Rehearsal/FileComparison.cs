@@ -18,6 +18,15 @@ internal sealed record LocalSetup(AgentOptions Node, CheckRunnerOptions Checks, 
 
     /// <summary>Returns what an agent has after a start on a store; null if a definition is refused.</summary>
     public Task<LocalSnapshot?> LoadAsync(MemoryAgentStore store) => TrialRegistration.LoadAsync(Node, Checks, Definitions, store);
+
+    /// <summary>The same after the agent has read the central defaults of its proxies from a datacenter.</summary>
+    public Task<LocalSnapshot?> LoadAsync(MemoryAgentStore store, DatacenterCall datacenter, CancellationToken cancellation)
+    {
+        Task<CentralExposure?> AskAsync(LocalService proxy) => CentralExposures.AskAsync(
+            datacenter, proxy.Record.Proxy!.DestinationServiceName, Tokens.OfRegistration(proxy.Token, proxy.Source), cancellation);
+
+        return TrialRegistration.LoadAsync(Node, Checks, Definitions, store, AskAsync);
+    }
 }
 
 /// <summary>What would become of a service, a check or a proxy. It has details only if something is wrong.</summary>
@@ -33,10 +42,11 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
     public const string Refused = "a definition of the configuration is refused: see `praetor validate`";
 
     private const string Appears = "would appear";
+    private const string ExposedPort = "ExposedPort";
     private const int MaxTokens = 500;
 
     /// <summary>The definition of a check, as far as Consul shows it.</summary>
-    private static readonly string[] s_checkFields = ["Name", "Notes", "ServiceID", "Type", "Interval", "Timeout"];
+    private static readonly string[] s_checkFields = ["Name", "Notes", "ServiceID", "Type", "Interval", "Timeout", ExposedPort];
 
     /// <summary>Consul merges central defaults into these fields of a proxy. Praetor does that when the proxy asks.</summary>
     private static readonly string[] s_central =
@@ -51,11 +61,11 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
     /// <exception cref="IOException">A file cannot be read, or the child does not answer.</exception>
     public async Task<List<LocalFinding>> RunAsync(DatacenterCall copy, CancellationToken cancellation)
     {
-        List<LocalFinding> found = await CompareAsync(cancellation).ConfigureAwait(false);
+        List<LocalFinding> found = await CompareAsync(copy, cancellation).ConfigureAwait(false);
         // A registration may have changed between the two readings.
         if (found.Exists(static each => each.Details.Count > 0))
         {
-            HashSet<string> again = [.. (await CompareAsync(cancellation).ConfigureAwait(false)).Select(static each => each.Text)];
+            HashSet<string> again = [.. (await CompareAsync(copy, cancellation).ConfigureAwait(false)).Select(static each => each.Text)];
             found = found.ConvertAll(each =>
                 each.Details.Count == 0 || again.Contains(each.Text) ? each : each with { Outcome = Outcome.Newer, Details = [] });
         }
@@ -65,7 +75,7 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
         return found;
     }
 
-    private async Task<List<LocalFinding>> CompareAsync(CancellationToken cancellation)
+    private async Task<List<LocalFinding>> CompareAsync(DatacenterCall copy, CancellationToken cancellation)
     {
         MemoryAgentStore store = ConsulRegistrations.Read(dataDirectory);
         IReadOnlyList<StoredDocument> serviceFiles = store.Load(AgentFileKind.Service), checkFiles = store.Load(AgentFileKind.Check);
@@ -80,7 +90,10 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
         foreach (LocalCheck hidden in local.Checks.Values.Where(each => !checks.ContainsKey(each.Record.CheckId)))
             await ListWithAsync(setup.Tokens.OfRegistration(hidden.Token, hidden.Source)).ConfigureAwait(false);
         Listed = new(checks.ToDictionary(static each => each.Key,
-            static each => each.Value["ExposedPort"] is JsonValue value && value.TryGetValue(out int port) ? port : 0));
+            static each => each.Value[ExposedPort] is JsonValue value && value.TryGetValue(out int port) ? port : 0));
+        // The takeover keeps the ports that Consul lists, and the defaults in the copy then decide which checks are exposed.
+        LocalSnapshot exposed =
+            await setup.LoadAsync(ConsulRegistrations.Read(dataDirectory, Listed), copy, cancellation).ConfigureAwait(false) ?? local;
         string merged = Path.Join(dataDirectory, "services", "configs");
         bool hasCentral = Directory.Exists(merged) && Directory.EnumerateFiles(merged).Any();
         List<LocalFinding> compared = [];
@@ -112,8 +125,11 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
                     theirs.Remove(field);
             }
 
-            compared.Add(Compare(Checks, id, theirs,
-                local.Checks.TryGetValue(id, out var check) ? Render(json => CatalogJson.HealthCheck(json, check.Record)) : null));
+            LocalCheck? check = exposed.Checks.GetValueOrDefault(id) ?? local.Checks.GetValueOrDefault(id);
+            // Consul also gives a port to a check with TLS, which cannot pass there.
+            if (check is { CanBeExposed: false })
+                theirs.Remove(ExposedPort);
+            compared.Add(Compare(Checks, id, theirs, check is null ? null : Render(json => CatalogJson.HealthCheck(json, check.Record))));
         }
 
         foreach (string id in local.Services.Keys.Except(services.Keys))

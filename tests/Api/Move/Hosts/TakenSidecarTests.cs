@@ -78,6 +78,47 @@ public sealed class TakenSidecarTests : IDisposable
         Assert.Equal([Outcome.Equal, Outcome.Newer], found.Select(static each => each.Outcome));
     }
 
+    [Theory]
+    [InlineData(true, 21507, "")]
+    [InlineData(false, 21507, "ExposedPort")]
+    [InlineData(true, 0, "ExposedPort")]
+    [InlineData(false, 0, "")]
+    public async Task The_rehearsal_compares_the_port_that_central_defaults_give(bool isExposedInCopy, int portInConsul, string difference)
+    {
+        string path = Path.Join(_data.Path, "services/a");
+        File.WriteAllText(path, File.ReadAllText(path).Replace("true}", "false}", StringComparison.Ordinal));
+        WriteCheck("zinc", "cart");
+        string defaults = isExposedInCopy ? """[{"Kind":"proxy-defaults","Name":"global","Expose":{"Checks":true}}]""" : "[]";
+
+        LocalFinding found = await CompareZincAsync(portInConsul, defaults);
+
+        Assert.Equal(difference, string.Join(' ', found.Details));
+    }
+
+    [Fact]
+    public async Task A_check_with_tls_that_Consul_exposes_is_no_difference()
+    {
+        WriteCheck("zinc", "cart", scheme: "https");
+
+        Assert.Empty((await CompareZincAsync(21500, "[]")).Details);
+    }
+
+    private async Task<LocalFinding> CompareZincAsync(int portInConsul, string proxyDefaults)
+    {
+        static ValueTask<DatacenterAnswer> Answer(string body) => new(new DatacenterAnswer(200, 1, Encoding.UTF8.GetBytes(body)));
+        string checks = $$$"""{"zinc":{"ExposedPort":{{{portInConsul}}}}}""";
+        var comparison = new FileComparison(
+            _data.Path, _setup, (request, _) => Answer(request.Target == "/v1/agent/checks" ? checks : "{}"), "agent");
+
+        List<LocalFinding> found = await comparison.RunAsync((request, _) => request.Target.Split('?')[0] switch
+        {
+            "/v1/config/proxy-defaults" => Answer(proxyDefaults),
+            "/v1/config/service-defaults" => Answer("[]"),
+            _ => new(DatacenterAnswer.Failed("no plan")),
+        }, CancellationToken.None);
+        return found.Single(static each => each.Id == "zinc");
+    }
+
     private async Task<LocalSnapshot> TakeOverAsync(Dictionary<string, int>? listed)
     {
         var files = new MoveFiles(_data.Path);
@@ -88,9 +129,10 @@ public sealed class TakenSidecarTests : IDisposable
         return (await _setup.LoadAsync(ConsulRegistrations.Read(files.Own)))!;
     }
 
-    private void WriteCheck(string id, string service, string through = "") => Write($"checks/{Guid.NewGuid():N}", $$"""
+    private void WriteCheck(string id, string service, string through = "", string scheme = "http") =>
+        Write($"checks/{Guid.NewGuid():N}", $$"""
         {"Check":{"CheckID":"{{id}}","Name":"c","ServiceID":"{{service}}"},"Token":"own",
-         "ChkType":{"HTTP":"http://127.0.0.1:7000/up","Interval":10000000000,"ProxyHTTP":"{{through}}"},"Source":"remote"}
+         "ChkType":{"HTTP":"{{scheme}}://127.0.0.1:7000/up","Interval":10000000000,"ProxyHTTP":"{{through}}"},"Source":"remote"}
         """);
 
     private void Write(string name, string text)
