@@ -100,8 +100,9 @@ internal sealed class CentralFollowers(LocalAgent agent, AgentParts parts, ICent
             Caller caller = await parts.Callers.CallerAsync(token, cancellation).ConfigureAwait(false);
             return caller.Authorizer.ServiceRead(question.Service) ? answer : null;
         }
-        catch (UnknownTokenException)
+        catch (Exception) when (!cancellation.IsCancellationRequested)
         {
+            // The token is unknown, or cannot be resolved now. Either way, the entry may only be hidden.
             return null;
         }
     }

@@ -15,6 +15,9 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
     // How a port is used. These texts are stored.
     private const string Idle = "idle", ByDefaults = "central", ByRegistration = "registered";
 
+    /// <summary>Follows the stored use of a port that was taken over from Consul.</summary>
+    private const string MovedSuffix = " moved";
+
     private readonly Dictionary<string, Holding> _byCheck = new(StringComparer.Ordinal);
     private readonly Dictionary<int, string> _holders = [];
     private UsedPorts _used = UsedPorts.Empty;
@@ -30,6 +33,9 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
     /// <summary>Returns the check that has a port; null if it is free.</summary>
     public string? HolderOf(int port) => _holders.GetValueOrDefault(port);
 
+    /// <summary>True if a check has had this port since a move from Consul.</summary>
+    public bool IsFromMove(string checkId, int port) => _byCheck.GetValueOrDefault(checkId) is { IsMoved: true } held && held.Port == port;
+
     /// <summary>True for a port that the configuration allows.</summary>
     public bool IsInRange(int port) => port >= Min && port <= options.ExposeMaxPort;
 
@@ -39,7 +45,7 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
         foreach (StoredCheckState stored in results.FindAll(IsPort))
         {
             if (int.TryParse(stored.Output, CultureInfo.InvariantCulture, out int port) && IsInRange(port) && HolderOf(port) is null)
-                Hold(stored.CheckId[Prefix.Length..], new(port, stored.Status));
+                Hold(stored.CheckId[Prefix.Length..], Holding.Parse(port, stored.Status));
             else
                 files.RemoveResult(stored.CheckId);
         }
@@ -47,7 +53,7 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
         results.RemoveAll(IsPort);
         // Consul does not say why it exposes a check. A registration that asks for it corrects this.
         foreach (StoredCheckState moved in results.Where(each => IsInRange(each.ExposedPort)).DistinctBy(static each => each.ExposedPort))
-            Set(moved.CheckId, new(moved.ExposedPort, ByDefaults));
+            Set(moved.CheckId, new(moved.ExposedPort, ByDefaults, IsMoved: true));
     }
 
     /// <summary>Frees the ports of the checks that a start has not found.</summary>
@@ -62,7 +68,7 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
     {
         string id = check.Record.CheckId;
         if (check.Record.ExposedPort != 0)
-            Set(id, new(check.Record.ExposedPort, check.IsCentrallyExposed ? ByDefaults : ByRegistration));
+            Set(id, new(check.Record.ExposedPort, check.IsCentrallyExposed ? ByDefaults : ByRegistration, check.HasPortFromMove));
         else if (_byCheck.TryGetValue(id, out Holding? held))
             Set(id, held with { Use = Idle });
     }
@@ -83,13 +89,13 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
     public int Find(LocalSnapshot local, bool isCentral)
     {
         int port = _used.FirstFree(Min);
-        while (isCentral && local.FirstUnnamedPort(port) is var unnamed && unnamed != port)
-            port = _used.FirstFree(unnamed);
+        while (isCentral && local.FirstUnconfiguredPort(port) is var next && next != port)
+            port = _used.FirstFree(next);
         if (IsInRange(port))
             return port;
         IEnumerable<int> spare = PortsWhere((_, use) => use == Idle);
         if (isCentral)
-            return spare.FirstOrDefault(each => local.FirstUnnamedPort(each) == each);
+            return spare.FirstOrDefault(each => local.FirstUnconfiguredPort(each) == each);
         // A registration would be refused. But a check that only defaults expose can go to its service, and a stored one may be gone.
         return spare
             .Concat(PortsWhere((_, use) => use == ByDefaults))
@@ -110,7 +116,7 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
         if (HolderOf(holding.Port) is { } other)
             Free(other);
         Hold(checkId, holding);
-        files.PutResult(Prefix + checkId, holding.Use, holding.Port.ToString(CultureInfo.InvariantCulture), DateTimeOffset.UnixEpoch);
+        files.PutResult(Prefix + checkId, holding.Text, holding.Port.ToString(CultureInfo.InvariantCulture), DateTimeOffset.UnixEpoch);
     }
 
     private void Hold(string checkId, Holding holding)
@@ -129,5 +135,11 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
         return true;
     }
 
-    private sealed record Holding(int Port, string Use);
+    private sealed record Holding(int Port, string Use, bool IsMoved = false)
+    {
+        public string Text => IsMoved ? Use + MovedSuffix : Use;
+
+        public static Holding Parse(int port, string text) =>
+            text.EndsWith(MovedSuffix, StringComparison.Ordinal) ? new(port, text[..^MovedSuffix.Length], IsMoved: true) : new(port, text);
+    }
 }

@@ -123,9 +123,11 @@ public sealed class LocalAgent : IAsyncDisposable
         using (await BeginChangeAsync(cancellation).ConfigureAwait(false))
         {
             _central = new CentralFollowers(this, _parts, source);
-            _registry.Concerned = _central.Update;
+            _registry.ServiceTouched = _central.Update;
             foreach (string id in Snapshot.Services.Keys)
                 _central.Update(id);
+            // Drops these reads, so that the next registration waits only for its own.
+            _ = _central.TakeFirstReads();
             return _central;
         }
     }

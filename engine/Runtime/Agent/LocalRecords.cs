@@ -85,7 +85,10 @@ public sealed record LocalCheck
     };
 
     /// <summary>Only central defaults lead it through a proxy, so it may fall back to its own address.</summary>
-    internal bool IsCentrallyExposed { get; init; }
+    public bool IsCentrallyExposed { get; init; }
+
+    /// <summary>Consul led it through its exposed port before a move, which counts as a pass through the proxy.</summary>
+    internal bool HasPortFromMove { get; init; }
 
     /// <summary>A result has arrived. Until then, the status is that of the definition.</summary>
     internal bool HasResult { get; init; }

@@ -10,7 +10,7 @@ internal sealed partial class LocalRegistry
     private readonly HashSet<string> _guessedPorts = new(StringComparer.Ordinal);
 
     /// <summary>Called at the end of a change with the id of each service that it concerns, and of each proxy in front of one.</summary>
-    public Action<string>? Concerned { get; set; }
+    public Action<string>? ServiceTouched { get; set; }
 
     /// <summary>True until <see cref="AdoptPortsAsync"/>, if the start has given out ports. Thread-safe.</summary>
     public bool HasGuessedPorts { get; private set; }
@@ -74,9 +74,20 @@ internal sealed partial class LocalRegistry
 
     /// <summary>Returns a check that is registered again with the port that it had, so that the repetition changes nothing.</summary>
     private LocalCheck WithKeptPort(LocalCheck check, LocalSnapshot local) =>
-        Ports.Of(check.Record.CheckId) is > 0 and var port && ExposedChecks.ProxyOf(check, local) is { } proxy
-            ? ExposedChecks.Through(proxy, port, check, options)
+        ExposedChecks.ProxyOf(check, local) is { } proxy && UsablePort(check.Record.CheckId, proxy, local) is > 0 and var port
+            ? Through(proxy, port, check)
             : check;
+
+    /// <summary>Returns the port that a check has kept; 0 if it needs a new one.</summary>
+    private int UsablePort(string checkId, LocalService proxy, LocalSnapshot local)
+    {
+        int port = Ports.Of(checkId);
+        // A centrally exposed check yields to a configured listener, which would answer in place of the service.
+        return port > 0 && !proxy.ExposesByItself && local.HasListenerAt(proxy.Record.Address, port) ? 0 : port;
+    }
+
+    private LocalCheck Through(LocalService proxy, int port, LocalCheck check) =>
+        ExposedChecks.Through(proxy, port, check, options) with { HasPortFromMove = Ports.IsFromMove(check.Record.CheckId, port) };
 
     /// <summary>Sends touched checks through the proxies that expose them, and the others to their services.</summary>
     /// <returns>Null, or why a check cannot be exposed.</returns>
@@ -91,9 +102,9 @@ internal sealed partial class LocalRegistry
             LocalCheck wanted = ExposedChecks.Direct(check);
             if (ExposedChecks.ProxyOf(check, local) is { } proxy)
             {
-                int port = Ports.Of(id) is > 0 and var kept ? kept : FindPort(id, proxy, waiting);
+                int port = UsablePort(id, proxy, local) is > 0 and var kept ? kept : FindPort(id, proxy, waiting);
                 if (port > 0)
-                    wanted = ExposedChecks.Through(proxy, port, check, options);
+                    wanted = Through(proxy, port, check);
                 else if (proxy.ExposesByItself)
                     return AgentRefusal.Failed($"no ports available to expose '{id}'");
                 else
@@ -103,7 +114,7 @@ internal sealed partial class LocalRegistry
             // Until a start has loaded everything, the proxy of a check may be yet to come.
             if (wanted.Record.ExposedPort != 0 || !_isLoading)
                 Ports.Note(wanted);
-            if (ExposedChecks.HaveSameWay(wanted, check))
+            if (ExposedChecks.HaveSameTarget(wanted, check))
                 continue;
             state.Put(wanted);
             await RunAsync(wanted, isNew: false).ConfigureAwait(false);
@@ -129,9 +140,9 @@ internal sealed partial class LocalRegistry
         return port;
     }
 
-    private void ReportConcerned()
+    private void ReportTouched()
     {
-        if (Concerned is not { } report)
+        if (ServiceTouched is not { } report)
             return;
         LocalSnapshot local = state.Snapshot;
         IEnumerable<string> owners = _touchedChecks.Select(id => local.Checks.GetValueOrDefault(id)?.Record.ServiceId).OfType<string>();

@@ -209,7 +209,7 @@ internal sealed partial class LocalRegistry(LocalState state, RunningChecks? run
             bool needsPort = record.Port < 1 && record.SocketPath.Length == 0;
             if (needsPort)
             {
-                LocalSnapshot local = Sidecars.Expected ?? state.Snapshot;
+                LocalSnapshot local = Sidecars.WithReservedPorts ?? state.Snapshot;
                 if (Sidecar.AssignPort(record.Id, definition.Service, local, options, out string? noPort) is not { } port)
                     return AgentRefusal.Failed(noPort!);
                 record = record with { Port = port };
@@ -380,6 +380,9 @@ internal sealed partial class LocalRegistry(LocalState state, RunningChecks? run
 
     private async Task DropCheckAsync(string id)
     {
+        // The proxies of its service may have no check left to expose.
+        if (state.Snapshot.Checks.GetValueOrDefault(id) is { CanBeExposed: true, Record.ServiceId: { Length: > 0 } owner })
+            _touchedServices.Add(owner);
         if (state.RemoveCheck(id))
             await ForgetCheckAsync(id).ConfigureAwait(false);
     }
@@ -395,19 +398,20 @@ internal sealed partial class LocalRegistry(LocalState state, RunningChecks? run
         _guessedPorts.Remove(id);
     }
 
-    /// <summary>Notes a service that comes or goes, with the checks that it exposes.</summary>
+    /// <summary>Notes a service that comes or goes, with the checks that it exposes and those whose ports it listens at.</summary>
     private void Touch(LocalService? service)
     {
         if (service is null)
             return;
         _touchedServices.Add(service.Record.Id);
+        _touchedChecks.UnionWith(service.ListenerPorts.Select(Ports.HolderOf).OfType<string>());
         if (service.ExposedServiceId is { } exposed)
             _touchedChecks.UnionWith(state.Snapshot.ChecksOfService(exposed).Select(static check => check.Record.CheckId));
     }
 
     private void ForgetTouched()
     {
-        ReportConcerned();
+        ReportTouched();
         _touchedServices.Clear();
         _touchedChecks.Clear();
     }
@@ -438,11 +442,12 @@ internal sealed partial class LocalRegistry(LocalState state, RunningChecks? run
 
         foreach (LocalCheck check in _touchedChecks.Select(id => before.Checks.GetValueOrDefault(id)).OfType<LocalCheck>().ToList())
         {
+            // An unchanged check may have lost its port to the refused change.
+            Ports.Note(check);
             // Results replace a check all the time; only a registration replaces its definition.
             if (state.Snapshot.Checks.TryGetValue(check.Record.CheckId, out LocalCheck? now) && ReferenceEquals(now.Spec, check.Spec))
                 continue;
             state.Put(check);
-            Ports.Note(check);
             await RunAsync(check, isNew: false).ConfigureAwait(false);
         }
 

@@ -109,12 +109,20 @@ public sealed record LocalSnapshot
         proxy is { ExposesByItself: false, DestinationId: { } id } && ChecksOfService(id).Any(static check => check.CanBeExposed);
 
     /// <summary>The lowest port from <paramref name="min"/> on that no service has, and no listener of a proxy.</summary>
-    internal int FirstUnnamedPort(int min)
+    internal int FirstUnconfiguredPort(int min)
     {
         int port = ServicePorts.FirstFree(min);
         while (ListenerPorts.FirstFree(port) is var free && free != port)
             port = ServicePorts.FirstFree(free);
         return port;
+    }
+
+    /// <summary>True if a proxy at an address has an exposed path or an upstream at a port. An empty address matches any.</summary>
+    internal bool HasListenerAt(string address, int port)
+    {
+        bool IsThere(LocalService proxy) => address.Length == 0 || proxy.Record.Address.Length == 0 || proxy.Record.Address == address;
+
+        return ListenerPorts.FirstFree(port) != port && Services.Values.Any(each => IsThere(each) && each.ListenerPorts.Contains(port));
     }
 
     /// <summary>Puts a service, or removes it for null. Its checks stay.</summary>

@@ -16,7 +16,7 @@ internal sealed class SidecarPorts(RegistrationFiles files)
     private readonly Dictionary<string, int> _ports = new(StringComparer.Ordinal);
 
     /// <summary>During a start: the services so far, and a stand-in for each sidecar that is yet to get its port back.</summary>
-    public LocalSnapshot? Expected { get; private set; }
+    public LocalSnapshot? WithReservedPorts { get; private set; }
 
     /// <summary>Takes the ports out of the results of the last run. Drops those whose sidecar is gone, or that a file names.</summary>
     public void TakeFrom(List<StoredCheckState> results, AgentDefinitions definitions)
@@ -32,7 +32,7 @@ internal sealed class SidecarPorts(RegistrationFiles files)
             {
                 _ports[id] = port;
                 var standIn = new LocalService { Record = new ServiceRecord { Id = id, Name = id, Port = port } };
-                Expected = (Expected ?? LocalSnapshot.Empty).WithService(id, standIn);
+                WithReservedPorts = (WithReservedPorts ?? LocalSnapshot.Empty).WithService(id, standIn);
             }
             else
             {
@@ -44,7 +44,7 @@ internal sealed class SidecarPorts(RegistrationFiles files)
     }
 
     /// <summary>All files are registered.</summary>
-    public void EndLoading() => Expected = null;
+    public void EndLoading() => WithReservedPorts = null;
 
     /// <summary>Notes a service that was registered.</summary>
     /// <param name="service">The service.</param>
@@ -52,7 +52,7 @@ internal sealed class SidecarPorts(RegistrationFiles files)
     public void Note(LocalService service, bool isAssigned)
     {
         ServiceRecord record = service.Record;
-        Expected = Expected?.WithService(record.Id, service);
+        WithReservedPorts = WithReservedPorts?.WithService(record.Id, service);
         if (!isAssigned || service.Source != DefinitionSource.File)
         {
             Forget(record.Id);

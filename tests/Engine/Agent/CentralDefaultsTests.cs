@@ -235,6 +235,119 @@ public sealed class CentralDefaultsTests : IAsyncDisposable
         Assert.Equal(status, last.Status);
     }
 
+    [Fact]
+    public async Task A_check_gets_a_new_port_when_a_central_path_names_its_own()
+    {
+        AgentHarness agent = await StartAsync();
+        await agent.RegisterAsync(Plain("zinc"));
+
+        _defaults.Set(new(ExposesChecks: true, [21500]));
+
+        await agent.UntilAsync(() => Ports(agent) == "zinc:21501");
+    }
+
+    [Theory]
+    [InlineData("zinc", "192.0.2.1", "zinc:21501")]
+    [InlineData("iron", "192.0.2.1", "zinc:21501")]
+    [InlineData("iron", "192.0.2.2", "zinc:21500")]
+    public async Task A_check_gets_a_new_port_when_a_proxy_at_its_address_names_its_own(string name, string address, string ports)
+    {
+        static ServiceDefinition At(string name, string address, params ExposePath[] paths)
+        {
+            var sidecar = new ServiceRecord { Name = "", Address = address, Proxy = new ServiceProxy { ExposePaths = paths } };
+            return AgentHarness.Service(name) with { Sidecar = new() { Service = sidecar, Checks = [AgentHarness.Ttl()] } };
+        }
+
+        AgentHarness agent = await StartAsync();
+        await agent.RegisterAsync(At("zinc", "192.0.2.1") with { Checks = Plain("zinc").Checks });
+
+        await agent.RegisterAsync(At(name, address, new ExposePath(21500, "/metrics", 80, "http", false)));
+
+        Assert.Equal(ports, Ports(agent));
+    }
+
+    [Fact]
+    public async Task A_refused_registration_gives_back_the_port_that_it_took()
+    {
+        AgentHarness agent = await StartAsync(s_onePort);
+        await agent.RegisterAsync(Plain("zinc"));
+        ServiceDefinition greedy = Meshed("iron") with { Checks = [.. Meshed("iron").Checks, .. Meshed("lead").Checks] };
+        Assert.NotNull(await agent.Agent.RegisterServiceAsync(greedy, "", replaceExistingChecks: false, CancellationToken.None));
+
+        await agent.RegisterAsync(Plain("gold"));
+
+        Assert.Equal("zinc:21500", Ports(agent));
+    }
+
+    [Fact]
+    public async Task A_registration_does_not_wait_for_the_reads_of_the_start()
+    {
+        _defaults.Stalls = true;
+        AgentHarness agent = await StartAsync(files: new() { Services = [Plain("zinc")] });
+
+        Task registration = agent.RegisterAsync(AgentHarness.Service("iron"));
+
+        await agent.UntilAsync(() => registration.IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public async Task A_token_that_cannot_be_resolved_ends_no_exposure_and_delays_no_registration()
+    {
+        AgentHarness agent = await StartAsync();
+        await agent.RegisterAsync(Plain("zinc"));
+        await StopAllAsync();
+        _defaults.Set(s_off);
+        AgentHarness restarted = await StartAsync(store: agent.Store, callers: new Outage("unresolved"));
+
+        Task registration =
+            restarted.Agent.RegisterServiceAsync(Plain("zinc"), "unresolved", replaceExistingChecks: false, CancellationToken.None);
+
+        await restarted.UntilAsync(() => registration.IsCompletedSuccessfully);
+        Assert.Equal("zinc:21500", Ports(restarted));
+    }
+
+    [Fact]
+    public async Task The_defaults_are_not_followed_after_the_last_check_has_gone()
+    {
+        AgentHarness agent = await StartAsync();
+        await agent.RegisterAsync(Plain("zinc"));
+        await agent.UntilAsync(() => _defaults.Waiting == 1);
+
+        await agent.Agent.DeregisterCheckAsync("zinc", CancellationToken.None);
+
+        await agent.UntilAsync(() => _defaults.Waiting == 0);
+    }
+
+    [Theory]
+    [InlineData(21507, CheckStatus.Critical)]
+    [InlineData(0, CheckStatus.Passing)]
+    public async Task The_answer_of_a_proxy_is_final_at_a_port_from_a_move(int movedPort, string status)
+    {
+        var files = new AgentDefinitions { Services = [Plain("zinc")] };
+        var store = new MemoryAgentStore(isPersistent: true);
+        var moved = new StoredCheckState("zinc", CheckStatus.Critical, "", ExpiresUnixMs: 0, movedPort);
+        store.Put(AgentFileKind.CheckState, "zinc", AgentFiles.Encode(moved));
+        AgentHarness first = await StartAsync(files: files, store: store);
+        await first.UntilAsync(() => Ports(first).Length > 0);
+        await StopAllAsync();
+
+        AgentHarness second = await StartAsync(files: files, store: WithoutResults(first), proxyAnswer: "fail");
+        await second.UntilAsync(() =>
+        {
+            second.Time.Advance(TimeSpan.FromHours(1));
+            return second.Check("zinc").HasResult;
+        });
+
+        Assert.Equal(status, second.Check("zinc").Record.Status);
+
+        static MemoryAgentStore WithoutResults(AgentHarness agent)
+        {
+            MemoryAgentStore disk = Killed(agent);
+            disk.Remove(AgentFileKind.CheckState, "zinc");
+            return disk;
+        }
+    }
+
     private static ServiceDefinition Plain(string name) => Meshed(name, exposes: false);
 
     private async ValueTask StopAllAsync()
@@ -243,11 +356,11 @@ public sealed class CentralDefaultsTests : IAsyncDisposable
             await part.DisposeAsync();
     }
 
-    /// <summary>Starts an agent whose services answer, and whose sidecars do not run.</summary>
+    /// <summary>Starts an agent whose services answer, and whose sidecars by default do not run.</summary>
     private async Task<AgentHarness> StartAsync(AgentOptions? options = null, AgentDefinitions? files = null,
-        IAgentStore? store = null, ICallerResolver? callers = null, FakeCatalog? catalog = null)
+        IAgentStore? store = null, ICallerResolver? callers = null, FakeCatalog? catalog = null, string proxyAnswer = "silent")
     {
-        var checks = new CheckRunnerOptions { Probes = static spec => new ScriptedProbe(spec.ProxyHttp.Length > 0 ? "silent" : "pass") };
+        var checks = new CheckRunnerOptions { Probes = spec => new ScriptedProbe(spec.ProxyHttp.Length > 0 ? proxyAnswer : "pass") };
         AgentHarness agent = await AgentHarness.StartAsync(options, files, catalog, store: store, checks: checks, callers: callers);
         _running.Push(agent);
         _running.Push(await agent.Agent.FollowCentralDefaultsAsync(_defaults, CancellationToken.None));
@@ -268,13 +381,27 @@ public sealed class CentralDefaultsTests : IAsyncDisposable
         }
     }
 
+    /// <summary>Fails for one token, and gives the others no rights.</summary>
+    private sealed class Outage(string token) : ICallerResolver
+    {
+        public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
+            secret == token ? throw new IOException("no server answers") : new(Caller.None);
+    }
+
     /// <summary>The same defaults for all services; null while no server answers.</summary>
     private sealed class Defaults : ICentralDefaults
     {
         private readonly ChangeSignal _changed = new();
         private volatile CentralExposure? _now = s_on;
+        private int _waiting;
 
         public int Reads { get; private set; }
+
+        /// <summary>The reads that wait for a change.</summary>
+        public int Waiting => Volatile.Read(ref _waiting);
+
+        /// <summary>A first read waits, too.</summary>
+        public bool Stalls { get; set; }
 
         public void Set(CentralExposure? now)
         {
@@ -286,8 +413,14 @@ public sealed class CentralDefaultsTests : IAsyncDisposable
         {
             Reads++;
             Task change = _changed.Next;
-            if (known is not null && known == _now)
-                await change.WaitAsync(cancellation);
+            if (Stalls || (known is not null && known == _now))
+            {
+                Interlocked.Increment(ref _waiting);
+                await change.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                Interlocked.Decrement(ref _waiting);
+                cancellation.ThrowIfCancellationRequested();
+            }
+
             return _now;
         }
     }

@@ -20,10 +20,10 @@ public static class CheckRunners
 
     /// <summary>The same for an exposed check that goes to its own address if the way through the proxy fails.</summary>
     internal static ICheckRunner CreateWithFallback(
-        CheckSpec spec, CheckRunnerOptions options, ICheckReport report, TimeProvider time, Random random, ILogger logger)
+        CheckSpec spec, bool hasPassed, CheckRunnerOptions options, ICheckReport report, TimeProvider time, Random random, ILogger logger)
     {
         CheckSpec direct = spec with { ProxyHttp = "", ProxyGrpc = "" };
-        var probe = new FallbackProbe(ProbeOf(spec, options, time)!, ProbeOf(direct, options, time)!, time);
+        var probe = new FallbackProbe(ProbeOf(spec, options, time)!, ProbeOf(direct, options, time)!, time, hasPassed);
         return new IntervalRunner(spec, probe, options, report, time, random, logger);
     }
 

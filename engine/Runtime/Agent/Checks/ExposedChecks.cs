@@ -8,7 +8,7 @@ namespace Praetor.Runtime.Agent.Checks;
 internal static class ExposedChecks
 {
     /// <summary>True if two forms of a check reach its service in the same way.</summary>
-    public static bool HaveSameWay(LocalCheck one, LocalCheck other) =>
+    public static bool HaveSameTarget(LocalCheck one, LocalCheck other) =>
         one.Record.ExposedPort == other.Record.ExposedPort
         && one.IsCentrallyExposed == other.IsCentrallyExposed
         && one.Spec?.ProxyHttp == other.Spec?.ProxyHttp
@@ -19,6 +19,7 @@ internal static class ExposedChecks
     {
         Record = check.Record with { ExposedPort = 0 },
         IsCentrallyExposed = false,
+        HasPortFromMove = false,
         Spec = check.Spec is { } spec ? spec with { ProxyHttp = "", ProxyGrpc = "" } : null,
     };
 

@@ -7,10 +7,10 @@ namespace Praetor.Runtime.Agent.Checks;
 /// Asks through a proxy, and then the service itself if that fails (mesh 6). Central defaults also reach services whose sidecar does not
 /// run, or does not lead to what the check names. Those must not become critical.
 /// </summary>
-internal sealed class FallbackProbe(ICheckProbe throughProxy, ICheckProbe direct, TimeProvider time) : ICheckProbe
+internal sealed class FallbackProbe(ICheckProbe throughProxy, ICheckProbe direct, TimeProvider time, bool hasPassed = false) : ICheckProbe
 {
     /// <summary>The proxy is known to lead to the service, so its answers count. The check's own address may be another program.</summary>
-    private bool _hasPassedThroughProxy;
+    private bool _hasPassedThroughProxy = hasPassed;
 
     /// <summary>Each of the two ways has a time-out of its own.</summary>
     public TimeSpan Timeout => System.Threading.Timeout.InfiniteTimeSpan;

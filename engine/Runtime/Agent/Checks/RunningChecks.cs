@@ -78,7 +78,8 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
         {
             CheckKind.Ttl => new TtlCheck(spec.CheckId, spec, _options.OutputMaxSizeBytes, state, parts.Time, parts.Logger),
             CheckKind.Alias => new AliasCheck(spec, state, parts, TokenNews, isResumed),
-            _ when FallsBack(spec) => CheckRunners.CreateWithFallback(spec, _options, state, parts.Time, random, parts.Logger),
+            _ when FallsBack(spec) =>
+                CheckRunners.CreateWithFallback(spec, HasPortFromMove(spec), _options, state, parts.Time, random, parts.Logger),
             _ => CheckRunners.Create(spec, _options, state, parts.Time, random, parts.Logger),
         };
         if (runner is not null)
@@ -87,6 +88,8 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
     }
 
     private bool FallsBack(CheckSpec spec) => state.Snapshot.Checks.GetValueOrDefault(spec.CheckId)?.IsCentrallyExposed == true;
+
+    private bool HasPortFromMove(CheckSpec spec) => state.Snapshot.Checks.GetValueOrDefault(spec.CheckId)?.HasPortFromMove == true;
 
     /// <summary>An undecided check may pass in the catalog, so it has to fail as often as one that passes.</summary>
     private string? StatusBefore(string checkId) => state.Snapshot.Checks.GetValueOrDefault(checkId) switch

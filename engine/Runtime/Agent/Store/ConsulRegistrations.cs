@@ -66,9 +66,10 @@ public static class ConsulRegistrations
         ILookup<string, string> stored = seen.Checks.ToLookup(static each => each.ServiceId, static each => each.CheckId);
         foreach (StoredCheck check in seen.Sidecars.Values.SelectMany(each => Implied(each, [.. stored[each.Record.Id]], listed)))
             take(AgentFileKind.Check, FileAgentStore.NameOf(check.Record.CheckId), AgentFiles.Encode(check));
-        foreach ((string id, int port) in listed?.Ports.Where(static each => each.Value > 0) ?? [])
+        // What Consul lists wins, also a 0, because the port in a file may belong to another check by now.
+        foreach ((string id, int port) in listed?.Ports.AsEnumerable() ?? [])
             seen.Ports[id] = port;
-        foreach ((string id, int port) in seen.Ports)
+        foreach ((string id, int port) in seen.Ports.Where(static each => each.Value > 0))
         {
             var state = new StoredCheckState(id, CheckStatus.Critical, "", ExpiresUnixMs: 0, port);
             take(AgentFileKind.CheckState, FileAgentStore.NameOf(id), AgentFiles.Encode(state));

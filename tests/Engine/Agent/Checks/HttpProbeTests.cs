@@ -208,6 +208,7 @@ public class HttpProbeTests
     [Theory]
     [InlineData("", true)]
     [InlineData("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n", false)]
+    [InlineData("HTTP/1.1 302 Found\r\nLocation: /again\r\nConnection: close\r\nContent-Length: 0\r\n\r\n", false)]
     public async Task A_failure_says_whether_there_was_a_response(string answer, bool isUnanswered)
     {
         await using var server = new CannedServer(answer);

@@ -97,15 +97,15 @@ internal sealed class HttpProbe : ICheckProbe
             }
             catch (OperationCanceledException)
             {
-                return Failed(hop.Url.ToString(), DeadlineExceeded);
+                return Unanswered(hop.Url.ToString(), DeadlineExceeded);
             }
             catch (HttpRequestException) when (deadline.IsCancellationRequested)
             {
-                return Failed(hop.Url.ToString(), DeadlineExceeded);
+                return Unanswered(hop.Url.ToString(), DeadlineExceeded);
             }
             catch (HttpRequestException error)
             {
-                return Failed(hop.Url.ToString(), _tls.Explain(Describe(error)));
+                return Unanswered(hop.Url.ToString(), _tls.Explain(Describe(error)));
             }
             finally
             {
@@ -184,8 +184,9 @@ internal sealed class HttpProbe : ICheckProbe
         return new CheckResult(status, $"HTTP {_method} {HttpTarget.WithoutPassword(_url)}: {statusLine} Output: {body}");
     }
 
-    private CheckResult Failed(string url, string reason) =>
-        CheckResult.Critical(HttpTarget.Failure(_method, url, reason)) with { IsUnanswered = true };
+    private CheckResult Failed(string url, string reason) => CheckResult.Critical(HttpTarget.Failure(_method, url, reason));
+
+    private CheckResult Unanswered(string url, string reason) => Failed(url, reason) with { IsUnanswered = true };
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
