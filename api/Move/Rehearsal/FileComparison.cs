@@ -3,6 +3,7 @@ using Praetor.Api.Http.Agent;
 using Praetor.Api.Shapes;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
+using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Checks;
@@ -92,8 +93,9 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
         Listed = new(checks.ToDictionary(static each => each.Key,
             static each => each.Value[ExposedPort] is JsonValue value && value.TryGetValue(out int port) ? port : 0));
         // The takeover keeps the ports that Consul lists, and the defaults in the copy then decide which checks are exposed.
-        LocalSnapshot exposed =
-            await setup.LoadAsync(ConsulRegistrations.Read(dataDirectory, Listed), copy, cancellation).ConfigureAwait(false) ?? local;
+        LocalSnapshot exposed = local.Services.Values.Any(static each => each.Record.Kind == ServiceKinds.ConnectProxy)
+            ? await setup.LoadAsync(ConsulRegistrations.Read(dataDirectory, Listed), copy, cancellation).ConfigureAwait(false) ?? local
+            : local;
         string merged = Path.Join(dataDirectory, "services", "configs");
         bool hasCentral = Directory.Exists(merged) && Directory.EnumerateFiles(merged).Any();
         List<LocalFinding> compared = [];
@@ -128,6 +130,9 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
             LocalCheck? check = exposed.Checks.GetValueOrDefault(id) ?? local.Checks.GetValueOrDefault(id);
             // Consul also gives a port to a check with TLS, which cannot pass there.
             if (check is { CanBeExposed: false })
+                theirs.Remove(ExposedPort);
+            // A check that only Praetor exposes centrally is no difference, because it falls back to its own address.
+            if (check is { IsCentrallyExposed: true } && Listed.Ports[id] == 0)
                 theirs.Remove(ExposedPort);
             compared.Add(Compare(Checks, id, theirs, check is null ? null : Render(json => CatalogJson.HealthCheck(json, check.Record))));
         }

@@ -45,16 +45,27 @@ public sealed class TakenSidecarTests : IDisposable
 
     [Theory]
     [InlineData("", 21500)]
-    [InlineData("http://127.0.0.1:21500/up", 0)]
+    [InlineData("http://127.0.0.1:21500/up", null)]
     [InlineData("http://127.0.0.1:21501/up", 21500)]
-    public async Task An_exposed_check_keeps_its_port(string stored, int listed)
+    public async Task An_exposed_check_keeps_its_port(string stored, int? listed)
     {
         WriteCheck("zinc", "cart", stored);
         WriteCheck("iron", "cart");
 
-        LocalSnapshot local = await TakeOverAsync(new() { ["zinc"] = listed });
+        LocalSnapshot local = await TakeOverAsync(listed is { } port ? new() { ["zinc"] = port } : []);
 
         Assert.Equal(("http://127.0.0.1:21500/up", 21501), (local.Checks["zinc"].Spec!.ProxyHttp, local.Checks["iron"].Record.ExposedPort));
+    }
+
+    [Fact]
+    public async Task A_stale_port_in_a_file_does_not_displace_the_check_that_has_it()
+    {
+        WriteCheck("iron", "cart", "http://127.0.0.1:21507/up");
+        WriteCheck("zinc", "cart");
+
+        LocalSnapshot local = await TakeOverAsync(new() { ["iron"] = 0, ["zinc"] = 21507 });
+
+        Assert.Equal((21500, 21507), (local.Checks["iron"].Record.ExposedPort, local.Checks["zinc"].Record.ExposedPort));
     }
 
     [Fact]
@@ -81,7 +92,7 @@ public sealed class TakenSidecarTests : IDisposable
     [Theory]
     [InlineData(true, 21507, "")]
     [InlineData(false, 21507, "ExposedPort")]
-    [InlineData(true, 0, "ExposedPort")]
+    [InlineData(true, 0, "")]
     [InlineData(false, 0, "")]
     public async Task The_rehearsal_compares_the_port_that_central_defaults_give(bool isExposedInCopy, int portInConsul, string difference)
     {
@@ -93,6 +104,14 @@ public sealed class TakenSidecarTests : IDisposable
         LocalFinding found = await CompareZincAsync(portInConsul, defaults);
 
         Assert.Equal(difference, string.Join(' ', found.Details));
+    }
+
+    [Fact]
+    public async Task A_check_that_a_registration_exposes_only_in_Praetor_is_a_difference()
+    {
+        WriteCheck("zinc", "cart");
+
+        Assert.Equal("ExposedPort", string.Join(' ', (await CompareZincAsync(0, "[]")).Details));
     }
 
     [Fact]
