@@ -7,7 +7,7 @@ namespace Praetor.Runtime.Agent;
 
 /// <summary>
 /// Follows the central defaults for each proxy that has checks to expose, with the token of its registration. Without an answer, the last
-/// one stays in force. Call <see cref="Update"/> and <see cref="TakeFirstReads"/> only during a change of the agent.
+/// one stays in force. Call its methods, except for the disposal, only during a change of the agent.
 /// </summary>
 internal sealed class CentralFollowers(LocalAgent agent, AgentParts parts, ICentralDefaults source) : IAsyncDisposable
 {
@@ -44,6 +44,9 @@ internal sealed class CentralFollowers(LocalAgent agent, AgentParts parts, ICent
         _firstReads.Clear();
         return all;
     }
+
+    /// <summary>Forgets the first reads so far, so that the next registration waits only for its own.</summary>
+    public void ForgetFirstReads() => _firstReads.Clear();
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _duties.DisposeAsync();

@@ -126,8 +126,7 @@ public sealed class LocalAgent : IAsyncDisposable
             _registry.ServiceTouched = _central.Update;
             foreach (string id in Snapshot.Services.Keys)
                 _central.Update(id);
-            // Drops these reads, so that the next registration waits only for its own.
-            _ = _central.TakeFirstReads();
+            _central.ForgetFirstReads();
             return _central;
         }
     }
