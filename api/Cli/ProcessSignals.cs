@@ -46,11 +46,9 @@ internal static partial class ProcessSignals
     {
         if (!OperatingSystem.IsWindows())
         {
-            int number = NumberOf(signal);
-            nint[] current = new nint[SigActionWords];
-            // Only an ignored signal is reset: any other disposition is a handler of the runtime.
-            if (Look(number, 0, ref current[0]) == 0 && current[0] == Ignored)
-                SetDisposition(number, DefaultDisposition);
+            // The runtime looks at SIGINT only once, when the first signal of any kind is taken.
+            StopIgnoring(PosixSignal.SIGINT);
+            StopIgnoring(signal);
         }
 
         return PosixSignalRegistration.Create(signal, handler);
@@ -69,6 +67,15 @@ internal static partial class ProcessSignals
         _ when signal > 0 => (int)signal,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "no command takes this signal"),
     };
+
+    /// <summary>Resets a signal only if it is ignored: any other disposition is a handler of the runtime.</summary>
+    private static void StopIgnoring(PosixSignal signal)
+    {
+        int number = NumberOf(signal);
+        nint[] current = new nint[SigActionWords];
+        if (Look(number, 0, ref current[0]) == 0 && current[0] == Ignored)
+            SetDisposition(number, DefaultDisposition);
+    }
 
     private static PosixSignalRegistration Ignore(PosixSignal signal) =>
         TakeUnlessIgnored(signal, static context => context.Cancel = true);

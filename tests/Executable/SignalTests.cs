@@ -48,6 +48,18 @@ public sealed partial class SignalTests
     }
 
     [Fact]
+    public async Task An_agent_that_a_script_has_started_in_the_background_stops_in_order_at_SIGINT()
+    {
+        string address = Loopback.FreshAddress();
+        using var agent = AgentProcess.LaunchThrough(
+            ["sh", "-c", "trap '' INT; exec \"$@\"", "sh"], address, ["-dev", $"-bind={address}", $"-client={address}"]);
+        await SaysAsync(agent, "agent running!", 1);
+
+        Assert.Equal(1, await agent.InterruptAsync());
+        Assert.Contains("Caught: signal=interrupt", agent.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_interrupted_background_script_releases_its_lock()
     {
         using var data = new TemporaryDirectory();
