@@ -170,8 +170,8 @@ internal sealed class PlanParts(ProxyServices services)
     }
 
     /// <summary>
-    /// True for a failure that costs only the part that met it. Whoever sets <see cref="Regexes"/> gets every failure, since the end of
-    /// that time is an exception, too.
+    /// True if a failure is to be caught, so that only its part of the plan is left out. Nothing is caught while <see cref="Regexes"/>
+    /// is set: its caller limits the time for regular expressions, and must get the exception that ends this time.
     /// </summary>
     private bool IsOfOnePart(Exception error) => error is not OutOfMemoryException && Regexes is null;
 

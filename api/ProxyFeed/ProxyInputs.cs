@@ -36,7 +36,7 @@ internal sealed class ProxyInputs : IAsyncDisposable
     /// <param name="offer">The newest result of <see cref="FollowedPlan.Offer"/>.</param>
     /// <param name="inUse">The setup that the proxy has. Optional.</param>
     /// <param name="otherwise">The plan to go on with if none is offered, so that certificates are still renewed. Optional.</param>
-    /// <param name="presence">Is told whether the proxy's agent still knows it. Optional.</param>
+    /// <param name="presence">Gets a step with the news whether the proxy is still registered. Optional.</param>
     public async ValueTask<ProxySetup?> ComposeAsync(
         Followed<ProxyPlan> offer, ProxySetup? inUse, ProxyPlan? otherwise = null, ProxyPresence? presence = null)
     {

@@ -53,13 +53,23 @@ public sealed record RequestFailure(string Text, FailureKind Kind = FailureKind.
     public bool IsOfToken => Kind is FailureKind.UnknownToken or FailureKind.Denied;
 
     /// <summary>Classifies a text from another process, by the words that all releases and Consul use (acl 4).</summary>
-    public static RequestFailure OfWire(string text) => new(text, text.StartsWith(LimitPrefix, StringComparison.Ordinal) ? FailureKind.Limit
-        : text.Contains("ACL not found", StringComparison.Ordinal) ? FailureKind.UnknownToken
-        : text.Contains("Permission denied", StringComparison.Ordinal) ? FailureKind.Denied
-        : text.Contains(CertificateFault.CallerRefused, StringComparison.Ordinal) ? FailureKind.AgentRefused
-        : text == NoLocalTokens ? FailureKind.NoLocalTokens
-        : text.Contains(NoLivingServer, StringComparison.Ordinal) ? FailureKind.DatacenterFailed
-        : text.Contains(NoPath, StringComparison.Ordinal) ? FailureKind.UnknownDatacenter
-        : text.Contains("leader", StringComparison.Ordinal) ? FailureKind.NoLeader
-        : FailureKind.Unspecified);
+    public static RequestFailure OfWire(string text) => new(text, KindOf(text));
+
+    private static FailureKind KindOf(string text)
+    {
+        bool Has(string words) => text.Contains(words, StringComparison.Ordinal);
+
+        return text switch
+        {
+            _ when text.StartsWith(LimitPrefix, StringComparison.Ordinal) => FailureKind.Limit,
+            _ when Has("ACL not found") => FailureKind.UnknownToken,
+            _ when Has("Permission denied") => FailureKind.Denied,
+            _ when Has(CertificateFault.CallerRefused) => FailureKind.AgentRefused,
+            NoLocalTokens => FailureKind.NoLocalTokens,
+            _ when Has(NoLivingServer) => FailureKind.DatacenterFailed,
+            _ when Has(NoPath) => FailureKind.UnknownDatacenter,
+            _ when Has("leader") => FailureKind.NoLeader,
+            _ => FailureKind.Unspecified,
+        };
+    }
 }

@@ -21,7 +21,7 @@ public sealed class ArrivingDenyTests : ProxyTest
     }
 
     [Fact]
-    public async Task That_of_a_caller_who_may_do_all_stays()
+    public async Task A_session_from_before_a_change_to_HTTP_stays_if_its_caller_may_make_all_requests()
     {
         (Wire caller, Wire served) = await SessionAsync();
         await WriteAsync(ToHttp);

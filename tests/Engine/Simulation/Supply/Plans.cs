@@ -21,7 +21,7 @@ internal static class Plans
         Clusters = [.. clusters],
     };
 
-    /// <summary>Returns what a data plane has after a plan. An Envoy keeps the clusters that it is told are unknown.</summary>
+    /// <summary>Returns the plan that a proxy runs after an offer. An Envoy keeps its own version of an unknown cluster.</summary>
     public static ProxyPlan Applied(ProxyPlan plan, ProxyPlan? held)
     {
         PlanCluster Kept(PlanCluster next) => next.IsUnknown ? held?.Clusters.FirstOrDefault(old => old.Name == next.Name) ?? next : next;

@@ -23,7 +23,7 @@ public enum SupplySabotage
     /// <summary>A deregistration counts as an outage.</summary>
     RefusalAsOutage,
 
-    /// <summary>After a restart of the agent, the proxy counts as one that admits nobody.</summary>
+    /// <summary>After a restart of the agent, the core is not told that the proxy runs, so a deny waits like a first plan.</summary>
     RestartUntold,
 
     /// <summary>The last instances of a dead datacenter stay healthy.</summary>
