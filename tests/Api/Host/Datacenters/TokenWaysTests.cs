@@ -62,8 +62,12 @@ public sealed class TokenWaysTests : IAsyncDisposable
         await AssertVerdictsAsync(without, state => state == "cached" || (state == "new" && copies) || byDownPolicy);
     }
 
-    private static async Task<bool> ByHttpAsync(HostedAgent agent, string path, string token) =>
-        (await agent.SendAsync("GET", path, header: $"X-Consul-Token: {token}")).Body.Contains("10.0.0.1", StringComparison.Ordinal);
+    private static async Task<bool> ByHttpAsync(HostedAgent agent, string path, string token)
+    {
+        var answer = await agent.SendAsync("GET", path, header: $"X-Consul-Token: {token}");
+        Assert.True(answer.Status is 200 or 403, $"no verdict, but {answer.Status}: {answer.Body}");
+        return answer.Body.Contains("10.0.0.1", StringComparison.Ordinal);
+    }
 
     private static async Task<bool> ByDnsAsync(HostedAgent agent, string token)
     {
