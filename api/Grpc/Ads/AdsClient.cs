@@ -7,7 +7,7 @@ using Praetor.Core.Mesh.Xds;
 namespace Praetor.Api.Grpc.Ads;
 
 /// <summary>A feed's handle on its stream: the caller, the wanted resources, and the time of the next update. Thread-safe.</summary>
-internal sealed class AdsClient : IDisposable
+internal sealed class AdsClient : IConfiguredStream, IDisposable
 {
     private readonly AdsWire _wire;
     private readonly string _token;
@@ -101,7 +101,7 @@ internal sealed class AdsClient : IDisposable
     /// <summary>Sets all that the client should have. Only within an update of the feed.</summary>
     /// <inheritdoc cref="XdsStream.Configure"/>
     public void Configure(
-        IReadOnlyList<XdsResource> resources, Func<string, XdsResource?>? standIns = null, IReadOnlyList<string>? unknown = null)
+        IReadOnlyList<XdsResource> resources, Func<OlderRoutes, XdsResource?>? standIns = null, IReadOnlyList<string>? unknown = null)
     {
         lock (_gate)
         {

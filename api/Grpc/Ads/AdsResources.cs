@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Praetor.Api.Grpc.Patches;
 using Praetor.Api.Grpc.Schema;
@@ -34,12 +35,41 @@ internal sealed class AdsResources
         _shared.Get(XdsType.Endpoints, cluster, source, () => Encode(XdsType.Endpoints, make()));
 
     /// <summary>Returns the same routes under another name. The name is the first field of the bytes.</summary>
-    public XdsResource Renamed(XdsResource routes, string name) => _shared.Get(XdsType.Route, name, routes.Version, () =>
+    /// <param name="routes">The routes.</param>
+    /// <param name="name">The other name.</param>
+    /// <param name="keepsClusters">See <see cref="XdsResource.KeepsClusters"/>.</param>
+    public XdsResource Renamed(XdsResource routes, string name, bool keepsClusters) =>
+        _shared.Get(XdsType.Route, name, $"{routes.Version} {keepsClusters}", () =>
+        {
+            static ReadOnlyMemory<byte> Named(string name) => Encode(XdsType.Route, Messages.Message(("name", name))).Bytes;
+            byte[] bytes = [.. Named(name).Span, .. routes.Bytes.Span[Named(routes.Name).Length..]];
+            return new(XdsType.Route, name, bytes)
+            {
+                Clusters = routes.Clusters,
+                Rules = routes.Rules,
+                Json = routes.Json,
+                KeepsClusters = keepsClusters,
+            };
+        });
+
+    /// <summary>Encodes routes that follow others as far as an older chain can. They have the version of those.</summary>
+    /// <param name="made">The routes.</param>
+    /// <param name="followed">The others.</param>
+    /// <param name="keepsClusters">See <see cref="XdsResource.KeepsClusters"/>.</param>
+    public XdsResource StandIn(JsonObject made, XdsResource followed, bool keepsClusters)
     {
-        static ReadOnlyMemory<byte> Named(string name) => Encode(XdsType.Route, Messages.Message(("name", name))).Bytes;
-        byte[] bytes = [.. Named(name).Span, .. routes.Bytes.Span[Named(routes.Name).Length..]];
-        return new(XdsType.Route, name, bytes) { Clusters = routes.Clusters, Rules = routes.Rules };
-    });
+        XdsResource own = Encode(XdsType.Route, made);
+        return _shared.Get(XdsType.Route, own.Name, $"{own.Version} for {followed.Version}", () => new(XdsType.Route, own.Name, own.Bytes)
+        {
+            Clusters = own.Clusters,
+            Rules = followed.Rules,
+            Version = followed.Version,
+            Json = own.Json,
+            KeepsClusters = keepsClusters,
+        });
+    }
+
+    public static string NameOf(XdsType type, JsonObject message) => message.Text(type == XdsType.Endpoints ? "clusterName" : "name");
 
     /// <summary>Returns the clusters that routes lead to.</summary>
     public static string[] ClustersOf(JsonObject? routes) =>
@@ -57,17 +87,43 @@ internal sealed class AdsResources
 
     private static XdsResource Encode(XdsType type, JsonObject message)
     {
-        string url = type.Url(), name = message.Text(type == XdsType.Endpoints ? "clusterName" : "name");
+        string url = type.Url(), name = NameOf(type, message);
         if (type is XdsType.Cluster or XdsType.Listener)
             UnifySourcesOfSecrets(message);
-        byte[] bytes = ProtoJson.Encode(url[(url.IndexOf('/', StringComparison.Ordinal) + 1)..], message);
+        byte[] bytes = BytesOf(message);
         return type switch
         {
             XdsType.Cluster => new(type, name, bytes, EndpointsOf(message, name)) { Members = MembersOf(message) },
             XdsType.Listener => new(type, name, bytes, RoutesOf(message)) { Rules = RulesOf(message) },
-            XdsType.Route => new(type, name, bytes) { Clusters = ClustersOf(message), Rules = GuardedRoutes.RulesOf(message) },
+            XdsType.Route => Routes(message, name, bytes),
+            XdsType.Secret when Respelled(message) is { } other => new(type, name, bytes) { Respelled = new(type, name, BytesOf(other)) },
             _ => new(type, name, bytes),
         };
+
+        byte[] BytesOf(JsonObject each) => ProtoJson.Encode(url[(url.IndexOf('/', StringComparison.Ordinal) + 1)..], each);
+    }
+
+    /// <summary>Routes that can have rules keep their JSON, from which <see cref="RouteStandIns"/> works.</summary>
+    private static XdsResource Routes(JsonObject message, string name, byte[] bytes)
+    {
+        int rules = GuardedRoutes.RulesOf(message);
+        bool isGuarded = rules != 0 || name.Contains(GuardedRoutes.Mark, StringComparison.Ordinal);
+        return new(XdsType.Route, name, bytes)
+        {
+            Clusters = ClustersOf(message),
+            Rules = rules,
+            Json = isGuarded ? Encoding.UTF8.GetBytes(message.ToJsonString()) : null,
+        };
+    }
+
+    /// <summary>Returns a secret with another spelling of the path of its certificate; null if it names no file.</summary>
+    private static JsonObject? Respelled(JsonObject secret)
+    {
+        if ((secret["tlsCertificate"]?["certificateChain"] as JsonObject).Text("filename") is not { Length: > 0 } path)
+            return null;
+        JsonObject other = secret.Copy();
+        other["tlsCertificate"]!["certificateChain"]!["filename"] = path.Insert(path.LastIndexOf('/') + 1, "./");
+        return other;
     }
 
     /// <summary>Envoy awaits a secret that it holds under another source, and never asks for it. A user's JSON may name one.</summary>

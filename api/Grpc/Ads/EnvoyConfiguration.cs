@@ -17,19 +17,32 @@ namespace Praetor.Api.Grpc.Ads;
 /// <param name="IsPatched">True if the user may have changed or renamed endpoints, so that they cannot be translated alone.</param>
 internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, IReadOnlyList<ProxyProblem> Problems, bool IsPatched)
 {
-    /// <summary>Gives the routes for the connections of older listeners. Null if no routes of this proxy decide who may call.</summary>
-    public Func<string, XdsResource?>? StandIns { get; private init; }
+    public static ProxyProblem WithoutAuthorizer { get; } =
+        new($"calls pass without the extension \"{ExtAuthz.Name}\"", ProblemKind.Authorizer);
+
+    /// <summary>Gives the routes for older listeners, which drain or are still at work.</summary>
+    public Func<OlderRoutes, XdsResource?>? StandIns { get; init; }
+
+    /// <summary>The overrides in it.</summary>
+    public IReadOnlyList<OverrideName> Overrides { get; init; } = [];
+
+    /// <summary>Why overrides, required extensions or resources could not be made. <see cref="Problems"/> does not have these.</summary>
+    public IReadOnlyList<string> Faults { get; init; } = [];
 
     /// <summary>The clusters that are empty only because their endpoints are not known.</summary>
-    public IReadOnlyList<string> Unknown { get; private init; } = [];
+    public IReadOnlyList<string> Unknown { get; init; } = [];
 
     /// <summary>Translates, patches and encodes a setup.</summary>
-    /// <exception cref="PatchException">An override or a required extension has failed.</exception>
-    /// <exception cref="FormatException">A resource does not fit the schema.</exception>
-    /// <exception cref="ArgumentException">A resource has no name.</exception>
-    public static EnvoyConfiguration Of(ProxySetup setup, string envoyVersion, AdsResources shared, OverrideNaming? naming = null)
+    /// <param name="setup">Of the proxy.</param>
+    /// <param name="envoyVersion">Empty if it is not known.</param>
+    /// <param name="shared">Encodes the resources.</param>
+    /// <param name="patches">Has the overrides and extensions, if these are not to be those of the plan.</param>
+    /// <param name="naming">Null if overrides have their own names.</param>
+    public static EnvoyConfiguration Of(
+        ProxySetup setup, string envoyVersion, AdsResources shared, PlanEnvoy? patches = null, OverrideNaming? naming = null)
     {
-        (ProxyPlan plan, PlanEnvoy envoy) = (Failovers.PassOverLost(setup.Plan), setup.Plan.Envoy!);
+        ProxyPlan plan = Failovers.PassOverLost(setup.Plan);
+        PlanEnvoy envoy = patches ?? plan.Envoy!;
         bool isPatched = envoy.Extensions.Count > 0 || envoy.Called.Any(static called => called.Extensions.Count > 0)
             || envoy.Upstreams.Any(static upstream => new OverrideConfig(upstream.ConfigJson).Has(OverrideKey.Cluster));
         // Endpoints that other streams have already are not translated again.
@@ -43,32 +56,67 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
         EnvoyResources all = ProxyResources.Of(
             setup with { Plan = plan with { Clusters = [.. plan.Clusters.Select(WithoutEndpoints)] } }, envoyVersion);
         var proxy = new PatchedProxy(plan.Kind, plan.Service, envoyVersion, ProductVersion.ConsulLevel, naming);
-        Roles roles = EnvoyPatches.Apply(all, envoy, proxy);
         var guarded = new GuardedRoutes(plan.Kind, shared);
+        guarded.NoteIntentions(all);
+        Roles roles = EnvoyPatches.Apply(all, envoy, proxy);
         guarded.AddTo(all, roles);
         ChangingClusters.Prepare(all, plan);
-        XdsResource Endpoints(JsonObject assignment) => separate.TryGetValue(assignment.Text("clusterName"), out PlanCluster? cluster)
-            ? shared.Endpoints(assignment.Text("clusterName"), cluster.Endpoints)
-            : shared.Share(XdsType.Endpoints, assignment);
+        XdsResource? Encode(XdsType type, JsonObject message)
+        {
+            string name = AdsResources.NameOf(type, message);
+            try
+            {
+                return type == XdsType.Endpoints && separate.TryGetValue(name, out PlanCluster? cluster)
+                    ? shared.Endpoints(name, cluster.Endpoints)
+                    : shared.Share(type, message);
+            }
+            catch (Exception error) when (error is FormatException or ArgumentException)
+            {
+                all.Faults.Add($"the resource {name} cannot be encoded: {error.Message}");
+                return null;
+            }
+        }
+
+        IEnumerable<XdsResource> Encoded(XdsType type, List<JsonObject> messages) =>
+            messages.Select(each => Encode(type, each)).OfType<XdsResource>();
 
         XdsResource[] resources =
         [
-            .. all.Secrets.Select(each => shared.Share(XdsType.Secret, each)),
-            .. all.Clusters.Select(each => shared.Share(XdsType.Cluster, each)),
-            .. all.Endpoints.Select(Endpoints),
-            .. all.Listeners.Select(each => shared.Share(XdsType.Listener, each)),
-            .. all.Routes.Select(each => shared.Share(XdsType.Route, each)),
+            .. Encoded(XdsType.Secret, all.Secrets),
+            .. Encoded(XdsType.Cluster, all.Clusters),
+            .. Encoded(XdsType.Endpoints, all.Endpoints),
+            .. Encoded(XdsType.Listener, all.Listeners),
+            .. Encoded(XdsType.Route, all.Routes),
         ];
         ProxyProblem[] problems =
         [
             .. plan.Problems,
             .. all.Problems.Select(static text => new ProxyProblem(text)),
             .. all.Remarks.Select(static text => new ProxyProblem(text, ProblemKind.Remark)),
+            .. all.LacksAuthorizer ? [WithoutAuthorizer] : Array.Empty<ProxyProblem>(),
         ];
         return new(resources, problems, isPatched)
         {
-            StandIns = guarded.StandInsAmong(resources),
+            StandIns = guarded.StandInsAmong(resources).For,
+            Overrides = [.. NamesOf(roles)],
+            Faults = all.Faults,
             Unknown = [.. plan.Clusters.Where(static each => each.IsUnknown).Select(static each => each.Name)],
         };
     }
+
+    /// <summary>The local cluster replaces several, and counts as the first of them.</summary>
+    private static IEnumerable<OverrideName> NamesOf(Roles roles)
+    {
+        foreach ((string own, string generated) in roles.GeneratedListeners)
+            yield return new(XdsType.Listener, generated, own);
+        HashSet<string> seen = [];
+        foreach ((string generated, string own) in roles.PresentClusters)
+        {
+            if (seen.Add(own))
+                yield return new(XdsType.Cluster, generated, own);
+        }
+    }
 }
+
+/// <summary>The name of an override, and that of the resource which it replaces.</summary>
+internal sealed record OverrideName(XdsType Type, string Generated, string Own);

@@ -6,6 +6,7 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Supply;
@@ -27,6 +28,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private readonly Action _wake = client.Wake;
     private readonly BuildSchedule _schedule = new(parts.Pacing);
     private readonly OverrideTrial _trial = new(client);
+    private readonly WorkingPatches _patches = new();
     private readonly ProxyPresence _presence = new();
     private EnvoyInputs? _inputs;
 
@@ -77,7 +79,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 
     public async ValueTask DisposeAsync()
     {
-        // In a later outage, nobody could tell that a token was refused.
+        // Drop what is kept for a refused token now: in a later outage of the servers it could not be checked again.
         if (client.EndCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied)
             Revoke(client.Token);
         else if (client.EndCode == StatusCode.Aborted)
@@ -304,24 +306,29 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             setup = setup with { Certificates = allowed };
         }
 
-        EnvoyConfiguration built;
-        try
-        {
-            built = _trial.Configure(naming => EnvoyConfiguration.Of(setup, _admission.Envoy!.Version, parts.Resources, naming));
-        }
-        catch (Exception wrong) when (wrong is PatchException or FormatException or ArgumentException)
-        {
-            throw wrong is PatchException { IsOfExtension: true }
-                ? EnvoyStatus.OfExtension(wrong.Message)
-                : EnvoyStatus.NotBuilt(wrong.Message);
-        }
-
+        EnvoyConfiguration built = Send(setup);
         if (_inUse is null)
             parts.StreamStart.Record(client.Age.TotalMilliseconds);
         (_inUse, _isPatched, _isPlanAhead) = (setup with { Plan = FarPartOf(setup.Plan) }, built.IsPatched, _keptFor is not null);
         static ProxyProblem Denied(string name) =>
             new($"its token may not have the key of {GoQuote.Quote(name)}", ProblemKind.Certificate, name) { IsOfToken = true };
         _leftOut = [.. denied.Select(Denied), .. built.Problems];
+    }
+
+    private EnvoyConfiguration Send(ProxySetup setup)
+    {
+        EnvoyConfiguration Build(PlanEnvoy patches, OverrideNaming? naming) =>
+            EnvoyConfiguration.Of(setup, _admission.Envoy!.Version, parts.Resources, patches, naming);
+
+        try
+        {
+            (EnvoyConfiguration built, PlanEnvoy patches) = _patches.Choose(setup.Plan.Envoy!, each => Build(each, naming: null));
+            return _trial.Configure(built, naming => Build(patches, naming));
+        }
+        catch (Exception wrong) when (wrong is FormatException or ArgumentException)
+        {
+            throw EnvoyStatus.NotBuilt(wrong.Message);
+        }
     }
 
     /// <summary>Keeps the clusters whose endpoints cannot be sent alone: far ones, and all members while one of them is lost.</summary>

@@ -13,8 +13,6 @@ internal static class EnvoyStatus
     public static RpcException NotBuilt(string cause) =>
         new(new Status(StatusCode.Unavailable, $"failed to generate all xDS resources from the snapshot: {cause}"));
 
-    public static RpcException OfExtension(string cause) => new(new Status(StatusCode.InvalidArgument, cause));
-
     public static RpcException NoProxy() =>
         new(new Status(StatusCode.Internal, "failed to watch proxy service: service must be a sidecar proxy or gateway"));
 

@@ -12,22 +12,25 @@ namespace Praetor.Api.Grpc.Ads;
 
 /// <summary>
 /// Makes a deny hold on open connections (dataplane 5.4). These keep their filters, but follow discovered routes, so the rules stand
-/// there, too. Rules may read what earlier filters have made. So the name of the routes lists that, and an older name gets the new
-/// routes if its list has all that they need. It comes after the user's changes, which find inbound routes in their listener. Use once.
+/// there, too. Rules may read what earlier filters have made, so the name of the routes lists that for <see cref="RouteStandIns"/>.
+/// It comes after the user's changes, which find inbound routes in their listener. Use once.
 /// </summary>
 internal sealed class GuardedRoutes(string kind, AdsResources shared)
 {
     // Envoy finds the name of routes in its metrics only if that has no other signs than these.
-    private const string Mark = "/with-";
-    private const string OfPort = EntranceName.Public + "/";
+    public const string Mark = "/with-";
+    public const string OfPort = EntranceName.Public + "/";
 
     /// <summary>In a name: the chain has the filter without which Envoy ignores the rules of routes. Older ones may lack it.</summary>
-    private const string Enforcer = "rbac";
+    public const string Enforcer = "rbac";
 
     /// <summary>An item of the list is a digest of the key in the metadata, and one of how its value is made.</summary>
-    private const int KeyLength = 8;
+    public const int KeyLength = 8;
 
-    private readonly List<Present> _present = [];
+    private readonly List<PresentRoutes> _present = [];
+
+    /// <summary>The intentions of the public listener, or of each service of a terminating gateway, as JSON by family.</summary>
+    private readonly Dictionary<string, string> _intentions = [];
 
     public static string Digest(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 6);
 
@@ -47,9 +50,42 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
         return all.Length == 0 ? 0 : Convert.ToInt32(Digest(all.ToString())[..KeyLength], 16) | 1;
     }
 
+    /// <summary>Returns the digest of the key that a condition on metadata reads; null for any other condition.</summary>
+    public static string? KeyReadBy(JsonObject condition) => condition["sourcedMetadata"]?["metadataMatcher"] is JsonObject test
+        ? KeyOf(test.Text("filter"), test.Items("path").First().Text("key"))
+        : null;
+
+    /// <summary>Returns the rules of a virtual host or a route; null if it has none.</summary>
+    public static JsonObject? RulesIn(JsonObject? part) =>
+        part?["typedPerFilterConfig"]?[HttpFilters.Rbac]?["rbac"]?["rules"] as JsonObject;
+
+    /// <summary>Gives a virtual host or a route a copy of some rules.</summary>
+    public static void SetRules(JsonObject part, JsonNode rules) => (part["typedPerFilterConfig"] ??= Message())[HttpFilters.Rbac] =
+        Typed("filters.http.rbac.v3.RBACPerRoute", ("rbac", Message(("rules", rules.DeepClone()))));
+
+    /// <summary>
+    /// Notes the intentions of all entrances, before the user's changes. An older chain for HTTP may work in the place of one for TCP, or
+    /// of the user's listener.
+    /// </summary>
+    public void NoteIntentions(EnvoyResources generated)
+    {
+        bool isGateway = kind == ServiceKinds.TerminatingGateway;
+        IEnumerable<JsonObject> guarded = generated.Listeners.Where(each => isGateway || Roles.IsPublicName(each.Text("name")));
+        foreach (JsonObject chain in guarded.SelectMany(Patches.Shapes.Chains))
+        {
+            string family = isGateway ? $"{chain["filterChainMatch"]?["serverNames"]?[0]}" : EntranceName.Public;
+            JsonObject? filter = Patches.Shapes.Filters(chain)
+                .FirstOrDefault(static each => each.Text("name") is HttpFilters.Rbac or "envoy.filters.network.rbac");
+            if (filter?["typedConfig"]?["rules"] is { } rules && !_intentions.ContainsKey(family))
+                _intentions[family] = rules.ToJsonString();
+        }
+    }
+
     /// <summary>A user's own listener keeps its routes: if Envoy refused these apart from it, it would go to work without any.</summary>
     public void AddTo(EnvoyResources all, Roles roles)
     {
+        if (kind == ServiceKinds.ConnectProxy && !all.Listeners.Exists(roles.IsPublic))
+            _intentions.Clear();
         // Chains may share routes, and must still find them when these have their new name.
         ILookup<string, JsonObject> discovered = all.Routes.ToLookup(static each => each.Text("name"));
         foreach (JsonObject manager in all.Listeners.Where(each => !roles.GeneratedListeners.ContainsKey(each.Text("name")))
@@ -61,7 +97,7 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
             JsonObject routes = manager["routeConfig"] as JsonObject ?? discovered[family].First();
             if (manager.Remove("routeConfig"))
                 family = AdsResources.ClustersOf(routes) is [.., string last] && IsOfPort(last) ? OfPort + last : EntranceName.Public;
-            string[] made = [.. MadeBy(manager)], guards = [.. GuardsOf(manager)];
+            string[] made = [.. MadeBy(manager)], filters = [.. GuardsOf(manager)], guards = Array.ConvertAll(filters, Digest);
             // The chains of a terminating gateway have always had the filter.
             string[] listed = kind == ServiceKinds.TerminatingGateway ? made : [Enforcer, .. made, .. guards];
             string name = listed.Length == 0 ? family : family + Mark + string.Join('-', listed);
@@ -72,21 +108,18 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
             if (!all.Routes.Contains(routes))
                 all.Routes.Add(routes);
             foreach (JsonObject host in filter["rules"] is null ? [] : routes.Items("virtualHosts"))
-            {
-                JsonObject rules = Message(("rules", filter["rules"]!.DeepClone()));
-                host["typedPerFilterConfig"] = Message((HttpFilters.Rbac, Typed("filters.http.rbac.v3.RBACPerRoute", ("rbac", rules))));
-            }
+                SetRules(host, filter["rules"]!);
 
             // Rules do not wait for clusters, and a listener whose routes are refused goes to work without any.
             if (routes["validateClusters"]?.ToJsonString() == "true" && RulesOf(routes) != 0)
                 routes.Remove("validateClusters");
-            _present.Add(new(family, name, made.Length == 0 ? [] : NeededBy(routes, made), guards));
+            string[] required = [.. filters.Where(roles.RequiredFilters.Contains).Select(Digest)];
+            _present.Add(new(family, name, made.Length == 0 ? [] : NeededBy(routes, made), guards, required));
         }
     }
 
-    /// <inheritdoc cref="EnvoyConfiguration.StandIns"/>
-    public Func<string, XdsResource?>? StandInsAmong(XdsResource[] resources) =>
-        _present.Count > 0 || kind != ServiceKinds.ConnectProxy ? name => StandIn(name, resources) : null;
+    /// <param name="resources">The whole configuration, encoded.</param>
+    public RouteStandIns StandInsAmong(XdsResource[] resources) => new(kind, shared, resources, _present, _intentions);
 
     private static bool IsOfPort(string cluster) => cluster.StartsWith(MeshPorts.LocalPrefix, StringComparison.Ordinal);
 
@@ -106,51 +139,23 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
         }
     }
 
-    /// <summary>An intention or a route may admit a caller only because a filter of an extension judges it, too.</summary>
+    /// <summary>Returns the filters of extensions as JSON. A caller may be admitted only because these judge it, too.</summary>
     private static IEnumerable<string> GuardsOf(JsonObject manager) =>
         from filter in manager.Items("httpFilters").Concat(manager.Parent!.Parent!.AsArray().OfType<JsonObject>())
         where filter.Text("name").Split('.')[^1] is "ext_authz" or "lua" or "wasm"
-        select Digest(filter.ToJsonString());
+        select filter.ToJsonString();
 
     private static string[] NeededBy(JsonObject routes, string[] made)
     {
-        HashSet<string> read = [.. Patches.Shapes.Objects(routes).Select(static part => part["metadataMatcher"]).OfType<JsonObject>()
-            .Select(static test => KeyOf(test.Text("filter"), test.Items("path").First().Text("key")))];
+        HashSet<string?> read = [.. Patches.Shapes.Objects(routes).Select(KeyReadBy)];
         return Array.FindAll(made, each => read.Contains(each[..KeyLength]));
     }
-
-    private XdsResource? StandIn(string name, XdsResource[] resources)
-    {
-        XdsResource? Find(XdsType type, string wanted) => Array.Find(resources, each => each.Type == type && each.Name == wanted);
-
-        string family = name.Split(Mark)[0];
-        string[] listed = name[family.Length..].Split('-');
-        if (_present.Find(each => each.Family == family) is { } present)
-        {
-            // The rules of an API gateway only ask for tokens, so a chain that lacks a provider altogether refuses, and admits no more.
-            bool Refuses(string need) => kind == ServiceKinds.ApiGateway && listed.Contains(Enforcer)
-                && !listed.Any(each => each.StartsWith(need[..KeyLength], StringComparison.Ordinal));
-            XdsResource routes = Find(XdsType.Route, present.Name)!;
-            bool isEnforced = (kind == ServiceKinds.TerminatingGateway || routes.Rules == 0 || listed.Contains(Enforcer))
-                && !present.Guards.Except(listed).Any();
-            return isEnforced && present.Needs.All(need => listed.Contains(need) || Refuses(need)) ? shared.Renamed(routes, name) : null;
-        }
-
-        // No later deny would reach the connections of an entrance that is gone, and its clusters would stay.
-        bool isGone = kind switch
-        {
-            ServiceKinds.MeshGateway => true,
-            ServiceKinds.TerminatingGateway => Find(XdsType.Cluster, family) is null,
-            ServiceKinds.ConnectProxy => family.Split(OfPort) is ["", string port] && Find(XdsType.Cluster, port) is null,
-            _ => !resources.Any(each => each.Type == XdsType.Listener && each.Name.Split(':')[^1] == family.Split('_')[0]),
-        };
-        if (!isGone)
-            return null;
-        JsonObject refusal = Message(("match", Message(("prefix", "/"))), ("directResponse", Message(("status", 503))));
-        JsonObject host = Message(("name", "closed"), ("domains", Strings(["*"])), ("routes", Repeated(refusal)));
-        return shared.Share(XdsType.Route, Message(("name", name), ("virtualHosts", Repeated(host))));
-    }
-
-    /// <summary>Routes of this configuration: their name without its list and with it, and the items that their rules rely on.</summary>
-    private sealed record Present(string Family, string Name, string[] Needs, string[] Guards);
 }
+
+/// <summary>Routes with rules in the present configuration.</summary>
+/// <param name="Family">Their name without its list.</param>
+/// <param name="Name">Their whole name.</param>
+/// <param name="Needs">The items of the list whose metadata their rules read.</param>
+/// <param name="Guards">The items for filters of extensions.</param>
+/// <param name="RequiredGuards">Those of them whose extension is required.</param>
+internal sealed record PresentRoutes(string Family, string Name, string[] Needs, string[] Guards, string[] RequiredGuards);

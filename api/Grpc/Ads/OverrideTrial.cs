@@ -8,22 +8,24 @@ namespace Praetor.Api.Grpc.Ads;
 /// Sends an override with a new name first under the name of what it replaces, and renames it once Envoy has accepted that. Only Envoy
 /// finds some faults, and by then it would have removed the listener or left the cluster that worked. For one caller at a time.
 /// </summary>
-internal sealed class OverrideTrial(AdsClient client)
+internal sealed class OverrideTrial(IConfiguredStream client)
 {
     private List<Names> _all = [];
     private State? _state;
 
-    /// <summary>Builds the configuration, and gives it to the stream.</summary>
-    public EnvoyConfiguration Configure(Func<OverrideNaming, EnvoyConfiguration> build)
+    /// <summary>Gives a configuration to the stream.</summary>
+    /// <param name="built">Its overrides have their own names.</param>
+    /// <param name="build">Makes the same with other names.</param>
+    public EnvoyConfiguration Configure(EnvoyConfiguration built, Func<OverrideNaming, EnvoyConfiguration> build)
     {
         List<Names> all = [];
-        EnvoyConfiguration built = build((type, generated, own) =>
+        foreach ((XdsType type, string generated, string own) in built.Overrides)
         {
             Names? last = _all.Find(each => each.Type == type && each.Generated == generated);
             string? before = Array.Find([last?.Own, last?.Before], name => name is not null && client.Held(type, name) is not null);
             all.Add(new(type, generated, own, before ?? generated));
-            return own;
-        });
+        }
+
         List<Names> tried = all.FindAll(each => each.Own != each.Before && client.Held(each.Type, each.Own) is null);
         string TrialName(XdsType type, string generated, string own) =>
             tried.Find(each => each.Type == type && each.Generated == generated)?.Before ?? own;

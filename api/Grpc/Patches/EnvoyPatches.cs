@@ -8,8 +8,7 @@ namespace Praetor.Api.Grpc.Patches;
 /// <summary>Changes the generated resources of a proxy as its user has asked (dataplane 8, 10). Pure.</summary>
 internal static class EnvoyPatches
 {
-    /// <summary>Applies the overrides, then the extensions. What is left out becomes a line in the problems of the resources.</summary>
-    /// <exception cref="PatchException">An override or a required extension has failed. The resources must not be sent.</exception>
+    /// <summary>Applies the overrides, then the extensions. What is left out becomes a problem or a fault of the resources.</summary>
     public static Roles Apply(EnvoyResources resources, PlanEnvoy envoy, PatchedProxy proxy)
     {
         Roles roles = Overrides.Apply(resources, envoy, proxy);
@@ -30,12 +29,3 @@ internal sealed record PatchedProxy(string Kind, string Service, string EnvoyVer
 
 /// <summary>Returns the name under which an override is sent, given the generated name and its own.</summary>
 internal delegate string OverrideNaming(XdsType type, string generated, string own);
-
-/// <summary>A proxy cannot get resources. The message quotes no secret.</summary>
-/// <param name="message">What has failed, and why.</param>
-/// <param name="isOfExtension">See <see cref="IsOfExtension"/>.</param>
-internal sealed class PatchException(string message, bool isOfExtension) : Exception(message)
-{
-    /// <summary>True if the stream ends with InvalidArgument; after a broken override it ends with Unavailable (dataplane 2.4).</summary>
-    public bool IsOfExtension { get; } = isOfExtension;
-}

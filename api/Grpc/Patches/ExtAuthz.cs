@@ -57,8 +57,6 @@ internal sealed class ExtAuthz : Extension
 
     public override string? Upstream => _target.Upstream;
 
-    public override bool? GuardsInbound => _isInbound;
-
     public override void Apply(EnvoyResources resources, Roles roles, string service)
     {
         foreach (JsonObject listener in roles.Listeners(resources, _isInbound))

@@ -11,8 +11,8 @@ internal abstract class Extension
     /// <summary>The service that its filter calls, which must be an upstream of the proxy; null if there is none.</summary>
     public virtual string? Upstream => null;
 
-    /// <summary>The direction whose calls it may decide about: true for inbound. Null if it decides about none.</summary>
-    public virtual bool? GuardsInbound => null;
+    /// <summary>True if an extension of this name may refuse calls. An unknown one may.</summary>
+    public static bool IsGuard(string name) => name is not (Lambda.Name or OtelAccessLogging.Name or PropertyOverride.Name);
 
     /// <summary>Reads and checks the arguments. It must not be applied if the findings have a refusal.</summary>
     public static Extension Of(EnvoyExtension written, EnvoyRelease envoy, out Findings findings)

@@ -10,7 +10,6 @@ namespace Praetor.Api.Grpc.Patches;
 /// <summary>Decides which extensions apply to a proxy, and applies each one whole or not at all (dataplane 10).</summary>
 internal static class ExtensionRunner
 {
-    /// <exception cref="PatchException">A required extension has failed.</exception>
     public static void Apply(EnvoyResources resources, PlanEnvoy envoy, PatchedProxy proxy, Roles roles)
     {
         foreach (EnvoyExtension extension in envoy.Extensions.Where(each => each.Name != Lambda.Name && KindOf(each) == proxy.Kind))
@@ -30,6 +29,7 @@ internal static class ExtensionRunner
         string name = GoQuote.Quote(written.Name);
         string subject = $"extension {name} for service {GoQuote.Quote(service)}";
         string failure = $"failed to construct {subject}";
+        bool closes = written.Required && Extension.IsGuard(written.Name);
         try
         {
             if (!VersionConstraints.Parse(nameof(written.ConsulVersion), written.ConsulVersion).Allow(proxy.ConsulVersion)
@@ -41,12 +41,10 @@ internal static class ExtensionRunner
             Extension extension = Extension.Of(written, EnvoyRelease.Of(proxy.EnvoyVersion), out Findings findings);
             if (findings.Refusal is { } refusal)
             {
-                // To end the stream would leave Envoy with its old intentions.
-                JsonObject[] closed = written.Required && extension.GuardsInbound is { } isInbound
-                    ? [.. roles.Listeners(resources, isInbound)]
-                    : [];
-                resources.Listeners.RemoveAll(listener => Array.IndexOf(closed, listener) >= 0);
-                resources.Problems.Add($"{subject} is left out{(closed.Length > 0 ? ", and its listeners are closed" : "")}: {refusal}");
+                if (closes)
+                    Close(resources, roles, written);
+                resources.LacksAuthorizer |= !closes && written.Name == ExtAuthz.Name;
+                resources.Problems.Add($"{subject} is left out{(closes ? ", and its listeners are closed" : "")}: {refusal}");
                 return;
             }
 
@@ -57,6 +55,8 @@ internal static class ExtensionRunner
             failure = $"failed to patch xDS resources in the {name} extension";
             EnvoyResources patched = CopyOf(resources);
             extension.Apply(patched, roles, service);
+            if (written.Required)
+                roles.RequiredFilters.UnionWith(FiltersOf(patched).Except(FiltersOf(resources)));
             if (!Adopt(resources, patched))
                 resources.Remarks.Add($"{subject}: it changes nothing in this proxy");
             resources.Problems.AddRange(findings.Unknown.Select(unknown => $"{subject}: {unknown} is ignored"));
@@ -64,23 +64,48 @@ internal static class ExtensionRunner
         }
         catch (FormatException error)
         {
-            if (written.Required)
-                throw new PatchException($"{failure}: {error.Message}", isOfExtension: true);
-            resources.Problems.Add($"{failure}: {error.Message}");
+            if (closes)
+                Close(resources, roles, written);
+            resources.LacksAuthorizer |= !closes && written.Name == ExtAuthz.Name;
+            // A Lambda belongs to the called service, so no earlier extensions of this proxy could stand in for it.
+            List<string> reports = written.Required && written.Name != Lambda.Name ? resources.Faults : resources.Problems;
+            reports.Add($"{failure}: {error.Message}");
         }
     }
 
+    /// <summary>Leaves out the listeners that an extension is to guard. Its arguments may be wrong, so in doubt these are all.</summary>
+    private static void Close(EnvoyResources resources, Roles roles, EnvoyExtension written)
+    {
+        string direction = TextOf(written, written.Name == Lua.Name ? "Listener" : "ListenerType");
+        IEnumerable<JsonObject> guarded = direction switch
+        {
+            _ when KindOf(written) != ServiceKinds.ConnectProxy => resources.Listeners,
+            "inbound" => roles.Listeners(resources, isInbound: true),
+            "" when written.Name == ExtAuthz.Name => roles.Listeners(resources, isInbound: true),
+            "outbound" => roles.Listeners(resources, isInbound: false),
+            _ => roles.Listeners(resources, isInbound: true).Concat(roles.Listeners(resources, isInbound: false)),
+        };
+        JsonObject[] closed = [.. guarded];
+        resources.Listeners.RemoveAll(listener => Array.IndexOf(closed, listener) >= 0);
+    }
+
+    private static IEnumerable<string> FiltersOf(EnvoyResources resources) =>
+        resources.Listeners.SelectMany(Shapes.Chains).SelectMany(Shapes.Filters).Select(static filter => filter.ToJsonString());
+
     /// <summary>An extension is for sidecars unless it names a kind of gateway. There it fails, as it may be meant as a guard.</summary>
-    private static string KindOf(EnvoyExtension extension)
+    private static string KindOf(EnvoyExtension extension) =>
+        TextOf(extension, "ProxyType") is var kind && ServiceKinds.IsGateway(kind) ? kind : ServiceKinds.ConnectProxy;
+
+    /// <summary>Returns an argument; empty if it is missing or cannot be read.</summary>
+    private static string TextOf(EnvoyExtension extension, string argument)
     {
         try
         {
-            string kind = Arguments.Parse(extension.ArgumentsJson).Text("ProxyType");
-            return ServiceKinds.IsGateway(kind) ? kind : ServiceKinds.ConnectProxy;
+            return Arguments.Parse(extension.ArgumentsJson).Text(argument);
         }
         catch (FormatException)
         {
-            return ServiceKinds.ConnectProxy;
+            return "";
         }
     }
 

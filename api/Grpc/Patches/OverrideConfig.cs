@@ -68,17 +68,19 @@ internal sealed class OverrideConfig
         }
     }
 
-    public bool Has(OverrideKey key) => _raw.Exists(member => member.Key.Equals(key.Name, StringComparison.OrdinalIgnoreCase));
+    public bool IsEmpty => _raw.Count == 0;
+
+    public bool Has(OverrideKey key) => ValuesOf(key).Any();
+
+    public bool HasSame(OverrideKey key, OverrideConfig other) => ValuesOf(key).SequenceEqual(other.ValuesOf(key));
 
     /// <summary>Returns a new, checked message without its <c>@type</c>; null if the key is not set.</summary>
     /// <exception cref="FormatException">The cause, without the key.</exception>
     public JsonObject? Read(OverrideKey key)
     {
         string? text = null;
-        foreach ((string name, string? value) in _raw)
+        foreach (string? value in ValuesOf(key))
         {
-            if (!name.Equals(key.Name, StringComparison.OrdinalIgnoreCase))
-                continue;
             if (value is null)
                 throw new FormatException("the value must be a string that holds JSON");
             // Merged settings do not tell which spelling came from the stronger source.
@@ -93,4 +95,7 @@ internal sealed class OverrideConfig
         key.Check?.Invoke(message);
         return message;
     }
+
+    private IEnumerable<string?> ValuesOf(OverrideKey key) =>
+        _raw.Where(member => member.Key.Equals(key.Name, StringComparison.OrdinalIgnoreCase)).Select(static member => member.Value);
 }

@@ -25,17 +25,18 @@ internal sealed class Overrides
         _roles = new Roles(envoy);
     }
 
-    /// <exception cref="PatchException">An override of a listener or cluster is broken.</exception>
     public static Roles Apply(EnvoyResources resources, PlanEnvoy envoy, PatchedProxy proxy)
     {
         var overrides = new Overrides(resources, envoy);
-        OverrideConfig config = Try("the settings of the proxy", () => new OverrideConfig(envoy.ConfigJson));
+        OverrideConfig config = new(envoy.ConfigJson);
         overrides.Trace(config);
         if (proxy.Kind == ServiceKinds.ConnectProxy)
         {
             overrides.ReadInbound(config);
             foreach (PlanUpstream upstream in envoy.Upstreams)
                 overrides.ReadUpstream(upstream);
+            overrides.DropNamesakes(resources.Listeners, overrides._listeners, "listener");
+            overrides.DropNamesakes(resources.Clusters, overrides._clusters, "cluster");
             Rename(overrides._listeners, XdsType.Listener, proxy.Naming);
             Rename(overrides._clusters, XdsType.Cluster, proxy.Naming);
             overrides.PutInPlace();
@@ -81,7 +82,7 @@ internal sealed class Overrides
         }
     }
 
-    /// <summary>Returns an override, completed. Null if it is not set, or Envoy would refuse it: the rest is then still sent.</summary>
+    /// <summary>Returns an override, completed. Null if it is not set, is broken, or Envoy would refuse it.</summary>
     private JsonObject? Read(OverrideConfig config, OverrideKey key, string source)
     {
         JsonObject? message = Try(source, () => config.Read(key));
@@ -116,10 +117,11 @@ internal sealed class Overrides
         string source = OverrideKey.PublicListener.Name;
         if (Read(config, OverrideKey.PublicListener, source) is { } listener && _resources.Listeners.Find(_roles.IsPublic) is { } generated)
         {
-            if (_resources.Clusters.Exists(static each => each.Text("name") == MeshPorts.LocalPrefix))
-                throw new PatchException($"invalid {source}: it cannot lead to the named ports of the service", isOfExtension: false);
             listener["address"] ??= generated["address"]!.DeepClone();
-            _listeners[generated.Text("name")] = (Try(source, () => PublicListenerGuard.Protect(listener, generated, Warn)), source);
+            if (_resources.Clusters.Exists(static each => each.Text("name") == MeshPorts.LocalPrefix))
+                Reject(source, "it cannot lead to the named ports of the service");
+            else if (Try(source, () => PublicListenerGuard.Protect(listener, generated, Warn)) is { } guarded)
+                _listeners[generated.Text("name")] = (guarded, source);
         }
 
         source = OverrideKey.LocalCluster.Name;
@@ -137,7 +139,7 @@ internal sealed class Overrides
     private void ReadUpstream(PlanUpstream upstream)
     {
         string place = $"upstream {GoQuote.Quote(upstream.Listener)}";
-        OverrideConfig config = Try($"the settings of {place}", () => new OverrideConfig(upstream.ConfigJson));
+        OverrideConfig config = new(upstream.ConfigJson);
         Take(OverrideKey.Listener, _resources.Listeners, upstream.Listener, "trafficDirection", _listeners);
         Take(OverrideKey.Cluster, _resources.Clusters, upstream.Cluster, "transportSocket", _clusters);
 
@@ -172,8 +174,8 @@ internal sealed class Overrides
 
     private void PutInPlace()
     {
-        Replace(_resources.Listeners, _listeners, "listener");
-        Replace(_resources.Clusters, _clusters, "cluster");
+        Replace(_resources.Listeners, _listeners);
+        Replace(_resources.Clusters, _clusters);
         foreach ((string generated, (JsonObject listener, _)) in _listeners)
             _roles.GeneratedListeners[listener.Text("name")] = generated;
         foreach ((string generated, (JsonObject cluster, _)) in _clusters)
@@ -188,23 +190,35 @@ internal sealed class Overrides
             reference.Parent![reference.GetPropertyName()] = _roles.PresentName((string)reference!);
     }
 
-    private static void Replace(List<JsonObject> all, Dictionary<string, (JsonObject Resource, string Source)> replacements, string what)
+    /// <summary>Drops the overrides whose name another resource has. Of two that share one, the earlier stays.</summary>
+    private void DropNamesakes(List<JsonObject> all, Dictionary<string, (JsonObject Resource, string Source)> overrides, string what)
     {
-        // The local cluster replaces several.
-        JsonObject[] replaced =
-            [.. all.Select(each => replacements.TryGetValue(each.Text("name"), out var found) ? found.Resource : each).Distinct()];
-        foreach ((JsonObject resource, string source) in replacements.Values)
+        while (overrides.Count > 0)
         {
-            string name = resource.Text("name");
-            if (replaced.Count(each => each.Text("name") == name) > 1)
-                throw new PatchException($"invalid {source}: another {what} has the name {GoQuote.Quote(name)}", isOfExtension: false);
+            ILookup<string, JsonObject> named = Replaced(all, overrides).ToLookup(static each => each.Text("name"));
+            (JsonObject? resource, string source) = overrides.Values.LastOrDefault(each => named[each.Resource.Text("name")].Count() > 1);
+            if (resource is null)
+                return;
+            foreach (string generated in overrides.Keys.Where(name => overrides[name].Resource == resource).ToArray())
+                overrides.Remove(generated);
+            Reject(source, $"another {what} has the name {GoQuote.Quote(resource.Text("name"))}");
         }
+    }
 
+    /// <summary>Returns the resources with their overrides in place. The local cluster replaces several, and is there once.</summary>
+    private static JsonObject[] Replaced(List<JsonObject> all, Dictionary<string, (JsonObject Resource, string Source)> overrides) =>
+        [.. all.Select(each => overrides.TryGetValue(each.Text("name"), out var found) ? found.Resource : each).Distinct()];
+
+    private static void Replace(List<JsonObject> all, Dictionary<string, (JsonObject Resource, string Source)> overrides)
+    {
+        JsonObject[] replaced = Replaced(all, overrides);
         all.Clear();
         all.AddRange(replaced);
     }
 
-    private static T Try<T>(string source, Func<T> read)
+    /// <summary>Returns what is read; null after a fault.</summary>
+    private T? Try<T>(string source, Func<T?> read)
+        where T : class
     {
         try
         {
@@ -212,7 +226,16 @@ internal sealed class Overrides
         }
         catch (FormatException error)
         {
-            throw new PatchException($"invalid {source}: {error.Message}", isOfExtension: false);
+            Reject(source, error.Message);
+            return null;
         }
+    }
+
+    /// <summary>Notes a broken override. The public listener is closed, because the user's own filters in it may refuse calls.</summary>
+    private void Reject(string source, string cause)
+    {
+        _resources.Faults.Add($"invalid {source}: {cause}");
+        if (source == OverrideKey.PublicListener.Name)
+            _resources.Listeners.RemoveAll(_roles.IsPublic);
     }
 }

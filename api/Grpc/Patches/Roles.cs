@@ -13,10 +13,15 @@ internal sealed class Roles(PlanEnvoy envoy)
     /// <summary>The present name of each replaced cluster, by its generated name.</summary>
     public Dictionary<string, string> PresentClusters { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The filters that required extensions have added, as JSON.</summary>
+    public HashSet<string> RequiredFilters { get; } = new(StringComparer.Ordinal);
+
     /// <summary>The called services that have extensions. One that several upstreams call is there several times.</summary>
     public IEnumerable<PlanCalled> Extended => envoy.Called.Where(static called => called.Extensions.Count > 0);
 
-    public bool IsPublic(JsonObject listener) => GeneratedName(listener).StartsWith("public_listener:", StringComparison.Ordinal);
+    public static bool IsPublicName(string generated) => generated.StartsWith("public_listener:", StringComparison.Ordinal);
+
+    public bool IsPublic(JsonObject listener) => IsPublicName(GeneratedName(listener));
 
     /// <summary>The public listener, or the outbound ones. Exposed paths are neither: health checks pass no guard.</summary>
     public IEnumerable<JsonObject> Listeners(EnvoyResources resources, bool isInbound) =>

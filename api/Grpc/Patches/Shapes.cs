@@ -64,6 +64,9 @@ internal static class Shapes
     /// <summary>The HTTP connection manager that a chain ends in; null if it ends in anything else.</summary>
     public static JsonObject? ManagerOf(JsonObject chain) => ConfigOf(chain.Items("filters").LastOrDefault(), Manager);
 
+    /// <summary>The filters of a chain for requests, and then those for connections.</summary>
+    public static IEnumerable<JsonObject> Filters(JsonObject chain) => ManagerOf(chain).Items("httpFilters").Concat(chain.Items("filters"));
+
     public static IEnumerable<JsonObject> Managers(JsonObject listener) => Chains(listener).Select(ManagerOf).OfType<JsonObject>();
 
     /// <summary>The lists of HTTP filters of a manager. An upgrade with a list of its own does not pass the usual one.</summary>

@@ -37,8 +37,6 @@ internal sealed class Wasm : Extension
 
     public override string? Upstream => _source;
 
-    public override bool? GuardsInbound => _isInbound;
-
     public override void Apply(EnvoyResources resources, Roles roles, string service)
     {
         JsonObject plugin = _plugin.Copy();

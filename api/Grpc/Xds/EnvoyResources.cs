@@ -19,6 +19,12 @@ internal sealed class EnvoyResources
     /// <summary>What is wrong with the settings, and was therefore left out.</summary>
     public List<string> Problems { get; } = [];
 
+    /// <summary>Overrides, required extensions and resources that cannot be made. Listeners that they may guard are left out.</summary>
+    public List<string> Faults { get; } = [];
+
     /// <summary>What is worth a line in the log, although nothing is left out.</summary>
     public List<string> Remarks { get; } = [];
+
+    /// <summary>True if calls pass although an external authorizer is left out.</summary>
+    public bool LacksAuthorizer { get; set; }
 }

@@ -79,8 +79,6 @@ internal static class JwtKeys
             ("type", Addresses.Ip(host) is not null ? "STATIC" : type == "LOGICAL_DNS" ? type : "STRICT_DNS"),
             // By default Envoy tries no IPv4 address of a name that has one of IPv6.
             ("dnsLookupFamily", Addresses.Ip(host) is null ? "V4_PREFERRED" : null),
-            // While a cluster awaits a silent name server, Envoy answers for no other, and the routes that need these would wait.
-            ("waitForWarmOnInit", Addresses.Ip(host) is null ? false : null),
             ("loadAssignment", EndpointResources.Assignment(cluster, [new PlanEndpoint(host, url.Port, true, 1)])),
             ("transportSocket", roots is null ? null : TlsSockets.Outside(roots, host, remote.UseSni))));
         long timeoutNs = Math.Min(remote.RequestTimeoutMs, int.MaxValue) * NanosecondsPerMillisecond;

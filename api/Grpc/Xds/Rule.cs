@@ -17,6 +17,8 @@ internal sealed class Rule(string allOf, string anyOf, string negation, string i
 
     public JsonObject Not(JsonObject condition) => Message((negation, condition));
 
+    public bool IsNegation(string field) => field == negation;
+
     private JsonObject? Join(string field, IEnumerable<JsonObject?> conditions) => conditions.OfType<JsonObject>().ToArray() switch
     {
         [] => null,

@@ -65,20 +65,22 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
             .Concat(server.IsReadyLeader ? JudgeMembers(server.Root, tls) : [])
             .Concat(server.IsReadyLeader
                 ? RegistrationTroubles.OfClients(_pools.LanMembers, server.Root.Catalog, rights).Take(MaxOfClients) : [])
-            .Concat(server.IsReadyLeader ? OutdatedEnvoys(server, rights).Take(MaxOfClients) : []);
+            .Concat(server.IsReadyLeader ? OfProxies(server, rights).Take(MaxOfClients) : []);
         return [.. found, .. ofClients.Select(each => rights.NodeRead(each.Node) ? each : each with { Node = "" })];
     }
 
-    private IEnumerable<Symptom> OutdatedEnvoys(ServerRuntime server, Authorizer rights)
+    private IEnumerable<Symptom> OfProxies(ServerRuntime server, Authorizer rights)
     {
         VisibleReports reports =
             context.LiveProxies.VisibleTo(server.Root, server.ReadyTerm, Caller.Unrestricted.Authorizer, Moment.Of(context.Time));
-        Symptom Of(ProxyReport envoy, string text) => new(SymptomKind.OutdatedEnvoy, envoy.Node,
-            rights.ServiceRead(envoy.Service) && rights.NodeRead(envoy.Node) ? $"{GoQuote.Quote(envoy.Id)} {text}"
+        Symptom Of(ProxyReport proxy, string text, SymptomKind kind = SymptomKind.OutdatedEnvoy) => new(kind, proxy.Node,
+            rights.ServiceRead(proxy.Service) && rights.NodeRead(proxy.Node) ? $"{GoQuote.Quote(proxy.Id)} {text}"
                 : "service:read and node:read show which");
-        return reports.ServicesWithEnvoys().Order(StringComparer.Ordinal).SelectMany(service => reports.Disconnected(service)
-            .Select(each => Of(each.Proxy, each.Fault.Text))
-            .Concat(reports.Of(service).Where(static each => each.Facts.Lag.Length > 0).Select(each => Of(each, each.Facts.Lag))));
+        IEnumerable<Symptom> outdated = reports.ServicesWithEnvoys().Order(StringComparer.Ordinal).SelectMany(service =>
+            reports.Disconnected(service).Select(each => Of(each.Proxy, each.Fault.Text))
+                .Concat(reports.Of(service).Where(static each => each.Facts.Lag.Length > 0).Select(each => Of(each, each.Facts.Lag))));
+        return reports.WithoutAuthorizer().Select(each => Of(each, ProxyFacts.WithoutAuthorizer, SymptomKind.MissingAuthorizer))
+            .Concat(outdated);
     }
 
     private IEnumerable<Symptom> JudgeMembers(StateRoot root, TlsContext tls)

@@ -71,6 +71,9 @@ public enum SymptomKind : byte
 
     /// <summary>Background work of the node keeps failing. The detail is the name of the duty.</summary>
     FailingDuty = 22,
+
+    /// <summary>A proxy of the node passes calls without its external authorizer. The detail names it.</summary>
+    MissingAuthorizer = 23,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

@@ -125,6 +125,10 @@ internal static class SymptomChecks
                 found.Warn(Topics.Kubernetes, node, $"The catalog sync has a problem: {symptom.Detail.TrimEnd('.')}.",
                     "Correct the Service, or the rights of the sync. Other services are not affected.");
                 break;
+            case SymptomKind.MissingAuthorizer:
+                found.Add(true, Topics.Mesh, node, $"An ext-authz extension is left out: {symptom.Detail}.",
+                    "The log of its agent tells the cause. Mend the extension, or remove it. Only Envoy can apply one.");
+                break;
             case SymptomKind.OutdatedEnvoy:
                 found.Warn(Topics.Mesh, node, $"An Envoy is not up to date, and may enforce old intentions: {symptom.Detail}.",
                     "`praetor connect explain` and the log of its agent tell the cause. If it has stopped for good, deregister its proxy.");

@@ -28,6 +28,7 @@ internal sealed record ReportedUpstream(
 internal sealed class ProxyFacts
 {
     public const string TokenRefused = "its token is refused";
+    public const string WithoutAuthorizer = "passes calls without its external authorizer";
 
     private const int MaxTextLength = 400;
     private const double MaxRate = 1e9;
@@ -49,7 +50,9 @@ internal sealed class ProxyFacts
 
         var certificates = content.GetValueOrDefault("Certificates") as SortedList<string, object?> ?? [];
         bool Holds(string name) => GoTime.TryParse(TextOf(certificates, name), out DateTimeOffset end) && end > report.Arrived.Wall;
-        foreach (ProxyProblem problem in ProblemJson.Read(content).Where(IsFault).Take(MaxItems))
+        List<ProxyProblem> problems = [.. ProblemJson.Read(content).Where(IsFault).Take(MaxItems)];
+        LacksAuthorizer = problems.Exists(IsOfAuthorizer);
+        foreach (ProxyProblem problem in problems)
             _faults.Add(ProxyFault.OfProblem(problem with { Text = Cut(problem.Text), Subject = Cut(problem.Subject) }, report, Holds));
         foreach (string name in certificates.Keys.Take(MaxItems).Where(name => !Holds(name)))
             _faults.Add(ProxyFault.OfCertificate(name, TroubleCause.Certificate, Cut($"has an expired certificate: {name}"), report));
@@ -90,6 +93,9 @@ internal sealed class ProxyFacts
     /// <summary>What a connected Envoy has not taken; empty for nothing. It follows the name of the proxy.</summary>
     public string Lag { get; private set; } = "";
 
+    /// <summary>True if calls pass without an external authorizer that is configured for them.</summary>
+    public bool LacksAuthorizer { get; private set; }
+
     /// <summary>True if a connected Envoy may enforce old intentions.</summary>
     public bool HasOldRules { get; private set; }
 
@@ -129,7 +135,10 @@ internal sealed class ProxyFacts
         string kept = hasRefused ? TextOf(content, "KeepsOld") : "nothing";
         (HasOldRules, HasOldWays) = (lacksPlan || kept is not ("nothing" or "others"), lacksPlan || kept != "nothing");
         AwaitsListeners = Count("Pending", "listeners") + Count("Pending", "routes") > 0;
-        Lag = hasRefused ? "has refused a part of its configuration" : lacksPlan ? "gets no new configuration" : "";
+        Lag = LagOf(hasRefused, problems);
+        LacksAuthorizer = problems.Exists(IsOfAuthorizer);
+        if (LacksAuthorizer)
+            _faults.Add(new(TroubleCause.Configuration, WithoutAuthorizer, Harm.Risk));
         if (hasRefused || problems.Count > 0)
             _faults.Add(new(TroubleCause.Configuration, Lag.Length > 0 ? Lag : "lacks a part of its configuration", Harm.Risk));
         _faults.AddRange(problems.Where(static each => each.Kind == ProblemKind.Calls).Select(each =>
@@ -142,6 +151,17 @@ internal sealed class ProxyFacts
         if (areAll || report.Kind == ServiceKinds.ConnectProxy)
             _faults.AddRange(closed.Select(name => ProxyFault.OfListener(name, $"listener {name}: it has refused it", report)));
     }
+
+    private static string LagOf(bool hasRefused, List<ProxyProblem> problems)
+    {
+        if (hasRefused)
+            return "has refused a part of its configuration";
+        if (problems.Exists(static each => each.Kind == ProblemKind.Plan))
+            return "gets no new configuration";
+        return problems.Exists(static each => each.Kind == ProblemKind.Broken) ? "has a broken override or extension" : "";
+    }
+
+    private static bool IsOfAuthorizer(ProxyProblem problem) => problem.Kind == ProblemKind.Authorizer;
 
     private static bool IsFault(ProxyProblem problem) => problem.Kind != ProblemKind.NoView;
 

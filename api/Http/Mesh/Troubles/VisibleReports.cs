@@ -84,6 +84,10 @@ internal sealed class VisibleReports(
     /// <summary>Returns the readable services that have Envoys.</summary>
     public List<string> ServicesWithEnvoys() => ServicesWith(static all => all.Any(static each => each.IsOfEnvoy));
 
+    /// <summary>Returns the proxies of readable services that pass calls without their external authorizer.</summary>
+    public IEnumerable<ProxyReport> WithoutAuthorizer() => ServicesWith(static all => all.Any(static each => each.Facts.LacksAuthorizer))
+        .Order(StringComparer.Ordinal).SelectMany(Of).Where(static each => each.Facts.LacksAuthorizer);
+
     /// <summary>Returns the faults of a proxy as the caller may see them. The proxy's token may read more services.</summary>
     public IEnumerable<ProxyFault> FaultsOf(ProxyReport proxy) => proxy.Facts.Faults
         .Where(fault => fault.Called.Length == 0 || Rights.ServiceRead(fault.Called))

@@ -23,6 +23,8 @@ public sealed record ExtensionUse(string Place, bool IsRequired)
 /// </summary>
 public static class UnsupportedExtensions
 {
+    private const string ExtAuthz = "builtin/ext-authz";
+
     /// <summary>The only extension that the callers of a service apply.</summary>
     private const string Lambda = "builtin/aws/lambda";
 
@@ -48,8 +50,10 @@ public static class UnsupportedExtensions
         bool closes = false;
         foreach (EnvoyExtension extension in central.AllExtensions)
         {
-            bool isNeeded = extension.Required && KindOf(extension) == kind;
-            report(isNeeded ? new($"all listeners stay closed: {Lacking(extension.Name)}", ProblemKind.Plan) : Skipped(extension.Name));
+            bool isMeant = KindOf(extension) == kind, isNeeded = extension.Required && isMeant;
+            ProblemKind ofSkipping = isMeant && extension.Name == ExtAuthz ? ProblemKind.Authorizer : ProblemKind.Configuration;
+            ProxyProblem skipped = Skipped(extension.Name) with { Kind = ofSkipping };
+            report(isNeeded ? new($"all listeners stay closed: {Lacking(extension.Name)}", ProblemKind.Plan) : skipped);
             closes |= isNeeded;
         }
 

@@ -37,6 +37,12 @@ public enum ProblemKind
 
     /// <summary>Nothing is left out, as for an extension that has nothing to do. It is only logged, for the same reason.</summary>
     Remark,
+
+    /// <summary>An override, a required extension or a resource cannot be made, and the user has to mend it.</summary>
+    Broken,
+
+    /// <summary>Calls pass without the external authorizer that is configured for them.</summary>
+    Authorizer,
 }
 
 /// <summary>Something that is wrong with a plan, an input or a proxy. Immutable.</summary>

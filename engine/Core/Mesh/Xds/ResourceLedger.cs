@@ -15,8 +15,8 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     private readonly Dictionary<string, TrackedResource> _entries = new(StringComparer.Ordinal);
     private long _unknownBytes;
 
-    /// <summary>The start of the versions that the proxy has of routes which this stream has not sent yet.</summary>
-    private Dictionary<string, string>? _keptRules;
+    /// <summary>The versions that the proxy has of routes and secrets which this stream has not sent yet.</summary>
+    private Dictionary<string, string>? _keptVersions;
 
     /// <summary>All that is retired stays only for open connections, so the proxy is not behind.</summary>
     private bool _areRetiredSpared;
@@ -83,14 +83,16 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
             Urgent.Add(entry);
     }
 
-    public bool HasKeptRules(TrackedResource entry) =>
-        _keptRules?.GetValueOrDefault(entry.Name) is { } kept && entry.Wanted!.Version.StartsWith(kept, StringComparison.Ordinal);
+    /// <summary>The version of routes or a secret from an earlier stream, until this one has sent the name; otherwise null.</summary>
+    public string? KeptVersionOf(TrackedResource entry) => _keptVersions?.GetValueOrDefault(entry.Name);
+
+    public bool HasKeptRules(TrackedResource entry) => entry.Wanted!.HasRulesOf(KeptVersionOf(entry));
 
     public void NoteSent(TrackedResource entry)
     {
         Urgent.Remove(entry);
-        if (_keptRules?.Remove(entry.Name) == true && _keptRules.Count == 0)
-            _keptRules = null;
+        if (_keptVersions?.Remove(entry.Name) == true && _keptVersions.Count == 0)
+            _keptVersions = null;
     }
 
     /// <summary>Retires what the configuration no longer has. Returns whether there was any.</summary>
@@ -150,7 +152,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
         if (Find(name) is not { IsNamed: true } entry)
             return;
         entry.IsNamed = false;
-        _keptRules?.Remove(name);
+        _keptVersions?.Remove(name);
         // Under a wildcard, an incremental client needs a response to know whether to keep the resource.
         if (isDelta)
             Owe(entry);
@@ -163,8 +165,8 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     {
         TrackedResource entry = Admit(name);
         entry.IsNamed |= !IsWildcard;
-        if (type == XdsType.Route && version.Length == VersionLength)
-            (_keptRules ??= new(StringComparer.Ordinal))[entry.Name] = version[..XdsResource.RulesLength];
+        if (type is XdsType.Route or XdsType.Secret && version.Length == VersionLength)
+            (_keptVersions ??= new(StringComparer.Ordinal))[entry.Name] = version;
         (entry.IsUnsent, entry.IsInherited, entry.IsAtWork) = (false, entry.Wanted?.Version != version, true);
         if (entry.Wanted?.Version == version)
             entry.Held = entry.Wanted.Version;
@@ -217,7 +219,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
         List<XdsRefusal> refused = [];
         foreach (TrackedResource entry in Entries.Where(Covers).OrderBy(static entry => entry.Name, StringComparer.Ordinal))
         {
-            if (entry is { Refusal: { } words, IsSuspect: false })
+            if (entry.Refusal is { } words && (!entry.IsSuspect || AwaitsClusters(entry)))
                 refused.Add(new(entry.Name, words));
             else if (entry is { Wanted: null, IsNamed: true })
                 missing.Add(entry.Name);
@@ -232,6 +234,9 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
             KeepsOldRules = refused.Exists(each => type == XdsType.Route || _entries[each.Name] is { IsAtWork: true, Wanted.Rules: not 0 }),
         };
     }
+
+    /// <summary>True for refused rules that were offered early and alone. Their next offer waits for the clusters, perhaps long.</summary>
+    private static bool AwaitsClusters(TrackedResource entry) => entry is { Wanted.Rules: not 0, IsInFlight: false };
 
     private static long BytesOf(string name) => BytesOfAnEntry + (2L * name.Length);
 

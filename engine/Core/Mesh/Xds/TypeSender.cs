@@ -30,6 +30,9 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
 
     public bool HasAnswer { get; private set; }
 
+    /// <summary>The proxy has had an earlier stream, on which it may have refused resources.</summary>
+    public bool IsReconnected { get; set; }
+
     /// <summary>The first response is sent even if it is empty: Envoy does not start without it.</summary>
     private bool HasNews => Ledger.IsOpen && (!_hasResponded || Ledger.Due.Count > 0);
 
@@ -52,13 +55,21 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
     }
 
     /// <summary>The next response, if there is one to make and the last one is answered.</summary>
-    public XdsResponse? Next(bool retries, ref uint nonces)
+    /// <param name="retries">True if a refused resource may be offered again.</param>
+    /// <param name="nonces">The counter of the stream.</param>
+    /// <param name="prelude">A response that must leave before it. Optional.</param>
+    public XdsResponse? Next(bool retries, ref uint nonces, out XdsResponse? prelude)
     {
+        prelude = null;
         if (_flights.Count > 0 || !(HasNews || (retries && _mayRetry && Ledger.Refused.Count > 0)))
             return null;
         _mayRetry &= HasNews;
         List<Offer> offers = Choose();
-        return offers.Count == 0 && Ledger.Due.Count > 0 ? null : Send(offers, isEarly: false, ref nonces);
+        if (offers.Count == 0 && Ledger.Due.Count > 0)
+            return null;
+        if (type == XdsType.Secret)
+            prelude = Respell(offers, ref nonces);
+        return Send(offers, isEarly: false, ref nonces);
     }
 
     /// <summary>
@@ -95,6 +106,8 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
         List<Offer> offers = flight.Offers;
         _flights.RemoveAt(index);
         HasAnswer = true;
+        if (flight.IsPrelude)
+            return null;
         string? words = error is null ? null : XdsRefusal.Clean(error);
         bool isNews = words is not null && words != _lastRefusal
             && (offers.Count == 0 || offers.Exists(static offer => offer.Entry.Refusal is null));
@@ -132,9 +145,28 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
 
     private bool IsInFlight(TrackedResource entry) => _flights.Exists(flight => flight.Offers.Exists(offer => offer.Entry == entry));
 
+    private static string NextNonce(ref uint nonces) => (++nonces).ToString("x8", CultureInfo.InvariantCulture);
+
+    /// <summary>
+    /// Returns a response with other spellings of the secrets that Envoy may have refused; null if there are none. After it Envoy tries
+    /// the real ones anew, so that its answer to those is true. The answer to this response tells nothing.
+    /// </summary>
+    private XdsResponse? Respell(List<Offer> offers, ref uint nonces)
+    {
+        bool MayBeRefused(Offer offer) => offer.Entry.Refusal is not null
+            || (IsReconnected && offer.Entry.IsUnsent && Ledger.KeptVersionOf(offer.Entry) != offer.Resource!.Version);
+
+        List<XdsResource> others = offers.FindAll(each => each.Resource?.Respelled is not null && MayBeRefused(each))
+            .ConvertAll(static each => each.Resource!.Respelled!);
+        if (others.Count == 0)
+            return null;
+        _flights.Add(new(NextNonce(ref nonces), []) { IsPrelude = true });
+        return new(type, _flights[^1].Nonce, "", others, []);
+    }
+
     private XdsResponse Send(List<Offer> offers, bool isEarly, ref uint nonces)
     {
-        string nonce = (++nonces).ToString("x8", CultureInfo.InvariantCulture);
+        string nonce = NextNonce(ref nonces);
         _flights.Add(new(nonce, offers) { IsTentative = isEarly });
         _hasResponded = true;
         List<XdsResource> resources = new(offers.Count);
@@ -221,6 +253,9 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
     {
         /// <summary>A NACK may be due to something else that the proxy lacked at the time.</summary>
         public bool IsTentative { get; set; }
+
+        /// <summary>It has only other spellings of the next response.</summary>
+        public bool IsPrelude { get; init; }
     }
 
     /// <summary>One part of a response: a resource, or that there is none.</summary>

@@ -6,7 +6,10 @@ namespace Praetor.Core.Mesh.Xds;
 /// <summary>One encoded resource. It never changes, so any number of streams may refer to it.</summary>
 public sealed class XdsResource
 {
-    internal const int RulesLength = 8;
+    private const int RulesLength = 8;
+
+    /// <summary>Follows the rules in a version. It tells that version from a plain hash, as Consul and older releases make them.</summary>
+    private const string RulesMark = "00000000";
 
     /// <summary>Takes the bytes without a copy.</summary>
     /// <param name="type">Its type.</param>
@@ -46,15 +49,48 @@ public sealed class XdsResource
     public int Rules
     {
         get;
-        init => (field, Version) = (value, Type == XdsType.Route && value != 0 ? $"{value:x8}{Version[RulesLength..]}" : Version);
+        init
+        {
+            field = value;
+            if (Type == XdsType.Route && value != 0)
+                Version = $"{value:x8}{RulesMark}{Version[(RulesLength + RulesMark.Length)..]}";
+        }
     }
 
-    /// <summary>SHA-256 of the bytes, in lower-case hex. Routes begin it with their rules, so that a later stream can tell these.</summary>
-    public string Version { get; private init; }
+    /// <summary>
+    /// SHA-256 of the bytes, in lower-case hex. Routes begin it with their rules, so that a later stream can tell these. Routes that
+    /// stand in for others may have the version of those.
+    /// </summary>
+    public string Version { get; init; }
+
+    /// <summary>Routes as JSON in UTF-8, for whoever makes stand-ins from them. Optional.</summary>
+    public byte[]? Json { get; init; }
+
+    /// <summary>True for routes whose listener has filters that may call any cluster. None is removed while a proxy names them.</summary>
+    public bool KeepsClusters { get; init; }
+
+    /// <summary>A secret with the same meaning in other bytes. Envoy accepts refused bytes that come again, without loading them.</summary>
+    public XdsResource? Respelled { get; init; }
 
     /// <summary>A cache for the sender: its form in a response.</summary>
     public object? Wrapped { get; set; }
 
     /// <summary>The start of the hash, from which the version of a whole type is made.</summary>
     internal ulong Fingerprint { get; }
+
+    /// <summary>True for a version that this class has given to routes with rules.</summary>
+    public static bool TellsRules(string? version) => version?.Length > RulesLength && version.AsSpan(RulesLength).StartsWith(RulesMark);
+
+    /// <summary>True if a version of routes, perhaps from an older release, is of the same bytes as these.</summary>
+    public bool HasBytesOf(string? version) =>
+        version?.EndsWith(Version[(RulesLength + RulesMark.Length)..], StringComparison.Ordinal) == true;
+
+    /// <summary>True if a version of routes, perhaps from an earlier stream, has the same rules as these.</summary>
+    public bool HasRulesOf(string? version) => version is not null && version.AsSpan().StartsWith(Version.AsSpan(0, RulesLength));
 }
+
+/// <summary>A name of routes that has left the configuration, and that a listener of the proxy may still follow.</summary>
+/// <param name="Name">The name.</param>
+/// <param name="Last">What it has last stood for on this stream. Null if only an earlier stream knew it.</param>
+/// <param name="KeptVersion">The version that the proxy has from an earlier stream. Optional.</param>
+public sealed record OlderRoutes(string Name, XdsResource? Last = null, string? KeptVersion = null);

@@ -22,7 +22,7 @@ public abstract class XdsStream
     private readonly TypeSender[] _senders;
     private readonly bool _isDelta;
     private List<XdsResponse>? _responses;
-    private Func<string, XdsResource?>? _standIns;
+    private Func<OlderRoutes, XdsResource?>? _standIns;
 
     /// <summary>The clusters that the proxy keeps as it has them from an earlier stream.</summary>
     private HashSet<string>? _leftAlone;
@@ -54,7 +54,7 @@ public abstract class XdsStream
     /// <param name="unknown">Clusters that are empty only because their endpoints are not known. Optional.</param>
     /// <exception cref="ArgumentException">Two resources have the same type and name. The stream is as it was.</exception>
     public XdsStep Configure(
-        IReadOnlyList<XdsResource> resources, Func<string, XdsResource?>? standIns = null, IReadOnlyList<string>? unknown = null)
+        IReadOnlyList<XdsResource> resources, Func<OlderRoutes, XdsResource?>? standIns = null, IReadOnlyList<string>? unknown = null)
     {
         HashSet<string>[] names = Array.ConvertAll(_senders, static _ => new HashSet<string>(StringComparer.Ordinal));
         foreach (XdsResource resource in resources)
@@ -76,6 +76,7 @@ public abstract class XdsStream
 
         (_isConfigured, _mayRelease, _standIns) = (true, true, standIns);
         RenewRetiredRoutes();
+        ForgetStandIns();
         return changed ? Retry() : new(Round());
     }
 
@@ -135,9 +136,11 @@ public abstract class XdsStream
         TypeSender sender = _senders[(int)type];
         string? words = sender.Answer(request.Nonce, request.Error);
         subscribe(sender.Ledger, request);
+        _secrets.IsReconnected |= request is DeltaRequest { InitialVersions.Count: > 0 };
         if (sender == _routes && !sender.Ledger.IsOpen)
             RenewRetiredRoutes();
         sender.Ledger.IsOpen = true;
+        ForgetStandIns();
         _mayRelease |= !_isDelta || type != XdsType.Endpoints;
         return new(Round(), words is null ? null : $"proxy {XdsRefusal.Clean(Node.Id)} has refused an update of the type {type}: {words}");
     }
@@ -180,7 +183,7 @@ public abstract class XdsStream
         return changed;
     }
 
-    /// <summary>The open connections of a draining listener follow the routes that it names, so a deny must be in those, too.</summary>
+    /// <summary>An older listener follows the routes that it names while it drains or stays at work, so a deny must be in those.</summary>
     private void RenewRetiredRoutes()
     {
         if (_standIns is null)
@@ -189,11 +192,18 @@ public abstract class XdsStream
         foreach (TrackedResource route in _routes.Ledger.Entries
             .Where(static each => each is { IsRetired: true } or { Wanted: null, IsInherited: true }).Take(MaxRetired).ToArray())
         {
-            if (bytes > MaxStandInBytes || _standIns(route.Name) is not { } standIn)
+            if (bytes > MaxStandInBytes || _standIns(new(route.Name, route.Wanted, _routes.Ledger.KeptVersionOf(route))) is not { } standIn)
                 continue;
             bytes += standIn.Bytes.Length;
             _routes.Ledger.Put(standIn, isRetired: true);
         }
+    }
+
+    /// <summary>Frees the source of stand-ins once the proxy has told of its routes. It does so before it answers listeners.</summary>
+    private void ForgetStandIns()
+    {
+        if (_routes.Ledger.IsOpen || _listeners.HasAnswer)
+            _standIns = null;
     }
 
     /// <summary>Make before break (dataplane 2.3).</summary>
@@ -241,8 +251,12 @@ public abstract class XdsStream
 
     private void Send(TypeSender sender, bool retries)
     {
-        if (sender.Next(retries, ref _nonces) is { } response)
-            (_responses ??= []).Add(response);
+        if (sender.Next(retries, ref _nonces, out XdsResponse? prelude) is not { } response)
+            return;
+        _responses ??= [];
+        if (prelude is not null)
+            _responses.Add(prelude);
+        _responses.Add(response);
     }
 
     /// <summary>A deny waits for no answer. Envoy holds back the ACK of a cluster for a minute if a DNS server is silent.</summary>
@@ -349,7 +363,8 @@ public abstract class XdsStream
             [.. _routes.Ledger.Entries.SelectMany(static each => each is { IsNamed: true, IsRetired: true } ? each.Wanted!.Clusters : [])];
         used.UnionWith([.. used.SelectMany(name => _clusters.Ledger.Find(name)?.Wanted?.Members ?? [])]);
         used.UnionWith(_leftAlone ?? []);
-        bool keepsAll = _routes.Ledger.Entries.Any(static each => each is { Wanted: null, IsInherited: true } or { Refusal: not null })
+        bool keepsAll = _routes.Ledger.Entries.Any(static each => each
+                is { Wanted: null, IsInherited: true } or { Refusal: not null } or { IsNamed: true, Wanted.KeepsClusters: true })
             || _clusters.Ledger.Refused.Any(each => used.Contains(each.Name));
         foreach (TypeSender sender in _senders)
         {

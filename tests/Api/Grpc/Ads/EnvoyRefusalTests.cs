@@ -12,6 +12,11 @@ namespace Praetor.Tests.Grpc.Ads;
 /// <summary>Rights and bad input at running agents (dataplane 2.4).</summary>
 public sealed class EnvoyRefusalTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
 {
+    internal const string AuthorizerWithoutUpstream = """
+        'EnvoyExtensions':[{'Name':'builtin/ext-authz','Required':true,
+        'Arguments':{'Config':{'GrpcService':{'Target':{'Service':{'Name':'opa'}}}}}}]
+        """;
+
     public static TheoryData<Place> Places => [Place.Client, Place.Server, Place.Catalog];
 
     [Theory]
@@ -203,27 +208,52 @@ public sealed class EnvoyRefusalTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
 
     /// <summary>Only the resources can show that the name is taken, so the registration is accepted.</summary>
     [Fact]
-    public async Task A_broken_override_ends_the_stream_and_takes_nothing_away()
+    public async Task A_broken_override_is_logged_and_holds_back_no_deny()
     {
         MeshedProxy web = await mesh.ProxyAsync(Place.Client) with { RegistrationToken = "root" };
         await web.RegisterAsync(MeshedProxy.Upstreams("pay"));
-        await using ScriptedEnvoy envoy = await web.StartAsync();
-        int before = envoy.Responses.Count;
+        await using ScriptedEnvoy envoy = await StartAllowingAsync(web);
+        string[] clusters = envoy.Names(XdsType.Cluster);
 
         string cluster = """{\'@type\':\'type.googleapis.com/envoy.config.cluster.v3.Cluster\',\'name\':\'local_app\'}""";
         await web.RegisterAsync(
             $"'Upstreams':[{{'DestinationName':'pay','LocalBindPort':9100,'Config':{{'envoy_cluster_json':'{cluster}'}} }}]");
-        (StatusCode code, string text) = await envoy.EndAsync();
-
-        Assert.Equal((StatusCode.Unavailable, before), (code, envoy.Responses.Count));
-        Assert.StartsWith(
-            "failed to generate all xDS resources from the snapshot: invalid envoy_cluster_json", text, StringComparison.Ordinal);
         Assert.Single(await mesh.LinesAsync(web.Id, "invalid envoy_cluster_json"));
+
+        await DenyAsync(web, envoy);
+        Assert.Equal(clusters, envoy.Names(XdsType.Cluster));
+    }
+
+    [Fact]
+    public async Task A_required_extension_that_fails_leaves_a_running_Envoy_open_until_its_intentions_change()
+    {
+        MeshedProxy web = await mesh.ProxyAsync(Place.Client);
+        await web.RegisterAsync();
+        await using ScriptedEnvoy envoy = await StartAllowingAsync(web);
+
+        await mesh.Server.EntryAsync("service-defaults", web.Service, AuthorizerWithoutUpstream);
+        Assert.Single(await mesh.LinesAsync(web.Id, "no upstream definition found", "that have last worked stay in force"));
+
+        await DenyAsync(web, envoy);
+        Assert.Empty(envoy.Names(XdsType.Listener));
+    }
+
+    /// <summary>Row 67.</summary>
+    [Fact]
+    public async Task A_new_stream_gets_all_but_the_listeners_of_a_required_extension_that_fails()
+    {
+        MeshedProxy web = await mesh.ProxyAsync(Place.Catalog);
+        await mesh.Server.EntryAsync("service-defaults", web.Service, AuthorizerWithoutUpstream);
+        await web.RegisterAsync(MeshedProxy.Upstreams("pay"));
+
+        await using ScriptedEnvoy envoy = await web.StartAsync();
+
+        Assert.StartsWith("pay:", Assert.Single(envoy.Names(XdsType.Listener)), StringComparison.Ordinal);
     }
 
     /// <summary>The API refuses such an override, so it comes from the file of a client agent.</summary>
     [Fact]
-    public async Task An_override_that_is_no_JSON_leaves_the_last_good_configuration_until_it_is_mended()
+    public async Task An_override_that_is_no_JSON_leaves_the_last_good_one_until_it_is_mended()
     {
         using var folder = new TemporaryDirectory();
         (string file, string address) = (Path.Combine(folder.Path, "web.json"), Loopback.FreshAddress());
@@ -240,61 +270,31 @@ public sealed class EnvoyRefusalTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
             $"retry_join = [\"{mesh.Server.Address}\"]",
         ], file);
         await agent.UntilBodyAsync($"/v1/catalog/service/{web.Id}", "first");
-        await using ScriptedEnvoy envoy = await (web with { Agent = agent }).StartAsync();
-        int before = envoy.Responses.Count;
+        await using ScriptedEnvoy envoy = await StartAllowingAsync(web with { Agent = agent });
 
         Override("oops");
         await agent.WriteAsync("/v1/agent/reload");
 
-        Assert.Equal((StatusCode.Unavailable, before), ((await envoy.EndAsync()).Code, envoy.Responses.Count));
-        string line = Assert.Single(await mesh.LinesAsync("agent.envoy.xds", web.Id));
-        Assert.Matches("cause=.*invalid envoy_local_cluster_json: .*JSON", line);
-        await using var early = new ScriptedEnvoy(GrpcCall.At(agent), web.Id, web.Token) { Held = envoy.Held };
-        Assert.Equal((StatusCode.Unavailable, 0), ((await early.EndAsync()).Code, early.Responses.Count));
+        Assert.Single(await mesh.LinesAsync(web.Id, "invalid envoy_local_cluster_json: ", "that have last worked stay in force"));
+        await DenyAsync(web, envoy);
         Assert.Equal(["first"], envoy.Names(XdsType.Cluster));
 
         Override("\\\"second\\\"}");
         await agent.WriteAsync("/v1/agent/reload");
-        await agent.UntilBodyAsync($"/v1/catalog/service/{web.Id}", "second");
-        await using var late = new ScriptedEnvoy(GrpcCall.At(agent), web.Id, web.Token) { Held = envoy.Held };
-        await late.StartAsync();
-        Assert.Contains("second", late.Names(XdsType.Cluster));
+        await envoy.UntilAsync(() => envoy.Names(XdsType.Cluster) is ["second"]);
     }
 
-    /// <summary>Row 67.</summary>
-    [Fact]
-    public async Task A_required_extension_that_fails_ends_the_stream()
+    private async Task<ScriptedEnvoy> StartAllowingAsync(MeshedProxy proxy)
     {
-        MeshedProxy web = await mesh.ProxyAsync(Place.Client);
-        const string Arguments = "{'ProxyType':'connect-proxy','Config':{'GrpcService':{'Target':{'Service':{'Name':'guard'}}}}}";
-        await mesh.Server.EntryAsync(
-            "service-defaults",
-            web.Service,
-            $"'EnvoyExtensions':[{{'Name':'builtin/ext-authz','Required':true,'Arguments':{Arguments} }}]");
-        await web.RegisterAsync();
-        await using ScriptedEnvoy envoy = web.Connect();
-
-        (StatusCode code, string text) = await envoy.EndAsync();
-
-        Assert.Equal((StatusCode.InvalidArgument, 0), (code, envoy.Responses.Count));
-        Assert.Contains("no upstream definition found for service \"guard\"", text, StringComparison.Ordinal);
+        await mesh.Server.EntryAsync("service-intentions", proxy.Service, "'Sources':[{'Name':'caller','Action':'allow'}]");
+        ScriptedEnvoy envoy = await proxy.StartAsync();
+        await envoy.UntilAsync(() => envoy.Text(XdsType.Listener).Contains("svc/caller", StringComparison.Ordinal));
+        return envoy;
     }
 
-    [Theory]
-    [InlineData(Place.Client)]
-    [InlineData(Place.Catalog)]
-    public async Task A_proxy_with_a_required_extension_gets_it_and_still_gets_changed_endpoints(Place place)
+    private async Task DenyAsync(MeshedProxy proxy, ScriptedEnvoy envoy)
     {
-        (string pay, MeshedProxy web) = (EnvoyMesh.Fresh("pay"), await mesh.ProxyAsync(place));
-        const string Lua =
-            "{'Name':'builtin/lua','Required':true,'Arguments':{'ProxyType':'connect-proxy','Listener':'inbound','Script':'-- hi'}}";
-        await mesh.Server.EntryAsync("service-defaults", web.Service, $"'Protocol':'http','EnvoyExtensions':[{Lua}]");
-        await web.RegisterAsync(MeshedProxy.Upstreams(pay));
-        await using ScriptedEnvoy envoy = await web.StartAsync();
-
-        await mesh.InstanceAsync(pay, "10.1.1.7");
-        await envoy.UntilAsync(() => envoy.Text(XdsType.Endpoints).Contains("10.1.1.7"));
-
-        Assert.Contains("-- hi", envoy.Text(XdsType.Listener, "public_listener"), StringComparison.Ordinal);
+        await mesh.Server.EntryAsync("service-intentions", proxy.Service, "'Sources':[{'Name':'caller','Action':'deny'}]");
+        await envoy.UntilAsync(() => !envoy.Text(XdsType.Listener).Contains("svc/caller", StringComparison.Ordinal));
     }
 }

@@ -65,38 +65,14 @@ public sealed class GuardedRoutesTests
     }
 
     [Fact]
-    public void An_older_name_gets_new_rules_only_if_its_chain_makes_all_that_they_read()
+    public void An_older_name_gets_the_new_rules_if_its_chain_makes_all_that_they_read()
     {
         Served plain = Web(Allowed), joined = Web(ByHeader), denying = Web(Denied);
 
         Assert.Equal(NameOf(plain), NameOf(denying));
-        Assert.Null(joined.StandIns!(NameOf(plain)));
         Assert.Equal(
             Contents(denying, XdsType.Route).All("virtualHosts").Texts(),
-            RealForms.Read(denying.StandIns!(NameOf(joined))!).Content.All("virtualHosts").Texts());
-    }
-
-    [Fact]
-    public void A_chain_that_lacks_the_filter_of_an_extension_gets_no_allow_that_may_rely_on_it()
-    {
-        Served plain = Web(Denied), guarded = ServedBy(Scene.Sidecar().Intentions(Allowed).Entry("service-defaults", "web", """
-            'Protocol':'http','EnvoyExtensions':[{'Name':'builtin/lua','Arguments':{'Listener':'inbound','Script':'-- guard'}}]
-            """));
-
-        Assert.Null(guarded.StandIns!(NameOf(plain)));
-        Assert.NotNull(plain.StandIns!(NameOf(guarded)));
-    }
-
-    [Fact]
-    public void A_chain_of_an_API_gateway_that_lacks_its_script_gets_no_route_that_may_rely_on_it()
-    {
-        Served plain = ServedBy(SceneOf("Api/filters")), guarded = ServedBy(SceneOf("Api/filters").Entry("proxy-defaults", "global", """
-            'Config':{'protocol':'http'},
-            'EnvoyExtensions':[{'Name':'builtin/lua','Arguments':{'ProxyType':'api-gateway','Listener':'outbound','Script':'-- guard'}}]
-            """));
-
-        Assert.Null(guarded.StandIns!(NameOf(plain)));
-        Assert.NotNull(plain.StandIns!(NameOf(guarded)));
+            RealForms.Read(denying.StandIn(NameOf(joined))!).Content.All("virtualHosts").Texts());
     }
 
     [Theory]
@@ -114,12 +90,12 @@ public sealed class GuardedRoutesTests
     {
         static Served With(string issuer) => ServedBy(SidecarScenes.WithToken($"'Issuer':'{issuer}',{SidecarScenes.LocalKeys}"));
 
-        Assert.Null(With("new").StandIns!(NameOf(With("old"))));
+        Assert.NotEqual(NameOf(With("old")), NameOf(With("new")));
     }
 
     [Fact]
     public void The_routes_of_an_upstream_are_never_taken_for_those_of_the_public_listener() =>
-        Assert.Null(Web(Allowed).StandIns!("public_listener"));
+        Assert.Null(Web(Allowed).StandIn("public_listener"));
 
     [Theory]
     [InlineData("Mesh/exports-http", "gone")]
@@ -129,7 +105,7 @@ public sealed class GuardedRoutesTests
     [InlineData("Ingress/defaults", "9")]
     public void The_routes_of_an_entrance_that_is_gone_lead_nowhere(string scene, string name)
     {
-        XdsResource closed = ServedBy(SceneOf(scene)).StandIns!(name)!;
+        XdsResource closed = ServedBy(SceneOf(scene)).StandIn(name)!;
 
         Assert.Equal(["503"], RealForms.Read(closed).Content.All("status").Texts());
         Assert.Empty(closed.Clusters);
@@ -137,8 +113,8 @@ public sealed class GuardedRoutesTests
     }
 
     [Fact]
-    public void A_service_of_a_terminating_gateway_that_has_become_tcp_keeps_its_last_routes() =>
-        Assert.Null(ServedBy(SceneOf("Terminating/defaults")).StandIns!("web.default.dc1.internal.td.consul"));
+    public void A_service_of_a_terminating_gateway_that_has_become_tcp_keeps_routes_from_an_earlier_stream() =>
+        Assert.Null(ServedBy(SceneOf("Terminating/defaults")).StandIn("web.default.dc1.internal.td.consul"));
 
     [Fact]
     public void An_API_gateway_without_tokens_has_the_filter_and_nothing_that_leaves_early()
@@ -153,14 +129,14 @@ public sealed class GuardedRoutesTests
     [Fact]
     public void The_chain_of_an_older_release_gets_no_routes_with_tokens()
     {
-        Assert.Null(ServedBy(SceneOf("Api/tokens")).StandIns!("8080"));
-        Assert.NotNull(ServedBy(SceneOf("Api/tokens")).StandIns!(NameOf(ServedBy(SceneOf("Api/filters")))));
-        Assert.NotNull(ServedBy(SceneOf("Api/filters")).StandIns!("8080"));
+        Assert.Null(ServedBy(SceneOf("Api/tokens")).StandIn("8080"));
+        Assert.NotNull(ServedBy(SceneOf("Api/tokens")).StandIn(NameOf(ServedBy(SceneOf("Api/filters")))));
+        Assert.NotNull(ServedBy(SceneOf("Api/filters")).StandIn("8080"));
     }
 
     [Fact]
-    public void The_server_of_keys_does_not_wait_for_DNS() =>
-        Assert.Equal(["false"], Contents(ServedBy(SceneOf("Access/remote-keys")), XdsType.Cluster).All("waitForWarmOnInit").Texts());
+    public void The_cluster_of_a_server_of_keys_is_not_put_to_work_before_its_name_resolves() =>
+        Assert.Empty(Contents(ServedBy(SceneOf("Access/remote-keys")), XdsType.Cluster).All("waitForWarmOnInit"));
 
     [Theory]
     [InlineData("inbound", "public_listener/with-rbac")]

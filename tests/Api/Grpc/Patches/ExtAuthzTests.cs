@@ -78,7 +78,7 @@ public sealed class ExtAuthzTests
     [Fact]
     public void An_HTTP_service_cannot_guard_a_TCP_service() => Assert.EndsWith(
         "cannot decide about TCP connections",
-        new TestProxy(isHttp: false).With(Extension("ext-authz", $"{{'Config':{{{Http}}}}}")).Failure().Message,
+        new TestProxy(isHttp: false).With(Extension("ext-authz", $"{{'Config':{{{Http}}}}}")).Failure(),
         StringComparison.Ordinal);
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class ExtAuthzTests
     [Fact]
     public void Its_filter_cannot_follow_the_router() => Assert.Contains(
         "would be the last one",
-        new TestProxy().With(Extension("ext-authz", Placed("AfterLastMatch", "envoy.filters.http.router"))).Failure().Message,
+        new TestProxy().With(Extension("ext-authz", Placed("AfterLastMatch", "envoy.filters.http.router"))).Failure(),
         StringComparison.Ordinal);
 
     private static string Placed(string location, string name) =>

@@ -42,10 +42,25 @@ public sealed class ExtensionRunnerTests
     [MemberData(nameof(Failures))]
     public void Row_67_A_required_extension_that_fails_is_an_error(string name, string arguments, string expected)
     {
-        PatchException error = new TestProxy().With(Extension(name, arguments)).Failure();
+        string error = new TestProxy().With(Extension(name, arguments)).Failure();
 
-        Assert.Equal((expected, true), (error.Message, error.IsOfExtension));
+        Assert.Equal(expected, error);
     }
+
+    [Theory]
+    [InlineData("ext-authz", "{'Config':{'GrpcService':{'Target':{'Service':{'Name':'opa'}}}}}", "pay db shop exposed_path_health")]
+    [InlineData("lua", "{'Listener':'sideways','Script':'x'}", "exposed_path_health")]
+    [InlineData("ext-authz", "{'ListenerType':'outbound'}", "public_listener exposed_path_health")]
+    [InlineData("otel-access-logging", "{}", "public_listener pay db shop exposed_path_health")]
+    public void A_required_extension_that_fails_closes_the_listeners_that_it_may_guard(string name, string arguments, string open) =>
+        Assert.Equal(open, string.Join(' ', new TestProxy().With(Extension(name, arguments)).Patch().Resources.Listeners
+            .Select(static each => $"{each["name"]}".Split(':')[0])));
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void An_authorizer_that_is_left_out_is_noted_if_calls_pass(bool isRequired, bool isNoted) => Assert.Equal(
+        isNoted, new TestProxy().With(Extension("ext-authz", "{}", isRequired)).Patch().Resources.LacksAuthorizer);
 
     [Fact]
     public void Extensions_apply_in_their_order_also_after_one_has_failed() => Assert.Equal(
@@ -79,7 +94,7 @@ public sealed class ExtensionRunnerTests
         TestProxy proxy = new TestProxy().With(Extension("lua", Script) with { EnvoyVersion = ">= 1.30" });
         proxy.Proxy = proxy.Proxy with { EnvoyVersion = "" };
 
-        Assert.EndsWith("EnvoyVersion cannot be checked, as the version is not known", proxy.Failure().Message, StringComparison.Ordinal);
+        Assert.EndsWith("EnvoyVersion cannot be checked, as the version is not known", proxy.Failure(), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -100,7 +115,7 @@ public sealed class ExtensionRunnerTests
         TestProxy proxy = new TestProxy().With(Extension("lua", "{'ProxyType':'ingress-gateway','Listener':'inbound','Script':'x'}"));
         proxy.Proxy = proxy.Proxy with { Kind = ServiceKinds.IngressGateway };
 
-        Assert.EndsWith("must be connect-proxy or api-gateway", proxy.Failure().Message, StringComparison.Ordinal);
+        Assert.EndsWith("must be connect-proxy or api-gateway", proxy.Failure(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -56,14 +56,14 @@ public sealed class LambdaTests
     [Fact]
     public void A_TCP_service_cannot_be_a_function() =>
         Assert.EndsWith(
-            "must be http, http2 or grpc", new TestProxy().WithCalled("db", s_lambda).Failure().Message, StringComparison.Ordinal);
+            "must be http, http2 or grpc", new TestProxy().WithCalled("db", s_lambda).Problem(), StringComparison.Ordinal);
 
     [Fact]
     public void One_listener_cannot_lead_to_two_functions() => Assert.EndsWith(
-        "two functions", new TestProxy().WithCalled("pay", s_lambda, s_lambda).Failure().Message, StringComparison.Ordinal);
+        "two functions", new TestProxy().WithCalled("pay", s_lambda, s_lambda).Problem(), StringComparison.Ordinal);
 
     [Fact]
     public void A_failure_names_the_called_service() => Assert.Equal(
         "failed to construct extension \"builtin/aws/lambda\" for service \"pay\": ARN is required",
-        new TestProxy().WithCalled("pay", Extension("aws/lambda", "{}")).Failure().Message);
+        new TestProxy().WithCalled("pay", Extension("aws/lambda", "{}")).Problem());
 }

@@ -31,7 +31,7 @@ public sealed class OverrideTests
         TestProxy proxy = new TestProxy().With("envoy_public_listener_json", s_ownListener);
         proxy.Resources.Clusters.Add(new() { ["name"] = "local_app_port_" });
 
-        Assert.EndsWith("it cannot lead to the named ports of the service", proxy.Failure().Message, StringComparison.Ordinal);
+        Assert.EndsWith("it cannot lead to the named ports of the service", proxy.Failure(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -77,9 +77,26 @@ public sealed class OverrideTests
     }
 
     [Fact]
+    public void Of_two_clusters_with_one_name_the_later_is_left_out()
+    {
+        const string Key = "envoy_cluster_json", Own = "{'name':'own'}";
+
+        TestProxy proxy = new TestProxy().WithUpstream(Pay, Key, Own).WithUpstream(Db, Key, Own).Patch();
+
+        Assert.Equal([$"invalid {Key} of upstream \"{Db}\": another cluster has the name \"own\""], proxy.Resources.Faults);
+        Assert.Equal("db.dc1", $"{proxy.Last(Db)["cluster"]}");
+        Assert.Contains("'cluster':'own'", Quoted(proxy.Listener(Pay)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_broken_override_of_the_public_listener_closes_it_and_no_other() => Assert.Equal(
+        [Pay, Db, Shop, Exposed],
+        new TestProxy().With("envoy_public_listener_json", "{").Patch().Resources.Listeners.Select(static each => $"{each["name"]}"));
+
+    [Fact]
     public void An_upstream_cannot_take_the_name_of_the_public_listener() => Assert.Equal(
         $"invalid envoy_listener_json of upstream \"{Db}\": another listener has the name \"{Public}\"",
-        new TestProxy().WithUpstream(Db, "envoy_listener_json", s_ownListener.Replace("own", Public)).Failure().Message);
+        new TestProxy().WithUpstream(Db, "envoy_listener_json", s_ownListener.Replace("own", Public)).Failure());
 
     [Theory]
     [InlineData("{'name':'a','x':s3cret}", "JSON at line 1")]
@@ -91,12 +108,11 @@ public sealed class OverrideTests
     [InlineData("{'name':'a','transport_socket_matches':[{'name':'s3cret'}]}", "would replace the TLS")]
     public void A_broken_override_names_its_key_and_the_cause_but_no_value(string json, string cause)
     {
-        PatchException error = new TestProxy().WithUpstream(Db, "envoy_cluster_json", json).Failure();
+        string error = new TestProxy().WithUpstream(Db, "envoy_cluster_json", json).Failure();
 
-        Assert.False(error.IsOfExtension);
-        Assert.StartsWith($"invalid envoy_cluster_json of upstream \"{Db}\": ", error.Message, StringComparison.Ordinal);
-        Assert.Contains(cause, error.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain("s3cret", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"invalid envoy_cluster_json of upstream \"{Db}\": ", error, StringComparison.Ordinal);
+        Assert.Contains(cause, error, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cret", error, StringComparison.Ordinal);
     }
 
     [Fact]

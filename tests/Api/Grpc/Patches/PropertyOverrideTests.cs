@@ -113,7 +113,7 @@ public sealed class PropertyOverrideTests
     [InlineData("'/request_headers_to_add','Value':{'header':{'key':'a','value':'%ENVIRONMENT(A)%'}}")]
     [InlineData("'/request_headers_to_add','Value':[{'header':{'key':'a','value':'%ENVIRONMENT(A)%'}}]")]
     public void No_patch_reaches_the_value_of_a_header(string pathAndValue) => Assert.StartsWith("failed to construct",
-        new TestProxy().With(Patch("'Op':'add','Path':" + pathAndValue, "route")).Failure().Message, StringComparison.Ordinal);
+        new TestProxy().With(Patch("'Op':'add','Path':" + pathAndValue, "route")).Failure(), StringComparison.Ordinal);
 
     private static EnvoyExtension Patch(string members, string type = "cluster", string direction = "outbound", string services = "") =>
         Extension(

@@ -147,12 +147,12 @@ public sealed class PublicListenerOverrideTests
     [Fact]
     public void Filters_of_an_upgrade_that_are_no_list_are_refused() => Assert.EndsWith(
         "filters must be a list",
-        new TestProxy().With(Key, Http($",'upgrade_configs':[{{'filters':{Router}}}]")).Failure().Message,
+        new TestProxy().With(Key, Http($",'upgrade_configs':[{{'filters':{Router}}}]")).Failure(),
         StringComparison.Ordinal);
 
     [Fact]
     public void A_listener_without_a_chain_is_refused() =>
-        Assert.Equal($"invalid {Key}: a filter chain is required", new TestProxy().With(Key, Own("")).Failure().Message);
+        Assert.Equal($"invalid {Key}: a filter chain is required", new TestProxy().With(Key, Own("")).Failure());
 
     [Fact]
     public void Without_a_generated_listener_the_override_opens_nothing()
@@ -170,14 +170,14 @@ public sealed class PublicListenerOverrideTests
         var proxy = new TestProxy(isHttp: false);
         proxy.Filters(Public).RemoveAt(0);
 
-        Assert.Contains("no intentions", proxy.With(Key, Own(s_tcp)).Failure().Message, StringComparison.Ordinal);
+        Assert.Contains("no intentions", proxy.With(Key, Own(s_tcp)).Failure(), StringComparison.Ordinal);
     }
 
     private static void AssertRefused(string listener, string what)
     {
         string expected = $"invalid {Key}: {what} is not allowed, because calls could get past the intentions"
             + (what == "rds" ? ": write a route_config that leads to the cluster local_app" : "");
-        Assert.Equal(expected, new TestProxy().With(Key, listener).Failure().Message);
+        Assert.Equal(expected, new TestProxy().With(Key, listener).Failure());
         Assert.Equal([expected], PatchRulesTests.ProblemsOf(ConfigOf(Key, listener), null));
     }
 

@@ -174,7 +174,15 @@ internal sealed class TestProxy
         }
     }
 
-    public PatchException Failure() => Assert.Throws<PatchException>(() => EnvoyPatches.Apply(Resources, Envoy, Proxy));
+    /// <summary>Patches, and returns the one thing that is left out.</summary>
+    public string Problem() => Assert.Single(Patch().Resources.Problems);
+
+    /// <summary>Patches, and returns why an override or a required extension could not be applied.</summary>
+    public string Failure()
+    {
+        EnvoyPatches.Apply(Resources, Envoy, Proxy);
+        return Assert.Single(Resources.Faults);
+    }
 
     private static string Routes(string name, string action) =>
         $"{{'name':'{name}','virtualHosts':[{{'name':'all','domains':['*'],"

@@ -64,17 +64,15 @@ public sealed class ExplainedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMes
     }
 
     [Fact]
-    public async Task Explain_says_why_the_first_configuration_cannot_be_built()
+    public async Task Explain_says_why_an_override_is_left_out()
     {
         const string Taken = """{\'@type\':\'type.googleapis.com/envoy.config.cluster.v3.Cluster\',\'name\':\'local_app\'}""";
         MeshedProxy web = await mesh.ProxyAsync(Place.Client) with { RegistrationToken = "root" };
         await web.RegisterAsync(
             $"'Upstreams':[{{'DestinationName':'pay','LocalBindPort':9100,'Config':{{'envoy_cluster_json':'{Taken}'}} }}]");
-        await using ScriptedEnvoy envoy = web.Connect();
-        await envoy.EndAsync();
+        await using ScriptedEnvoy envoy = await web.StartAsync();
 
-        string text = await UntilExplainedAsync(web, "the agent has ended its stream: ");
-        Assert.Contains("invalid envoy_cluster_json", text, StringComparison.Ordinal);
+        Assert.Contains("it is left out", await UntilExplainedAsync(web, "invalid envoy_cluster_json"), StringComparison.Ordinal);
     }
 
     private Task<string> UntilExplainedAsync(MeshedProxy proxy, string part) =>

@@ -49,6 +49,22 @@ public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
     }
 
     [Fact]
+    public async Task An_Envoy_that_passes_calls_without_its_authorizer_is_a_critical_finding_until_that_is_removed()
+    {
+        (_, MeshedProxy db) = await PairAsync(Place.Client);
+        await using ScriptedEnvoy envoy = await db.StartAsync();
+
+        await mesh.Server.EntryAsync("service-defaults", db.Service, EnvoyRefusalTests.AuthorizerWithoutUpstream);
+
+        await MeshSteps.UntilTextAsync(
+            async () => (await mesh.Client.RunAsync("health")).Output, $"/{db.Id} passes calls without its external authorizer");
+        string findings = (await mesh.Client.RunAsync("doctor")).Output;
+        Assert.Matches($"CRITICAL mesh.*\\n?.*ext-authz extension is left out: .{db.Id}. passes calls without", findings);
+        await mesh.Server.EntryAsync("service-defaults", db.Service, "'Protocol':'tcp'");
+        await UntilUnnamedAsync(db);
+    }
+
+    [Fact]
     public async Task An_Envoy_that_has_lost_its_stream_is_a_finding_until_it_has_another()
     {
         (MeshedProxy web, MeshedProxy db) = await PairAsync(Place.Server);

@@ -1,9 +1,32 @@
+using System.Text.Json.Nodes;
 using Praetor.Api.Proxy;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 using Praetor.Tests.Grpc.Xds;
 
 namespace Praetor.Tests.Grpc.Simulation;
+
+/// <summary>The extension of a proxy. Envoy refuses a script with a slip, and a required one refuses the path /vault.</summary>
+public enum Script
+{
+    None,
+    Optional,
+    Required,
+    OptionalWithSlip,
+    RequiredWithSlip,
+
+    /// <summary>A required authorizer without its upstream, which the agent cannot apply.</summary>
+    Broken,
+}
+
+/// <summary>The settings beside the usual ones that the edits of one run change.</summary>
+public enum Theme
+{
+    None,
+    Scripts,
+    Logs,
+    Overrides,
+}
 
 /// <summary>What the operators of a small mesh have written, as one proxy sees it. With few choices, earlier ones often return.</summary>
 /// <param name="Kind">Of the proxy: the sidecar of web, a terminating gateway for web, or an API gateway.</param>
@@ -19,6 +42,9 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
         ["10.0.0.4"] = "vault",
         ["10.0.0.5"] = "web",
     };
+
+    /// <summary>Envoy refuses a listener that has this word. A script with the other one refuses the path /vault.</summary>
+    public const string Slip = "slip", Guard = "guard";
 
     private const string Token = "'JWT':{'Providers':[{'Name':'p'}]}";
     private const string AdminToken = "'JWT':{'Providers':[{'Name':'p','VerifyClaims':[{'Path':['role'],'Value':'admin'}]}]}";
@@ -56,8 +82,29 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
     /// <summary>The host name of another service. A new one makes a cluster wait for DNS.</summary>
     public string Host { get; init; } = "one.test";
 
-    /// <summary>Equal if the gateway asks for the same tokens.</summary>
-    public string GatewayTokens() => s_filters[Rules] is Token or AdminToken ? s_filters[Rules] + Audience : s_filters[Rules] ?? "";
+    public Script Script { get; init; }
+
+    /// <summary>Envoy refuses all listeners for the path of their access log.</summary>
+    public bool HasBadLog { get; init; }
+
+    /// <summary>Of the sidecar's upstream blue: 1 for a cluster of the user's, and 2 for also a listener that names it.</summary>
+    public int Overrides { get; init; }
+
+    /// <summary>Equal if the gateway asks for no tokens, or for the same ones at the same listener.</summary>
+    public string GatewayTokens() => s_filters[Rules] switch
+    {
+        null or "" => "",
+        Token or AdminToken => $"{s_filters[Rules]} {Audience} {Script} {HasBadLog}",
+        var other => $"{other} {Script} {HasBadLog}",
+    };
+
+    public MeshSettings Edited(Random random, Theme theme) => (random.Next(4) == 0 ? theme : Theme.None) switch
+    {
+        Theme.Scripts => this with { Script = (Script)random.Next(Kind == ServiceKinds.ConnectProxy ? 6 : 5) },
+        Theme.Logs => this with { HasBadLog = !HasBadLog },
+        Theme.Overrides => this with { Overrides = random.Next(3) },
+        _ => Edited(random),
+    };
 
     public MeshSettings Edited(Random random) => random.Next(10) switch
     {
@@ -73,6 +120,8 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
         Scene scene = (Kind == ServiceKinds.ConnectProxy ? Sidecar() : Kind == ServiceKinds.ApiGateway ? Api() : Terminating())
             .Entry("jwt-provider", "p", $"'Issuer':'p','Audiences':['{Audience}'],{SidecarScenes.LocalKeys}")
             .Entry("jwt-provider", "q", "'Issuer':'q','JSONWebKeySet':{'Remote':{'URI':'http://keys.test/k'}}");
+        string log = HasBadLog ? $",'AccessLogs':{{'Enabled':true,'Type':'file','Path':'/{Slip}'}}" : "";
+        scene.Entry("proxy-defaults", "global", $"'Config':{{'protocol':'http'}},'EnvoyExtensions':[{Extension()}]{log}");
         if (Kind != ServiceKinds.ApiGateway)
             scene.Intentions(s_intentions[Rules]);
         ProxySetup setup = (AllowsByDefault ? scene.AllowsByDefault() : scene).Setup();
@@ -80,6 +129,34 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
     }
 
     private static string AddressOf(string service) => Instances.Single(each => each.Value == service).Key;
+
+    private string Extension()
+    {
+        string place = Kind == ServiceKinds.ApiGateway ? "'ProxyType':'api-gateway','Listener':'outbound'" : "'Listener':'inbound'";
+        string Lua(string required, string text) =>
+            $"{{'Name':'builtin/lua','Required':{required},'Arguments':{{{place},'Script':'{text}'}}}}";
+        return Script switch
+        {
+            Script.None => "",
+            Script.Optional => Lua("false", "log"),
+            Script.Required => Lua("true", Guard),
+            Script.OptionalWithSlip => Lua("false", Slip),
+            Script.RequiredWithSlip => Lua("true", $"{Guard} {Slip}"),
+            _ => "{'Name':'builtin/ext-authz','Required':true,"
+                + "'Arguments':{'Config':{'GrpcService':{'Target':{'Service':{'Name':'opa'}}}}}}",
+        };
+    }
+
+    private string OverridesOfBlue()
+    {
+        string chain = Patches.TestProxy.Chain(Patches.TestProxy.Manager(Patches.TestProxy.Inline("mine")));
+        var config = new JsonObject();
+        if (Overrides > 0)
+            config["envoy_cluster_json"] = Scene.Json("{'name':'mine','type':'EDS'}");
+        if (Overrides > 1)
+            config["envoy_listener_json"] = Scene.Json($"{{'name':'own','filterChains':[{chain}]}}");
+        return config.ToJsonString();
+    }
 
     private PlanCluster Found(PlanCluster cluster) => cluster.Query.Length == 0 ? cluster : cluster with
     {
@@ -102,6 +179,7 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
                 new() { DestinationName = IsRearranged ? "vault" : "db", LocalBindPort = 1 },
                 new() { DestinationType = "prepared_query", DestinationName = "near", LocalBindPort = 2 },
                 new() { DestinationName = "ext", LocalBindPort = 3 },
+                new() { DestinationName = "blue", LocalBindPort = 4, ConfigJson = OverridesOfBlue() },
             ],
         });
         return Target == "db" ? scene : scene.Resolver("db", $"'Failover':{{'*':{{'Targets':[{{'Service':'{Target}'}}]}}}}");

@@ -41,7 +41,7 @@ internal sealed class Probes
             first with { Lines = "two\none" }];
         All = kind == ServiceKinds.ApiGateway ? requests
             : kind == ServiceKinds.TerminatingGateway ? mesh
-            : [.. mesh, new(8443, AdminPort), new(8443, AdminPort, "b"), new(1), new(2)];
+            : [.. mesh, new(8443, AdminPort), new(8443, AdminPort, "b"), new(1), new(2), new(4)];
     }
 
     public Probe[] All { get; }
@@ -91,7 +91,7 @@ internal sealed class Probes
             string[] read =
                 [.. (routes?.Content).All("metadataMatcher").Select(static test => $"{test["filter"]} {test["path"]![0]!["key"]}")];
             return new Verdict(arrival is ['!', ..] ? null : arrival, chain?.Entrance,
-                read.Distinct().ToDictionary(static each => each, each => chain!.Made[each]));
+                read.Distinct().ToDictionary(static each => each, each => chain!.Made[each]), chain?.Script ?? "");
         })];
     });
 
@@ -110,13 +110,19 @@ internal sealed class Probes
             made[$"{rule["metadataNamespace"]} {rule["key"]}"] = rule.Parent!.ToJsonString();
         foreach (JsonNode key in filter.All("payloadInMetadata"))
             made[$"{JwtFilter} {key}"] = key.Parent!.ToJsonString();
-        return new($"{filter["statPrefix"]} {found["filterChainMatch"]}", filter, (string?)filter["rds"]?["routeConfigName"] ?? "", made);
+        string routes = (string?)filter["rds"]?["routeConfigName"] ?? "";
+        return new($"{filter["statPrefix"]} {found["filterChainMatch"]}", filter, routes, made, ScriptOf(filter), found);
     }
+
+    private static string ScriptOf(JsonObject manager) =>
+        string.Concat(manager.All("defaultSourceCode").Select(static code => $"{code["inlineString"]}"));
 
     private static string? Decide(JsonObject manager, JsonObject? routes, Probe probe)
     {
         if (manager["httpFilters"] is not JsonArray filters)
             return (string?)manager["cluster"];
+        if (probe.Path == "/vault" && ScriptOf(manager).Contains(MeshSettings.Guard, StringComparison.Ordinal))
+            return null;
         JsonObject tokens = [];
         foreach (JsonNode key in filters.All("payloadInMetadata"))
         {
@@ -135,7 +141,9 @@ internal sealed class Probes
             Is140 = true,
             Filters = filters,
         };
-        JsonNode host = (manager["routeConfig"] ?? routes)!["virtualHosts"]![0]!, route = envoy.RouteIn(host);
+        JsonNode host = (manager["routeConfig"] ?? routes)!["virtualHosts"]![0]!;
+        if (envoy.FindRouteIn(host) is not { } route)
+            return null;
         // The rules of a route replace those of the filter, and mean nothing without it.
         JsonNode? own = (route["typedPerFilterConfig"] ?? host["typedPerFilterConfig"])?[HttpFilters.Rbac]?["rbac"];
         JsonNode? filter = filters.FirstOrDefault(static each => Strict.NameOf(each) == HttpFilters.Rbac)?["typedConfig"];
@@ -165,10 +173,14 @@ internal sealed class Probes
 /// <param name="Filter">The settings of its last filter.</param>
 /// <param name="Routes">The name of its discovered routes; empty for none.</param>
 /// <param name="Made">The keys that its filters leave in the metadata, each with the settings that make its value.</param>
-internal sealed record Chain(string Entrance, JsonObject Filter, string Routes, Dictionary<string, string> Made);
+/// <param name="Script">The text of its script; empty for none.</param>
+/// <param name="Whole">All its settings.</param>
+internal sealed record Chain(
+    string Entrance, JsonObject Filter, string Routes, Dictionary<string, string> Made, string Script, JsonNode Whole);
 
 /// <summary>What one configuration says about one call.</summary>
 /// <param name="Service">Where it arrives; null if it does not.</param>
 /// <param name="Entrance">That of the chain which takes it. Optional.</param>
 /// <param name="Needs">The part of <see cref="Chain.Made"/> that the rules read.</param>
-internal sealed record Verdict(string? Service, string? Entrance, Dictionary<string, string> Needs);
+/// <param name="Script">That of the chain.</param>
+internal sealed record Verdict(string? Service, string? Entrance, Dictionary<string, string> Needs, string Script);

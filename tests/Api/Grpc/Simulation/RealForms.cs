@@ -1,10 +1,14 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Patches;
 using Praetor.Api.Grpc.Xds;
 using Praetor.Api.Proxy;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State.Catalog;
 using Praetor.Tests.Grpc.Schema;
@@ -31,8 +35,6 @@ public enum Faults
     /// <summary>Envoy watches the folder of a certificate's files.</summary>
     WatchedFolder = 8,
 
-    /// <summary>The forms of release f3b66dab.</summary>
-    LastRelease = RulesNotInRoutes | EndpointsTimeOut | EndpointsWithoutTarget | WatchedFolder,
 
     /// <summary>The name of routes does not tell what the filters of their chain make.</summary>
     ConstantName = 16,
@@ -48,34 +50,73 @@ public enum Faults
 
     /// <summary>The bootstrap has no keep-alive.</summary>
     NoKeepAlive = 256,
+
+    /// <summary>An older name gets nothing if its chain lacks a filter of the new one.</summary>
+    OlderRoutesFrozen = 512,
+
+    /// <summary>The chain for unknown ports keeps its connections, and answers 503.</summary>
+    UnknownPortsAnswer = 1024,
+
+    /// <summary>A cluster is tried under its old name although another override names it.</summary>
+    TrialIgnoresNames = 2048,
+
+    /// <summary>The cluster of a server of keys goes to work before its name resolves.</summary>
+    KeysWithoutDns = 4096,
+
+    /// <summary>While an extension cannot be applied, no configuration is sent.</summary>
+    BrokenPatchStops = 8192,
+
+    /// <summary>The forms of release f3b66dab.</summary>
+    Release030 = RulesNotInRoutes | EndpointsTimeOut | EndpointsWithoutTarget | WatchedFolder | UnknownPortsAnswer,
+
+    /// <summary>The forms of release 5ce09f64.</summary>
+    Release040 = OlderRoutesFrozen | UnknownPortsAnswer | KeysWithoutDns,
 }
 
 /// <summary>The product's resources for some settings, and what the model reads in their bytes.</summary>
 internal static class RealForms
 {
     private const string Version = "1.40.2";
+    private const string NoPort = "none";
     private const int DefaultTimeoutMs = 15_000;
 
     private static readonly AdsResources s_shared = new();
     private static readonly RealSchema s_schema = ProtoFileTests.Ours();
     private static readonly ConcurrentDictionary<MeshSettings, ProxySetup> s_setups = [];
-    private static readonly ConcurrentDictionary<(MeshSettings, Faults), Served> s_served = [];
+    private static readonly ConcurrentDictionary<(MeshSettings, Faults, string), EnvoyConfiguration> s_built = [];
     private static readonly ConcurrentDictionary<(XdsType, string), ModelResource> s_read = [];
 
-    public static Served Of(MeshSettings settings, Faults faults) => s_served.GetOrAdd((settings, faults), static key =>
-        s_setups.GetOrAdd(key.Item1, static each => each.Setup()) is var setup && key.Item2 == Faults.None
-            ? Of(setup)
-            : Falsified(setup, key.Item2));
+    public static ProxySetup SetupOf(MeshSettings settings) => s_setups.GetOrAdd(settings, static each => each.Setup());
+
+    public static Served Of(MeshSettings settings, Faults faults) => new(Built(settings, faults));
 
     public static Served Of(ProxySetup setup)
     {
         EnvoyConfiguration built = EnvoyConfiguration.Of(setup, Version, s_shared);
         Assert.Empty(built.Problems);
-        return new([.. built.Resources], built.StandIns);
+        Assert.Empty(built.Faults);
+        return new(built);
     }
 
-    public static ModelResource Read(XdsResource resource) =>
-        (ModelResource)(resource.Wrapped ??= s_read.GetOrAdd((resource.Type, resource.Version), _ => Decode(resource)));
+    /// <summary>The configuration with the plan's own patches and names, or with others.</summary>
+    public static EnvoyConfiguration Built(MeshSettings settings, Faults faults, PlanEnvoy? patches = null, OverrideNaming? naming = null)
+    {
+        ProxySetup setup = SetupOf(settings);
+        patches ??= setup.Plan.Envoy!;
+        IEnumerable<string> names = naming is null ? []
+            : Built(settings, faults, patches).Overrides.Select(each => naming(each.Type, each.Generated, each.Own));
+        string variant = string.Join(' ', patches.Extensions.Select(static each => each.ArgumentsJson).Concat(names));
+        return s_built.GetOrAdd((settings, faults, variant), _ => faults switch
+        {
+            Faults.None => EnvoyConfiguration.Of(setup, Version, s_shared, patches, naming),
+            Faults.TrialIgnoresNames => WithoutNames(Built(settings, Faults.None, patches, naming)),
+            _ => Falsified(setup, patches, faults),
+        });
+    }
+
+    /// <summary>A stand-in may have the version of other routes, so only the bytes tell a resource.</summary>
+    public static ModelResource Read(XdsResource resource) => (ModelResource)(resource.Wrapped ??=
+        s_read.GetOrAdd((resource.Type, Convert.ToHexString(SHA256.HashData(resource.Bytes.Span))), _ => Decode(resource)));
 
     private static ModelResource Decode(XdsResource resource)
     {
@@ -87,8 +128,13 @@ internal static class RealForms
         JsonNode? eds = content["edsClusterConfig"];
         IEnumerable<string> children =
             eds is null ? content.All("routeConfigName").Texts() : [(string?)eds["serviceName"] ?? resource.Name];
-        return new(resource.Type, resource.Name, 1, string.Join(',', children.Distinct()))
+        bool hasSlip = resource.Type == XdsType.Listener && content.ToJsonString().Contains(MeshSettings.Slip, StringComparison.Ordinal);
+        JsonNode? inline = content.All("routeConfig").FirstOrDefault(static each => $"{each["validateClusters"]}" != "false");
+        return new(resource.Type, resource.Name, hasSlip ? ModelResource.Refused : 1, string.Join(',', children.Distinct()))
         {
+            Cluster = inline.All("cluster").Texts().FirstOrDefault() ?? "",
+            ValidatesCluster = inline is not null,
+            Fetches = content.All("asyncFetch").Any(static each => $"{each["fastListener"]}" != "true"),
             Content = content,
             Secrets = string.Join(',', content.All("sdsConfig").Select(static source => Strict.NameOf(source.Parent)).Distinct()),
             Members = string.Join(',', content["clusterType"].All("clusters").Texts()),
@@ -100,11 +146,18 @@ internal static class RealForms
     }
 
     /// <summary>The steps of <see cref="EnvoyConfiguration"/>, with some left out or undone.</summary>
-    private static Served Falsified(ProxySetup setup, Faults faults)
+    private static EnvoyConfiguration Falsified(ProxySetup setup, PlanEnvoy patches, Faults faults)
     {
+        if (faults.HasFlag(Faults.UnknownPortsAnswer))
+            setup = setup with { Plan = setup.Plan with { Listeners = [.. setup.Plan.Listeners.Select(WithAnswerForUnknownPorts)] } };
         EnvoyResources all = ProxyResources.Of(setup, Version);
-        Roles roles = EnvoyPatches.Apply(all, setup.Plan.Envoy!, new(setup.Plan.Kind, setup.Plan.Service, Version, "1.21.4"));
+        foreach (JsonNode cluster in all.Listeners.All("cluster").Where(static each => $"{each}" == NoPort).ToArray())
+            cluster.ReplaceWith(MeshPorts.LocalPrefix);
+        foreach (JsonObject keys in faults.HasFlag(Faults.KeysWithoutDns) ? all.Clusters.FindAll(IsOfKeys) : [])
+            keys["waitForWarmOnInit"] = false;
         var guarded = new GuardedRoutes(setup.Plan.Kind, s_shared);
+        guarded.NoteIntentions(all);
+        Roles roles = EnvoyPatches.Apply(all, patches, new(setup.Plan.Kind, setup.Plan.Service, Version, "1.21.4"));
         if (!faults.HasFlag(Faults.RulesNotInRoutes))
             guarded.AddTo(all, roles);
         else if (setup.Plan.Kind == ServiceKinds.ApiGateway && !all.Routes.All(HttpFilters.Rbac).Any())
@@ -125,8 +178,39 @@ internal static class RealForms
             resources = Array.ConvertAll(resources, static each => each.Type == XdsType.Route ? WithoutRules(each) : each);
         bool hasStandIns =
             (faults & (Faults.RulesNotInRoutes | Faults.ConstantName | Faults.NoStandIns | Faults.RoutesBehindClusters)) == 0;
-        return new(resources, hasStandIns ? guarded.StandInsAmong(resources) : null);
+        RouteStandIns standIns = guarded.StandInsAmong(resources);
+        bool IsFrozen(string name) => faults.HasFlag(Faults.OlderRoutesFrozen) && resources.Any(each => each.Type == XdsType.Route
+            && each.Name.Split("/with-")[0] == name.Split("/with-")[0] && each.Name.Split('-').Skip(1).Except(name.Split('-')).Any());
+
+        return new(resources, [], IsPatched: false)
+        {
+            StandIns = older => hasStandIns && !IsFrozen(older.Name) ? standIns.For(older) : null,
+            Faults = all.Faults,
+        };
     }
+
+    private static bool IsOfKeys(JsonObject cluster) => Strict.NameOf(cluster).StartsWith("jwks_", StringComparison.Ordinal);
+
+    /// <summary>Leads the entrance for unknown ports to another cluster, so that it is translated like any other.</summary>
+    private static PlanListener WithAnswerForUnknownPorts(PlanListener listener)
+    {
+        static PlanEntrance Answering(PlanEntrance entrance)
+        {
+            if (entrance.Hosts is not [{ Routes: [{ Shares: [{ Cluster: MeshPorts.LocalPrefix } share] } route] } host])
+                return entrance;
+            PlanRoute renamed = route with { Shares = [share with { Cluster = NoPort }] };
+            return entrance with { Cluster = "", Hosts = [host with { Routes = [renamed] }] };
+        }
+
+        return listener with { Entrances = [.. listener.Entrances.Select(Answering)] };
+    }
+
+    /// <summary>Hides from a trial which clusters the listeners name.</summary>
+    private static EnvoyConfiguration WithoutNames(EnvoyConfiguration built) => built with
+    {
+        Resources = [.. built.Resources.Select(static each => each.Type != XdsType.Listener ? each
+            : new(each.Type, each.Name, SHA256.HashData(each.Bytes.Span), each.Children) { Rules = each.Rules, Wrapped = Read(each) })],
+    };
 
     private static XdsResource WithoutRules(XdsResource routes) =>
         new(routes.Type, routes.Name, routes.Bytes) { Clusters = routes.Clusters };
@@ -135,8 +219,18 @@ internal static class RealForms
 }
 
 /// <summary>One configuration.</summary>
-internal sealed record Served(XdsResource[] Resources, Func<string, XdsResource?>? StandIns)
+internal sealed record Served(EnvoyConfiguration Built)
 {
+    public IReadOnlyList<XdsResource> Resources => Built.Resources;
+
+    public Func<OlderRoutes, XdsResource?>? StandIns => Built.StandIns;
+
+    /// <summary>The routes for a name that only an earlier stream has known.</summary>
+    public XdsResource? StandIn(string name) => StandIns!(new(name));
+
+    /// <summary>The routes that follow those which a name has last had on this stream.</summary>
+    public XdsResource StandIn(XdsResource last) => StandIns!(new(last.Name, last))!;
+
     public IEnumerable<ModelResource> All(XdsType type) => Resources.Where(each => each.Type == type).Select(RealForms.Read);
 
     public ModelResource? Find(XdsType type, string name) => All(type).FirstOrDefault(each => each.Name == name);

@@ -1,5 +1,7 @@
+using System.Text.Json.Nodes;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State.Catalog;
+using Praetor.Tests.Grpc.Xds;
 using Praetor.Tests.Simulation.Xds;
 
 namespace Praetor.Tests.Grpc.Simulation;
@@ -10,12 +12,21 @@ namespace Praetor.Tests.Grpc.Simulation;
 /// </summary>
 internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> count)
 {
+    /// <summary>That of the user's own listener.</summary>
+    private const string OwnEntrance = "s ";
+
     private readonly Probes _probes = Probes.Of(kind);
     private readonly List<(MeshSettings Settings, Verdict[] Verdicts)> _history = [];
 
     /// <summary>For each version of a listener and each call, the oldest configuration that may still decide.</summary>
     private readonly Dictionary<ModelParent, int[]> _oldest = [];
-    private readonly HashSet<ModelResource> _ofLastRelease = [];
+    private readonly HashSet<ModelResource> _of030 = [];
+
+    /// <summary>The listeners whose last rules the present stream may not know.</summary>
+    private readonly HashSet<ModelParent> _inherited = [];
+
+    /// <summary>For each call, the chain in which a pooled connection has been since the last rest.</summary>
+    private readonly Dictionary<int, Chain> _pooled = [];
     private int _atRest;
 
     private bool IsApiGateway => kind == ServiceKinds.ApiGateway;
@@ -30,16 +41,23 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     }
 
     /// <summary>The listeners at work have come from release f3b66dab.</summary>
-    public void NoteUpgrade() => _ofLastRelease.UnionWith(Listeners.Select(static each => each.Resource));
+    public void NoteUpgradeFrom030() => _of030.UnionWith(Listeners.Select(static each => each.Resource));
 
-    /// <summary>Nothing is on its way, and no cluster warms.</summary>
+    public void NoteNewStream() => _inherited.UnionWith(Listeners.Concat(proxy.Warming));
+
+    /// <summary>Nothing is on its way, and nothing warms.</summary>
     public void NoteRest()
     {
         _atRest = _history.Count - 1;
         Judge(isQuiet: true, isAtRest: true);
+        foreach (ModelParent listener in Listeners.Where(IsNewest))
+        {
+            _inherited.Remove(listener);
+            JudgePools(listener);
+        }
     }
 
-    /// <param name="isQuiet">Nothing is on its way, but clusters may wait for DNS.</param>
+    /// <param name="isQuiet">Nothing is on its way, but clusters may wait for DNS, and listeners for keys.</param>
     /// <param name="isAtRest">None does.</param>
     public void Judge(bool isQuiet = false, bool isAtRest = false)
     {
@@ -51,7 +69,8 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
                 _oldest[listener] = oldest = Array.ConvertAll(chains, _ => _atRest);
             for (int at = 0; at < chains.Length; at++)
             {
-                if (chains[at] is not { } chain)
+                // The idle connections of a user's own listener keep routes of which the stream knows nothing.
+                if (chains[at] is not { } chain || (chain.Entrance == OwnEntrance && proxy.Draining.Contains(listener)))
                     continue;
                 bool isExcepted = isQuiet && IsExcepted(listener, chain, _history[^1].Verdicts[at]);
                 if (isAtRest && !isExcepted)
@@ -61,7 +80,9 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
                 string? arrival = null;
                 if (_probes.ClusterOf(chain, routes, at) is { } cluster && !arrivals.TryGetValue(cluster, out arrival))
                     arrivals[cluster] = arrival = Probes.Arrival(cluster, Find);
-                if (Violation(chain, at, oldest[at], arrival, mustBeNewest: isQuiet && !isExcepted) is { } violation)
+                string? violation = Violation(listener, chain, at, oldest[at], arrival, mustBeNewest: isQuiet && !isExcepted)
+                    ?? (isQuiet && isExcepted ? PlainViolation(listener, chain, at, arrival) : null);
+                if (violation is not null)
                 {
                     string place = proxy.Draining.Contains(listener) ? "an open connection" : "a new connection";
                     Assert.Fail($"{violation} on {place}: {_probes.All[at]} by {chain.Routes} gives {arrival ?? "a refusal"} under\n"
@@ -77,23 +98,72 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
         return (cluster?.Resource, cluster?.HasFailedCheck == true ? null : cluster?.Endpoints);
     }
 
-    /// <summary>The chain cannot follow the newest rules, and may keep its last ones.</summary>
+    /// <summary>True for a listener at work that is just what the newest configuration has.</summary>
+    private bool IsNewest(ModelParent listener) => !proxy.Draining.Contains(listener)
+        && RealForms.Of(_history[^1].Settings, Faults.None).Find(XdsType.Listener, listener.Resource.Name) is { IsBad: false }
+        && proxy.Newest(XdsType.Listener, listener.Resource.Name) == listener;
+
+    /// <summary>A connection stays in its chain for as long as that is unchanged, also if new ones take another: rule 27.</summary>
+    private void JudgePools(ModelParent listener)
+    {
+        Chain?[] chains = _probes.ChainsOf(listener.Resource);
+        for (int at = 0; at < chains.Length; at++)
+        {
+            if (chains[at] is not { } chain)
+                continue;
+            if (_pooled.TryGetValue(at, out Chain? pooled) && pooled.Entrance != chain.Entrance
+                && listener.Resource.Content.All("filterChains").Any(each => JsonNode.DeepEquals(each, pooled.Whole)))
+            {
+                Assert.Fail($"a pooled connection stays in the wrong chain: {_probes.All[at]} in {pooled.Entrance}");
+            }
+
+            _pooled[at] = chain;
+        }
+    }
+
+    /// <summary>What a configuration says about a call if its script is left aside.</summary>
+    private Verdict PlainVerdict(MeshSettings settings, int probe) =>
+        _probes.Verdicts(settings.Script == Script.Broken ? settings : settings with { Script = Script.None })[probe];
+
+    /// <summary>Even a chain that cannot follow all rules must obey what needs neither metadata nor a script.</summary>
+    private string? PlainViolation(ModelParent listener, Chain chain, int probe, string? arrival)
+    {
+        Verdict plain = PlainVerdict(_history[^1].Settings, probe);
+        bool isElsewhere = plain.Service is not null && plain.Entrance != chain.Entrance;
+        bool isPlain = plain.Needs.Count == 0 || _probes.All[probe].Caller == "b";
+        if (arrival is null or ['!', ..] || !isPlain || isElsewhere || _of030.Contains(listener.Resource))
+            return null;
+        count(proxy.Draining.Contains(listener) ? "plain verdict on an open connection" : "plain verdict on an older listener at work");
+        if (plain.Service is null)
+            return "late plain deny";
+        // Routes that leave the tokens as they are wait for the clusters.
+        bool isOld = arrival != plain.Service && arrival != _history[^1].Settings.Target;
+        return IsApiGateway && isOld && proxy.WarmingCount(XdsType.Cluster) == 0 ? "deleted or moved route" : null;
+    }
+
+    /// <summary>The chain cannot follow the newest rules, and may keep its last ones where these are not plain.</summary>
     private bool IsExcepted(ModelParent listener, Chain chain, Verdict newest)
     {
-        if (!proxy.Draining.Contains(listener))
+        if (newest.Entrance is not null && newest.Script != chain.Script)
+            return true;
+        if (IsNewest(listener))
             return false;
         // The port leads elsewhere by now, but a connection stays with its entrance.
         if (newest.Service is not null && newest.Entrance != chain.Entrance)
             return true;
-        bool isExcepted = _ofLastRelease.Contains(listener.Resource)
+        bool isExcepted = _of030.Contains(listener.Resource)
             ? newest.Needs.Count > 0 || (chain.Routes.Length == 0 && listener.Resource.IsHttp)
             : newest.Needs.Any(need => chain.Made.TryGetValue(need.Key, out string? made) ? made != need.Value : !IsApiGateway);
         count(isExcepted ? "open connection that may keep its rules" : "open connection that must follow");
         return isExcepted;
     }
 
-    private string? Violation(Chain chain, int probe, int oldest, string? arrival, bool mustBeNewest)
+    private string? Violation(ModelParent listener, Chain chain, int probe, int oldest, string? arrival, bool mustBeNewest)
     {
+        // A chain without the script follows moved routes. A call for a route that it lacks still takes the one for all paths.
+        bool IsMovedThere(MeshSettings each) => each.Script != Script.None
+            && (PlainVerdict(each, probe).Service == arrival || (IsApiGateway && each.Target == arrival));
+
         bool isAllowed = false, isDenied = false, isRight = false;
         for (int at = oldest; at < _history.Count; at++)
         {
@@ -102,23 +172,31 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
         }
 
         if (arrival is null or ['!', ..])
-            return isDenied || IsExcused(chain, probe, oldest, arrival) ? null : "lost call";
+            return isDenied || IsExcused(listener, chain, probe, oldest, arrival) ? null : "lost call";
         return !isAllowed ? "denied call passes"
-            : !isRight ? "wrong service"
+            : !isRight && !_history.Skip(oldest).Any(each => IsMovedThere(each.Settings)) ? "wrong service"
             : mustBeNewest && _history[^1].Verdicts[probe].Service is null ? "late deny"
             : null;
     }
 
-    private bool IsExcused(Chain chain, int probe, int oldest, string? arrival)
+    private bool IsExcused(ModelParent listener, Chain chain, int probe, int oldest, string? arrival)
     {
         IEnumerable<(MeshSettings Settings, Verdict[] Verdicts)> since = _history.Skip(oldest);
+        bool LacksMetadata(Verdict verdict) => verdict.Needs.Any(need => chain.Made.GetValueOrDefault(need.Key) != need.Value);
+        bool LacksGuard(Verdict verdict) =>
+            verdict.Script != chain.Script && verdict.Script.Contains(MeshSettings.Guard, StringComparison.Ordinal);
         string? excuse = arrival switch
         {
-            null when IsApiGateway && since.Any(each => each.Verdicts[probe].Needs.Keys.Any(key => !chain.Made.ContainsKey(key))) =>
-                "token on a chain without its provider",
+            null when IsApiGateway && since.Any(each => LacksMetadata(each.Verdicts[probe])) => "token on a chain without its provider",
+            null when _inherited.Contains(listener)
+                && since.Any(each => LacksMetadata(each.Verdicts[probe]) || LacksGuard(each.Verdicts[probe])) =>
+                "last rules that a new stream does not know",
             ['!', 'm', ..] when IsApiGateway && since.Select(static each => each.Settings.GatewayTokens())
-                .Concat(oldest == 0 && _ofLastRelease.Count > 0 ? [""] : []).Distinct().Count() > 1 =>
+                .Concat(oldest == 0 && _of030.Count > 0 ? [""] : []).Distinct().Count() > 1 =>
                 "new rules of a gateway before its new cluster",
+            ['!', 'm', ..] when IsApiGateway && _inherited.Contains(listener)
+                && since.Any(static each => each.Settings.HasBadLog && each.Settings.GatewayTokens().Length > 0) =>
+                "new listener of a gateway before its new cluster",
             ['!', 'n', ..] when proxy.Active.Values.Any(static each => each is { IsExcused: true, Endpoints: null }) =>
                 "endpoints that a new stream does not know",
             _ => null,

@@ -23,12 +23,16 @@ internal sealed class RightsScenario
     private readonly ModelEnvoy _envoy = new();
     private readonly RightsJudge _judge;
     private readonly Queue<XdsResponse> _responses = [];
+    private readonly Theme _theme;
     private MeshSettings _settings;
+
+    /// <summary>The last settings of this stream that the agent could apply.</summary>
+    private MeshSettings? _working;
     private Faults _faults;
     private bool _isConfigured;
 
     /// <summary>Null while the server has given the stream up, and Envoy has not noticed: rule 22.</summary>
-    private DeltaStream? _stream;
+    private ModelFeed? _stream;
 
     public RightsScenario(int seed, Faults faults, Dictionary<string, int> counts)
     {
@@ -36,10 +40,31 @@ internal sealed class RightsScenario
         string kind = s_kinds[seed % s_kinds.Length];
         _settings = new(kind, kind != ServiceKinds.ApiGateway && _random.Next(2) == 0);
         _judge = new(_envoy.Proxy, kind, Count);
+        Theme[] themes = kind switch
+        {
+            ServiceKinds.ConnectProxy => [Theme.None, Theme.Scripts, Theme.Logs, Theme.Overrides],
+            ServiceKinds.ApiGateway => [Theme.None, Theme.Scripts, Theme.Logs],
+            _ => [Theme.None, Theme.Logs],
+        };
+        _theme = themes[seed / s_kinds.Length % themes.Length];
     }
 
-    /// <summary>Envoy begins with the resources of release f3b66dab, and then its agent is upgraded.</summary>
-    public bool StartsOld { get; init; }
+    /// <summary>The forms of an earlier release, with which Envoy begins before its agent is upgraded. Optional.</summary>
+    public Faults StartsWith { get; init; }
+
+    /// <summary>The last script that has worked stands in for a broken one, until the rules change.</summary>
+    private MeshSettings InForce
+    {
+        get
+        {
+            if (_settings.Script != Script.Broken || _working is null)
+                return _settings;
+            IEnumerable<int> RulesOf(MeshSettings each) =>
+                RealForms.Of(each, _faults).Resources.Select(static resource => resource.Rules).Where(static rules => rules != 0);
+            MeshSettings earlier = _settings with { Script = _working.Script };
+            return RulesOf(earlier).SequenceEqual(RulesOf(_working)) ? earlier : _settings;
+        }
+    }
 
     public void Run()
     {
@@ -60,6 +85,10 @@ internal sealed class RightsScenario
                 ComeToRest();
             }
 
+            // With a valid configuration and no connection left, it must have just what a fresh Envoy gets.
+            _settings = _settings with { Script = _settings.Script > Script.Required ? Script.None : _settings.Script, HasBadLog = false };
+            Configure();
+            ComeToRest();
             EndDrains();
             ComeToRest();
         }
@@ -74,12 +103,13 @@ internal sealed class RightsScenario
         for (int edits = _random.Next(8); edits > 0; edits--)
             _settings = _settings.Edited(_random);
         Faults faults = _faults;
-        _faults |= StartsOld ? Faults.LastRelease : Faults.None;
+        _faults |= StartsWith;
         Connect();
         ComeToRest();
-        if (!StartsOld)
+        if (StartsWith == Faults.None)
             return;
-        _judge.NoteUpgrade();
+        if (StartsWith == Faults.Release030)
+            _judge.NoteUpgradeFrom030();
         _faults = faults;
         Connect();
     }
@@ -87,7 +117,9 @@ internal sealed class RightsScenario
     /// <summary>What was on its way is lost. A new stream may get requests before it has a configuration.</summary>
     private void Connect()
     {
-        (_stream, _isConfigured) = (new(), false);
+        (_stream, _isConfigured) = (new(Write), false);
+        _working = null;
+        _judge.NoteNewStream();
         _responses.Clear();
         _envoy.Connect();
         if (_random.Next(2) == 0)
@@ -96,11 +128,11 @@ internal sealed class RightsScenario
 
     private void Configure()
     {
-        _judge.Add(_settings);
-        Served served = RealForms.Of(_settings, _faults);
+        if (_settings.Script != Script.Broken)
+            _working = _settings;
+        _judge.Add(InForce);
         _isConfigured = true;
-        if (_stream is not null)
-            Write(_stream.Configure(served.Resources, served.StandIns));
+        _stream?.Configure(_settings, _faults);
     }
 
     private void Write(XdsStep step)
@@ -114,6 +146,9 @@ internal sealed class RightsScenario
     {
         switch (_random.Next(24))
         {
+            // Envoy would tell a new stream wrong versions of a response that it has applied in part, which the stream cannot find out.
+            case < 4 when !_envoy.KnowsItsVersions:
+                break;
             case < 2:
                 Count(_envoy.Proxy.Warming.Count > 0 ? "reconnect while warming" : "reconnect");
                 Connect();
@@ -127,6 +162,9 @@ internal sealed class RightsScenario
             case < 7:
                 AnswerDns();
                 break;
+            case 7:
+                EndFetches();
+                break;
             default:
                 Edit();
                 break;
@@ -136,7 +174,7 @@ internal sealed class RightsScenario
     private void Edit()
     {
         for (int edits = _random.Next(1, 3); edits > 0; edits--)
-            _settings = _settings.Edited(_random);
+            _settings = _settings.Edited(_random, _theme);
         Configure();
     }
 
@@ -167,6 +205,14 @@ internal sealed class RightsScenario
         return hasWaited;
     }
 
+    private bool EndFetches()
+    {
+        bool hasWaited = _envoy.Proxy.EndFetches();
+        if (hasWaited)
+            Proceed();
+        return hasWaited;
+    }
+
     private void Proceed()
     {
         _envoy.Proceed();
@@ -178,7 +224,7 @@ internal sealed class RightsScenario
     {
         if (_stream is not null && (_responses.Count == 0 || _random.Next(2) == 0) && _envoy.Outbox.TryDequeue(out DeltaRequest? request))
         {
-            Write(_stream.Receive(request));
+            _stream.Receive(request);
             return true;
         }
 
@@ -200,19 +246,23 @@ internal sealed class RightsScenario
         {
             while (Deliver())
                 Require(messages++ < MostMessagesUntilRest, "no rest", "too many messages");
-            Count(_envoy.Proxy.Warming.Count > 0 ? "quiet while DNS is silent" : "quiet");
+            Count(_envoy.Proxy.WarmingCount(XdsType.Cluster) > 0 ? "quiet while DNS is silent" : "quiet");
+            Count(_envoy.Proxy.WarmingCount(XdsType.Listener) > 0 ? "quiet while a listener warms" : "quiet without a warming listener");
             _judge.Judge(isQuiet: true);
         }
-        while (AnswerDns());
+        while (AnswerDns() || EndFetches());
 
         if (_stream is null)
             return;
         _judge.NoteRest();
-        AtRest(_envoy, [.. RealForms.Of(_settings, _faults).Resources.Select(RealForms.Read)], _stream.Status());
-        Require(_stream.Status().All(static status => status.Pending.Count == 0), "wrong status", "something is pending");
+        ModelResource[] wanted = [.. RealForms.Of(InForce, _faults).Resources.Select(RealForms.Read)];
+        bool isRefused = wanted.Any(static each => each.IsBad);
+        Count(isRefused ? "rest with a refused listener" : "rest with a valid configuration");
+        AtRest(_envoy, wanted, _stream.Status());
+        Require(isRefused || _stream.Status().All(static status => status.Pending.Count == 0), "wrong status", "something is pending");
         // A file is missing, and then renamed into its place: rule 23.
         Require(
-            (StartsOld && _faults.HasFlag(Faults.LastRelease))
+            _faults.HasFlag(Faults.Release030)
                 || !_envoy.Proxy.Children(XdsType.Secret)
                     .Any(static each => each.Value?.Content!["tlsCertificate"]?["watchedDirectory"] is not null),
             "abort", "a rename in a watched folder");

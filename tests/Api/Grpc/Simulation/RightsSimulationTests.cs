@@ -13,21 +13,23 @@ public sealed class RightsSimulationTests
     private const int UsualSeeds = 60;
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_denied_call_never_passes_an_allowed_one_arrives_and_a_deny_holds_on_every_connection(bool startsOld)
+    [InlineData(Faults.None)]
+    [InlineData(Faults.Release030)]
+    [InlineData(Faults.Release040)]
+    public void A_denied_call_never_passes_an_allowed_one_arrives_and_a_deny_holds_on_every_connection(Faults startsWith)
     {
         Dictionary<string, int> counts = [];
         int seeds = ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
 
         foreach (int seed in Enumerable.Range(ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), seeds))
-            new RightsScenario(seed, Faults.None, counts) { StartsOld = startsOld }.Run();
+            new RightsScenario(seed, Faults.None, counts) { StartsWith = startsWith }.Run();
 
         TestContext.Current.TestOutputHelper?.WriteLine(string.Join(", ", counts));
         string[] cases =
         [
             "reconnect while warming", "silent break", "quiet while DNS is silent", "open connection that must follow",
-            "open connection that may keep its rules",
+            "open connection that may keep its rules", "quiet while a listener warms", "rest with a refused listener",
+            "plain verdict on an older listener at work",
         ];
         if (seeds >= UsualSeeds)
             Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds / 10, $"too few cases of {each}"));
@@ -44,7 +46,7 @@ public sealed class RightsSimulationTests
         Served served =
             RealForms.Of(SidecarScenes.Calling([new() { DestinationName = "db", LocalBindPort = 1, ConfigJson = config }]).Setup());
         (DeltaStream stream, ModelEnvoy envoy) = (new(), new());
-        Array.ForEach(served.Resources, static each => RealForms.Read(each));
+        served.Resources.ToList().ForEach(static each => RealForms.Read(each));
 
         stream.Configure([.. served.Resources.Where(each => asksEarly || each.Name != "early-secrets")]);
         envoy.Connect();
@@ -68,6 +70,11 @@ public sealed class RightsSimulationTests
     [InlineData(Faults.ListenersFirst, 0, "denied call passes on a new connection")]
     [InlineData(Faults.NoKeepAlive, 0, "late deny")]
     [InlineData(Faults.WatchedFolder, 2, "abort")]
+    [InlineData(Faults.OlderRoutesFrozen, 0, "late plain deny on a new connection")]
+    [InlineData(Faults.OlderRoutesFrozen, 2, "deleted or moved route on a new connection")]
+    [InlineData(Faults.UnknownPortsAnswer, 0, "a pooled connection stays in the wrong chain")]
+    [InlineData(Faults.TrialIgnoresNames, 0, "no convergence|lost call")]
+    [InlineData(Faults.BrokenPatchStops, 0, "late deny")]
     public void Every_fault_is_found(Faults fault, int first, string violation) =>
         Assert.Contains(Enumerable.Range(0, 300).Select(round => first + (3 * round)), seed =>
             Record.Exception(new RightsScenario(seed, fault, []).Run) is { } found && Regex.IsMatch(found.Message, violation));

@@ -22,10 +22,13 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
     public JsonArray? Filters { get; init; }
 
     /// <summary>Returns the route that takes the request.</summary>
-    public JsonNode RouteIn(JsonNode host) => host["routes"]!.AsArray().First(route => route!["match"] is { } match
+    public JsonNode RouteIn(JsonNode host) => FindRouteIn(host) ?? throw new InvalidOperationException($"no route takes {path}");
+
+    /// <summary>The same; null if Envoy answers 404.</summary>
+    public JsonNode? FindRouteIn(JsonNode host) => host["routes"]?.AsArray().FirstOrDefault(route => route!["match"] is { } match
         && Fits(match["path"] is { } exact ? new JsonObject { ["exact"] = (string?)exact } : match, path)
         && (match["headers"]?.AsArray() ?? []).All(header => HasHeader(header!))
-        && (match["queryParameters"]?.AsArray() ?? []).All(parameter => HasParameter(parameter!)))!;
+        && (match["queryParameters"]?.AsArray() ?? []).All(parameter => HasParameter(parameter!)));
 
     public bool Passes(JsonNode rules) => ($"{rules["action"]}" is "DENY" or "1") != (rules["policies"]?.AsObject() ?? []).Any(policy =>
         policy.Value!["principals"]!.AsArray().Any(Holds) && policy.Value["permissions"]!.AsArray().Any(Holds));

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Praetor.Api.Grpc.Xds;
 using Praetor.Api.Proxy;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Tests.Grpc.Xds;
@@ -23,6 +24,26 @@ public sealed class UnusualSetupTests
         Assert.DoesNotContain("public_listener:0.0.0.0:9999", made.Listeners.Select(Strict.NameOf));
         Assert.Empty(made.Endpoints.Concat(made.Clusters.Where(static each => Strict.NameOf(each) != "local_app")).All("lbEndpoints"));
         Assert.Contains($"cluster {Db} has no endpoints: its TLS cannot be set up", made.Problems);
+    }
+
+    [Fact]
+    public void A_listener_whose_translation_throws_costs_no_other()
+    {
+        var broken = new PlanListener("broken", "127.0.0.1", 1) { Entrances = null! };
+        ProxySetup setup = Scene.Sidecar().Setup();
+
+        EnvoyResources made = ProxyResources.Of(setup with { Plan = setup.Plan with { Listeners = [broken, .. setup.Plan.Listeners] } });
+
+        Assert.Equal(Scene.Sidecar().Resources().Listeners.Select(Strict.NameOf), made.Listeners.Select(Strict.NameOf));
+        Assert.StartsWith("the listener broken", Assert.Single(made.Faults), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_host_with_a_port_is_also_found_with_a_final_dot()
+    {
+        PlanHost plain = new(["shop.test"], []), onPort = new(["shop.test:81"], []);
+
+        Assert.Equal(["shop.test:81", "shop.test.:81"], new HostSpellings([plain, onPort]).Of(onPort));
     }
 
     [Fact]

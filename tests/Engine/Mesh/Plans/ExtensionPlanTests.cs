@@ -1,5 +1,6 @@
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Tests.Mesh.Plans;
@@ -21,6 +22,14 @@ public sealed class ExtensionPlanTests
 
         Assert.Empty(plan.Listeners);
         Assert.Equal(Closed, Assert.Single(plan.Problems).Text);
+    }
+
+    [Fact]
+    public void An_optional_authorizer_is_a_problem_of_its_own_kind()
+    {
+        ProxyPlan plan = Mesh(Entry("service-defaults", "web", "{'Name':'builtin/ext-authz'}")).Plan("web-21000");
+
+        Assert.Equal(ProblemKind.Authorizer, Assert.Single(plan.Problems).Kind);
     }
 
     [Fact]

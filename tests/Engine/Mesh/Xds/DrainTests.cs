@@ -55,7 +55,7 @@ public sealed class DrainTests
     public void A_retired_name_gets_its_stand_in_at_once()
     {
         XdsScript script = Guarded("change C:c1 => C c1");
-        script.StandIns = static name => XdsScript.Resource($"R:{name}1!2");
+        script.StandIns = static older => XdsScript.Resource($"R:{older.Name}1!2");
 
         script.Play($"{Others} C:c1 L:p1!2>h R:h1!2 => R g1!2, L p1!2");
     }
@@ -64,7 +64,7 @@ public sealed class DrainTests
     public void A_name_from_an_earlier_stream_gets_its_stand_in()
     {
         XdsScript script = Fresh("");
-        script.StandIns = static name => XdsScript.Resource($"R:{name}1!2");
+        script.StandIns = static older => XdsScript.Resource($"R:{older.Name}1!2");
 
         script.Play("""
             set C:a1
@@ -78,10 +78,10 @@ public sealed class DrainTests
     public void Stand_ins_are_bounded_however_many_names_a_proxy_lists(int sizeBytes, int most)
     {
         (DeltaStream stream, int made) = (new(), 0);
-        stream.Configure([], name =>
+        stream.Configure([], older =>
         {
             made++;
-            return new(XdsType.Route, name, new byte[sizeBytes], []);
+            return new(XdsType.Route, older.Name, new byte[sizeBytes], []);
         });
         Dictionary<string, string> held = Enumerable.Range(0, 2000).ToDictionary(static i => $"r{i}", static _ => "old");
 

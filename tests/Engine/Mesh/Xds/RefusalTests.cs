@@ -18,6 +18,42 @@ public sealed class RefusalTests
         """);
 
     [Fact]
+    public void A_refused_secret_of_files_comes_again_after_another_spelling_whose_answer_tells_nothing()
+    {
+        XdsScript script = new XdsScript(new DeltaStream()).Play("""
+            set S:file1
+            sub S file => S file1
+            nack S
+            retry => S ./file1, S file1
+            ack S
+            nack S
+            """);
+
+        Assert.Equal("file", Assert.Single(Assert.Single(script.Stream.Status()).Refused).Name);
+    }
+
+    [Theory]
+    [InlineData("", "S ./file1, S file1")]
+    [InlineData(" =file1", "S file1")]
+    public void A_new_stream_spells_a_secret_of_files_anew_unless_Envoy_has_it(string held, string responses) =>
+        new XdsScript(new DeltaStream()).Play($"""
+            set S:file1 C:a1
+            sub C =a1 => C
+            sub S file{held} => {responses}
+            """);
+
+    [Fact]
+    public void A_deny_that_is_refused_while_a_cluster_warms_shows_at_once()
+    {
+        XdsScript script = Running("""
+            change C:c1 E:c1 L:l2!1 => C c1, L l2!1
+            nack L
+            """);
+
+        Assert.True(script.Stream.Status().Single(static each => each.Type == XdsType.Listener).KeepsOldRules);
+    }
+
+    [Fact]
     public void Resources_that_are_refused_together_are_offered_alone() => Running("""
         change E:a2 E:b2 => E a2 b2
         nack E => E a2

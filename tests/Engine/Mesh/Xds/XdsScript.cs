@@ -7,6 +7,7 @@ namespace Praetor.Tests.Mesh.Xds;
 /// Plays lines such as <c>sub E a => E a1</c> against a stream: an input, and the responses that must follow from it. A resource is
 /// written <c>C:a1</c> (type, name, revision). A cluster has the endpoints of its name; <c>L:l1>r</c> has the route r.
 /// <c>C:a1+m+n</c> is an aggregate of m and n, and <c>L:l1!2</c> has intentions of the revision 2. <c>R:r1+a</c> leads to a.
+/// The secret <c>S:file1</c> has the other spelling <c>./file1</c>.
 /// </summary>
 internal sealed class XdsScript(XdsStream stream)
 {
@@ -21,7 +22,7 @@ internal sealed class XdsScript(XdsStream stream)
 
     public List<XdsResponse> Responses { get; } = [];
 
-    public Func<string, XdsResource?>? StandIns { get; set; }
+    public Func<OlderRoutes, XdsResource?>? StandIns { get; set; }
 
     public List<string> Log { get; } = [];
 
@@ -36,6 +37,7 @@ internal sealed class XdsScript(XdsStream stream)
             Members = type == XdsType.Cluster ? members : [],
             Clusters = type == XdsType.Route ? members : [],
             Rules = parts[0] is [.., '!', var rules] ? rules : 0,
+            Respelled = name == "file" ? new(type, name, Encoding.UTF8.GetBytes($"./{parts[0]}")) : null,
         };
     }
 

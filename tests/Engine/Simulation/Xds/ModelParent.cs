@@ -15,6 +15,9 @@ internal sealed class ModelParent(ModelResource resource, ModelChild[] children)
     /// <summary>It waits for endpoints or for DNS.</summary>
     public bool AwaitsHosts { get; set; } = resource is { Type: XdsType.Cluster, Child.Length: > 0 } or { IsDns: true };
 
+    /// <summary>It has been accepted, and waits for keys or a plugin: rule 25.</summary>
+    public bool AwaitsFetch { get; set; } = resource.Fetches;
+
     public ModelResource? Endpoints { get; set; }
 
     /// <summary>When its endpoints were asked for, if they were.</summary>

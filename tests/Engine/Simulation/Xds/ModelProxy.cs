@@ -92,6 +92,14 @@ internal sealed class ModelProxy
         return waiting.Count > 0;
     }
 
+    /// <summary>Returns whether a listener has waited for that.</summary>
+    public bool EndFetches()
+    {
+        List<ModelParent> waiting = Warming.FindAll(parent => parent.AwaitsFetch);
+        waiting.ForEach(listener => listener.AwaitsFetch = false);
+        return waiting.Count > 0;
+    }
+
     /// <summary>Puts to work what is warm or has waited too long, and ends what has drained.</summary>
     public void Settle()
     {
@@ -176,7 +184,7 @@ internal sealed class ModelProxy
             child.IsReady |= child.TimeoutMs > 0 && child.AskedMs + child.TimeoutMs <= NowMs;
         }
 
-        return Array.TrueForAll(parent.Children, child => child.IsReady);
+        return !parent.AwaitsFetch && Array.TrueForAll(parent.Children, child => child.IsReady);
     }
 
     private void Drain(ModelParent old)

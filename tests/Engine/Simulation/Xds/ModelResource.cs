@@ -42,6 +42,9 @@ internal sealed record ModelResource(XdsType Type, string Name, int Revision, st
     /// <summary>The revision of a listener's intentions; 0 for none.</summary>
     public int Rules { get; init; }
 
+    /// <summary>A listener that warms until it has fetched keys or a plugin.</summary>
+    public bool Fetches { get; init; }
+
     public bool IsDns { get; init; }
 
     public bool IsHttp { get; init; }

@@ -16,7 +16,14 @@ public sealed class HostSpellings(IReadOnlyList<PlanHost> hosts)
         .Concat(host.Domains.SelectMany(Others).Where(each => !_given.Contains(each)));
 
     /// <summary>Envoy allows one star in a domain.</summary>
-    private string[] Others(string domain) => domain is "" or [.., '*' or '.'] || domain.Contains(':', StringComparison.Ordinal) ? []
-        : IgnoresPorts || domain[0] == '*' ? [$"{domain}."]
-        : [$"{domain}.", $"{domain}:*", $"{domain}.:*"];
+    private string[] Others(string domain)
+    {
+        string name = HostNames.WithoutPort(domain);
+        if (name is "" or [.., '*' or '.'] || name.Contains(':', StringComparison.Ordinal))
+            return [];
+        // Without this spelling the port would fall to the host that has the name alone.
+        if (name != domain)
+            return IgnoresPorts ? [] : [$"{name}.{domain[name.Length..]}"];
+        return IgnoresPorts || domain[0] == '*' ? [$"{domain}."] : [$"{domain}.", $"{domain}:*", $"{domain}.:*"];
+    }
 }
