@@ -92,6 +92,7 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
         [
             .. plan.Problems,
             .. all.Problems.Select(static text => new ProxyProblem(text)),
+            .. all.Closed.Select(static name => new ProxyProblem($"listener {name}: its guard is broken", ProblemKind.Bind, name)),
             .. all.Remarks.Select(static text => new ProxyProblem(text, ProblemKind.Remark)),
             .. all.LacksAuthorizer ? [WithoutAuthorizer] : Array.Empty<ProxyProblem>(),
         ];

@@ -61,7 +61,7 @@ internal static class NarrowedGateway
         if (RulesIn(route) is null)
             route.Parent!.AsArray().Remove(route);
         else if (missing.IsRequiredAmong)
-            route.ReplaceWith(Unavailable(route["match"]!));
+            route.Become(Unavailable(route["match"]!));
     }
 
     /// <summary>Changes the tokens of one route, given the same in the last routes if these have it.</summary>

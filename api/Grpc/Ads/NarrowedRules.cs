@@ -22,7 +22,7 @@ internal static class NarrowedRules
         {
             if (node is JsonObject condition && GuardedRoutes.KeyReadBy(condition) is { } key && isUnknown(key))
             {
-                node.ReplaceWith(holds ? Rule.Always() : rule.Not(Rule.Always()));
+                condition.Become(holds ? Rule.Always() : rule.Not(Rule.Always()));
                 return;
             }
 

@@ -43,7 +43,7 @@ internal sealed class WorkingPatches
             return (Reported(working, built.Faults, "the settings that have last worked stay in force"), earlier);
         }
 
-        return (Reported(built, built.Faults, "it is left out, and any listener that it guards is closed"), wanted);
+        return (Reported(built, built.Faults, "it is left out"), wanted);
     }
 
     private static int RulesOf(EnvoyConfiguration built) =>

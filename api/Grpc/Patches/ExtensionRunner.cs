@@ -85,8 +85,7 @@ internal static class ExtensionRunner
             "outbound" => roles.Listeners(resources, isInbound: false),
             _ => roles.Listeners(resources, isInbound: true).Concat(roles.Listeners(resources, isInbound: false)),
         };
-        JsonObject[] closed = [.. guarded];
-        resources.Listeners.RemoveAll(listener => Array.IndexOf(closed, listener) >= 0);
+        resources.Close(guarded);
     }
 
     private static IEnumerable<string> FiltersOf(EnvoyResources resources) =>

@@ -236,6 +236,6 @@ internal sealed class Overrides
     {
         _resources.Faults.Add($"invalid {source}: {cause}");
         if (source == OverrideKey.PublicListener.Name)
-            _resources.Listeners.RemoveAll(_roles.IsPublic);
+            _resources.Close(_roles.Listeners(_resources, isInbound: true));
     }
 }

@@ -30,6 +30,14 @@ internal static class Shapes
 
     public static JsonObject Copy(this JsonObject message) => (JsonObject)message.DeepClone();
 
+    /// <summary>Gives a message the fields of another in place of its own. ReplaceWith cannot be compiled ahead of time.</summary>
+    public static void Become(this JsonObject message, JsonObject other)
+    {
+        message.Clear();
+        foreach ((string name, JsonNode? value) in other)
+            message[name] = value?.DeepClone();
+    }
+
     /// <summary>An object and all objects below it.</summary>
     public static IEnumerable<JsonObject> Objects(JsonNode? node)
     {

@@ -27,4 +27,17 @@ internal sealed class EnvoyResources
 
     /// <summary>True if calls pass although an external authorizer is left out.</summary>
     public bool LacksAuthorizer { get; set; }
+
+    /// <summary>The names of the listeners that are left out for lack of their guard.</summary>
+    public List<string> Closed { get; } = [];
+
+    /// <summary>Leaves out listeners whose guard is broken.</summary>
+    public void Close(IEnumerable<JsonObject> listeners)
+    {
+        foreach (JsonObject listener in listeners.ToArray())
+        {
+            Listeners.Remove(listener);
+            Closed.Add($"{listener["name"]}");
+        }
+    }
 }

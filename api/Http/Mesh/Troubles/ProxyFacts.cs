@@ -141,7 +141,7 @@ internal sealed class ProxyFacts
             _faults.Add(new(TroubleCause.Configuration, WithoutAuthorizer, Harm.Risk));
         if (hasRefused || problems.Count > 0)
             _faults.Add(new(TroubleCause.Configuration, Lag.Length > 0 ? Lag : "lacks a part of its configuration", Harm.Risk));
-        _faults.AddRange(problems.Where(static each => each.Kind == ProblemKind.Calls).Select(each =>
+        _faults.AddRange(problems.Where(static each => each.Kind is ProblemKind.Calls or ProblemKind.Bind).Select(each =>
             ProxyFault.OfProblem(each with { Text = Cut(each.Text), Subject = Cut(each.Subject) }, report, static _ => true)));
         // A listener that it has never had is a closed port. Where those of a gateway lead is not known here.
         string[] closed = [.. ListOf(details, "Refused").OfType<SortedList<string, object?>>().Take(MaxItems)

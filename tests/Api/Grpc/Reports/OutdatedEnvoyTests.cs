@@ -65,6 +65,19 @@ public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
     }
 
     [Fact]
+    public async Task A_listener_that_is_closed_for_a_broken_guard_is_named_as_a_closed_port()
+    {
+        (_, MeshedProxy db) = await PairAsync(Place.Catalog);
+        await mesh.Server.EntryAsync("service-defaults", db.Service, EnvoyRefusalTests.AuthorizerWithoutUpstream);
+
+        await using ScriptedEnvoy envoy = await db.StartAsync();
+
+        await MeshSteps.UntilTextAsync(
+            async () => (await mesh.Client.RunAsync("health")).Output, $"/{db.Id} cannot open the listener public_listener");
+        await db.DeregisterAsync();
+    }
+
+    [Fact]
     public async Task An_Envoy_that_has_lost_its_stream_is_a_finding_until_it_has_another()
     {
         (MeshedProxy web, MeshedProxy db) = await PairAsync(Place.Server);

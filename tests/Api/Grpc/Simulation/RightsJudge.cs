@@ -182,7 +182,9 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     private bool IsExcused(ModelParent listener, Chain chain, int probe, int oldest, string? arrival)
     {
         IEnumerable<(MeshSettings Settings, Verdict[] Verdicts)> since = _history.Skip(oldest);
-        bool LacksMetadata(Verdict verdict) => verdict.Needs.Any(need => chain.Made.GetValueOrDefault(need.Key) != need.Value);
+        // The name of the routes does not tell what a chain of 0.3.0 makes.
+        bool LacksMetadata(Verdict verdict) =>
+            verdict.Needs.Any(need => _of030.Contains(listener.Resource) || chain.Made.GetValueOrDefault(need.Key) != need.Value);
         bool LacksGuard(Verdict verdict) =>
             verdict.Script != chain.Script && verdict.Script.Contains(MeshSettings.Guard, StringComparison.Ordinal);
         string? excuse = arrival switch
