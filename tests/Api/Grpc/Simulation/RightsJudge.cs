@@ -190,7 +190,7 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
         string? excuse = arrival switch
         {
             null when IsApiGateway && since.Any(each => LacksMetadata(each.Verdicts[probe])) => "token on a chain without its provider",
-            null when _inherited.Contains(listener)
+            null when _inherited.Any(old => old.Children.Intersect(listener.Children).Any(child => child.Name == chain.Routes))
                 && since.Any(each => LacksMetadata(each.Verdicts[probe]) || LacksGuard(each.Verdicts[probe])) =>
                 "last rules that a new stream does not know",
             ['!', 'm', ..] when IsApiGateway && since.Select(static each => each.Settings.GatewayTokens())
