@@ -69,7 +69,12 @@ internal sealed class HostRoutes
         if (end > 0 && host[end..].TrimStart(':').ContainsAnyExceptInRange('0', '9'))
             host = name;
         Dictionary<string, Route[]>.AlternateLookup<ReadOnlySpan<char>> exact = _exact.GetAlternateLookup<ReadOnlySpan<char>>();
-        if (exact.TryGetValue(host, out Route[]? routes) || exact.TryGetValue(name, out routes))
+        if (exact.TryGetValue(host, out Route[]? routes))
+            return routes;
+        // A final dot before the port must not lead past the host that is listed with this port.
+        if (name.Length < end && end < host.Length)
+            host = string.Concat(name, host[end..]);
+        if (exact.TryGetValue(host, out routes) || exact.TryGetValue(name, out routes))
             return routes;
         foreach (Wildcard wildcard in _wildcards)
         {
