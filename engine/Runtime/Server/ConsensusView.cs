@@ -22,6 +22,9 @@ internal readonly struct HoldTime(TimeProvider time, TimeSpan length)
     private readonly long _start = time.GetTimestamp();
 
     public TimeSpan Left => length - time.GetElapsedTime(_start);
+
+    /// <summary>Returns a hold time that ends no earlier than this one, and no earlier than <paramref name="least"/> from now.</summary>
+    public HoldTime AtLeast(TimeSpan least) => Left >= least ? this : new(time, least);
 }
 
 /// <summary>
@@ -30,6 +33,8 @@ internal readonly struct HoldTime(TimeProvider time, TimeSpan length)
 /// </summary>
 internal sealed class ConsensusView(ServerOptions options, TimeProvider time, ApplyLoop apply, ConsensusPosition start, Func<Exception?> deathCause, CancellationToken stopping)
 {
+    private static readonly TimeSpan s_leastApplyWait = TimeSpan.FromSeconds(5);
+
     private ConsensusPosition _now = start;
     private volatile ServerSetUp? _setUp;
 
@@ -117,6 +122,13 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
     /// <summary>Waits until an entry is applied; false if the hold time has passed.</summary>
     public Task<bool> WaitUntilAppliedAsync(long index, HoldTime hold, CancellationToken cancellation) =>
         WaitForStateAsync(static (root, index) => root.Index >= index, index, hold, cancellation);
+
+    /// <summary>
+    /// Waits until a committed index is applied; false if the time has passed. A leader has the entries and waits only for its own apply
+    /// loop, so a short hold time does not cut that wait.
+    /// </summary>
+    public Task<bool> WaitForCommittedAsync(long index, HoldTime hold, CancellationToken cancellation) =>
+        WaitUntilAppliedAsync(index, Now.Role == RaftRole.Leader ? hold.AtLeast(s_leastApplyWait) : hold, cancellation);
 
     private bool IsReached<T>(Func<StateRoot, T, bool> isReached, T wanted) => Published.Loaded is { } root && isReached(root, wanted);
 }

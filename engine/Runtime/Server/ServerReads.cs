@@ -102,10 +102,12 @@ internal sealed class ServerReads
             try
             {
                 Task<long>? index = _gate.IndexAsync(consistency, _raftLoop.NowMs);
-                if (index is not null && !cancellation.CanBeCanceled)
+                if (index is null)
+                    continue;
+                if (!cancellation.CanBeCanceled)
                     await EventLoop.After(index);
-                if (index is not null
-                    && await _consensus.WaitUntilAppliedAsync(await index.WaitAsync(cancellation).ConfigureAwait(false), hold, cancellation).ConfigureAwait(false))
+                long committed = await index.WaitAsync(cancellation).ConfigureAwait(false);
+                if (await _consensus.WaitForCommittedAsync(committed, hold, cancellation).ConfigureAwait(false))
                 {
                     _wasConfirmed = true;
                     _consensus.Meters?.ConsistentRead.Record(ServerMeters.Since(begun));

@@ -61,7 +61,7 @@ internal sealed class SessionRenewals
     {
         // The client may have seen the session on a server that applied it earlier.
         long index = await _reads.LeadersIndexAsync(ReadConsistency.Default).ConfigureAwait(false);
-        if (!await _consensus.WaitUntilAppliedAsync(index, _consensus.Hold(), CancellationToken.None).ConfigureAwait(false))
+        if (!await _consensus.WaitForCommittedAsync(index, _consensus.Hold(), CancellationToken.None).ConfigureAwait(false))
             throw new NotLeaderException();
         return _consensus.Root.Sessions.Find(id) is { } session && _timers.Renew(session) ? session : null;
     }

@@ -8,6 +8,10 @@ internal sealed class HeldHeap : IRecordHeap
 {
     private readonly MemoryRecordHeap _heap = new();
     private readonly ManualResetEventSlim _mayWrite = new(initialState: true);
+    private readonly TaskCompletionSource _writerWaits = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when a write is first held back.</summary>
+    public Task WriterWaits => _writerWaits.Task;
 
     public long Count => _heap.Count;
 
@@ -22,6 +26,8 @@ internal sealed class HeldHeap : IRecordHeap
 
     public void Put(long version, ReadOnlySpan<byte> record)
     {
+        if (!_mayWrite.IsSet)
+            _writerWaits.TrySetResult();
         _mayWrite.Wait();
         _heap.Put(version, record);
     }

@@ -91,6 +91,25 @@ public class ServerRuntimeTests
     }
 
     [Fact]
+    public async Task A_leader_without_a_hold_time_answers_a_read_when_it_has_applied_a_committed_write()
+    {
+        var heap = new HeldHeap();
+        await using ServerRuntime server = Start(Options with { RpcHoldTime = TimeSpan.Zero }, heap: heap);
+        Assert.True(await server.WaitForLeaderAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
+        Task<StateRoot> read;
+
+        using (heap.Hold())
+        {
+            _ = Put(server, "a", "1").AsTask();
+            await heap.WriterWaits;
+            read = server.ReadAsync(ReadConsistency.Default, TestContext.Current.CancellationToken).AsTask();
+            Assert.False(read.IsCompleted);
+        }
+
+        Assert.True((await read).Kv.TryGet("a"u8, out _));
+    }
+
+    [Fact]
     public async Task Status_reports_the_leader_and_the_peers()
     {
         await using ServerRuntime server = Start();
