@@ -9,7 +9,7 @@ internal static class NarrowedRules
 {
     private const string Deny = "DENY";
 
-    /// <summary>Rules that admit nobody.</summary>
+    /// <summary>Returns rules that deny every call.</summary>
     public static JsonObject Closed() => [];
 
     /// <summary>Returns rules without the conditions that a chain cannot test.</summary>

@@ -1,3 +1,4 @@
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
@@ -33,11 +34,8 @@ internal sealed class CentralExposures(WatchedAnswers cache) : ICentralDefaults
         CentralExposure? now = ExposureIn(answers, service);
         if (now is null || now != known)
             return now;
-        using var others = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task[] changes = [.. questions.Select((each, i) => ReadOneAsync(each, token, answers[i].Index, others.Token))];
-        await Task.WhenAny(changes).ConfigureAwait(false);
-        await others.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(changes).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task[] Changes(CancellationToken ended) => [.. questions.Select((each, i) => ReadOneAsync(each, token, answers[i].Index, ended))];
+        await Waits.FirstOfAsync(Changes, cancellation).ConfigureAwait(false);
         return ExposureIn(await ReadAllAsync(questions, token, cancellation).ConfigureAwait(false), service);
     }
 

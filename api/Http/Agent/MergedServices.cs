@@ -55,17 +55,14 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
             if (hash.Length == 0 || merged.ContentHash != hash || left <= TimeSpan.Zero)
                 return merged;
 
-            using var others = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            Task[] changes =
+            Task[] Changes(CancellationToken ended) =>
             [
-                agent.WaitForServiceAsync(id, service.ContentHash, left, others.Token),
+                agent.WaitForServiceAsync(id, service.ContentHash, left, ended),
                 .. targets.Select((target, i) => answers[i].Value is not null
-                    ? mesh.Answers.ReadAsync(target, token, answers[i].Index, left, others.Token).AsTask()
-                    : time.Delay(s_retryPause, others.Token)),
+                    ? mesh.Answers.ReadAsync(target, token, answers[i].Index, left, ended).AsTask()
+                    : time.Delay(s_retryPause, ended)),
             ];
-            await Task.WhenAny(changes).ConfigureAwait(false);
-            await others.CancelAsync().ConfigureAwait(false);
-            await Task.WhenAll(changes).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Waits.FirstOfAsync(Changes, cancellation).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
         }
     }

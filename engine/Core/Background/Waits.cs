@@ -36,6 +36,16 @@ public static class Waits
     /// <summary>Reads a setting that is off unless it is positive: returns the longest limit in its place.</summary>
     public static TimeSpan OrLongest(this TimeSpan limit) => limit > TimeSpan.Zero ? Clamp(limit) : LongestStep;
 
+    /// <summary>Starts several waits, and ends the others when the first has ended. Ignores their failures.</summary>
+    public static async Task FirstOfAsync(Func<CancellationToken, Task[]> start, CancellationToken cancellation)
+    {
+        using var others = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task[] waits = start(others.Token);
+        await Task.WhenAny(waits).ConfigureAwait(false);
+        await others.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     /// <summary>Returns the nearest duration that a timer of the runtime takes.</summary>
     internal static TimeSpan Clamp(TimeSpan span) =>
         span == Timeout.InfiniteTimeSpan ? span : TimeSpan.FromTicks(Math.Clamp(span.Ticks, 0, LongestStep.Ticks));

@@ -89,7 +89,7 @@ internal sealed class CentralFollowers(LocalAgent agent, AgentParts parts, ICent
     private Task<bool> TryApplyAsync(Follower follower, CentralExposure answer, CancellationToken stopping) =>
         agent.TrySetCentralAsync(follower.ProxyId, answer, () => follower.HasEnded, stopping);
 
-    /// <summary>Returns null if the defaults are unknown. A token that may not read an entry is told that there is none.</summary>
+    /// <summary>Reads the defaults; null if they are unknown. An entry that the token may not read counts as missing.</summary>
     private async Task<CentralExposure?> ReadAsync(Follower follower, CentralExposure? known, CancellationToken cancellation)
     {
         Question question = follower.Question;

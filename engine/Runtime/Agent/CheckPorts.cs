@@ -1,4 +1,3 @@
-using System.Globalization;
 using Praetor.Runtime.Agent.Store;
 
 namespace Praetor.Runtime.Agent;
@@ -9,15 +8,13 @@ namespace Praetor.Runtime.Agent;
 /// </summary>
 internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
 {
-    /// <summary>A port is stored as an expired result with this prefix, so an earlier release removes it.</summary>
-    private const string Prefix = "\0port:";
-
     // How a port is used. These texts are stored.
     private const string Idle = "idle", ByDefaults = "central", ByRegistration = "registered";
 
     /// <summary>Follows the stored use of a port that was taken over from Consul.</summary>
     private const string MovedSuffix = " moved";
 
+    private readonly StoredPorts _stored = new(files, "\0port:");
     private readonly Dictionary<string, Holding> _byCheck = new(StringComparer.Ordinal);
     private readonly Dictionary<int, string> _holders = [];
     private UsedPorts _used = UsedPorts.Empty;
@@ -42,15 +39,14 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
     /// <summary>Takes the ports out of the results of the last run. A move from Consul leaves them in the results of the checks.</summary>
     public void TakeFrom(List<StoredCheckState> results)
     {
-        foreach (StoredCheckState stored in results.FindAll(IsPort))
+        foreach ((string id, int port, string use) in _stored.TakeFrom(results))
         {
-            if (int.TryParse(stored.Output, CultureInfo.InvariantCulture, out int port) && IsInRange(port) && HolderOf(port) is null)
-                Hold(stored.CheckId[Prefix.Length..], Holding.Parse(port, stored.Status));
+            if (IsInRange(port) && HolderOf(port) is null)
+                Hold(id, Holding.Parse(port, use));
             else
-                files.RemoveResult(stored.CheckId);
+                _stored.Remove(id);
         }
 
-        results.RemoveAll(IsPort);
         // Consul does not say why it exposes a check. A registration that asks for it corrects this.
         foreach (StoredCheckState moved in results.Where(each => IsInRange(each.ExposedPort)).DistinctBy(static each => each.ExposedPort))
             Set(moved.CheckId, new(moved.ExposedPort, ByDefaults, IsMoved: true));
@@ -80,7 +76,7 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
     public void Free(string checkId)
     {
         if (Release(checkId))
-            files.RemoveResult(Prefix + checkId);
+            _stored.Remove(checkId);
     }
 
     /// <summary>Returns a port for a check that has none; 0 if there is none. In a full range, it is that of another check.</summary>
@@ -103,8 +99,6 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
             .FirstOrDefault();
     }
 
-    private static bool IsPort(StoredCheckState stored) => stored.CheckId.StartsWith(Prefix, StringComparison.Ordinal);
-
     private IEnumerable<int> PortsWhere(Func<string, string, bool> fits) =>
         _byCheck.Where(each => fits(each.Key, each.Value.Use)).Select(static each => each.Value.Port).OrderDescending();
 
@@ -116,7 +110,7 @@ internal sealed class CheckPorts(RegistrationFiles files, AgentOptions options)
         if (HolderOf(holding.Port) is { } other)
             Free(other);
         Hold(checkId, holding);
-        files.PutResult(Prefix + checkId, holding.Text, holding.Port.ToString(CultureInfo.InvariantCulture), DateTimeOffset.UnixEpoch);
+        _stored.Put(checkId, holding.Port, holding.Text);
     }
 
     private void Hold(string checkId, Holding holding)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Store;
 
@@ -10,9 +9,7 @@ namespace Praetor.Runtime.Agent;
 /// </summary>
 internal sealed class SidecarPorts(RegistrationFiles files)
 {
-    /// <summary>A port is stored as an expired result with this prefix, so an earlier release removes it.</summary>
-    private const string Prefix = "\0sidecar:";
-
+    private readonly StoredPorts _stored = new(files, "\0sidecar:");
     private readonly Dictionary<string, int> _ports = new(StringComparer.Ordinal);
 
     /// <summary>During a start: the services so far, and a stand-in for each sidecar that is yet to get its port back.</summary>
@@ -25,10 +22,9 @@ internal sealed class SidecarPorts(RegistrationFiles files)
         HashSet<string> ids = [.. sidecars.Select(static each => each.Id)];
         IEnumerable<ServiceRecord> defined = definitions.Services.Select(static each => each.Service).Concat(sidecars);
         HashSet<int> named = [.. defined.Select(static each => each.Port)];
-        foreach (StoredCheckState stored in results.FindAll(IsPort))
+        foreach ((string id, int port, _) in _stored.TakeFrom(results))
         {
-            string id = stored.CheckId[Prefix.Length..];
-            if (ids.Contains(id) && int.TryParse(stored.Output, CultureInfo.InvariantCulture, out int port) && named.Add(port))
+            if (ids.Contains(id) && port != 0 && named.Add(port))
             {
                 _ports[id] = port;
                 var standIn = new LocalService { Record = new ServiceRecord { Id = id, Name = id, Port = port } };
@@ -36,11 +32,9 @@ internal sealed class SidecarPorts(RegistrationFiles files)
             }
             else
             {
-                files.RemoveResult(stored.CheckId);
+                _stored.Remove(id);
             }
         }
-
-        results.RemoveAll(IsPort);
     }
 
     /// <summary>All files are registered.</summary>
@@ -60,7 +54,7 @@ internal sealed class SidecarPorts(RegistrationFiles files)
         else if (_ports.GetValueOrDefault(record.Id) != record.Port)
         {
             _ports[record.Id] = record.Port;
-            files.PutResult(Prefix + record.Id, "", record.Port.ToString(CultureInfo.InvariantCulture), DateTimeOffset.UnixEpoch);
+            _stored.Put(record.Id, record.Port);
         }
     }
 
@@ -68,8 +62,6 @@ internal sealed class SidecarPorts(RegistrationFiles files)
     public void Forget(string id)
     {
         if (_ports.Remove(id))
-            files.RemoveResult(Prefix + id);
+            _stored.Remove(id);
     }
-
-    private static bool IsPort(StoredCheckState stored) => stored.CheckId.StartsWith(Prefix, StringComparison.Ordinal);
 }

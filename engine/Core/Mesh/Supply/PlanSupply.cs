@@ -6,7 +6,7 @@ namespace Praetor.Core.Mesh.Supply;
 /// <summary>How the intentions of a proxy compare with the newest that its agent has.</summary>
 public enum SupplyState
 {
-    /// <summary>The proxy has no plan yet. Nobody can call it, so no deny is urgent, and its first plan waits for all endpoints.</summary>
+    /// <summary>The proxy has no plan yet. Its first plan waits for all endpoints, because it takes no calls until then.</summary>
     Starting,
 
     /// <summary>It has the newest intentions. Another layout waits for its endpoints without a limit.</summary>

@@ -63,7 +63,7 @@ public sealed class XdsResource
     /// </summary>
     public string Version { get; init; }
 
-    /// <summary>Routes as JSON in UTF-8, for whoever makes stand-ins from them. Optional.</summary>
+    /// <summary>The routes as UTF-8 JSON, from which stand-in routes are made. Optional.</summary>
     public byte[]? Json { get; init; }
 
     /// <summary>True for routes whose listener has filters that may call any cluster. None is removed while a proxy names them.</summary>
