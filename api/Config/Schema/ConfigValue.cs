@@ -167,8 +167,9 @@ public sealed class ConfigValue
         var keys = path.Split('.');
         foreach (var key in keys[..^1])
         {
-            if (target.Find(key) is not { Kind: ConfigKind.Object } next)
-                target.Set(key, next = NewObject());
+            // A merge shares objects with its sources, which must not change.
+            ConfigValue next = target.Find(key) is { Kind: ConfigKind.Object } shared ? OfMembers(shared.Members) : NewObject();
+            target.Set(key, next);
             target = next;
         }
 

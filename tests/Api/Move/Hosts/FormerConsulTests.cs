@@ -1,4 +1,5 @@
 using Praetor.Api.Config;
+using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
 using Praetor.Tests.Config;
 using Praetor.Tests.Storage;
@@ -29,5 +30,22 @@ public sealed class FormerConsulTests
 
         Assert.Equal("10.1.2.3:8502", Assert.Single(hasTls ? addresses.GrpcTls : addresses.Grpc).ToString());
         Assert.Empty(hasTls ? addresses.Grpc : addresses.GrpcTls);
+    }
+
+    [Theory]
+    [InlineData(Certificate)]
+    [InlineData(Certificate + Https)]
+    public void The_flags_that_Consul_validates_get_no_key_that_it_lacks(string settings)
+    {
+        using var data = new TemporaryDirectory();
+        var flags = ConfigValue.NewObject();
+        flags.SetPath("ports.grpc", ConfigValue.Of(8502L));
+        flags.SetPath("data_dir", ConfigValue.Of(data.Path));
+        FormerConsul.Store(flags, new Version(1, 7, 3));
+        string before = flags.JsonText();
+
+        ConfigLoader.Load(new() { Flags = flags, Fragments = [settings] }, ConfigHarness.Host);
+
+        Assert.Equal(before, flags.JsonText());
     }
 }
