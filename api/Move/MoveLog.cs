@@ -48,6 +48,10 @@ internal static partial class MoveLog
     [LoggerMessage(LogLevel.Warning, "Consul's files cannot be set aside. Move them by hand: error={Error}")]
     public static partial void NotSetAside(ILogger logger, string error);
 
+    [LoggerMessage(LogLevel.Warning, "The check of this host for a switch has failed. It reads the files, runs Consul's validate, and "
+        + "asks Consul for services and checks: error={Error} limit={Seconds}s")]
+    public static partial void CheckFailed(ILogger logger, string error, long seconds);
+
     [LoggerMessage(LogLevel.Information, "Praetor has taken over from Consul")]
     public static partial void TookOver(ILogger logger);
 }

@@ -87,7 +87,9 @@ internal sealed class AgentCommand : CliCommand
         bool isOfConsul;
         try
         {
-            new MoveFiles(config.Keys.Text("data_dir")).RefuseOrdinaryStart();
+            var moved = new MoveFiles(config.Keys.Text("data_dir"));
+            moved.RefuseOrdinaryStart();
+            moved.PrepareOrdinaryStart(warnings);
             isOfConsul = ConsulFiles.Protect(config, warnings);
         }
         catch (AgentStartException refused)

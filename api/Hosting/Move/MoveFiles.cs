@@ -14,6 +14,7 @@ internal sealed class MoveFiles(string data)
 {
     private const string SetAside = "consul-before-move";
     private const string IdName = "node-id";
+    private const string PeersName = "peers.json";
     private const string TokensName = "acl-tokens.json";
     private const int BlockBytes = 4096, SpareBytes = 256 * 1024;
     private const byte Version = 1;
@@ -21,6 +22,9 @@ internal sealed class MoveFiles(string data)
     private static readonly string[] s_secrets = [TokensName, "serf/local.keyring", "serf/remote.keyring"];
 
     private static readonly string[] s_registrations = ["services", "checks"];
+
+    /// <summary>What Consul writes in its Raft directory, unlike an operator or an editor.</summary>
+    private static readonly string[] s_ofConsulsRaft = ["raft.db", "wal-meta.db", "*.wal", "state.bin"];
 
     private static readonly string[] s_ofConsul =
         ["raft", "serf", "services", "checks", "proxy", IdName, TokensName, "checkpoint-signature", "server_metadata.json"];
@@ -156,14 +160,60 @@ internal sealed class MoveFiles(string data)
                 + $" program again, or install Consul. If the move is given up, delete {Own}");
         }
 
-        var raft = new DirectoryInfo(Path.Join(data, "raft"));
-        if (HasTakenOver && raft.Exists && File.GetLastWriteTimeUtc(Mark) is var switched
-            && raft.EnumerateFiles("*", SearchOption.AllDirectories).FirstOrDefault(file => file.LastWriteTimeUtc > switched) is { } newer)
+        if (HasTakenOver && NewerRaftFile() is { } newer)
         {
-            throw new AgentStartException($"Consul has run here after the switch to Praetor ({newer.FullName}). If a majority"
-                + $" of the servers has gone back, delete {Own} on all hosts, and move again."
-                + $" If Praetor has stayed the authority, run `touch {Mark}`");
+            throw new AgentStartException($"Consul has run here after the switch to Praetor ({newer}). If Praetor has stayed the"
+                + $" authority, run `touch {Mark}`. If a majority of the servers has gone back to Consul, move {Own} to another"
+                + " place on all hosts, and move again. Keep that folder: it may be the only copy of all changes since the switch");
         }
+    }
+
+    /// <summary>
+    /// After the finish, gives operators the paths of an ordinary agent that they read or write: the node id, and the directory for
+    /// <c>peers.json</c>. These are no links, because the way back moves Consul's files over a file and an empty directory only.
+    /// </summary>
+    public void OfferUsualPaths()
+    {
+        if (!HasTakenOver || IsUnfinished || !Directory.Exists(Path.Join(data, SetAside)))
+            return;
+        if (!File.Exists(Path.Join(data, IdName)))
+            ReplaceIfOther(Path.Join(data, IdName), BytesOf(Path.Join(Own, IdName)));
+        if (Directory.Exists(Path.Join(Own, "raft")))
+            DurableFile.CreateDirectory(Path.Join(data, "raft"));
+    }
+
+    /// <summary>Lets a switched host start as an ordinary one: it takes a <c>peers.json</c> from the usual place.</summary>
+    /// <param name="warnings">Receives what the operator should know.</param>
+    /// <exception cref="AgentStartException">That file cannot be moved.</exception>
+    public void PrepareOrdinaryStart(List<string> warnings)
+    {
+        string peers = Path.Join(data, "raft", PeersName), ownRaft = Path.Join(Own, "raft");
+        try
+        {
+            // An older file was meant for Consul.
+            if (HasTakenOver && Directory.Exists(ownRaft) && File.GetLastWriteTimeUtc(peers) > File.GetLastWriteTimeUtc(Mark))
+                File.Move(peers, Path.Join(ownRaft, PeersName), overwrite: true);
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            throw new AgentStartException($"cannot move {peers} to {ownRaft}: {cause.Message} Move it there yourself", cause);
+        }
+
+        try
+        {
+            OfferUsualPaths();
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            warnings.Add($"The node id and peers.json are only in {Own}: {cause.Message}");
+        }
+    }
+
+    private string? NewerRaftFile()
+    {
+        (var raft, DateTime switched) = (new DirectoryInfo(Path.Join(data, "raft")), File.GetLastWriteTimeUtc(Mark));
+        return !raft.Exists ? null : s_ofConsulsRaft.SelectMany(pattern => raft.EnumerateFiles(pattern, SearchOption.AllDirectories))
+            .FirstOrDefault(file => file.LastWriteTimeUtc > switched)?.FullName;
     }
 
     private static void SyncUnlessGone(string path)

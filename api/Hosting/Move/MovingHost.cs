@@ -215,6 +215,8 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
         bool isLate = ended.IsCancellationRequested;
         await limit.CancelAsync().ConfigureAwait(false);
         string failure = check.Exception?.GetBaseException().Message ?? "no answer in time";
+        if (first != learned && (isLate || !check.IsCompletedSuccessfully))
+            MoveLog.CheckFailed(log, failure, Switcher.CheckMs / 1000);
         List<Objection> found = first == learned ? []
             : check.IsCompletedSuccessfully && !isLate ? await check.ConfigureAwait(false)
             : [new($"its check has failed: {failure}", "See the log of this host", CanGiveUp: OwnServer is null)];
@@ -263,11 +265,12 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
         await _tookOver.Task.WaitAsync(cancellation).ConfigureAwait(false);
         if (!files.HasTakenOver)
             files.Seal();
-        if (order.Move!.Phase != MovePhase.Finished)
+        if (order.Move!.Phase != MovePhase.Finished || _finished.Task.IsCompleted)
             return;
         try
         {
             files.SetConsulAside();
+            files.OfferUsualPaths();
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {

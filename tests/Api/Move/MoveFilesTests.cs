@@ -104,6 +104,37 @@ public sealed class MoveFilesTests : IDisposable
         Assert.Contains($"after the switch to Praetor ({Path.GetFullPath(PathOf(name))})", Refusal(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(-1, false)]
+    public void A_peers_file_at_the_usual_place_is_taken_if_it_is_newer_than_the_switch(int seconds, bool isTaken)
+    {
+        Array.ForEach(["raft/raft.db", "praetor-move/raft/peers.info"], name => Write(name));
+        File.SetLastWriteTimeUtc(PathOf("raft/raft.db"), DateTime.UnixEpoch);
+        Switch();
+        Write("raft/peers.json");
+        File.SetLastWriteTimeUtc(PathOf("raft/peers.json"), File.GetLastWriteTimeUtc(PathOf("praetor-move/switched")).AddSeconds(seconds));
+
+        _files.RefuseOrdinaryStart();
+        _files.PrepareOrdinaryStart([]);
+
+        Assert.Equal((isTaken, !isTaken), (File.Exists(PathOf("praetor-move/raft/peers.json")), File.Exists(PathOf("raft/peers.json"))));
+    }
+
+    [Fact]
+    public void A_server_that_an_earlier_release_has_finished_gets_its_id_and_an_empty_Raft_directory_at_the_usual_places()
+    {
+        Array.ForEach(["consul-before-move/raft/raft.db", "praetor-move/raft/peers.info"], name => Write(name));
+        Write("praetor-move/node-id", "id");
+        Switch();
+        _files.Store(MoveUnderWay.First.Next(MovePhase.Finished));
+
+        _files.PrepareOrdinaryStart([]);
+
+        Assert.Equal("id", File.ReadAllText(PathOf("node-id")));
+        Assert.Empty(NamesIn("raft"));
+    }
+
     [Fact]
     public void The_finish_sets_aside_what_is_of_Consul_and_nothing_else()
     {

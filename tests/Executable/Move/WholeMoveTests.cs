@@ -121,7 +121,7 @@ public sealed class WholeMoveTests : IDisposable
             await _cluster.SetAsideAsync(node);
             string kept = node == "c1" ? "services" : "raft";
             Assert.NotEmpty(Directory.GetFileSystemEntries(_cluster.PathOf(node, $"consul-before-move/{kept}")));
-            Assert.False(Path.Exists(_cluster.PathOf(node, kept)));
+            Assert.Empty(Directory.Exists(_cluster.PathOf(node, kept)) ? Directory.GetFileSystemEntries(_cluster.PathOf(node, kept)) : []);
         }
 
         Assert.DoesNotContain(Unfinished, (await _cluster.ExpectAsync("c1", "GET /v1/operator/doctor")).Body, StringComparison.Ordinal);
