@@ -67,6 +67,8 @@ public sealed class AuthorityControl(ServerRuntime server, IReadOnlyDictionary<s
             throw new AuthorityRefusedException("the root is that of the primary datacenter: replace it there, then drop the old one here");
         if (replacesActive && configuration is not { Provider: BuiltInAuthority.Name, Values.PrivateKey.Length: 0 })
             throw new AuthorityRefusedException("the settings of the CA decide its root: set those of a new one, then drop the old one");
+        if (Signer.IsOfSecondary(current) && providers.GetValueOrDefault(configuration.Provider) is SecondaryAuthority secondary)
+            await secondary.NeedRootOfPrimaryAsync(active.Certificate, cancellation).ConfigureAwait(false);
         CertificateAuthority next = replacesActive
             ? await NextAsync(current with { Roots = [] }, configuration, cancellation).ConfigureAwait(false)
             : current with { Roots = [active] };

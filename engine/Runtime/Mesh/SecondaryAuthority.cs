@@ -56,6 +56,14 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
     /// <inheritdoc/>
     public Task<string> SignAuthorityAsync(byte[] csr, PublicKey key, CertificateAuthority current, CancellationToken cancellation) => throw new AuthorityRefusedException("not the primary datacenter");
 
+    /// <summary>Checks that a root is the primary's. Otherwise it may be the one that the primary has dropped.</summary>
+    /// <exception cref="AuthorityRefusedException">It is not, or the primary does not answer.</exception>
+    public async Task NeedRootOfPrimaryAsync(string certificate, CancellationToken cancellation)
+    {
+        if ((await AskAsync(null, TimeSpan.Zero, cancellation).ConfigureAwait(false)).Certificate != certificate)
+            throw new AuthorityRefusedException("this datacenter does not have the root of the primary yet. Nothing is dropped: try again");
+    }
+
     /// <summary>Completes when the primary datacenter has another root. Never fails.</summary>
     public async Task NextRootAsync(CancellationToken cancellation)
     {

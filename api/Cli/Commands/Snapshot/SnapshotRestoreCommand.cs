@@ -57,6 +57,7 @@ internal sealed class SnapshotRestoreCommand : ClientCommand
             Task<string?> contents = archive.CanSeek
                 ? Task.Run(() => SnapshotContents.Describe(path), cancellation)
                 : Task.FromResult<string?>(null);
+            MeshRoots before = await MeshRoots.ReadAsync(client, cancellation).ConfigureAwait(false);
             ApiAnswer answer;
             using (Progress.Of(io, "Sending", archive, after: "The servers verify and restore it"))
                 answer = await client.UploadAsync(query, archive, cancellation).ConfigureAwait(false);
@@ -67,6 +68,8 @@ internal sealed class SnapshotRestoreCommand : ClientCommand
             // Scripts match standard output.
             if (described is not null)
                 io.Error.WriteLine(described);
+            if (before.Ids.Length > 0 && (await MeshRoots.ReadAsync(client, cancellation).ConfigureAwait(false)).AddsTo(before))
+                io.Error.WriteLine("The mesh trusts a former root again. If rotate mesh-ca had dropped it, run that again.");
             using var report = answer.ReadJson(out _);
             if (report is not null && answer.Body.Length > 0)
                 ImportText.Print(io.Out, report.RootElement);

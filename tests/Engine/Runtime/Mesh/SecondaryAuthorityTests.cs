@@ -57,6 +57,35 @@ public sealed class SecondaryAuthorityTests : IAsyncLifetime
         Assert.Equal(_primary.Authority.Now.ActiveRoot!.Id, _second.Authority.Now.ActiveRoot!.Id);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_root_is_dropped_while_the_primary_has_another_one_or_is_silent(bool isSilent)
+    {
+        ValueTask<ReadOnlyMemory<byte>> AskRebuiltAsync(ReadOnlyMemory<byte> request, TimeSpan wait, CancellationToken cancellation) =>
+            isSilent ? throw new IOException("no path")
+            : new PrimaryAuthority(_rebuilt.Server, _rebuilt.Authority.Providers, callers: null).AnswerAsync(request, cancellation);
+        using AuthorityControl control = ControlOf(AskRebuiltAsync);
+
+        await Assert.ThrowsAsync<AuthorityRefusedException>(() => control.DropRootsAsync(false, "", CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task Former_roots_are_dropped_when_the_primary_has_the_same_one()
+    {
+        using AuthorityControl control = ControlOf(AskAsync);
+
+        await control.DropRootsAsync(false, "", CancellationToken.None);
+
+        Assert.Equal(_primary.Authority.Now.ActiveRoot!.Id, Assert.Single(_second.Authority.Now.Roots).Id);
+    }
+
+    private AuthorityControl ControlOf(PrimaryAuthorityCall ask)
+    {
+        var secondary = new SecondaryAuthority(_second.Authority.Providers[BuiltInAuthority.Name], ask, static () => "", _second.Time);
+        return new(_second.Server, new Dictionary<string, IAuthorityProvider> { [BuiltInAuthority.Name] = secondary }, _second.Time, _log);
+    }
+
     private async Task FollowAsync()
     {
         var secondary = new SecondaryAuthority(_second.Authority.Providers[BuiltInAuthority.Name], AskAsync, static () => "", _second.Time);

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 
@@ -24,19 +23,14 @@ internal sealed class MeshRootCommand : ClientCommand
         call.RequireAtMost(0);
         using ConsulClient client = Connect(call);
         bool keepsActive = _keepsActive.Get(call.Flags);
-        string[] before = await RootsAsync(client, cancellation);
+        string[] before = (await MeshRoots.ReadAsync(client, cancellation)).Ids;
         ApiQuery query = new ApiQuery("/v1/connect/ca/trust").WithFlag("replace", !keepsActive);
         if (await client.SendAsync(HttpMethod.Delete, query, null, cancellation) is { Error: { } error } refused)
             return call.Io.Fail($"Error replacing the root: {(refused.IsNotFound ? "the servers have an older release" : error)}");
-        if (await RootsAsync(client, cancellation) is not [var only] || (!keepsActive && before.Contains(only)))
+        if ((await MeshRoots.ReadAsync(client, cancellation)).Ids is not [var only] || (!keepsActive && before.Contains(only)))
             return call.Io.Fail("The cluster still lists a former root. Run this again.");
         call.Io.Out.WriteLine("The mesh has one root, and trusts no former one. Agents renew their certificates within 30 seconds.");
+        call.Io.Error.WriteLine("An Envoy whose -grpc-ca-file is a root of the mesh needs a new bootstrap now: it cannot connect again.");
         return ExitCode.Success;
-    }
-
-    private static async Task<string[]> RootsAsync(ConsulClient client, CancellationToken cancellation)
-    {
-        using JsonDocument? json = (await client.GetAsync(new ApiQuery("/v1/connect/ca/roots"), cancellation)).ReadJson(out _);
-        return [.. json?.RootElement.Field("Roots").Elements().Select(static root => root.Text("ID")) ?? []];
     }
 }
