@@ -118,7 +118,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         RenewCertificate();
         whenWhole?.Invoke(http.Server);
         _autoReload.Start(reload.RunAsync);
-        SecretsTag.Start(context, certificates, datacenter.Pools);
+        SecretsTag.Start(context, certificates, datacenter.Pools, services.Agent);
         proxies?.PassOnAtStop();
         _isServing = true;
         return new AgentHost(context, http, leave, reload, telemetry.Store) { Proxies = proxies };

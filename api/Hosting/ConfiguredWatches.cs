@@ -11,6 +11,9 @@ internal sealed class ConfiguredWatches(AgentContext context, LocalAgent agent) 
 {
     private WatchRunner? _running;
 
+    /// <summary>The tokens of the watches that run. Secret.</summary>
+    public IReadOnlyList<string> Tokens { get; private set; } = [];
+
     /// <summary>Starts the configured watches.</summary>
     /// <exception cref="AgentStartException">A watch is invalid.</exception>
     public async Task StartAsync()
@@ -44,6 +47,7 @@ internal sealed class ConfiguredWatches(AgentContext context, LocalAgent agent) 
             _running = WatchRunner.Start(
                 watches, () => OwnHttpClient.SettingsOf(context), context.Loggers, context.Time, () => agent.NextAccessChange);
 
+        Tokens = watches.ConvertAll(static watch => watch.Parameters.Token);
         return null;
     }
 

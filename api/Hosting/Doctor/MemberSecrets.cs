@@ -44,18 +44,23 @@ internal sealed class MemberSecrets(IReadOnlyList<Member> members, IReadOnlyList
 
     private X509Certificate2[] IssuersOf(UsedSecrets used) => Array.FindAll(_authorities, each => used.IsIssuedBy(each.Subject));
 
+    /// <summary>False where that cannot be known.</summary>
+    private bool IsDead(string mark) => acl is { Tokens.Count: <= MaxTokens }
+        && !(_valid ??= [.. acl.Tokens.All().Select(static token => UsedSecrets.MarkOf(token.SecretId))]).Contains(mark);
+
     private IEnumerable<Symptom> FaultsOf(Member member, UsedSecrets used, X509Certificate2[][] issuers)
     {
         if (used.HasKey && keys.Count > 0 && !keys.Any(used.Uses))
             yield return new(SymptomKind.StaleKey, member.Name);
         bool isGuessed = IsServer(member) && !member.Tags.ContainsKey(UsedSecrets.DetailsTag);
-        foreach ((string name, string mark) in isGuessed || acl is null || acl.Tokens.Count > MaxTokens ? [] : used.Tokens)
+        foreach ((string name, string mark) in isGuessed ? [] : used.Tokens)
         {
-            _valid ??= [.. acl!.Tokens.All().Select(static token => UsedSecrets.MarkOf(token.SecretId))];
-            if (name is not (AgentTokens.Replication or UsedSecrets.InitialManagement) && !_valid.Contains(mark))
+            if (name is not (AgentTokens.Replication or UsedSecrets.InitialManagement) && IsDead(mark))
                 yield return new(SymptomKind.DeadToken, member.Name, name);
         }
 
+        foreach (Holding holding in used.ClusterHoldings.Where(each => member.Status == MemberStatus.Alive && IsDead(each.Mark)))
+            yield return new(SymptomKind.DeadHolding, member.Name, holding.Name);
         if (Array.Exists(issuers, some => Array.TrueForAll(some, used.Lacks)))
             yield return new(SymptomKind.LacksAuthority, member.Name);
         bool isVerified = IsServer(member) ? tls.Settings.IsOutgoing : tls.Settings.VerifyIncoming;

@@ -153,7 +153,20 @@ internal sealed class GossipPools
                 OwnMember.WithIfRoom(tags, KnownCluster.Tag, _clusterChanged);
             if (_troubles.Length > 0)
                 OwnMember.WithIfRoom(tags, RegistrationTroubles.Tag, _troubles);
+            if (_secrets is { Held: [_, ..] held })
+                AddHoldings(tags, held);
             Lan.Loop.SetTags(tags);
+        }
+    }
+
+    /// <summary>Leaves out the last entries until the tag fits.</summary>
+    private static void AddHoldings(SortedList<string, string> tags, string held)
+    {
+        List<string> entries = [.. Holding.In(held).Select(static each => each.Entry)];
+        while (!OwnMember.WithIfRoom(tags, UsedSecrets.HoldingsTag, held).ContainsKey(UsedSecrets.HoldingsTag) && entries.Count > 0)
+        {
+            entries.RemoveAt(entries.Count - 1);
+            held = string.Join(',', entries.Append(Holding.More));
         }
     }
 

@@ -1,6 +1,7 @@
 using Praetor.Api.Config;
 using Praetor.Core.Background;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Agent;
 using Praetor.Transport.Tls;
 using static Praetor.Api.Hosting.Gossip.UsedSecrets;
 
@@ -10,22 +11,22 @@ namespace Praetor.Api.Hosting.Gossip;
 internal static class SecretsTag
 {
     /// <summary>Keeps the tags up to date until the agent stops. An agent without any secret has none.</summary>
-    public static void Start(AgentContext context, AgentCertificates certificates, GossipPools pools)
+    public static void Start(AgentContext context, AgentCertificates certificates, GossipPools pools, LocalAgent agent)
     {
         if (!context.Config.Acl.Enabled && pools.Lan.Keys.Count == 0 && !certificates.Rpc.Settings.IsOutgoing)
             return;
+        var holdings = new OwnHoldings(context, agent, pools);
         context.Duties.Loop("secrets tag", async cancellation =>
         {
             while (true)
             {
-                pools.PublishSecrets(new(string.Join(',', InUse(context, certificates.Rpc).Select(MarkOf)),
-                    DetailsOf(context, certificates)));
+                string marks = string.Join(',', InUse(context, certificates.Rpc).Select(MarkOf));
+                var used = new UsedSecrets(marks, DetailsOf(context, certificates));
+                pools.PublishSecrets(context.Config.Acl.Enabled ? used with { Held = holdings.Report(used) } : used);
                 await context.Time.Delay(TimeSpan.FromSeconds(1), cancellation).ConfigureAwait(false);
             }
         });
     }
-
-    private static bool IsRandom(string token) => Guid.TryParse(token, out _);
 
     private static IEnumerable<string> InUse(AgentContext context, TlsContext tls) =>
     [
@@ -43,6 +44,7 @@ internal static class SecretsTag
             : config.Server ? config.Acl.Tokens.GetValueOrDefault(name, "") : "")];
         static string If(bool holds, char trait) => holds ? $"{trait}" : "";
         return string.Concat(tokens.Select(token => IsRandom(token) ? $"{ClaimOf(context.Config.NodeName, token)}," : ","))
+            + If(context.Config.Acl.Enabled, ReportsHoldings)
             + If(tls.IsOutgoing, VerifiesServers) + If(tls.CertFile != tls.KeyFile, HasKeyFile) + If(certificates.AreRefused, RefusesFiles)
             + (context.Config.Acl.EnableTokenPersistence ? If(own.HasChanges || config.Acl.PrefersConfiguredTokens, HasPersistedToken)
                 : If(own.HasChanges, HasUnsavedToken))

@@ -5,13 +5,16 @@ using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Hosting.Gossip;
 
-/// <summary>What a member tells of its secrets in two gossip tags, as short hashes (cli 13.2). Immutable.</summary>
+/// <summary>What a member tells of its secrets in gossip tags, as short hashes (cli 13.2). Immutable.</summary>
 /// <param name="Marks">Its configured gossip key; its agent and DNS tokens; the CAs that it trusts; the issuer of its certificate.</param>
 /// <param name="Details">Each of its <see cref="TokenNames"/> as a <see cref="ClaimOf"/>, and then its traits as letters.</param>
 internal sealed record UsedSecrets(string Marks, string Details)
 {
     public const string MarksTag = "uses";
     public const string DetailsTag = "uses_tokens";
+
+    /// <summary>Has the entries of <see cref="Holding"/>. An agent without any lacks it.</summary>
+    public const string HoldingsTag = "holds";
 
     /// <summary>The agent and DNS tokens of a client, for the doctor of release 0.3.0.</summary>
     public const string OlderTag = "uses_acl";
@@ -33,8 +36,11 @@ internal sealed record UsedSecrets(string Marks, string Details)
     /// <summary>It uses one that a reload would drop.</summary>
     public const char HasUnsavedToken = 'v';
 
-    /// <summary>It uses a token that is no UUID. That has no mark, because it could be guessed from its hash.</summary>
+    /// <summary>It uses a token that is no UUID, and so has no mark.</summary>
     public const char HasChosenToken = 'x';
+
+    /// <summary>It reports its <see cref="Holdings"/>, which release 0.4.0 does not.</summary>
+    public const char ReportsHoldings = 'h';
 
     private const int MarkLength = 10;
 
@@ -42,7 +48,20 @@ internal sealed record UsedSecrets(string Marks, string Details)
     public static IReadOnlyList<string> TokenNames { get; } =
         [AgentTokens.Agent, AgentTokens.Dns, AgentTokens.Default, AgentTokens.Replication, AgentTokens.FileRegistration, InitialManagement];
 
+    /// <summary>The value of <see cref="HoldingsTag"/>.</summary>
+    public string Held { get; init; } = "";
+
     public bool IsReported => Marks.Length > 0;
+
+    public IEnumerable<Holding> Holdings => Holding.In(Held);
+
+    /// <summary>Its holdings of tokens of the cluster.</summary>
+    public IEnumerable<Holding> ClusterHoldings => Holdings.Where(static each => each.Holder != Holder.Recovery);
+
+    /// <summary>The marks of all tokens of the cluster that it reports.</summary>
+    public IEnumerable<string> AllTokens => Tokens.Values.Concat(ClusterHoldings.Select(static each => each.Mark));
+
+    public bool MayHoldMore => !Has(ReportsHoldings) || Held.EndsWith(Holding.More, StringComparison.Ordinal);
 
     /// <summary>The marks of its tokens, by name.</summary>
     public Dictionary<string, string> Tokens =>
@@ -60,6 +79,9 @@ internal sealed record UsedSecrets(string Marks, string Details)
     /// <summary>False for a client with <c>auto_encrypt</c>, too.</summary>
     public bool HasCertificateFile => IsReported && !IsIssuedBy("");
 
+    /// <summary>Only such a token gets a mark. Another could be guessed from its hash.</summary>
+    public static bool IsRandom(string token) => Guid.TryParse(token, out _);
+
     public static string MarkOf(string secret) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(secret)), 0, MarkLength / 2);
 
@@ -73,7 +95,8 @@ internal sealed record UsedSecrets(string Marks, string Details)
     {
         string marks = tag(MarksTag) ?? "";
         string older = tag(OlderTag) ?? (marks.Split(',') is [_, var agent, var dns, _, _, ..] ? $"{agent},{dns}" : ",");
-        return new(marks, tag(DetailsTag) ?? (marks.Length > 0 ? $"{older},,,,,{VerifiesServers}" : ""));
+        string details = tag(DetailsTag) ?? (marks.Length > 0 ? $"{older},,,,,{VerifiesServers}" : "");
+        return new(marks, details) { Held = tag(HoldingsTag) ?? "" };
     }
 
     public bool Has(char trait) => Details.AsSpan(Details.LastIndexOf(',') + 1).Contains(trait);

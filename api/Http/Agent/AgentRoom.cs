@@ -54,6 +54,8 @@ public static class AgentRoom
         var members = new MemberEndpoints(parts);
         // GET /v1/agent/members: Lists the members of the gossip pool as this agent sees them.
         routes.Map("GET", "/v1/agent/members", members.ListAsync, any);
+        // GET /v1/internal/members: Lists the members of the gossip pool of any datacenter.
+        routes.Map("GET", "/v1/internal/members", members.ListAsync, any with { HasDatacenter = true });
         // PUT /v1/agent/join/: Joins the cluster of the agent at an address.
         routes.Map("PUT", "/v1/agent/join/", members.JoinAsync, write);
         // PUT /v1/agent/force-leave/: Marks a failed member as having left.

@@ -41,16 +41,16 @@ public static class Topics
     internal const string Disk = "disk";
     internal const string Sync = "sync";
     internal const string Memory = "memory";
-    internal const string Certificates = "certificates";
-    internal const string Tokens = "tokens";
     internal const string Catalog = "catalog";
     internal const string Mesh = "mesh";
     internal const string Kubernetes = "kubernetes";
-    internal const string Encryption = "encryption";
     internal const string Acl = "acl";
     internal const string Backups = "backups";
     internal const string Settings = "settings";
     internal const string Duties = "duties";
+
+    /// <summary>The topics of secrets, by which a rotation is judged.</summary>
+    public const string Certificates = "certificates", Tokens = "tokens", Encryption = "encryption";
 
     /// <summary>The move from Consul. An agent in front of Consul has no other topic.</summary>
     public const string Move = "move";

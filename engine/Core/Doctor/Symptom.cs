@@ -74,6 +74,9 @@ public enum SymptomKind : byte
 
     /// <summary>A proxy of the node passes calls without its external authorizer. The detail names it.</summary>
     MissingAuthorizer = 23,
+
+    /// <summary>A token that the node holds outside of acl.tokens does not exist. The detail says what holds it.</summary>
+    DeadHolding = 24,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

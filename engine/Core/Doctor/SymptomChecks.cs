@@ -9,6 +9,7 @@ internal static class SymptomChecks
 
     private const string Sync = "Run `praetor init -sync` beside the directory of `init`, or repeat the last rotation with its -out "
         + "(runbooks/rotate.md).";
+    private const string DeleteKeyring = "delete serf/*.keyring in its data directory (after a move from Consul, in praetor-move there)";
     private const string Stolen = "follow runbooks/stolen-host.md (`praetor evict NAME`).";
     private const string RenewToken = $"{Sync} If you have revoked the token, run `praetor rotate tokens` in place of that. "
         + "Otherwise put a valid token into acl.tokens.";
@@ -39,6 +40,10 @@ internal static class SymptomChecks
             case SymptomKind.DeadToken:
                 found.Add(true, Topics.Tokens, node, $"The {symptom.Detail} token does not exist, or has expired.", RenewToken);
                 break;
+            case SymptomKind.DeadHolding:
+                found.Warn(Topics.Tokens, node, $"An agent holds a token that does not exist, for {symptom.Detail}.",
+                    "Give it a valid token: edit the file and reload, or register it again. Until then it cannot change or read anything.");
+                break;
             case SymptomKind.StoppedByToken:
                 found.Warn(Topics.Tokens, node, "Client agents cannot start: their token does not exist, or lacks node:write.", RenewToken);
                 break;
@@ -68,7 +73,7 @@ internal static class SymptomChecks
             case SymptomKind.MissedRotation:
                 found.Warn(Topics.Members, node, "Failed agents have missed a rotation, and cannot return with their old secrets.",
                     "Unless the host was stolen, run `praetor init -sync -also=NAME`, or give it its files from the last -out. Then "
-                    + "delete serf/*.keyring in its data directory, and restart the agent. Remove one that is gone with `force-leave`.");
+                    + $"{DeleteKeyring}, and restart the agent. Remove one that is gone with `force-leave`.");
                 break;
             case SymptomKind.UnfinishedChange:
                 found.Warn(Topics.Settings, [], $"{symptom.Detail}, and has not ended: old and new secrets may both be valid.",
@@ -76,7 +81,7 @@ internal static class SymptomChecks
                 break;
             case SymptomKind.Undecryptable:
                 found.Warn(Topics.Encryption, node, $"Gossip from {symptom.Detail} cannot be decrypted: that host uses another key.",
-                    "If it belongs here, correct its encrypt, delete serf/*.keyring in its data directory, and restart it. If the servers "
+                    $"If it belongs here, correct its encrypt, {DeleteKeyring}, and restart it. If the servers "
                     + "were rebuilt with an old key, see runbooks/restore.md. Block an evicted host in the firewall.");
                 break;
             case SymptomKind.Redirected:

@@ -29,6 +29,13 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
 
     public Journal Journal { get; } = new(folder, api);
 
+    public KeptRights Rights { get; } = new(folder, api);
+
+    public OtherDatacenters Others => field ??= new(this);
+
+    /// <summary>The topics of the doctor that judge the result.</summary>
+    public HashSet<string> Judged { get; } = [];
+
     /// <summary>The words that continue it.</summary>
     public required string Command { get; init; }
 
@@ -73,7 +80,8 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
     public async Task<List<ListedMember>> ConnectAsync(string avoided = "", bool takesRetired = false)
     {
         await api.ConnectAsync(avoided);
-        string[] tokens = [api.Token, folder.Read(ManagementToken), .. takesRetired || Journal.Command.Length > 0 ? folder.Retired : []];
+        bool mayFollowRestore = takesRetired || WasDone || Journal.Command.Length > 0;
+        string[] tokens = [api.Token, folder.Read(ManagementToken), .. mayFollowRestore ? folder.Retired : []];
         foreach (string token in tokens.Where((token, at) => at == 0 || token.Length > 0).Distinct())
         {
             if (await api.FindAsync("/v1/operator/autopilot/configuration", token) is null)
@@ -95,6 +103,10 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
                 + $"file. After a restore, run {io.ProgramName} init -sync. "
                 + $"An outdated copy is refreshed by {io.ProgramName} init -adopt.");
     }
+
+    /// <summary>Returns the members of all datacenters, also those that have left, without the evicted one.</summary>
+    public async Task<List<ListedMember>> EverywhereAsync() =>
+        [.. (await api.MembersAsync(withLeft: true)).Where(member => member.Name != Evicted), .. await Others.MembersAsync()];
 
     /// <summary>Refuses to begin with a member that would never be seen with a new secret, or that a reload would break.</summary>
     public void NeedReports(IEnumerable<ListedMember> members, bool writesTokens = false, bool writesCertificates = false)
@@ -142,6 +154,8 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
             folder.AddLines(Done, [Command]);
         if (_isNumbered)
             await Journal.EndAsync();
+        if (Judged.Count > 0 && Report.Broken.Count == 0)
+            await Verdict.JudgeAsync(this, Judged);
         return Report.End(IsRepeat ? "unchanged" : "done");
     }
 

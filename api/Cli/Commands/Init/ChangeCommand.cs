@@ -20,7 +20,8 @@ internal abstract class ChangeCommand : FolderCommand
         _dryRun = Declare(new BoolFlag("dry-run", "Shows the steps of a change, and changes nothing."));
         _ssh = Declare(new StringFlag("ssh", "Command that runs its input in a root shell of a member: %h is the node or host name, "
             + $"and %a the address. With -ssh=none, you copy the files while the command waits. The default is: {Ssh}", unset: Ssh));
-        _skip = Declare(new StringFlag("skip", "Members that a change does not wait for, separated by commas."));
+        _skip = Declare(new StringFlag("skip", "Members that a change does not wait for, separated by commas. "
+            + "NODE.DC is one of another datacenter, and *.DC all of them."));
         _id = !hasOut ? null
             : Declare(new StringFlag("id", "Names this change, such as 2027-q1. A finished change of that name is not made again."));
         _timeout = Declare(new DurationFlag("timeout", "How long a step waits for members. The default is 2m."

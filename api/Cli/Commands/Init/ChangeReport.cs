@@ -29,6 +29,9 @@ internal sealed class ChangeReport(CliIo io, bool isJson)
     /// <summary>Live members with a dead secret that the change could not replace, with the reason.</summary>
     public SortedDictionary<string, string> Broken { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>What the doctor still finds at the end.</summary>
+    public List<string> Findings { get; } = [];
+
     public static string Lines(SortedDictionary<string, string> reasons) =>
         string.Concat(reasons.Keys.Select(name => $"\n  {CliOutput.Plain($"{name}: {reasons[name]}")}"));
 
@@ -51,7 +54,10 @@ internal sealed class ChangeReport(CliIo io, bool isJson)
         Notes.ForEach(Line);
         if (Missed.Count > 0)
             Line($"Not reached:{Lines(Missed)}\n{Remedy}");
-        return Broken.Count > 0 ? Fail($"These members still do not work:{Lines(Broken)}") : Json(status, ExitCode.Success);
+        string findings = string.Concat(Findings.Select(static each => $"\n  {CliOutput.Plain(each)}"));
+        return Broken.Count > 0 ? Fail($"These members still do not work:{Lines(Broken)}")
+            : Findings.Count > 0 ? Fail($"The doctor still finds:{findings}")
+            : Json(status, ExitCode.Success);
     }
 
     public int Wait(List<ListedMember> members, OutFolder folder, string shown)

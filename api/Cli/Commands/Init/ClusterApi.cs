@@ -10,9 +10,15 @@ using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
 
-/// <summary>A member of the LAN pool.</summary>
+/// <summary>A member of a LAN pool. The name of one in another datacenter is NODE.DATACENTER.</summary>
 internal sealed record ListedMember(string Name, string Address, bool IsAlive, UsedSecrets Secrets)
 {
+    /// <summary>Its name in its own datacenter.</summary>
+    public string Node { get; init; } = Name;
+
+    /// <summary>True in another datacenter than the asked one.</summary>
+    public bool IsForeign => Node != Name;
+
     public bool IsServer { get; init; }
 
     public bool HasLeft { get; init; }
@@ -102,6 +108,10 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
         return json?.RootElement.Clone() ?? throw new IOException(error);
     }
 
+    /// <summary>Returns a target for another datacenter; empty means the asked one.</summary>
+    public static string In(string datacenter, string path) =>
+        datacenter.Length == 0 ? path : $"{path}?dc={Uri.EscapeDataString(datacenter)}";
+
     /// <summary>Returns an object that is to be changed; null if there is none.</summary>
     public async Task<JsonObject?> FindAsync(string target, string? token = null) =>
         await SendAsync(HttpMethod.Get, target, token: token) is { Status: not (403 or 404) } found
@@ -109,11 +119,15 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
             : null;
 
     /// <summary>Returns the members that are alive or have failed, and if wanted those that have left.</summary>
-    public async Task<List<ListedMember>> MembersAsync(bool withLeft = false)
+    public async Task<List<ListedMember>> MembersAsync(bool withLeft = false) =>
+        MembersIn(await GetAsync("/v1/agent/members")).FindAll(member => withLeft || !member.HasLeft);
+
+    /// <summary>Reads a list of members.</summary>
+    public static List<ListedMember> MembersIn(JsonElement list)
     {
         const int Alive = 1, Failed = 4;
         List<ListedMember> members = [];
-        foreach (JsonElement each in (await GetAsync("/v1/agent/members")).Elements())
+        foreach (JsonElement each in list.Elements())
         {
             JsonElement tags = each.Field("Tags");
             var used = UsedSecrets.Of(name => tags.Text(name) is [_, ..] value ? value : null);
@@ -126,7 +140,7 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
             });
         }
 
-        return members.FindAll(member => withLeft || !member.HasLeft);
+        return members;
     }
 
     /// <summary>Returns the gossip key that most members send with; null if gossip is not encrypted.</summary>

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Config;
 using Praetor.Runtime.Acl;
@@ -57,7 +58,7 @@ internal sealed class ClusterDirectory(string path) : WorkFolder(path)
 
     public override string? TokenOf(ListedMember member, string name) => name switch
     {
-        _ when member is { IsServer: true, HasLeft: true } => null,
+        _ when member is { IsServer: true, HasLeft: true } or { IsForeign: true } => null,
         AgentTokens.Agent => AgentFile.Get(TextIn(FolderOf(member)), HostEdit.Tokens + name),
         AgentTokens.Dns => AgentFile.Get(TextIn(PathOf(Clients)), HostEdit.Tokens + name),
         _ => null,
@@ -103,13 +104,17 @@ internal sealed class ClusterDirectory(string path) : WorkFolder(path)
         DurableFile.Discard(Path.Join(place, KeyPair));
     }
 
-    /// <summary>Returns a new certificate and key for a server.</summary>
+    /// <summary>Returns a new certificate and key for a server. Without the key of the CA, it is the operator's own.</summary>
     public string KeyPairOf(NewServer server, TimeProvider time)
     {
         string commonName = $"server.{AgentFile.Get(TextIn(PathOf(Clients)), "datacenter")}.consul";
-        using X509Certificate2 root = Signer()
-            ?? throw new IOException($"{AuthorityKey} is not the key of the CA. Put that key there, or make a new CA with rotate ca.");
-        return NewKeyPair(root, commonName, server.Names(commonName), time);
+        using X509Certificate2? root = Signer();
+        if (root is not null)
+            return NewKeyPair(root, commonName, server.Names(commonName), time);
+        string own = Path.Join(OwnCertificates, $"{server.Folder}.pem");
+        string? fault = Read(own).Length == 0 ? "does not exist" : FaultOf(Read(own), commonName, time.GetUtcNow());
+        return fault is null ? Read(own) + "\n" : throw new IOException($"The directory lacks the key of the CA, and its {own} {fault}. "
+            + $"Put a certificate of your CA for {commonName} there, with its key. Or put the key of the CA into {AuthorityKey}.");
     }
 
     public static void Move(string from, string to)
@@ -123,6 +128,24 @@ internal sealed class ClusterDirectory(string path) : WorkFolder(path)
     {
         if (Directory.Exists(folder))
             Directory.Delete(folder, recursive: true);
+    }
+
+    /// <summary>Returns why agents would refuse a server's certificate and key, or null.</summary>
+    private string? FaultOf(string pair, string name, DateTimeOffset now)
+    {
+        try
+        {
+            using X509Certificate2 certificate = X509Certificate2.CreateFromPem(pair, pair);
+            List<X509Certificate2> issuers = [.. Authorities, .. Pem.Read(pair).Skip(1)];
+            return !certificate.MatchesHostname(name) ? "has other names"
+                : certificate.NotAfter.ToUniversalTime() <= now.UtcDateTime ? "has expired"
+                : !issuers.Exists(each => each.Subject == certificate.Issuer) ? $"is of no CA in {Authority}"
+                : null;
+        }
+        catch (Exception unfit) when (unfit is CryptographicException or ArgumentException)
+        {
+            return "has no certificate with its key";
+        }
     }
 
     private static void EditFile(string place, Func<string, string> edit)

@@ -24,6 +24,12 @@ internal static class ClusterFiles
     public const string Serial = "serial";
     public const string Unfinished = "unfinished";
 
+    /// <summary>The file of <see cref="KeptRights"/>.</summary>
+    public const string Rights = "rights.json";
+
+    /// <summary>Has HOST.pem with the certificate and key of a server, where the operator's own CA has issued them.</summary>
+    public const string OwnCertificates = "certificates";
+
     /// <summary>The rotations that have ended, with their ids.</summary>
     public const string Done = "done";
 

@@ -26,9 +26,9 @@ internal sealed record LiveToken(string Secret, string Accessor, string Descript
 internal static class ClusterTokens
 {
     /// <summary>Returns all tokens; none if access control is off.</summary>
-    public static async Task<List<LiveToken>> TokensAsync(this ClusterApi api)
+    public static async Task<List<LiveToken>> TokensAsync(this ClusterApi api, string datacenter = "")
     {
-        if (await api.SendAsync(HttpMethod.Get, "/v1/acl/tokens") is not { Status: not 401 } answer)
+        if (await api.SendAsync(HttpMethod.Get, ClusterApi.In(datacenter, "/v1/acl/tokens")) is not { Status: not 401 } answer)
             return [];
         using JsonDocument json = JsonDocument.Parse(ClusterApi.Checked(answer).Body);
         List<LiveToken> tokens = [];
@@ -52,13 +52,12 @@ internal static class ClusterTokens
         api.FindAsync($"/v1/acl/policy/name/{Uri.EscapeDataString(name)}");
 
     /// <summary>
-    /// Creates a token with the permissions that its predecessor has now, or else with a policy of its name, if it has one.
+    /// Creates a token with the permissions in the fields of another, or else with a policy of its name, if it has one.
     /// </summary>
-    public static async Task CreateAsync(this ClusterApi api, InitialToken token, string? predecessor = null)
+    public static async Task CreateAsync(this ClusterApi api, InitialToken token, JsonObject? fields = null)
     {
         if (await api.TokenAsync(token.Secret) is not null)
             return;
-        JsonObject? fields = predecessor is null ? null : await api.TokenAsync(predecessor);
         if (fields is null && token.Name.Length == 0)
             return;
         if (fields is null)

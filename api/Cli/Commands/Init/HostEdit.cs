@@ -15,6 +15,9 @@ internal sealed record HostEdit
     /// <summary>Values in HCL, by key: the gossip key, and tokens.</summary>
     public Dictionary<string, string> Settings { get; init; } = [];
 
+    /// <summary>New secrets by the old ones, for the services, checks and watches in any of its files.</summary>
+    public Dictionary<string, string> Successors { get; init; } = [];
+
     /// <summary>Edits the file that init has written for the host. Optional.</summary>
     public Func<string, string>? OwnFile { get; init; }
 
@@ -24,7 +27,7 @@ internal sealed record HostEdit
     /// <summary>Returns a new certificate and key, given the file of its certificate if that is known. Optional.</summary>
     public Func<string?, string>? KeyPair { get; init; }
 
-    public bool NeedsReload => Settings.Count > 0 || Trusted is not null || KeyPair is not null;
+    public bool NeedsReload => Settings.Count + Successors.Count > 0 || Trusted is not null || KeyPair is not null;
 
     /// <summary>Returns the texts of the small files for some of the settings, by name.</summary>
     /// <param name="keys">The settings.</param>

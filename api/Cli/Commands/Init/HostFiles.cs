@@ -49,6 +49,12 @@ internal sealed class HostFiles
             next[file.Path] = file.Path is Configuration or BesidePackage ? edit.OwnFile?.Invoke(text) ?? text : text;
         }
 
+        foreach (HostFile file in _configuration.Where(_ => edit.Successors.Count > 0))
+        {
+            next[file.Path] = edit.Successors.Keys.Aggregate(next.GetValueOrDefault(file.Path, file.Text),
+                (text, old) => text.Replace(old, edit.Successors[old], StringComparison.Ordinal));
+        }
+
         // What JSON sets, or an older name of a key, or nothing, is overridden.
         bool IsEdited(string key) => _parsed.FindLastIndex(file => AgentFile.Has(file, key)) is >= 0 and int at
             && IsHcl(_configuration[at].Path);

@@ -61,6 +61,13 @@ internal sealed class Journal(WorkFolder folder, ClusterApi api)
     /// <summary>Returns such a value if it was made; otherwise empty.</summary>
     public string Find(string name) => folder.Read(Path.Join(Unfinished, $"{name}.kept"));
 
+    /// <summary>True if the cluster lacks the end of this folder's last change, as after the restore of an older snapshot.</summary>
+    public async Task<bool> IsTakenBackAsync() => Last is { } last && (await ReadAsync(api)).Entry is var entry
+        && (entry.Number < last || (entry.Number == last && entry.Command.Length > 0));
+
+    /// <summary>Tells the cluster that it has this folder's last change again.</summary>
+    public async Task CatchUpAsync() => await PutAsync(api, $"?cas={(await ReadAsync(api)).Index}", $"{Last}");
+
     public bool Owns(ChangeEntry entry) => entry.Owner.Length > 0 && entry.Owner == Find("owner");
 
     /// <summary>Refuses a folder that does not know the last change of the cluster. Returns as <see cref="ReadAsync"/>.</summary>

@@ -16,6 +16,9 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
     private HashSet<string> _retired = [];
     private List<ListedMember> _members = [];
 
+    /// <summary>The secrets that have successors, by their marks.</summary>
+    private Dictionary<string, string> _replaced = [];
+
     /// <summary>True to take a deleted initial_management token out of the files, because the next leader would create it again.</summary>
     public bool ClearsInitialManagement { get; init; }
 
@@ -24,22 +27,35 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
     {
         _seen.Clear();
         _retired = [.. change.Folder.Retired];
-        bool IsServed(ListedMember member) => (member.Secrets.IsReported || successors.Count == 0)
-            && Changes(member, withOthers: member.Secrets.Has(UsedSecrets.HasUnsavedToken)).Count == 0;
-        await new Spreading(change, EditOf, IsServed) { Prepare = LearnAsync }.RunAsync();
+        _replaced = successors.Keys.DistinctBy(UsedSecrets.MarkOf).ToDictionary(UsedSecrets.MarkOf);
+        await new Spreading(change, EditOf, IsServed) { Prepare = LearnAsync, IsGlobal = true }.RunAsync();
         foreach (ListedMember member in _members.Where(member => !change.IsAway(member)))
         {
             foreach ((string name, string mark) in member.Secrets.Tokens)
             {
-                if (name is AgentTokens.Replication or UsedSecrets.InitialManagement || Wanted(member, name, mark) is not null)
+                if (name == UsedSecrets.InitialManagement || Wanted(member, name, mark) is not null)
                     continue;
-                change.Report.Broken[member.Name] = !_live.ContainsKey(mark)
-                    ? $"its {name} token does not exist. Put a valid one into acl.tokens"
-                    : throw new IOException($"{CliOutput.Plain(member.Name)} would lose its {name} token, and can be given no other. "
+                if (_live.ContainsKey(mark))
+                {
+                    throw new IOException($"{CliOutput.Plain(member.Name)} would lose its {name} token, and can be given no other. "
                         + "Put a valid one into acl.tokens, upgrade it, or leave it out with -skip.");
+                }
+
+                // A server of the primary datacenter does not use its replication token.
+                if (name != AgentTokens.Replication)
+                    change.Report.Broken[member.Name] = $"its {name} token does not exist. Put a valid one into acl.tokens";
             }
         }
     }
+
+    private bool IsServed(ListedMember member) => (member.Secrets.IsReported || successors.Count == 0)
+        && Changes(member, withOthers: !member.IsForeign && member.Secrets.Has(UsedSecrets.HasUnsavedToken)).Count == 0
+        && SuccessorsInFiles(member).Count == 0;
+
+    /// <summary>The successors for the services, checks and watches of a member's files. The files of -out cannot change those.</summary>
+    private Dictionary<string, string> SuccessorsInFiles(ListedMember member) => change.Folder is OutFolder ? [] :
+        member.Secrets.Holdings.Where(static holding => holding.IsReloaded).Select(holding => _replaced.GetValueOrDefault(holding.Mark))
+            .OfType<string>().Distinct().ToDictionary(static old => old, old => successors[old]);
 
     /// <summary>Lists the tokens again when a member shows one that was not seen before.</summary>
     private async Task LearnAsync(List<ListedMember> members)
@@ -48,7 +64,7 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
         if (_seen.IsSupersetOf(members.SelectMany(static member => member.Secrets.Tokens.Values)))
             return;
         _seen.UnionWith(members.SelectMany(static member => member.Secrets.Tokens.Values));
-        _live = (await change.Api.TokensAsync()).DistinctBy(static token => token.Mark)
+        _live = (await change.Api.TokensAsync()).Concat(await change.Others.TokensAsync()).DistinctBy(static token => token.Mark)
             .ToDictionary(static token => token.Mark, static token => token.Secret);
     }
 
@@ -57,9 +73,9 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
     {
         string? Valid(string? secret) => secret is not null && successors.GetValueOrDefault(secret, secret) is var next
             && _live.ContainsKey(UsedSecrets.MarkOf(next)) && !_retired.Contains(next) ? next : null;
-        string? named = _live.GetValueOrDefault(mark) ?? successors.Keys.FirstOrDefault(old => UsedSecrets.MarkOf(old) == mark);
+        string? named = _live.GetValueOrDefault(mark) ?? _replaced.GetValueOrDefault(mark);
         // Only who holds a token gets its successor.
-        return Valid(named is not null && successors.ContainsKey(named) && !member.Secrets.Holds(member.Name, named) ? null : named)
+        return Valid(named is not null && successors.ContainsKey(named) && !member.Secrets.Holds(member.Node, named) ? null : named)
             ?? Valid(change.Folder.TokenOf(member, name))
             ?? (name == UsedSecrets.InitialManagement && ClearsInitialManagement ? "" : null);
     }
@@ -70,7 +86,7 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
         foreach ((string name, string mark) in member.Secrets.Tokens)
         {
             if (Wanted(member, name, mark) is { } secret
-                && (UsedSecrets.MarkOf(secret) != mark || (withOthers && member.Secrets.Holds(member.Name, secret))))
+                && (UsedSecrets.MarkOf(secret) != mark || (withOthers && member.Secrets.Holds(member.Node, secret))))
                 settings[HostEdit.Tokens + name] = AgentFile.Quote(secret);
         }
 
@@ -88,6 +104,11 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
         // A client could ask for any of them by its name.
         List<InitialToken> initial = change.Folder is ClusterDirectory directory
             && directory.Servers.Exists(server => server.Node == member.Name) ? directory.Tokens : [];
-        return new() { Settings = settings, OwnFile = text => AgentFile.WithSecrets(AgentFile.Swap(text, successors), initial) };
+        return new()
+        {
+            Settings = settings,
+            Successors = SuccessorsInFiles(member),
+            OwnFile = text => AgentFile.WithSecrets(AgentFile.Swap(text, successors), initial),
+        };
     }
 }

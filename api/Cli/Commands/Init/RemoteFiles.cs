@@ -21,7 +21,7 @@ internal sealed class RemoteFiles(string ssh, TimeProvider time)
     public async Task<string?> EditAsync(ListedMember member, KnownAgent? server, HostEdit edit, CancellationToken cancellation)
     {
         // A member chooses its own name and address. Those of a server come from the directory.
-        (string host, string address) = server is not null ? (server.Host, server.Address) : (member.Name, member.Address);
+        (string host, string address) = server is not null ? (server.Host, server.Address) : (member.Node, member.Address);
         if (!IsWord(host) || !IsWord(address))
             return "its node name is no host name";
         string command = ssh.Replace("%h", host, StringComparison.Ordinal).Replace("%a", address, StringComparison.Ordinal);

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Core.Doctor;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
@@ -12,14 +13,38 @@ internal static class Repairs
     /// <summary>The only step of a command that has ended before.</summary>
     public static void AddForRepeat(Change change)
     {
-        change.IsRepeat = true;
+        (change.IsRepeat, change.Others.MayBeSilent) = (true, true);
+        change.Judged.UnionWith([Topics.Tokens, Topics.Certificates, Topics.Encryption]);
         change.Add("Check that all members use valid secrets", async () =>
         {
+            bool isTakenBack = await change.Journal.IsTakenBackAsync();
+            if (isTakenBack)
+            {
+                change.Report.Line("    A restore has taken changes back: their tokens are created again, and the replaced ones deleted.");
+                await change.Rights.CreateAgainAsync(static _ => true, change.Io.Time.GetUtcNow());
+                if (change.Folder.Retired.Contains(change.Api.Token))
+                    change.Api.Token = change.Folder.Read(ManagementToken);
+            }
+
             await OfCertificatesAsync(change);
             await new MemberTokens(change, []).SpreadAsync();
+            if (isTakenBack)
+            {
+                await change.Api.DeleteAsync(change.Folder.Retired);
+                await change.Journal.CatchUpAsync();
+            }
+
             await OfGossipKeyAsync(change);
+            await KeepRightsAsync(change);
         });
         change.Notes.Add("This has been done before, and no secret was replaced now. To do it again, give a new -id.");
+    }
+
+    /// <summary>Keeps the rights of the tokens that are in use now, for the time after a restore.</summary>
+    public static async Task KeepRightsAsync(Change change)
+    {
+        IEnumerable<string> own = new[] { ManagementToken, MetricsToken }.Select(file => UsedSecrets.MarkOf(change.Folder.Read(file)));
+        await change.Rights.KeepOnlyAsync((await change.EverywhereAsync()).SelectMany(static each => each.Secrets.AllTokens).Concat(own));
     }
 
     /// <summary>The keyring decides, because it is what a new member needs.</summary>
@@ -43,10 +68,11 @@ internal static class Repairs
             await SpreadGossipKeyAsync(change, key, member => !member.Secrets.HasKey || member.Secrets.Uses(key));
     }
 
-    public static Task SpreadGossipKeyAsync(Change change, string key, Func<ListedMember, bool> isInUse)
+    public static Task SpreadGossipKeyAsync(Change change, string key, Func<ListedMember, bool> isInUse, bool isGlobal = false)
     {
         (change.Folder as ClusterDirectory)?.Edit((_, text) => AgentFile.Set(text, HostEdit.Encrypt, AgentFile.Quote(key)));
-        return new Spreading(change, _ => new HostEdit { Settings = { [HostEdit.Encrypt] = AgentFile.Quote(key) } }, isInUse).RunAsync();
+        var edit = new HostEdit { Settings = { [HostEdit.Encrypt] = AgentFile.Quote(key) } };
+        return new Spreading(change, _ => edit, isInUse) { IsGlobal = isGlobal }.RunAsync();
     }
 
     /// <summary>Gives members the CAs of the folder, and a certificate of its CA if they have another.</summary>

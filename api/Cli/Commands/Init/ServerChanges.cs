@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Praetor.Api.Client;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.Codec;
+using Praetor.Core.Doctor;
 using Praetor.Runtime.Acl;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
@@ -42,10 +43,12 @@ internal static class ServerChanges
         if (host is null || old.Is(host))
         {
             NeedPresent(change, old);
+            string keyPair = change.Directory.KeyPairOf(NewServer.Of(old), change.Io.Time);
             if (!isAlive)
                 change.Add($"Remove the lost {old.Node} from Raft and gossip", () => ForgetAsync(change, old.Node));
-            change.Add($"Renew the certificate of {old.Node}", () =>
-                Write(Path.Join(old.Folder, KeyPair), change.Directory.KeyPairOf(NewServer.Of(old), change.Io.Time)));
+            change.Add($"Renew the certificate of {old.Node}", () => Write(Path.Join(old.Folder, KeyPair), keyPair));
+            if (change.Directory.IsAdopted)
+                change.Add($"Create the tokens in the files of {old.Node}", () => CreateTokensAsync(change, old));
             change.Notes.Add(StartNote(change, NewServer.Of(old)));
             return;
         }
@@ -69,9 +72,10 @@ internal static class ServerChanges
         string address = found.Address.ToString();
         var next = new NewServer(old.IsNamed ? old.Host : address, found.Address, old.Node);
         ServerList.Check(next, [.. directory.Servers.Where(server => server.Node != old.Node).Select(NewServer.Of)]);
+        string keyPair = directory.KeyPairOf(next, change.Io.Time);
         change.Add($"Give {old.Node} a certificate for {address}, and update the directory", () =>
         {
-            Write(Path.Join(old.Folder, KeyPair), directory.KeyPairOf(next, change.Io.Time));
+            Write(Path.Join(old.Folder, KeyPair), keyPair);
             // Its own file is the last to lose the old address, which a repetition needs.
             directory.Edit((agent, text) => agent?.Node == old.Node ? text : AgentFile.Swap(text, old.Address, address));
             directory.Edit((_, text) => AgentFile.Swap(text, old.Address, address));
@@ -112,8 +116,16 @@ internal static class ServerChanges
         List<ListedMember> members = await change.Api.MembersAsync(withLeft: true);
         if (change.Also.FirstOrDefault(name => !members.Exists(member => member.Name == name)) is { } unknown)
             throw new IOException($"{unknown} is no member. Set its host up as a new one.");
+        change.Others.MayBeSilent = true;
+        change.Judged.UnionWith([Topics.Tokens, Topics.Certificates, Topics.Encryption]);
+        bool isTakenBack = await change.Journal.IsTakenBackAsync();
         change.Add("Create the tokens that the cluster lacks, and delete retired ones", async () =>
         {
+            // Without a restore, the token of a service that no longer exists has been revoked.
+            HashSet<string> ofAgents = [.. (await change.EverywhereAsync()).SelectMany(static member => member.Secrets.Tokens.Values)];
+            bool takesAll = change.Journal.Kept("restored", () => isTakenBack ? "yes" : "no") == "yes";
+            bool IsWanted(string secret) => takesAll || ofAgents.Contains(UsedSecrets.MarkOf(secret));
+            await change.Rights.CreateAgainAsync(IsWanted, change.Io.Time.GetUtcNow());
             foreach (InitialToken token in change.Directory.Tokens)
                 await change.Api.CreateAsync(token);
             change.Api.Token = change.Directory.Token("management").Secret;
@@ -124,6 +136,7 @@ internal static class ServerChanges
             await new MemberTokens(change, []).SpreadAsync();
             await change.Api.DeleteAsync(change.Directory.Retired);
             await Repairs.OfGossipKeyAsync(change);
+            await Repairs.KeepRightsAsync(change);
         });
         AddUpdates(change);
     }
@@ -205,6 +218,7 @@ internal static class ServerChanges
             throw new IOException($"The node {server.Node} runs at {other.Address}. Choose another name, or use -readdress-server.");
         if (directory.Agents.Exists(agent => agent.Node == server.Node && !agent.IsServer))
             throw new IOException($"{server.Node} is a client. Delete its token and {change.Shown}/{Nodes}/{server.Node} first.");
+        string? keyPair = Directory.Exists(folder) ? null : directory.KeyPairOf(server, change.Io.Time);
         change.Add($"Make files, certificate, token and policy for {server.Shown}", () =>
         {
             if (!Directory.Exists(folder))
@@ -214,12 +228,20 @@ internal static class ServerChanges
                 text = AgentFile.Set(text, "node_name", AgentFile.Quote(server.Node));
                 text = AgentFile.Set(text, ClientTokens.AgentKey, ClientTokens.NewAgentToken());
                 text = AgentFile.Swap(text, model.Address, address);
-                directory.Add(folder, model.Folder, text, directory.KeyPairOf(server, change.Io.Time));
+                directory.Add(folder, model.Folder, text, keyPair);
             }
 
-            return change.Api.CreateAsync(directory.Servers.First(each => each.Folder == folder).Token);
+            return CreateTokensAsync(change, directory.Servers.First(each => each.Folder == folder));
         });
         change.Notes.Add(StartNote(change, server));
+    }
+
+    /// <summary>An adopted directory has new secrets for the tokens that the cluster lacked.</summary>
+    private static async Task CreateTokensAsync(Change change, KnownAgent server)
+    {
+        await change.Api.CreateAsync(server.Token);
+        if (change.Directory.IsAdopted)
+            await change.Api.CreateAsync(change.Directory.Token(AgentTokens.Dns));
     }
 
     private static string StartNote(Change change, NewServer server) =>

@@ -16,10 +16,14 @@ internal sealed class Spreading(Change change, Func<ListedMember, HostEdit> edit
 
     private readonly ConcurrentDictionary<string, string?> _errors = new(StringComparer.Ordinal);
     private List<ListedMember> _behind = [];
+    private List<ListedMember> _local = [];
     private bool _hasTold;
 
     /// <summary>Sees each list of the members first. Optional.</summary>
     public Func<List<ListedMember>, Task>? Prepare { get; init; }
+
+    /// <summary>True for a secret that the members of other datacenters may share.</summary>
+    public bool IsGlobal { get; init; }
 
     /// <exception cref="WaitingException">The operator must distribute files.</exception>
     public async Task RunAsync()
@@ -55,7 +59,9 @@ internal sealed class Spreading(Change change, Func<ListedMember, HostEdit> edit
     private async Task<List<ListedMember>> LookAsync()
     {
         List<ListedMember> members = (await change.Api.MembersAsync(withLeft: true)).FindAll(member => member.Name != change.Evicted);
-        await (Prepare?.Invoke(members) ?? Task.CompletedTask);
+        _local = [.. members];
+        members.AddRange(IsGlobal ? await change.Others.MembersAsync() : []);
+        await (Prepare?.Invoke([.. members]) ?? Task.CompletedTask);
         members.RemoveAll(member => isInUse?.Invoke(member) == true);
         foreach (ListedMember away in members.Where(member => change.IsAway(member) && !member.HasLeft
             && !change.Also.Contains(member.Name)))
@@ -77,8 +83,9 @@ internal sealed class Spreading(Change change, Func<ListedMember, HostEdit> edit
         List<KnownAgent> servers = change.Directory.Servers;
         var limit = new ParallelOptions { MaxDegreeOfParallelism = MachinesAtOnce, CancellationToken = change.Cancellation };
         await Parallel.ForEachAsync(wanted.Where(member => change.Remote is not null && !_errors.ContainsKey(member.Name)), limit,
-            async (each, ended) => _errors[each.Name] =
-                await change.Remote!.EditAsync(each, servers.Find(server => server.Node == each.Name), editOf(each), ended));
+            async (each, ended) => _errors[each.Name] = Reachable(each) is { } host
+                ? await change.Remote!.EditAsync(host, servers.Find(server => server.Node == each.Name), editOf(each), ended)
+                : "its address is that of a member in this datacenter, too. Use -out");
         SortedDictionary<string, string> failed = isInUse is null ? change.Report.Missed : new(StringComparer.Ordinal);
         foreach (ListedMember member in wanted.Where(member => _errors.GetValueOrDefault(member.Name) is not null))
             failed[member.Name] = _errors[member.Name]!;
@@ -88,6 +95,13 @@ internal sealed class Spreading(Change change, Func<ListedMember, HostEdit> edit
                 ? throw new IOException($"Cannot change the files of these members (see -ssh):{ChangeReport.Lines(failed)}\n{Way}")
             : _behind.Count == 0 ? null
             : $"Not using the new files: {CliOutput.Plain(string.Join(", ", _behind.Select(static member => member.Name)))}. Look for a "
-                + $"failed reload in their logs, and for the old secret in another file or from acl set-agent-token.\n{Way}";
+                + $"failed reload in their logs, and for the old secret in another file, in the flags -encrypt and -hcl, "
+                + $"or from acl set-agent-token. A changed flag needs a restart.\n{Way}";
     }
+
+    /// <summary>Returns a member with a name by which ssh cannot take it for one of this datacenter; null if it has none.</summary>
+    private ListedMember? Reachable(ListedMember member) => !member.IsForeign ? member
+        : _local.Exists(local => local.Address == member.Address) ? null
+        : _local.Exists(local => local.Name.Equals(member.Node, StringComparison.OrdinalIgnoreCase)) ? member with { Node = member.Address }
+        : member;
 }

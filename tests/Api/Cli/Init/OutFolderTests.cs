@@ -35,7 +35,7 @@ public sealed class OutFolderTests
         string old = cluster.AtClient("agent");
         await cluster.Client.SendAsync("PUT", "/v1/agent/token/agent", $$"""{"Token": "{{old}}"}""",
             header: $"X-Consul-Token: {cluster.Files.Read(ClusterFiles.ManagementToken)}");
-        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains(",tp\"", StringComparison.Ordinal));
+        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains(",htp\"", StringComparison.Ordinal));
 
         await cluster.DistributeAsync("rotate", "tokens");
 
@@ -49,7 +49,7 @@ public sealed class OutFolderTests
         await using InitCluster cluster = await InitCluster.StartAsync();
         await cluster.Client.SendAsync("PUT", "/v1/agent/token/agent", $$"""{"Token": "{{cluster.AtClient("agent")}}"}""",
             header: $"X-Consul-Token: {cluster.Files.Read(ClusterFiles.ManagementToken)}");
-        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains(",tp\"", StringComparison.Ordinal));
+        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains(",htp\"", StringComparison.Ordinal));
         await cluster.DistributeAsync("rotate", "tokens");
         await cluster.Client.DisposeAsync();
 
@@ -139,6 +139,19 @@ public sealed class OutFolderTests
 
         Assert.False(await cluster.AcceptsAsync(cluster.AtClient("agent")) || await cluster.AcceptsAsync(cluster.AtClient("dns")));
         Assert.False(Directory.Exists(cluster.PathOf("out/hosts/c1")));
+    }
+
+    [Fact]
+    public async Task A_restore_says_that_it_has_brought_a_dropped_root_back()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        await cluster.UntilAsync("/v1/connect/ca/roots", static roots => roots.Contains("RootCert", StringComparison.Ordinal));
+        await cluster.RunAsync(["snapshot", "save", .. cluster.Flags, cluster.PathOf("old.snap")]);
+        await cluster.RunAsync(["rotate", "mesh-ca", .. cluster.Flags]);
+
+        (_, string printed) = await cluster.RunAsync(["snapshot", "restore", .. cluster.Flags, cluster.PathOf("old.snap")]);
+
+        Assert.Contains("If rotate mesh-ca had dropped it, run that again.", printed, StringComparison.Ordinal);
     }
 
     [Fact]

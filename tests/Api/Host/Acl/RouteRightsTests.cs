@@ -190,6 +190,7 @@ public sealed class RouteRightsTests
         GET /v1/operator/features|||operator:read
         GET /v1/operator/feature/{rest}|localized-dns||operator:read
         PUT /v1/operator/feature/{rest}|localized-dns|{}|operator:write
+        GET /v1/internal/members|||200 []
         GET /v1/internal/rpc/methods|||operator:read
         GET /v1/imported-services|||mesh:read
         GET /v1/internal/federation-states|||operator:read

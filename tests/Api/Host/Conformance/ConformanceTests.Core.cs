@@ -214,6 +214,7 @@ public sealed partial class ConformanceTests
         PUT /v1/operator/feature/localized-dns|{"Enabled":true}|500|feature gate "localized-dns" cannot be enabled
         PUT /v1/operator/feature/localized-dns?cas=1|{"Enabled":false}|200|{"Applied":true
         PUT /v1/operator/feature/localized-dns?cas=7|{"Enabled":false}|200|{"Applied":false
+        GET /v1/internal/members||200|[{"Name":"
         GET /v1/internal/rpc/methods||200|["
         GET /v1/imported-services||200|[]
         GET /v1/peerings||200|[]

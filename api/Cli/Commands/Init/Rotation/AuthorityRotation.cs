@@ -5,6 +5,7 @@ using Praetor.Api.Cli.Commands.Tls;
 using Praetor.Api.Client;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.Codec;
+using Praetor.Core.Doctor;
 using Praetor.Runtime.Mesh;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
@@ -25,7 +26,7 @@ internal sealed class AuthorityRotation(Change change)
     public async Task AddAsync(bool onlyPrepares)
     {
         if (await change.Api.IsFederatedAsync())
-            throw new IOException("Other datacenters trust this CA, and would lose contact. Replace it by hand: see the runbook Rotate.");
+            throw new IOException("Other datacenters trust this CA, and would lose contact. Replace it by hand: see cli.md, 13.3.");
         List<ListedMember> members = await change.Api.MembersAsync();
         foreach (ListedMember member in members.Where(static member => member.IsAlive && member.IsServer))
         {
@@ -50,6 +51,7 @@ internal sealed class AuthorityRotation(Change change)
             + (onlyPrepares ? $" Then run: {change.Io.ProgramName} rotate ca {change.Place}" : ""));
         if (onlyPrepares)
             return;
+        change.Judged.Add(Topics.Certificates);
         change.Add("Give the servers certificates of the new CA", IssueAsync);
         change.Add("Remove the old CA", RemoveOldAsync);
     }
@@ -122,7 +124,7 @@ internal sealed class AuthorityRotation(Change change)
     }
 
     /// <summary>
-    /// Without ssh, a server shows its names on its port. A client gets those of <c>tls cert create</c>, and its address.
+    /// Without ssh, a server shows its names on its port. A client gets those of <c>tls cert create</c>, its name and its address.
     /// </summary>
     private async Task MakePairsAsync(List<ListedMember> members, X509Certificate2 signer)
     {
@@ -144,8 +146,17 @@ internal sealed class AuthorityRotation(Change change)
                     $"{member.Name} shows no certificate at {member.Address}, port {member.Port}. Run this on a host that reaches it.");
             string name = $"{(member.IsServer ? "server" : "client")}.{member.Datacenter}.consul";
             change.Journal.Kept(PairName(member.Name), () => model is not null ? Renewed(signer, model, _time) : NewKeyPair(
-                signer, name, CertificateForm.Names([name, "localhost"], [GoAddress.Parse(member.Address), IPAddress.Loopback]), _time));
+                signer, name, CertificateForm.Names([name, "localhost", .. HostNamesOf(member, members)],
+                    [GoAddress.Parse(member.Address), IPAddress.Loopback]), _time));
         }
+    }
+
+    /// <summary>Returns its node name, unless that could pass for a server's. A member chooses its own name.</summary>
+    private static string[] HostNamesOf(ListedMember member, List<ListedMember> members)
+    {
+        string[] labels = member.Name.ToUpperInvariant().Split('.');
+        bool IsServers(ListedMember other) => other.IsServer && other != member && other.Name.ToUpperInvariant().Split('.')[0] == labels[0];
+        return labels.All(ServerList.IsLabel) && !labels.Contains("SERVER") && !members.Exists(IsServers) ? [member.Name] : [];
     }
 
     private async Task RemoveOldAsync()

@@ -35,6 +35,7 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
             return;
         }
 
+        change.Others.MayBeSilent = true;
         // It gets no files even if it returns.
         string node = change.Evicted = member?.Name ?? agent?.Node ?? name;
         JsonElement listed = await api.GetAsync($"/v1/catalog/node/{Uri.EscapeDataString(node)}");
@@ -52,7 +53,11 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
             throw new IOException($"{change.Shown} lacks the server {node}. Run: {change.Io.ProgramName} init -adopt");
         change.NeedReports(members, writesTokens: !isServer);
         // What it has reported is gone with the member.
-        var used = new UsedSecrets("", change.Journal.Find("tokens") is [_, ..] kept ? kept : member?.Secrets.Details ?? "");
+        string Reported(string part, string? now) => change.Journal.Find(part) is [_, ..] kept ? kept : now ?? "";
+        var used = new UsedSecrets(Reported("marks", member?.Secrets.Marks), Reported("tokens", member?.Secrets.Details))
+        {
+            Held = Reported("holdings", member?.Secrets.Held),
+        };
         string own = NewCluster.AgentToken(node, "").Name;
         HashSet<string> stolen = change.Journal.Find("stolen") is [_, ..] marks ? [.. marks.Split(',')] :
         [
@@ -63,11 +68,12 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
         change.Add($"Delete the tokens of the node {node}", async () =>
         {
             change.Journal.Kept("role", () => isServer ? "server" : "client");
+            change.Journal.Kept("marks", () => used.Marks);
             change.Journal.Kept("tokens", () => used.Details);
+            change.Journal.Kept("holdings", () => used.Held);
             change.Journal.Kept("stolen", () => $"{string.Join(',', stolen)},");
-            string services = change.Journal.Kept("services", () => string.Join(", ", listed.Field("Services").Members()
+            change.Journal.Kept("services", () => string.Join(", ", listed.Field("Services").Members()
                 .Select(static service => service.Value.Text("Service")).Except(["consul"])));
-            change.Notes.AddRange(Limits(node, services, isServer, used));
             await DeleteTokensAsync(change, agent, stolen);
         });
         if (isServer)
@@ -81,6 +87,7 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
                 throw new IOException($"{node} has the token with the accessor {left.Accessor}, which still works.");
             await ServerChanges.ForgetAsync(change, node);
             await api.WriteAsync(HttpMethod.Put, "/v1/catalog/deregister", new JsonObject { ["Node"] = node });
+            change.Notes.InsertRange(0, await RemainingRisks.OfAsync(change, used, change.Journal.Find("services"), isServer));
         });
         if (!await GossipRotation.TryAddAsync(change))
             change.Notes.Add("Gossip is not encrypted, so only the firewall keeps it from joining.");
@@ -119,9 +126,8 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
     private static async Task DeleteTokensAsync(Change change, KnownAgent? agent, HashSet<string> stolen)
     {
         (string node, ClusterDirectory? directory) = (change.Evicted, change.Folder as ClusterDirectory);
-        List<ListedMember> others = (await change.Api.MembersAsync(withLeft: true)).FindAll(member => member.Name != node);
         HashSet<string> shared =
-            [.. others.SelectMany(static member => member.Secrets.Tokens.Values), UsedSecrets.MarkOf(change.Api.Token)];
+            [.. (await change.EverywhereAsync()).SelectMany(static each => each.Secrets.AllTokens), UsedSecrets.MarkOf(change.Api.Token)];
         List<LiveToken> live = await change.Api.TokensAsync();
         string own = NewCluster.AgentToken(node, "").Name;
         List<InitialToken> listed = directory?.Tokens.FindAll(token => token.Name != own) ?? [];
@@ -134,18 +140,5 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
             return;
         await change.Api.DeleteWithPolicyAsync(agent.Token);
         directory!.Remove(agent);
-    }
-
-    private static IEnumerable<string> Limits(string node, string services, bool isServer, UsedSecrets used)
-    {
-        yield return $"{node} is shut out. Keep it blocked. These risks remain:";
-        yield return isServer
-            ? "  It has all data, all other tokens and the key of the mesh's CA. Replace those, and the credentials for backups."
-            : "  It keeps what it has read. What it has written stays.";
-        if (used.Details.Length == 0 || used.Has(UsedSecrets.HasChosenToken))
-            yield return "  It has not reported all tokens of its agent. Delete those that you gave to this host alone.";
-        yield return $"  The tokens of its programs work until you delete them. Its services: {(services.Length > 0 ? services : "none")}";
-        yield return isServer ? "  It can make mesh certificates until you run rotate mesh-ca."
-            : "  Its mesh certificates are valid until they expire, by default for 72 hours. Only intentions can deny them.";
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core.Doctor;
 
 namespace Praetor.Api.Cli.Commands.Init.Rotation;
 
@@ -14,11 +15,14 @@ internal static class GossipRotation
     {
         if (!await change.Api.IsEncryptedAsync())
             return false;
+        // The keyring changes in all datacenters.
+        change.NeedReports(await change.Others.MembersAsync());
+        change.Judged.Add(Topics.Encryption);
         string Key() => change.Journal.Kept("gossip-key", NewCluster.NewGossipKey);
         async Task<string?> SendAsync(HttpMethod method, string key) =>
             (await change.Api.SendAsync(method, Keyring, Encoding.UTF8.GetBytes($$"""{"Key": "{{key}}"}"""))).Error;
         async Task<string?> UseAsync() => await SendAsync(HttpMethod.Post, Key()) ?? await SendAsync(HttpMethod.Put, Key());
-        Task SpreadAsync() => Repairs.SpreadGossipKeyAsync(change, Key(), member => member.Secrets.Uses(Key()));
+        Task SpreadAsync() => Repairs.SpreadGossipKeyAsync(change, Key(), member => member.Secrets.Uses(Key()), isGlobal: true);
 
         // Ends when the keyrings show no other key. A member may have returned meanwhile.
         async Task<string?> RemoveOthersAsync()
@@ -41,9 +45,8 @@ internal static class GossipRotation
             await change.UntilAsync(RemoveOthersAsync);
             await SpreadAsync();
         });
-        change.Report.Remedy += "\nOn those that were down, delete /opt/consul/serf/*.keyring before the next start.";
-        if (await change.Api.IsFederatedAsync())
-            change.Notes.Add("The other datacenters use the new gossip key, too. Put it into their files.");
+        change.Report.Remedy += "\nOn those that were down, delete serf/*.keyring in the data directory before the next start. "
+            + "After a move from Consul, serf is in praetor-move there.";
         return true;
     }
 }

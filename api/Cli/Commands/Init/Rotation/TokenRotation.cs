@@ -1,6 +1,8 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Core.Doctor;
 using Praetor.Runtime.Acl;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
@@ -25,7 +27,14 @@ internal sealed class TokenRotation(Change change, bool isForAll)
         // Lines of an old secret, its successor, and their name in the directory.
         string plan = change.Journal.Find("successors") is [_, ..] kept ? kept : await PlanAsync();
         if (plan.Length == 0 && Stolen is null)
-            throw new IOException("No member uses a token of the cluster.");
+        {
+            throw new IOException("No member uses a token of the cluster. After a restore, use the folder of the last rotation, "
+                + "which knows the rights of their tokens.");
+        }
+
+        HashSet<string> old = [.. plan.Split('\n').Select(static line => UsedSecrets.MarkOf(line.Split(' ')[0])), .. Stolen ?? []];
+        await CheckHoldersAsync(old);
+        change.Judged.Add(Topics.Tokens);
         string title = _directory is null ? "Create a successor for each token that agents use"
             : isForAll ? "Create a successor for each token of init" : "Create new tokens for clients and DNS";
         change.Add(title, () => CreateAsync(change.Journal.Kept("successors", () => plan)));
@@ -48,13 +57,26 @@ internal sealed class TokenRotation(Change change, bool isForAll)
         });
         change.Add("Delete the old tokens", async () =>
         {
+            if (Stolen is null)
+                await TokenHolders.RefuseAsync(change, old, mayEditFiles: false);
             await DeleteAsync();
             await members.SpreadAsync();
+            await TokenHolders.ReportLostAsync(change, old);
+            await Repairs.KeepRightsAsync(change);
         });
         if (isForAll && _directory is not null)
             change.Notes.Add($"Give Prometheus the new {change.Shown}/{MetricsToken}.");
-        if (_directory is not { IsAdopted: false } && await change.Api.IsFederatedAsync())
-            change.Notes.Add("Agents of other datacenters that have shared these tokens need their successors.");
+    }
+
+    /// <summary>A rotation refuses a holder that it cannot serve. An eviction cannot wait, and only tells.</summary>
+    private async Task CheckHoldersAsync(HashSet<string> old)
+    {
+        if (TokenHolders.NoteOnUnlisted(change, await change.EverywhereAsync()) is { } unlisted)
+            change.Notes.Add(unlisted);
+        if (Stolen is null)
+            await TokenHolders.RefuseAsync(change, old, mayEditFiles: _directory is not null);
+        else if (await TokenHolders.LosingAsync(change, old, mayEditFiles: _directory is not null) is [_, ..] losing)
+            change.Report.Line($"These lose their token, because the stolen host may have it:{losing}");
     }
 
     private async Task<string> PlanAsync()
@@ -63,7 +85,15 @@ internal sealed class TokenRotation(Change change, bool isForAll)
             (await change.Api.TokensAsync(), await change.Api.MembersAsync(withLeft: true));
         members.RemoveAll(member => member.Name == change.Evicted);
         HashSet<string> marks = [.. live.Select(static token => token.Mark)], retired = [.. change.Folder.Retired];
+        // A restore has taken these away, or the operator has revoked them.
+        List<string> lost = change.Rights.Secrets.FindAll(secret => !marks.Contains(UsedSecrets.MarkOf(secret)));
+        marks.UnionWith(lost.Select(UsedSecrets.MarkOf));
         HashSet<string> used = [.. members.SelectMany(member => MarksOf(member, marks))];
+        // Others need a successor of a stolen token in any datacenter, and for any purpose.
+        if (Stolen is not null)
+            used.UnionWith((await change.EverywhereAsync()).SelectMany(static member => member.Secrets.AllTokens).Intersect(Stolen));
+        // The directory of init names the token for DNS, but an adopted cluster may use the default token for that.
+        HashSet<string> ofDns = _directory is { IsAdopted: true } ? [.. members.Select(DnsMarkOf)] : [];
         Dictionary<string, string> lines = [];
         foreach (InitialToken token in _directory?.Tokens ?? [])
         {
@@ -78,7 +108,8 @@ internal sealed class TokenRotation(Change change, bool isForAll)
         foreach (LiveToken token in live.Where(token => !lines.ContainsKey(token.Secret)))
         {
             bool isOwn = token.Secret == change.Api.Token, isStolen = Stolen?.Contains(token.Mark) == true;
-            bool isDue = used.Contains(token.Mark) ? takesAll || isStolen || retired.Contains(token.Secret)
+            bool isOfDns = Stolen is null && ofDns.Contains(token.Mark);
+            bool isDue = used.Contains(token.Mark) ? takesAll || isStolen || isOfDns || retired.Contains(token.Secret)
                 : isOwn && (isStolen || (takesAll && isForAll));
             if (!isDue)
                 continue;
@@ -91,6 +122,8 @@ internal sealed class TokenRotation(Change change, bool isForAll)
             Replace([token.Secret], "");
         }
 
+        foreach (string secret in lost.Where(secret => used.Contains(UsedSecrets.MarkOf(secret)) && !lines.ContainsKey(secret)))
+            Replace([secret], "");
         if (Stolen is null && members.Find(static member => member.IsAlive && member.Secrets.Has(UsedSecrets.HasChosenToken)) is { } odd)
             change.Notes.Add($"A token that is no UUID stays, such as one of {CliOutput.Plain(odd.Name)}. Replace it by hand.");
         return string.Join('\n', lines.Values);
@@ -101,6 +134,9 @@ internal sealed class TokenRotation(Change change, bool isForAll)
             secrets.ForEach(old => lines.TryAdd(old, $"{old} {next} {name}"));
         }
     }
+
+    private static string DnsMarkOf(ListedMember member) =>
+        member.Secrets.Tokens.GetValueOrDefault(AgentTokens.Dns) ?? member.Secrets.Tokens.GetValueOrDefault(AgentTokens.Default, "");
 
     /// <summary>Its own token gets no successor.</summary>
     private bool IsOfEvicted(InitialToken token) => change.Evicted.Length > 0
@@ -121,8 +157,7 @@ internal sealed class TokenRotation(Change change, bool isForAll)
     private async Task DeleteAsync()
     {
         HashSet<string> pending = [.. await PendingAsync()];
-        pending.ExceptWith((await change.Api.MembersAsync(withLeft: true)).Where(member => member.Name != change.Evicted)
-            .SelectMany(static member => member.Secrets.Tokens.Values));
+        pending.ExceptWith((await change.EverywhereAsync()).SelectMany(static member => member.Secrets.AllTokens));
         pending.ExceptWith((_directory?.Tokens ?? []).Select(static token => token.Secret).Concat(_successors.Values)
             .Append(change.Api.Token).Select(UsedSecrets.MarkOf));
         List<LiveToken> unused = (await change.Api.TokensAsync()).FindAll(token => pending.Contains(token.Mark));
@@ -142,13 +177,15 @@ internal sealed class TokenRotation(Change change, bool isForAll)
         foreach (IGrouping<string, string[]> same in lines.GroupBy(static line => line[1]))
         {
             string name = same.First()[2];
-            if (!live.Contains(same.Key))
-            {
-                await change.Api.CreateAsync(new(name, same.Key, named.Find(token => token.Name == name)?.Rules),
-                    same.Select(static line => line[0]).FirstOrDefault(live.Contains));
-            }
+            if (live.Contains(same.Key))
+                continue;
+            List<string> predecessors = [.. same.Select(static line => line[0])];
+            JsonObject? rights = predecessors.Find(live.Contains) is { } present ? await change.Api.TokenAsync(present)
+                : await change.Rights.FieldsAsync(predecessors[0]);
+            await change.Api.CreateAsync(new(name, same.Key, named.Find(token => token.Name == name)?.Rules), rights);
         }
 
+        await change.Rights.KeepAsync(lines.Select(static line => UsedSecrets.MarkOf(line[1])));
         Array.ForEach(lines, line => _successors[line[0]] = line[1]);
     }
 }

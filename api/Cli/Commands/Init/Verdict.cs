@@ -1,0 +1,44 @@
+using System.Text.Json;
+using Praetor.Api.Client;
+
+namespace Praetor.Api.Cli.Commands.Init;
+
+/// <summary>Ends a change with the checks of the doctor, in all datacenters.</summary>
+internal static class Verdict
+{
+    /// <summary>Members report a reload within seconds.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
+
+    /// <summary>Reports the critical findings of some topics that last, unless they only name members that are left out.</summary>
+    public static async Task JudgeAsync(Change change, IReadOnlyCollection<string> topics)
+    {
+        change.Others.MayBeSilent = true;
+        List<string> found = [];
+        await change.LastComplaintAsync(async () =>
+        {
+            found = [.. await FindAsync(""), .. await change.Others.AskEachAsync(FindAsync)];
+            return found.FirstOrDefault();
+        }, change.Timeout < s_patience ? change.Timeout.Value : s_patience);
+        change.Report.Findings.AddRange(found);
+
+        async Task<List<string>> FindAsync(string datacenter)
+        {
+            JsonElement answer = await change.Api.GetAsync(ClusterApi.In(datacenter, "/v1/operator/doctor"));
+            IEnumerable<JsonElement> findings = answer.Field("Findings").Elements().Where(Counts);
+            return [.. findings.Select(finding => Describe(change, finding, datacenter)).OfType<string>()];
+        }
+
+        bool Counts(JsonElement finding) => finding.Text("Severity") == "critical" && topics.Contains(finding.Text("Topic"));
+    }
+
+    /// <summary>Null if it only names members that are left out.</summary>
+    private static string? Describe(Change change, JsonElement finding, string datacenter)
+    {
+        string suffix = datacenter.Length > 0 ? $".{datacenter}" : "";
+        List<string> nodes = [.. finding.Field("Nodes").Elements().Select(node => $"{node}{suffix}")];
+        if (nodes.RemoveAll(node => change.Skipped.Contains(node) || node == change.Evicted) > 0 && nodes.Count == 0)
+            return null;
+        string place = nodes.Count > 0 ? $"{string.Join(", ", nodes)}: " : datacenter.Length > 0 ? $"{datacenter}: " : "";
+        return $"{place}{finding.Text("Text")} {finding.Text("Remedy")}";
+    }
+}

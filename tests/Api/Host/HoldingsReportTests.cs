@@ -1,0 +1,40 @@
+using Praetor.Api.Hosting.Gossip;
+
+namespace Praetor.Tests.Host;
+
+/// <summary>Which tokens of services and watches an agent lists in its tag (cli 13.2).</summary>
+public sealed class HoldingsReportTests
+{
+    private readonly HoldingsReport _report = new();
+
+    [Fact]
+    public void A_few_holdings_are_all_listed() =>
+        Assert.Equal("r,a2,f1,w1", _report.Next([new(Holder.Watch, "1"), Api(2), new(Holder.File, "1"), new(Holder.Recovery, "")], []));
+
+    [Fact]
+    public void The_token_of_an_agent_is_listed_among_many_others() =>
+        Assert.Equal("a99,+", _report.Next([.. Enumerable.Range(0, 100).Select(Api)], ["99"]));
+
+    [Fact]
+    public void It_stays_listed_when_the_agent_has_its_successor()
+    {
+        HashSet<Holding> held = [.. Enumerable.Range(0, 100).Select(Api)];
+        _report.Next(held, ["99"]);
+
+        Assert.Equal("a99,+", _report.Next(held, ["new"]));
+    }
+
+    [Fact]
+    public void Programs_that_come_and_go_with_their_own_tokens_stop_changing_the_tag()
+    {
+        string[] tags = [.. Enumerable.Range(0, 100).Select(each => _report.Next([Api(each)], []))];
+
+        Assert.All(tags[HoldingsReport.MaxEntries..], tag => Assert.Equal(Holding.More, tag));
+    }
+
+    [Fact]
+    public void Files_with_too_many_tokens_are_cut_and_say_so() => Assert.Equal("f9,f0,f1,f2,f3,f4,+",
+        _report.Next([.. Enumerable.Range(0, 10).Select(static each => new Holding(Holder.File, $"{each}"))], ["9"]));
+
+    private static Holding Api(int number) => new(Holder.Api, $"{number}");
+}
