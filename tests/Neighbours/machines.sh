@@ -122,6 +122,17 @@ has_synced() { at s1 GET "catalog/node/$1" | jq -e '.Node.TaggedAddresses.lan'; 
 no_findings() { is 'No findings.' praetor doctor || praetor doctor; }
 has_ended() { ! kill -0 "$(<"$1.pid")"; }
 
+end_agent() {
+  kill "-$2" "$(<"$1.pid")"
+  eventually has_ended "$1"
+}
+
+lose() {
+  local host
+  for host in "$@"; do end_agent "$host" KILL; done
+  for host in "$@"; do empty_machine "$host"; done
+}
+
 set_up_production() {
   check "the package is installed" install_package
   check "the machines share a network" add_machines

@@ -84,17 +84,6 @@ store_data() {
   praetor kv put color blue
 }
 
-end_agent() {
-  kill "-$2" "$(<"$1.pid")"
-  eventually has_ended "$1"
-}
-
-lose() {
-  local host
-  for host in "$@"; do end_agent "$host" KILL; done
-  for host in "$@"; do empty_machine "$host"; done
-}
-
 restart() {
   end_agent "$1" TERM
   ssh "$1" systemctl enable --now --no-block consul

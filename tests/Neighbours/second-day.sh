@@ -132,9 +132,26 @@ moved_and_adopted() {
   after_eviction
 }
 
+# The company's CA has issued these.
+offer_certificates() {
+  local host
+  mkdir cluster/certificates
+  for host in "$@"; do cat "$host/etc/consul.d/agent.pem" "$host/etc/consul.d/agent-key.pem" >"cluster/certificates/$host.pem"; done
+}
+
+moved_loses_majority() {
+  move_from_consul
+  follow runbooks/adopt Adopt
+  check "the operator has certificates for new servers" offer_certificates s2 s3
+  check "s2 and s3 are lost" lose s2 s3
+  follow runbooks/lost-majority Symptom Let Replace Check
+  check "DNS answers at a client" eventually resolves c1 c1.node.consul
+  check "and at a new server" eventually resolves s2 c1.node.consul
+}
+
 check "the package is installed" install_package
 check "the machines share a network" add_machines
 case ${1:-} in
-  new_with_ansible | moved_with_ansible | moved_and_adopted) "$1" ;;
-  *) echo "Usage: $0 new_with_ansible | moved_with_ansible | moved_and_adopted" && exit 2 ;;
+  new_with_ansible | moved_with_ansible | moved_and_adopted | moved_loses_majority) "$1" ;;
+  *) echo "Usage: $0 new_with_ansible | moved_with_ansible | moved_and_adopted | moved_loses_majority" && exit 2 ;;
 esac

@@ -42,7 +42,7 @@ class Host:
 
     def start(self):
         flags = [f"-config-dir={self.folder}", f"-node={self.name}", f"-bind={self.address}", f"-client={self.address}", f"-hcl={SETTINGS}"]
-        with open(f"{self.name}.log", "a") as log:
+        with open(f"{self.name}-{self.address}.log", "a") as log:
             self.process = subprocess.Popen([self.binary, "agent", *flags], stdout=log, stderr=log)
 
     def stop(self):

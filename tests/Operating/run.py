@@ -13,7 +13,13 @@ from pathlib import Path
 
 import fleet
 from cluster import Finding
+from second_day import SecondDay
 from sequence import STEPS, Sequence
+
+
+def origin_of(options: argparse.Namespace, seed: int) -> str:
+    origins = options.origins.split(",")
+    return origins[seed % len(origins)]
 
 
 def inside(options):
@@ -24,6 +30,8 @@ def inside(options):
     try:
         if options.fleet:
             fleet.rotate(options.praetor, options.fleet)
+        elif origin_of(options, options.inside) == "hand-made":
+            SecondDay(options.praetor, options.inside).play(options.length)
         else:
             Sequence(options.praetor, options.inside).play(options.steps.split(","), options.length)
     except Finding as finding:
@@ -37,12 +45,14 @@ def play(options, seed):
     with tempfile.TemporaryDirectory(dir="/dev/shm") as folder:
         apart = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
         flags = [f"--inside={seed}", f"--steps={options.steps}", f"--length={options.length}", f"--fleet={options.fleet}"]
+        flags.append(f"--origins={options.origins}")
         done = subprocess.run([*apart, sys.executable, "-Bu", Path(__file__).resolve(), options.praetor, *flags], cwd=folder,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         if done.returncode and options.keep:
             shutil.copytree(folder, options.keep / str(seed), dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.data"))
     shown = f"\n{done.stdout}" if done.returncode or options.fleet else ""
-    print(f"sequence {seed}: {'FAILED' if done.returncode else 'ok'} after {time.monotonic() - begun:.0f} s{shown}", flush=True)
+    verdict = "FAILED" if done.returncode else "ok"
+    print(f"sequence {seed} ({origin_of(options, seed)}): {verdict} after {time.monotonic() - begun:.0f} s{shown}", flush=True)
     return done.returncode == 0
 
 
@@ -52,7 +62,8 @@ def main():
     parser.add_argument("--sequences", type=int, default=10)
     parser.add_argument("--first", type=int, default=1, help="the first seed")
     parser.add_argument("--length", type=int, default=3, help="steps after the first rotation")
-    parser.add_argument("--steps", default=",".join(STEPS), help="the kinds of steps")
+    parser.add_argument("--steps", default=",".join(STEPS), help="the kinds of steps in a cluster of init")
+    parser.add_argument("--origins", default="init,hand-made", help="where the clusters come from, in turn")
     parser.add_argument("--jobs", type=int, default=6 * os.cpu_count(), help="sequences at once; they mostly wait")
     parser.add_argument("--keep", type=Path, help="a folder for the files of failed sequences")
     parser.add_argument("--fleet", type=int, default=0, help="rotates so many agents under load, in place of the sequences")
