@@ -44,13 +44,14 @@ public static class Topics
     internal const string Catalog = "catalog";
     internal const string Mesh = "mesh";
     internal const string Kubernetes = "kubernetes";
+    internal const string Encryption = "encryption";
     internal const string Acl = "acl";
     internal const string Backups = "backups";
     internal const string Settings = "settings";
     internal const string Duties = "duties";
 
     /// <summary>The topics of secrets, by which a rotation is judged.</summary>
-    public const string Certificates = "certificates", Tokens = "tokens", Encryption = "encryption";
+    public const string Certificates = "certificates", Tokens = "tokens";
 
     /// <summary>The move from Consul. An agent in front of Consul has no other topic.</summary>
     public const string Move = "move";

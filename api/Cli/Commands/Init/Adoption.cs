@@ -54,7 +54,8 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
         TakeAuthorities(authorities);
         TakeServers(servers);
         TakeSecrets(key);
-        await new KeptRights(_directory, _api).KeepAsync(_members.SelectMany(static member => member.Secrets.AllTokens));
+        IEnumerable<string> used = _members.SelectMany(static member => member.Secrets.AllTokens);
+        await new KeptRights(_directory, _api, io.Time).KeepAsync(used, last.Number);
         _directory.EditTrusted(_ => Pem.Write(authorities.Where(each => _members.Exists(member => member.Secrets.Uses(each)))));
         string scheme = settings.UseTls && !settings.Address.Contains('/') ? "https://" : "";
         if (!_live.Exists(static token => token.IsOfInit(NewCluster.ClientsToken)) || _directory.IsAdopted)

@@ -29,7 +29,7 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
 
     public Journal Journal { get; } = new(folder, api);
 
-    public KeptRights Rights { get; } = new(folder, api);
+    public KeptRights Rights { get; } = new(folder, api, io.Time);
 
     public OtherDatacenters Others => field ??= new(this);
 
@@ -154,6 +154,7 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
             folder.AddLines(Done, [Command]);
         if (_isNumbered)
             await Journal.EndAsync();
+        _isNumbered = false;
         if (Judged.Count > 0 && Report.Broken.Count == 0)
             await Verdict.JudgeAsync(this, Judged);
         return Report.End(IsRepeat ? "unchanged" : "done");

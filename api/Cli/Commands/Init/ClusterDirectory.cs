@@ -136,10 +136,10 @@ internal sealed class ClusterDirectory(string path) : WorkFolder(path)
         try
         {
             using X509Certificate2 certificate = X509Certificate2.CreateFromPem(pair, pair);
-            List<X509Certificate2> issuers = [.. Authorities, .. Pem.Read(pair).Skip(1)];
+            HashSet<string> issuers = [.. Pem.Read(pair).Select(static each => each.Issuer)];
             return !certificate.MatchesHostname(name) ? "has other names"
                 : certificate.NotAfter.ToUniversalTime() <= now.UtcDateTime ? "has expired"
-                : !issuers.Exists(each => each.Subject == certificate.Issuer) ? $"is of no CA in {Authority}"
+                : !Authorities.Exists(each => issuers.Contains(each.Subject)) ? $"is of no CA in {Authority}"
                 : null;
         }
         catch (Exception unfit) when (unfit is CryptographicException or ArgumentException)

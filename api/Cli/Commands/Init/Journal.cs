@@ -61,9 +61,16 @@ internal sealed class Journal(WorkFolder folder, ClusterApi api)
     /// <summary>Returns such a value if it was made; otherwise empty.</summary>
     public string Find(string name) => folder.Read(Path.Join(Unfinished, $"{name}.kept"));
 
-    /// <summary>True if the cluster lacks the end of this folder's last change, as after the restore of an older snapshot.</summary>
-    public async Task<bool> IsTakenBackAsync() => Last is { } last && (await ReadAsync(api)).Entry is var entry
-        && (entry.Number < last || (entry.Number == last && entry.Command.Length > 0));
+    /// <summary>The number of the change that runs from this folder, or else of its last one.</summary>
+    public long Current => (Last ?? 0) + (Command.Length > 0 ? 1 : 0);
+
+    /// <summary>After a restore, returns the number of the last change that the snapshot has whole. Null if it has this folder's.</summary>
+    public async Task<long?> RestoredToAsync()
+    {
+        ChangeEntry entry = (await ReadAsync(api)).Entry;
+        long whole = entry.Number - (entry.Command.Length > 0 ? 1 : 0);
+        return whole < Last ? whole : null;
+    }
 
     /// <summary>Tells the cluster that it has this folder's last change again.</summary>
     public async Task CatchUpAsync() => await PutAsync(api, $"?cas={(await ReadAsync(api)).Index}", $"{Last}");

@@ -9,9 +9,12 @@ namespace Praetor.Api.Cli.Commands.Init;
 /// Keeps the tokens that members use in the folder, with their policies and roles. The restore of an older snapshot takes tokens away,
 /// and their secrets alone do not tell their rights.
 /// </summary>
-internal sealed class KeptRights(WorkFolder folder, ClusterApi api)
+internal sealed class KeptRights(WorkFolder folder, ClusterApi api, TimeProvider time)
 {
     private const string Tokens = "Tokens", Policies = "Policies", Roles = "Roles";
+
+    /// <summary>For each token, the number of the change in which it was first kept.</summary>
+    private const string Since = "Since";
 
     /// <summary>The fields that are kept of a token, a policy or a role, besides its links.</summary>
     private static readonly string[] s_fields =
@@ -23,11 +26,13 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api)
     /// <summary>An object for each kind: tokens by secret, policies and roles by name.</summary>
     private JsonObject Stored => field ??= folder.Read(ClusterFiles.Rights) is [_, ..] text ? JsonNode.Parse(text)!.AsObject() : [];
 
-    /// <summary>The secrets of the kept tokens that no change has replaced.</summary>
-    public List<string> Secrets => [.. Of(Tokens).Select(static each => each.Key).Except(folder.Retired)];
+    /// <summary>The secrets of the kept tokens that no change has replaced, and that have not expired.</summary>
+    public List<string> Secrets => [.. Values(Tokens).Where(token => !HasExpired(token)).Select(SecretOf).Except(folder.Retired)];
 
-    /// <summary>Adds the live tokens with some marks, and renews the rights of all live ones.</summary>
-    public async Task KeepAsync(IEnumerable<string> marks)
+    /// <summary>Adds the live tokens with some marks, renews the rights of all live ones, and forgets the replaced ones.</summary>
+    /// <param name="marks">Marks of tokens.</param>
+    /// <param name="number">The number of the current change.</param>
+    public async Task KeepAsync(IEnumerable<string> marks, long number)
     {
         if (await api.SendAsync(HttpMethod.Get, "/v1/acl/tokens") is not { Status: not 401 } listed)
             return;
@@ -35,8 +40,16 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api)
         foreach (JsonNode? token in JsonNode.Parse(ClusterApi.Checked(listed).Body)!.AsArray())
         {
             // Only a login can make the token of an auth method.
-            if (wanted.Contains(UsedSecrets.MarkOf($"{token!["SecretID"]}")) && token["AuthMethod"] is null)
-                Of(Tokens)[$"{token["SecretID"]}"] = Essence(token.AsObject());
+            if (!wanted.Contains(UsedSecrets.MarkOf(SecretOf(token!))) || token!["AuthMethod"] is not null)
+                continue;
+            Of(Tokens)[SecretOf(token)] = Essence(token.AsObject());
+            Of(Since)[SecretOf(token)] ??= number;
+        }
+
+        foreach (string retired in folder.Retired)
+        {
+            Of(Tokens).Remove(retired);
+            Of(Since).Remove(retired);
         }
 
         await KeepLinkedAsync(Roles, "role", [.. Values(Tokens)]);
@@ -44,27 +57,12 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api)
         ClusterFiles.Write(folder.PathOf(ClusterFiles.Rights), Stored.ToJsonString() + "\n");
     }
 
-    /// <summary>Forgets the tokens that neither exist nor have one of some marks, so that no restore brings them back.</summary>
-    public async Task KeepOnlyAsync(IEnumerable<string> marks)
+    /// <summary>Creates the missing tokens that were first kept after a change. An older one that is missing has been revoked.</summary>
+    public async Task CreateAgainAsync(long restoredTo)
     {
-        HashSet<string> used = [.. marks], live = [.. (await api.TokensAsync()).Select(static token => token.Secret)];
-        foreach (string secret in Of(Tokens).Select(static each => each.Key).ToList())
-        {
-            if (!live.Contains(secret) && !used.Contains(UsedSecrets.MarkOf(secret)))
-                Of(Tokens).Remove(secret);
-        }
-
-        await KeepAsync(used);
-    }
-
-    /// <summary>Creates the kept tokens that the cluster lacks, as far as they are wanted and have not expired.</summary>
-    public async Task CreateAgainAsync(Func<string, bool> isWanted, DateTimeOffset now)
-    {
-        foreach (string secret in Secrets.Except((await api.TokensAsync()).Select(static token => token.Secret)).Where(isWanted))
-        {
-            if (await FieldsAsync(secret) is { } fields && !((DateTimeOffset?)fields["ExpirationTime"] <= now))
-                await api.WriteAsync(HttpMethod.Put, "/v1/acl/token", fields);
-        }
+        HashSet<string> live = [.. (await api.TokensAsync()).Select(static token => token.Secret)];
+        foreach (string secret in Secrets.Where(secret => !live.Contains(secret) && (long?)Of(Since)[secret] > restoredTo))
+            await api.WriteAsync(HttpMethod.Put, "/v1/acl/token", await FieldsAsync(secret));
     }
 
     /// <summary>Returns the fields of a kept token, after it has created the missing policies and roles; null for another.</summary>
@@ -75,6 +73,8 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api)
         await CreateLinkedAsync(token);
         return (JsonObject)token.DeepClone();
     }
+
+    private static string SecretOf(JsonNode token) => $"{token["SecretID"]}";
 
     private static IEnumerable<string> LinksOf(JsonObject holder, string kind) =>
         (holder[kind]?.AsArray() ?? []).Select(static link => $"{link!["Name"]}");
@@ -95,6 +95,8 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api)
     }
 
     private static string PathOf(string noun, string name) => $"/v1/acl/{noun}/name/{Uri.EscapeDataString(name)}";
+
+    private bool HasExpired(JsonObject token) => (DateTimeOffset?)token["ExpirationTime"] <= time.GetUtcNow();
 
     private JsonObject Of(string kind) => (JsonObject)(Stored[kind] ??= new JsonObject());
 

@@ -11,7 +11,11 @@ namespace Praetor.Api.Cli.Commands.Init;
 /// <param name="successors">New secrets, by the old ones.</param>
 internal sealed class MemberTokens(Change change, Dictionary<string, string> successors)
 {
+    /// <summary>A holder that keeps its token for so long after the edit has it in a file that ssh does not reach.</summary>
+    private static readonly TimeSpan s_forHolders = TimeSpan.FromSeconds(30);
+
     private readonly HashSet<string> _seen = [];
+    private long? _begun;
     private Dictionary<string, string> _live = [];
     private HashSet<string> _retired = [];
     private List<ListedMember> _members = [];
@@ -26,6 +30,7 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
     public async Task SpreadAsync()
     {
         _seen.Clear();
+        _begun ??= change.Io.Time.GetTimestamp();
         _retired = [.. change.Folder.Retired];
         _replaced = successors.Keys.DistinctBy(UsedSecrets.MarkOf).ToDictionary(UsedSecrets.MarkOf);
         await new Spreading(change, EditOf, IsServed) { Prepare = LearnAsync, IsGlobal = true }.RunAsync();
@@ -50,7 +55,8 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
 
     private bool IsServed(ListedMember member) => (member.Secrets.IsReported || successors.Count == 0)
         && Changes(member, withOthers: !member.IsForeign && member.Secrets.Has(UsedSecrets.HasUnsavedToken)).Count == 0
-        && SuccessorsInFiles(member).Count == 0;
+        && (SuccessorsInFiles(member).Count == 0
+            || (change.Remote is not null && change.Io.Time.GetElapsedTime(_begun!.Value) > s_forHolders));
 
     /// <summary>The successors for the services, checks and watches of a member's files. The files of -out cannot change those.</summary>
     private Dictionary<string, string> SuccessorsInFiles(ListedMember member) => change.Folder is OutFolder ? [] :

@@ -11,14 +11,26 @@ internal sealed class OtherDatacenters(Change change)
     /// <summary>True if a silent datacenter is reported, and does not stop the command.</summary>
     public bool MayBeSilent { get; set; }
 
+    /// <summary>Those that were silent, and that the operator has not skipped.</summary>
+    public IEnumerable<string> Silent => _missed.Where(name => !change.Skipped.Contains(AllOf(name)));
+
     /// <summary>How -skip and the report name all members of a datacenter.</summary>
     public static string AllOf(string datacenter) => $"*.{datacenter}";
 
     /// <summary>Returns the members of all that are not left out, also those that have left.</summary>
     /// <exception cref="IOException">One is silent.</exception>
-    public async Task<List<ListedMember>> MembersAsync() => await AskEachAsync(async datacenter =>
-        ClusterApi.MembersIn(await change.Api.GetAsync(ClusterApi.In(datacenter, "/v1/internal/members")))
-            .ConvertAll(member => member with { Name = $"{member.Node}.{datacenter}" }));
+    public async Task<List<ListedMember>> MembersAsync()
+    {
+        List<ListedMember> members = await AskEachAsync(async datacenter =>
+            ClusterApi.MembersIn(await change.Api.GetAsync(ClusterApi.In(datacenter, "/v1/internal/members")))
+                .ConvertAll(member => member with { Name = $"{member.Node}.{datacenter}", Datacenter = datacenter }));
+        // Two members of one name would get each other's files.
+        HashSet<string> names = new(StringComparer.OrdinalIgnoreCase);
+        List<ListedMember> all = members.Count == 0 ? [] : [.. await change.Api.MembersAsync(), .. members];
+        return all.Find(member => !change.IsAway(member) && !names.Add(member.Name)) is { } twin
+            ? throw new IOException($"Two members are called {CliOutput.Plain(twin.Name)}. Rename one, or leave both out with -skip.")
+            : members;
+    }
 
     /// <summary>Returns their tokens, of which the local ones are unknown elsewhere.</summary>
     public Task<List<LiveToken>> TokensAsync() => AskEachAsync(datacenter => change.Api.TokensAsync(datacenter));

@@ -21,7 +21,9 @@ internal sealed class RemoteFiles(string ssh, TimeProvider time)
     public async Task<string?> EditAsync(ListedMember member, KnownAgent? server, HostEdit edit, CancellationToken cancellation)
     {
         // A member chooses its own name and address. Those of a server come from the directory.
-        (string host, string address) = server is not null ? (server.Host, server.Address) : (member.Node, member.Address);
+        // A name in another datacenter may mean a different host here, even a stolen one.
+        (string host, string address) = server is not null ? (server.Host, server.Address)
+            : (member.IsForeign ? member.Address : member.Name, member.Address);
         if (!IsWord(host) || !IsWord(address))
             return "its node name is no host name";
         string command = ssh.Replace("%h", host, StringComparison.Ordinal).Replace("%a", address, StringComparison.Ordinal);

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Api.Cli.Commands.Init.Rotation;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.Doctor;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
@@ -13,38 +14,48 @@ internal static class Repairs
     /// <summary>The only step of a command that has ended before.</summary>
     public static void AddForRepeat(Change change)
     {
-        (change.IsRepeat, change.Others.MayBeSilent) = (true, true);
-        change.Judged.UnionWith([Topics.Tokens, Topics.Certificates, Topics.Encryption]);
+        change.IsRepeat = true;
+        Prepare(change);
         change.Add("Check that all members use valid secrets", async () =>
         {
-            bool isTakenBack = await change.Journal.IsTakenBackAsync();
-            if (isTakenBack)
+            long? restoredTo = await change.Journal.RestoredToAsync();
+            if (restoredTo is { } number)
             {
-                change.Report.Line("    A restore has taken changes back: their tokens are created again, and the replaced ones deleted.");
-                await change.Rights.CreateAgainAsync(static _ => true, change.Io.Time.GetUtcNow());
-                if (change.Folder.Retired.Contains(change.Api.Token))
+                change.Report.Line("    A snapshot was restored: the members' tokens are created again, and the replaced ones deleted.");
+                await change.Rights.CreateAgainAsync(number);
+                if (change.Folder.Retired.Contains(change.Api.Token) && change.Rights.Secrets.Contains(change.Folder.Read(ManagementToken)))
                     change.Api.Token = change.Folder.Read(ManagementToken);
             }
 
             await OfCertificatesAsync(change);
             await new MemberTokens(change, []).SpreadAsync();
-            if (isTakenBack)
+            // While a member lacks its token, the replaced one may be the only record of its rights.
+            if (restoredTo is not null && change.Report.Broken.Count == 0)
             {
                 await change.Api.DeleteAsync(change.Folder.Retired);
                 await change.Journal.CatchUpAsync();
             }
 
             await OfGossipKeyAsync(change);
-            await KeepRightsAsync(change);
+            await AfterTokensAsync(change);
         });
         change.Notes.Add("This has been done before, and no secret was replaced now. To do it again, give a new -id.");
     }
 
-    /// <summary>Keeps the rights of the tokens that are in use now, for the time after a restore.</summary>
-    public static async Task KeepRightsAsync(Change change)
+    /// <summary>A repair is judged by all secrets, and must work while another datacenter is away.</summary>
+    public static void Prepare(Change change)
     {
+        change.Others.MayBeSilent = true;
+        change.Judged.UnionWith([Topics.Tokens, Topics.Certificates]);
+    }
+
+    /// <summary>Reports who still holds a deleted token, and keeps the rights of those in use for the time after a restore.</summary>
+    public static async Task AfterTokensAsync(Change change)
+    {
+        List<ListedMember> members = await change.EverywhereAsync();
+        TokenHolders.ReportLost(change, members);
         IEnumerable<string> own = new[] { ManagementToken, MetricsToken }.Select(file => UsedSecrets.MarkOf(change.Folder.Read(file)));
-        await change.Rights.KeepOnlyAsync((await change.EverywhereAsync()).SelectMany(static each => each.Secrets.AllTokens).Concat(own));
+        await change.Rights.KeepAsync(members.SelectMany(static member => member.Secrets.AllTokens).Concat(own), change.Journal.Current);
     }
 
     /// <summary>The keyring decides, because it is what a new member needs.</summary>

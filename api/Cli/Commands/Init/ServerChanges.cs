@@ -1,10 +1,11 @@
+using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Praetor.Api.Cli.Commands.Init.Rotation;
 using Praetor.Api.Client;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.Codec;
-using Praetor.Core.Doctor;
 using Praetor.Runtime.Acl;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
@@ -116,16 +117,14 @@ internal static class ServerChanges
         List<ListedMember> members = await change.Api.MembersAsync(withLeft: true);
         if (change.Also.FirstOrDefault(name => !members.Exists(member => member.Name == name)) is { } unknown)
             throw new IOException($"{unknown} is no member. Set its host up as a new one.");
-        change.Others.MayBeSilent = true;
-        change.Judged.UnionWith([Topics.Tokens, Topics.Certificates, Topics.Encryption]);
-        bool isTakenBack = await change.Journal.IsTakenBackAsync();
+        Repairs.Prepare(change);
+        // The beginning of this change hides the restore.
+        string restored = FormattableString.Invariant($"{await change.Journal.RestoredToAsync()}");
         change.Add("Create the tokens that the cluster lacks, and delete retired ones", async () =>
         {
-            // Without a restore, the token of a service that no longer exists has been revoked.
-            HashSet<string> ofAgents = [.. (await change.EverywhereAsync()).SelectMany(static member => member.Secrets.Tokens.Values)];
-            bool takesAll = change.Journal.Kept("restored", () => isTakenBack ? "yes" : "no") == "yes";
-            bool IsWanted(string secret) => takesAll || ofAgents.Contains(UsedSecrets.MarkOf(secret));
-            await change.Rights.CreateAgainAsync(IsWanted, change.Io.Time.GetUtcNow());
+            bool isRestored = long.TryParse(change.Journal.Kept("restored", () => restored), CultureInfo.InvariantCulture, out long number);
+            if (isRestored)
+                await change.Rights.CreateAgainAsync(number);
             foreach (InitialToken token in change.Directory.Tokens)
                 await change.Api.CreateAsync(token);
             change.Api.Token = change.Directory.Token("management").Secret;
@@ -134,9 +133,12 @@ internal static class ServerChanges
             if (change.Report.Broken.Count > 0)
                 return;
             await new MemberTokens(change, []).SpreadAsync();
+            // A retired token that lives without a restore is that of an abandoned rotation.
+            if (!isRestored)
+                await TokenHolders.RefuseAsync(change, [], mayEditFiles: false);
             await change.Api.DeleteAsync(change.Directory.Retired);
             await Repairs.OfGossipKeyAsync(change);
-            await Repairs.KeepRightsAsync(change);
+            await Repairs.AfterTokensAsync(change);
         });
         AddUpdates(change);
     }

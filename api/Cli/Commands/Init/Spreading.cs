@@ -16,7 +16,7 @@ internal sealed class Spreading(Change change, Func<ListedMember, HostEdit> edit
 
     private readonly ConcurrentDictionary<string, string?> _errors = new(StringComparer.Ordinal);
     private List<ListedMember> _behind = [];
-    private List<ListedMember> _local = [];
+    private List<ListedMember> _all = [];
     private bool _hasTold;
 
     /// <summary>Sees each list of the members first. Optional.</summary>
@@ -58,14 +58,17 @@ internal sealed class Spreading(Change change, Func<ListedMember, HostEdit> edit
     /// <summary>Returns all members that lack the edit, and notes the live ones among them.</summary>
     private async Task<List<ListedMember>> LookAsync()
     {
-        List<ListedMember> members = (await change.Api.MembersAsync(withLeft: true)).FindAll(member => member.Name != change.Evicted);
-        _local = [.. members];
-        members.AddRange(IsGlobal ? await change.Others.MembersAsync() : []);
+        _all = [.. await change.Api.MembersAsync(withLeft: true), .. IsGlobal ? await change.Others.MembersAsync() : []];
+        List<ListedMember> members = _all.FindAll(member => member.Name != change.Evicted);
         await (Prepare?.Invoke([.. members]) ?? Task.CompletedTask);
         members.RemoveAll(member => isInUse?.Invoke(member) == true);
         foreach (ListedMember away in members.Where(member => change.IsAway(member) && !member.HasLeft
             && !change.Also.Contains(member.Name)))
-            change.Report.Missed[away.Name] = away.IsAlive ? "skipped" : "failed";
+        {
+            string remedy = away.IsForeign && change.Folder is not OutFolder ? "; put the new secrets into its files by hand" : "";
+            change.Report.Missed[away.Name] = (away.IsAlive ? "skipped" : "failed") + remedy;
+        }
+
         _behind = members.FindAll(member => !change.IsAway(member));
         return members;
     }
@@ -83,9 +86,9 @@ internal sealed class Spreading(Change change, Func<ListedMember, HostEdit> edit
         List<KnownAgent> servers = change.Directory.Servers;
         var limit = new ParallelOptions { MaxDegreeOfParallelism = MachinesAtOnce, CancellationToken = change.Cancellation };
         await Parallel.ForEachAsync(wanted.Where(member => change.Remote is not null && !_errors.ContainsKey(member.Name)), limit,
-            async (each, ended) => _errors[each.Name] = Reachable(each) is { } host
-                ? await change.Remote!.EditAsync(host, servers.Find(server => server.Node == each.Name), editOf(each), ended)
-                : "its address is that of a member in this datacenter, too. Use -out");
+            async (each, ended) => _errors[each.Name] = HasAddressOfAnother(each)
+                ? "a member of another datacenter has its address. Use -out"
+                : await change.Remote!.EditAsync(each, servers.Find(server => server.Node == each.Name), editOf(each), ended));
         SortedDictionary<string, string> failed = isInUse is null ? change.Report.Missed : new(StringComparer.Ordinal);
         foreach (ListedMember member in wanted.Where(member => _errors.GetValueOrDefault(member.Name) is not null))
             failed[member.Name] = _errors[member.Name]!;
@@ -99,9 +102,7 @@ internal sealed class Spreading(Change change, Func<ListedMember, HostEdit> edit
                 + $"or from acl set-agent-token. A changed flag needs a restart.\n{Way}";
     }
 
-    /// <summary>Returns a member with a name by which ssh cannot take it for one of this datacenter; null if it has none.</summary>
-    private ListedMember? Reachable(ListedMember member) => !member.IsForeign ? member
-        : _local.Exists(local => local.Address == member.Address) ? null
-        : _local.Exists(local => local.Name.Equals(member.Node, StringComparison.OrdinalIgnoreCase)) ? member with { Node = member.Address }
-        : member;
+    /// <summary>True if ssh could take a member of another datacenter for a different one.</summary>
+    private bool HasAddressOfAnother(ListedMember member) =>
+        member.IsForeign && _all.Exists(other => other.Address == member.Address && other.Datacenter != member.Datacenter);
 }

@@ -79,7 +79,8 @@ public sealed class HolderTests
         (int code, string printed) = await cluster.DistributeAsync("evict", "c1");
 
         Assert.Equal((1, false), (code, await cluster.AcceptsAsync(cluster.Shared)));
-        Assert.StartsWith("These lose their token, because the stolen host may have it:\n  s1: ", printed, StringComparison.Ordinal);
+        Assert.Matches("^==> These lose their token, because the stolen host may have it:\n  s1: ", printed);
+        Assert.Equal(1, (await cluster.DistributeAsync("evict", "c1")).Code);
     }
 
     [Fact]

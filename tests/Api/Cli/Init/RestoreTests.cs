@@ -52,6 +52,34 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public async Task A_token_that_was_revoked_before_the_snapshot_is_not_created_again()
+    {
+        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync();
+        string own = NewCluster.NewSecret();
+        await cluster.CreateTokenAsync(own);
+        await cluster.RegisterAsync(cluster.Client, own);
+        await cluster.DistributeAsync("rotate", "tokens", "-id=first");
+        await cluster.SendAsync("DELETE", $"acl/token/{await AccessorAsync(cluster, own)}");
+        await RotateAndRestoreAsync(cluster);
+
+        int code = (await cluster.DistributeAsync("rotate", "tokens")).Code;
+
+        Assert.Equal((0, true, false), (code, await cluster.AcceptsAsync(TokenOf(cluster)), await cluster.AcceptsAsync(own)));
+    }
+
+    [Fact]
+    public async Task A_rotation_fails_with_a_critical_finding_that_only_the_doctor_sees()
+    {
+        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync();
+        ClusterFiles.Write(cluster.PathOf(cluster.Server.Address, "own.hcl"), "acl { tokens { dns = \"no-uuid\" } }");
+        await cluster.UntilAsync("operator/doctor", static found => found.Contains("dns token does not exist", StringComparison.Ordinal));
+
+        (int code, string printed) = await cluster.DistributeAsync("rotate", "tokens", "-timeout=1s");
+
+        Assert.Equal((1, true), (code, printed.Contains("The doctor still finds:\n  s1: The dns token", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task A_server_is_not_replaced_without_a_certificate_and_nothing_is_blocked()
     {
         await using InitCluster cluster = await InitCluster.StartAsync();

@@ -156,7 +156,8 @@ internal sealed class AuthorityRotation(Change change)
     {
         string[] labels = member.Name.ToUpperInvariant().Split('.');
         bool IsServers(ListedMember other) => other.IsServer && other != member && other.Name.ToUpperInvariant().Split('.')[0] == labels[0];
-        return labels.All(ServerList.IsLabel) && !labels.Contains("SERVER") && !members.Exists(IsServers) ? [member.Name] : [];
+        bool isReserved = labels.Contains("SERVER") || labels[^1] == "CONSUL" || members.Exists(IsServers);
+        return labels.All(ServerList.IsLabel) && !isReserved ? [member.Name] : [];
     }
 
     private async Task RemoveOldAsync()

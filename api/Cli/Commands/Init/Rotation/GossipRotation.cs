@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
-using Praetor.Core.Doctor;
 
 namespace Praetor.Api.Cli.Commands.Init.Rotation;
 
@@ -17,7 +16,6 @@ internal static class GossipRotation
             return false;
         // The keyring changes in all datacenters.
         change.NeedReports(await change.Others.MembersAsync());
-        change.Judged.Add(Topics.Encryption);
         string Key() => change.Journal.Kept("gossip-key", NewCluster.NewGossipKey);
         async Task<string?> SendAsync(HttpMethod method, string key) =>
             (await change.Api.SendAsync(method, Keyring, Encoding.UTF8.GetBytes($$"""{"Key": "{{key}}"}"""))).Error;

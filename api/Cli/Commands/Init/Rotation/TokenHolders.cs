@@ -14,11 +14,13 @@ internal static class TokenHolders
 
     /// <summary>Returns lines that name those of live members; empty for none.</summary>
     /// <param name="change">The change.</param>
-    /// <param name="marks">Marks of the tokens that are deleted.</param>
+    /// <param name="marks">Marks of the tokens that are deleted, besides the retired ones of the folder.</param>
     /// <param name="mayEditFiles">True while ssh can still put the successors into the files.</param>
     public static async Task<string> LosingAsync(Change change, HashSet<string> marks, bool mayEditFiles)
     {
-        List<LiveToken> deleted = (await change.Api.TokensAsync()).FindAll(token => marks.Contains(token.Mark));
+        HashSet<string> retired = [.. change.Folder.Retired];
+        List<LiveToken> deleted =
+            (await change.Api.TokensAsync()).FindAll(token => marks.Contains(token.Mark) || retired.Contains(token.Secret));
         List<string> lines = [];
         foreach (ListedMember member in (await change.EverywhereAsync()).Where(member => !change.IsAway(member)))
         {
@@ -42,10 +44,11 @@ internal static class TokenHolders
         }
     }
 
-    /// <summary>Reports the live members that still hold one of the deleted tokens.</summary>
-    public static async Task ReportLostAsync(Change change, HashSet<string> marks)
+    /// <summary>Reports the live members that still hold a retired token.</summary>
+    public static void ReportLost(Change change, List<ListedMember> members)
     {
-        foreach (ListedMember member in (await change.EverywhereAsync()).Where(member => !change.IsAway(member)))
+        HashSet<string> marks = [.. change.Folder.Retired.Select(UsedSecrets.MarkOf)];
+        foreach (ListedMember member in members.Where(member => !change.IsAway(member)))
         {
             if (member.Secrets.ClusterHoldings.FirstOrDefault(holding => marks.Contains(holding.Mark)) is { } lost)
                 change.Report.Broken[member.Name] = $"{lost.Name} has lost its token. Give it a new one";

@@ -61,8 +61,9 @@ internal sealed class TokenRotation(Change change, bool isForAll)
                 await TokenHolders.RefuseAsync(change, old, mayEditFiles: false);
             await DeleteAsync();
             await members.SpreadAsync();
-            await TokenHolders.ReportLostAsync(change, old);
-            await Repairs.KeepRightsAsync(change);
+            await Repairs.AfterTokensAsync(change);
+            foreach (string silent in change.Others.Silent)
+                change.Report.Broken[OtherDatacenters.AllOf(silent)] = "unless it has tokens of its own, give its agents the successors";
         });
         if (isForAll && _directory is not null)
             change.Notes.Add($"Give Prometheus the new {change.Shown}/{MetricsToken}.");
@@ -76,7 +77,9 @@ internal sealed class TokenRotation(Change change, bool isForAll)
         if (Stolen is null)
             await TokenHolders.RefuseAsync(change, old, mayEditFiles: _directory is not null);
         else if (await TokenHolders.LosingAsync(change, old, mayEditFiles: _directory is not null) is [_, ..] losing)
-            change.Report.Line($"These lose their token, because the stolen host may have it:{losing}");
+            change.Report.Step($"These lose their token, because the stolen host may have it:{losing}");
+        foreach (string silent in change.Others.Silent)
+            change.Report.Step($"{CliOutput.Plain(silent)} cannot be read. Its agents lose any token that they share with this host");
     }
 
     private async Task<string> PlanAsync()
@@ -185,7 +188,7 @@ internal sealed class TokenRotation(Change change, bool isForAll)
             await change.Api.CreateAsync(new(name, same.Key, named.Find(token => token.Name == name)?.Rules), rights);
         }
 
-        await change.Rights.KeepAsync(lines.Select(static line => UsedSecrets.MarkOf(line[1])));
+        await change.Rights.KeepAsync(lines.Select(static line => UsedSecrets.MarkOf(line[1])), change.Journal.Current);
         Array.ForEach(lines, line => _successors[line[0]] = line[1]);
     }
 }
