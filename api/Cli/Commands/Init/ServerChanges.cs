@@ -38,7 +38,7 @@ internal static class ServerChanges
         // Gossip learns of a failure only after some seconds.
         await change.UntilAsync(async () =>
             (isAlive = (await change.Api.MembersAsync()).Exists(member => member.Name == old.Node && member.IsAlive))
-            && await change.Api.ProblemOfAsync(old) is { } problem ? $"{old.Node} is alive in gossip, but: {problem}" : null);
+            && await SignOfLossAsync(change, old) is { } problem ? $"{old.Node} is alive in gossip, but: {problem}" : null);
         if (isAlive && change.Journal.Command.Length == 0)
             throw new IOException($"{old.Node} is alive. To replace a running server, use -add-server, and then -remove-server.");
         if (host is null || old.Is(host))
@@ -211,6 +211,13 @@ internal static class ServerChanges
         await change.Api.SendAsync(HttpMethod.Put, $"/v1/agent/force-leave/{Uri.EscapeDataString(node)}?prune");
         return (await change.Api.MembersAsync()).Exists(member => member.Name == node) ? $"{node} is still a member. Stop it." : null;
     });
+
+    /// <summary>Returns why a server seems lost, or null. After a recovery by peers.json, Raft knows that before gossip.</summary>
+    private static async Task<string?> SignOfLossAsync(Change change, KnownAgent server)
+    {
+        bool isPeer = (await change.Api.GetAsync(Peers)).Field("Servers").Elements().Any(peer => peer.Text("Node") == server.Node);
+        return await change.Api.ProblemOfAsync(server) ?? (isPeer ? null : "it is no Raft peer");
+    }
 
     private static void AddFolder(Change change, NewServer server, List<ListedMember> members)
     {
