@@ -8,9 +8,12 @@ internal sealed class HoldingsReport
 {
     public const int MaxEntries = 6;
 
+    /// <summary>Enough for the old and the new tokens of some rotations.</summary>
+    private const int MaxRemembered = 64;
+
     private readonly HashSet<Holding> _seen = [];
 
-    /// <summary>Marks that are still held, and that an agent has used. A rotation replaces those.</summary>
+    /// <summary>Marks that an agent has used. A rotation replaces those, and a program may register with one after that.</summary>
     private readonly HashSet<string> _ofAgents = [];
 
     /// <summary>Returns the value of the tag.</summary>
@@ -18,8 +21,9 @@ internal sealed class HoldingsReport
     /// <param name="ofAgents">Marks of the <c>acl.tokens</c> of this agent and of the servers.</param>
     public string Next(HashSet<Holding> held, IEnumerable<string> ofAgents)
     {
+        if (_ofAgents.Count > MaxRemembered)
+            _ofAgents.IntersectWith(held.Select(static each => each.Mark));
         _ofAgents.UnionWith(ofAgents);
-        _ofAgents.IntersectWith(held.Select(static each => each.Mark));
         if (_seen.Count <= MaxEntries)
             _seen.UnionWith(held.Where(static each => each.Holder == Holder.Api));
         bool isBusy = _seen.Count > MaxEntries;

@@ -16,12 +16,11 @@ public sealed class HoldingsReportTests
         Assert.Equal("a99,+", _report.Next([.. Enumerable.Range(0, 100).Select(Api)], ["99"]));
 
     [Fact]
-    public void It_stays_listed_when_the_agent_has_its_successor()
+    public void It_is_also_listed_if_it_is_first_held_when_the_agent_has_its_successor()
     {
-        HashSet<Holding> held = [.. Enumerable.Range(0, 100).Select(Api)];
-        _report.Next(held, ["99"]);
+        _report.Next([.. Enumerable.Range(0, 99).Select(Api)], ["99"]);
 
-        Assert.Equal("a99,+", _report.Next(held, ["new"]));
+        Assert.Equal("a99,+", _report.Next([.. Enumerable.Range(0, 100).Select(Api)], ["new"]));
     }
 
     [Fact]

@@ -11,6 +11,8 @@ namespace Praetor.Api.Cli.Commands.Init;
 /// <param name="successors">New secrets, by the old ones.</param>
 internal sealed class MemberTokens(Change change, Dictionary<string, string> successors)
 {
+    private const string Remedy = "Put a valid one into acl.tokens. After a restore, run this in the restored datacenter";
+
     /// <summary>A holder that keeps its token for so long after the edit has it in a file that ssh does not reach.</summary>
     private static readonly TimeSpan s_forHolders = TimeSpan.FromSeconds(30);
 
@@ -48,7 +50,7 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
 
                 // A server of the primary datacenter does not use its replication token.
                 if (name != AgentTokens.Replication)
-                    change.Report.Broken[member.Name] = $"its {name} token does not exist. Put a valid one into acl.tokens";
+                    change.Report.Broken[member.Name] = $"its {name} token does not exist. {Remedy}";
             }
         }
     }

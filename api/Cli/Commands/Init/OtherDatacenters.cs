@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Praetor.Api.Client;
 
 namespace Praetor.Api.Cli.Commands.Init;
@@ -32,8 +33,12 @@ internal sealed class OtherDatacenters(Change change)
             : members;
     }
 
-    /// <summary>Returns their tokens, of which the local ones are unknown elsewhere.</summary>
-    public Task<List<LiveToken>> TokensAsync() => AskEachAsync(datacenter => change.Api.TokensAsync(datacenter));
+    /// <summary>Returns their tokens, because local ones are unknown elsewhere. One that only copies policies has none.</summary>
+    public Task<List<LiveToken>> TokensAsync() => AskEachAsync(async datacenter =>
+    {
+        JsonElement replication = await change.Api.GetAsync(ClusterApi.In(datacenter, "/v1/acl/replication"));
+        return replication.Text("ReplicationType") == "policies" ? [] : await change.Api.TokensAsync(datacenter);
+    });
 
     /// <summary>Returns the answers of all that are not left out.</summary>
     public async Task<List<T>> AskEachAsync<T>(Func<string, Task<List<T>>> ask)

@@ -5,10 +5,12 @@ namespace Praetor.Tests.Cli.Init;
 /// <summary>A rotation in one datacenter keeps the others working (cli 13.2).</summary>
 public sealed class FederationTests
 {
-    [Fact]
-    public async Task Agents_of_another_datacenter_get_the_successor_of_a_shared_token()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Agents_of_another_datacenter_get_the_successor_of_a_shared_token(bool copiesTokens)
     {
-        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync(datacenters: 2);
+        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync(datacenters: 2, copiesTokens: copiesTokens);
 
         (int code, string printed) = await cluster.DistributeAsync("rotate", "tokens");
 

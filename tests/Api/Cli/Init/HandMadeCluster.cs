@@ -12,7 +12,7 @@ namespace Praetor.Tests.Cli.Init;
 /// Datacenters of a server s1 and a client c1 each, from files that init has not made. One token is the agent token and the default token
 /// of all, and they share a recovery token.
 /// </summary>
-internal sealed class HandMadeCluster(bool detectsFailures) : IAsyncDisposable
+internal sealed class HandMadeCluster(bool detectsFailures, bool copiesTokens) : IAsyncDisposable
 {
     private readonly TemporaryDirectory _top = new();
     private readonly string _network = Loopback.FreshNetwork(), _key = NewCluster.NewGossipKey(), _recovery = NewCluster.NewSecret();
@@ -28,9 +28,9 @@ internal sealed class HandMadeCluster(bool detectsFailures) : IAsyncDisposable
 
     public HostedAgent Client => Agents[1];
 
-    public static async Task<HandMadeCluster> StartAsync(int datacenters = 1, bool detectsFailures = false)
+    public static async Task<HandMadeCluster> StartAsync(int datacenters = 1, bool detectsFailures = false, bool copiesTokens = true)
     {
-        var cluster = new HandMadeCluster(detectsFailures);
+        var cluster = new HandMadeCluster(detectsFailures, copiesTokens);
         await cluster.AddAsync("dc1", isServer: true);
         const string Rules = """node_prefix "" { policy = "write" } service_prefix "" { policy = "write" }""";
         string policy = JsonSerializer.Serialize(new { Name = "agents", Rules });
@@ -148,7 +148,7 @@ internal sealed class HandMadeCluster(bool detectsFailures) : IAsyncDisposable
             {
                 enabled = true,
                 default_policy = "deny",
-                enable_token_replication = true,
+                enable_token_replication = copiesTokens,
                 tokens = new
                 {
                     agent = Shared,
