@@ -31,6 +31,12 @@ internal sealed class Sightings(TimeProvider time)
         }
     }
 
+    public void Forget(string host)
+    {
+        lock (_gate)
+            _hosts.Remove(host);
+    }
+
     /// <summary>The hosts whose fault lasts, sorted. One that is a live member counts only while it shows without a pause.</summary>
     public List<string> Lasting(Func<string, bool> isAlive)
     {

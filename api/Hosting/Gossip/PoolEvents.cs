@@ -11,6 +11,13 @@ internal sealed class PoolEvents(AgentContext context, IDatacenter datacenter, L
     public ValueTask OnMemberAsync(MemberChange change)
     {
         HostLog.MemberChanged(context.Log, change.Kind.ToString().ToLowerInvariant(), change.Member.Name, change.Member.Addr);
+        if (change.Kind == MemberChangeKind.Joined)
+        {
+            // It has started, so what kept it from that must not show again when it fails.
+            context.StoppedByToken.Forget(change.Member.Name);
+            context.StoppedByClock.Forget(change.Member.Name);
+        }
+
         if (datacenter.OnMember(change))
             agent.TriggerFullSync();
         return ValueTask.CompletedTask;

@@ -24,4 +24,18 @@ public sealed class SightingsTests
 
         Assert.Equal(counts, sightings.Lasting(_ => isAlive).Contains("host"));
     }
+
+    [Fact]
+    public void A_fault_of_a_host_that_has_joined_since_does_not_count_when_it_fails()
+    {
+        var time = new ManualTime();
+        var sightings = new Sightings(time);
+        sightings.Note("host");
+        time.Advance(TimeSpan.FromSeconds(30));
+        sightings.Note("host");
+
+        sightings.Forget("host");
+
+        Assert.Empty(sightings.Lasting(static _ => false));
+    }
 }
