@@ -29,7 +29,10 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
     {
         try
         {
-            _received = await lane.Client.SendAsync(_sent = MessageOf(request, body), cancellation).ConfigureAwait(false);
+            _sent = MessageOf(request, body);
+            if (_sent.Content is Upload upload)
+                lane.Uploads.Add(upload);
+            _received = await lane.Client.SendAsync(_sent, cancellation).ConfigureAwait(false);
             (_sent.Content as Upload)?.NoteResponse();
             Response.Status = (int)_received.StatusCode;
             Copy(_received.Headers, Response);
@@ -67,6 +70,7 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
         {
             await upload.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             upload.Share.Release();
+            lane.Uploads.Remove(upload);
         }
 
         if (OwnsLane)
@@ -111,90 +115,5 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
         }
 
         return to.Headers;
-    }
-
-    /// <summary>Sends the request's body while the response is read.</summary>
-    private sealed class Upload(RequestBody body, long? announced, Lane lane) : HttpContent
-    {
-        private readonly Lock _gate = new();
-        private readonly CancellationTokenSource _stopped = new();
-        private Task? _copying;
-        private bool _hasResponse;
-
-        /// <summary>Completes when the failure of the present try can no longer hide the code of a reset.</summary>
-        private TaskCompletionSource? _mayFail;
-
-        public Lane.Share Share { get; } = new(lane);
-
-        /// <summary>Notes that the head of the response has arrived.</summary>
-        public void NoteResponse()
-        {
-            lock (_gate)
-            {
-                _hasResponse = true;
-                _mayFail?.TrySetResult();
-            }
-        }
-
-        /// <summary>Completes when the body is no longer read.</summary>
-        public Task StopAsync()
-        {
-            _stopped.Cancel();
-            lock (_gate)
-                return _copying ?? Task.CompletedTask;
-        }
-
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
-
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
-        {
-            lock (_gate)
-            {
-                _mayFail?.TrySetResult();
-                _mayFail = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                _copying = CopyAsync(_copying, stream, cancellationToken);
-                Task sent = KeepResetVisibleAsync(_copying, _hasResponse ? Task.CompletedTask : _mayFail.Task, cancellationToken);
-                if (!sent.IsCompleted)
-                    cancellationToken.UnsafeRegister(_ => lane.Cancelled.Add(sent), null);
-                return sent;
-            }
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = announced ?? 0;
-            return announced is not null;
-        }
-
-        /// <summary>
-        /// The client cancels the upload of a stream that is reset. If the upload fails first, the client reports that in place of the
-        /// reset's code, and does not repeat a refused stream. So a cancelled upload fails only when it is repeated, has its response, or
-        /// the call ends. The client does not wait for that, since this content is duplex.
-        /// </summary>
-        private async Task KeepResetVisibleAsync(Task copying, Task mayFail, CancellationToken cancellation)
-        {
-            try
-            {
-                await copying.ConfigureAwait(false);
-            }
-            catch when (cancellation.IsCancellationRequested)
-            {
-                await mayFail.WaitAsync(_stopped.Token).ConfigureAwait(false);
-                throw;
-            }
-        }
-
-        private async Task CopyAsync(Task? earlier, Stream stream, CancellationToken cancellation)
-        {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token, cancellation);
-            // The client sends a request again if the instance has refused its stream, as one that drains does.
-            await (earlier ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            either.Token.ThrowIfCancellationRequested();
-            if (earlier is not null && !body.TryRewind())
-                throw new UpstreamException(Failure.RefusedStream, "the stream was refused, and its body is too large to send again");
-            // The client has waited for the instance's status 100.
-            body.Expectation?.Grant();
-            await StreamBody.CopyAsync(body, stream, Share, either.Token).ConfigureAwait(false);
-        }
     }
 }

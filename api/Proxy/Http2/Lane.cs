@@ -26,7 +26,7 @@ internal sealed class Lane
             Connect = async (_, cancellation) =>
             {
                 Link link = await instance.ConnectAsync(HttpVersion.Version20, cancellation).ConfigureAwait(false);
-                return new OrderlyEnd(greeting.Watch(link.AsStream()), Cancelled, instance.Cluster.Time);
+                return new OrderlyEnd(greeting.Watch(link.AsStream()), Uploads, instance.Cluster.Time);
             },
             Tune = handler =>
             {
@@ -41,7 +41,7 @@ internal sealed class Lane
 
     public HttpMessageInvoker Client { get; }
 
-    public CancelledUploads Cancelled { get; } = new();
+    public OpenUploads Uploads { get; } = new();
 
     public Greeting Greeting { get; }
 

@@ -10,12 +10,9 @@ namespace Praetor.Api.Proxy.Http2;
 /// the unread response of each stream whose upload is still open. So it is first told to give up those uploads (RFC 9113 8.1), and learns
 /// of the end only when it has.
 /// </summary>
-internal sealed class OrderlyEnd(Stream connection, CancelledUploads uploads, TimeProvider time) : ReplayStream(default, connection)
+internal sealed class OrderlyEnd(Stream connection, OpenUploads uploads, TimeProvider time) : ReplayStream(default, connection)
 {
     private readonly AnsweredStreams _answered = new();
-
-    /// <summary>Completes when the client learns of the end, or closes the connection itself.</summary>
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The frames that the client is still to read. Null until the instance has ended the connection.</summary>
     private ReadOnlyMemory<byte>? _resets;
@@ -44,7 +41,7 @@ internal sealed class OrderlyEnd(Stream connection, CancelledUploads uploads, Ti
         return _resets is { IsEmpty: false } resets ? Pass(resets, buffer) : await EndAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Holds back a failure until the reader is done: the instance may have closed after responses that are unread.</summary>
+    /// <summary>Leaves a failure to the reader, who meets it after the responses that are still unread.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -52,17 +49,10 @@ internal sealed class OrderlyEnd(Stream connection, CancelledUploads uploads, Ti
         {
             await base.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
         }
-        catch (IOException)
+        catch (IOException failure)
         {
-            await WithinLingerAsync(_ended.Task).ConfigureAwait(false);
-            throw;
+            _failure ??= ExceptionDispatchInfo.Capture(failure);
         }
-    }
-
-    protected override void Dispose(bool disposing)
-    {
-        _ended.TrySetResult();
-        base.Dispose(disposing);
     }
 
     private int Pass(ReadOnlyMemory<byte> resets, Memory<byte> buffer)
@@ -75,12 +65,8 @@ internal sealed class OrderlyEnd(Stream connection, CancelledUploads uploads, Ti
 
     private async Task<int> EndAsync()
     {
-        await WithinLingerAsync(uploads.Ended).ConfigureAwait(false);
-        _ended.TrySetResult();
+        await uploads.SettleAsync().WithinAsync(ProxyLimits.Linger, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _failure?.Throw();
         return 0;
     }
-
-    private async Task WithinLingerAsync(Task task) =>
-        await task.WithinAsync(ProxyLimits.Linger, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }
