@@ -18,9 +18,11 @@ export CHECKPOINT_DISABLE=1 CONSUL_HTTP_TOKEN=m
 server=127.0.0.2 client=127.0.0.1
 settings='disable_update_check = true
 acl { enabled = true, default_policy = "deny", tokens { master = "m", default = "m" } }'
+fronts=()
 start() {
   PRAETOR_MOVE_FROM=$consul "$praetor" agent -node="n${1##*.}" -bind="$1" -client="$1" -data-dir="$PWD/$1" -hcl="$settings" \
     -retry-join=$server -retry-interval=1s "${@:2}" >"$1.log" 2>&1 &
+  fronts+=($!)
 }
 # await PATH CONDITION: until the client's answer meets a condition of jq.
 await() {
@@ -106,6 +108,9 @@ with ThreadPoolExecutor(len(askers)) as threads:
 END
 asker=$!
 sleep 2
+peak_of() { for pid in "$@"; do awk '$1 == "VmHWM:" { print int($2 / 1024) }' "/proc/$pid/status"; done | sort -n | tail -1; }
+mapfile -t children < <(pgrep -P "$(IFS=, && echo "${fronts[*]}")")
+consul_peak=$(peak_of "${children[@]}")
 "$praetor" move switch -format=json >switch.json
 await operator/move '.Hosts | map(.State) | unique == ["praetor"]'
 sleep 2
@@ -120,5 +125,6 @@ echo "$keys keys and $instances instances"
 tail -1 writes | awk '{ printf "longest write: %.0f ms; %d failed\n", $2, $3 }'
 cat answers
 echo "$disk"
+echo "the highest memory of a server: $(peak_of "${fronts[@]}") MiB, beside $consul_peak MiB of its Consul"
 echo "HoldMs: $(jq .HoldMs switch.json); PredictedHoldMs: $(jq .PredictedHoldMs rehearsal.json)"
 echo "reads a second through the front: $without; during a rehearsal: $with ($(jq -n "$with / $without * 100 | round") %)"

@@ -13,6 +13,7 @@ from history import Recorder, now
 from programs import held_times, lock_child, note_hold
 
 HOLDING = "the move is in a new phase: phase=Holding"
+FENCING = "the move is in a new phase: phase=Fencing"
 # Seconds. The session of `consul lock` lives for twice its TTL of 15 s, and its lock delay is another 15 s.
 LONGEST_HANDOVER = 75
 

@@ -40,6 +40,11 @@ def heal(host):
     ip(f"link set to-{host.name} master hosts")
 
 
+def block(host, port, verb="add"):
+    """The host reaches no other one at that port. The verb `delete` ends it."""
+    ip(f"-n {host.name} rule {verb} ipproto tcp dport {port} unreachable")
+
+
 def on(host, *command):
     """The command that runs another on a host, under the same process id."""
     return ["ip", "netns", "exec", host.name, *map(str, command)]

@@ -3,6 +3,7 @@
 import sys
 import time
 from functools import partial
+from pathlib import Path
 from typing import NamedTuple
 
 import checker
@@ -18,6 +19,8 @@ from history import now
 
 # An operator looks at a host before going to the next. It also leaves a time between two servers in which nothing is allowed.
 PAUSE = 4
+# Seconds. Longer than a server waits before it discards a copy without a leader.
+SLOW_START = 30
 
 
 def in_turn(cluster, hosts, install, pause=PAUSE):
@@ -118,6 +121,36 @@ def abort(cluster):
     recover(cluster, attempt, follower, begin, now())
 
 
+def all_killed(cluster):
+    """All servers die when only one has stored the fence. Consul then has a leader long before Praetor, as on overloaded hosts."""
+    steps.prepare(cluster)
+    leader = cluster.servers_with_leader_last()[-1]
+    peers = cluster.api(leader).get("operator/raft/configuration").body["Servers"]
+    follower = next(cluster.named(peer["Node"]) for peer in peers if not peer["Leader"])
+    stored = {host: Path("/run/data", host.name, "praetor-move/revision") for host in cluster.servers}
+    with faults.in_the_hold(cluster, follower) as attempt:
+        time.sleep(0.4)
+        begin, hold = now(), stored[leader].read_bytes()
+        faults.freeze(cluster, follower)
+        eventually("the fence", lambda: faults.FENCING in cluster.log(leader, "agent").read_text(errors="replace"), pause=0.01)
+        for host in cluster.servers:
+            faults.kill(cluster, host)
+    # A host hears of a revision from the leader, so it can store it before its own log has it, or long after.
+    fence = stored[leader].read_bytes()
+    for host in cluster.servers:
+        stored[host].write_bytes(fence if host == follower else hold)
+        network.block(host, steps.EXTRA_PORT)
+        network.heal(host)
+        cluster.units[host]()
+    time.sleep(SLOW_START)
+    for host in cluster.servers:
+        network.block(host, steps.EXTRA_PORT, "delete")
+    for host in cluster.servers:
+        cluster.await_agent(host)
+        cluster.start_programs(host)
+    recover(cluster, attempt, leader, begin, now())
+
+
 def recover(cluster, attempt, server, begin, healed):
     steps.await_abort(cluster, server)
     cluster.await_return(cluster.servers)
@@ -185,6 +218,7 @@ WAYS = {
     "leader-killed": Way(leader_killed, fronted=True),
     "holder-cut-off": Way(holder_cut_off, fronted=True),
     "abort": Way(abort, fronted=True, least_servers=3),
+    "all-killed": Way(all_killed, fronted=True, least_servers=3),
     "federation": Way(federation, fronted=True, hosts=layout.federation()),
 }
 

@@ -8,6 +8,7 @@ using Praetor.Api.Hosting.Move;
 using Praetor.Api.Logging;
 using Praetor.Api.Move;
 using Praetor.Core.Background;
+using Praetor.Core.Codec;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Api.Cli.Agent;
@@ -32,6 +33,7 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
             return io.Fail($"==> {ChildPlan.Variable} works only on Linux");
         if (!Path.IsPathRooted(program))
             return io.Fail($"==> {ChildPlan.Variable} must be the absolute path of Consul's program");
+        PinDataDirectory();
         ConfigLoad load = Load();
         if (load.Config is not { } config)
             return io.Fail($"==> {load.Error}");
@@ -135,6 +137,13 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
 
     /// <summary>True if Praetor has taken over in the data directory. The agent then starts as any other, and needs no Consul.</summary>
     public bool HasTakenOver() => Load().Config is { } config && OwnDirectory.IsOfMove(config);
+
+    /// <summary>Makes a relative <c>data_dir</c> absolute, because a new connection to Consul changes the working directory.</summary>
+    private void PinDataDirectory()
+    {
+        if (Load().Config?.Keys.Text("data_dir") is { Length: > 0 } data && !Path.IsPathRooted(data))
+            input = input with { Fragments = [.. input.Fragments, $"data_dir = {GoQuote.Quote(Path.GetFullPath(data))}"] };
+    }
 
     private ConfigLoad Load() => ConfigLoader.LoadListeners(input, HostFacts.OfThisMachine());
 

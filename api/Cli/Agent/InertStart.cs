@@ -4,9 +4,10 @@ using Praetor.Api.Config.Sources;
 using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Move;
 using Praetor.Api.Logging;
+using Praetor.Api.Move;
 using Praetor.Api.Move.Servers;
 using Praetor.Core.Background;
-using Praetor.Core.State.Move;
+using Praetor.Core.Move;
 
 namespace Praetor.Api.Cli.Agent;
 
@@ -35,7 +36,7 @@ internal sealed class InertStart(
         {
             try
             {
-                if (isLost && !(move.Known?.Phase >= MovePhase.Fencing))
+                if (isLost && HostDuty.MayDiscardCopy(move.Known))
                     files.DiscardCopy();
                 AgentStart start = await PrepareAsync(cancellation).ConfigureAwait(false);
                 var setup = new AgentSetup(start.Config, log, time, Load, SetLevel, (level, json) => log.Target.Monitor(level, json))
@@ -74,7 +75,9 @@ internal sealed class InertStart(
 
     private ConfigLoad Load()
     {
-        ConfigLoad load = ConfigLoader.Load(input, HostFacts.OfThisMachine());
+        ConfigLoad load;
+        lock (ChildConnections.WorkingDirectory)
+            load = ConfigLoader.Load(input, HostFacts.OfThisMachine());
         return load.Config is { } config ? load with { Config = config with { DataDirectory = files.Own } } : load;
     }
 

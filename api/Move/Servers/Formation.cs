@@ -1,5 +1,6 @@
 using Praetor.Core.Background;
 using Praetor.Core.Consensus;
+using Praetor.Core.Move;
 using Praetor.Core.Ports;
 using Praetor.Core.State.Move;
 using Praetor.Runtime.Cluster;
@@ -49,9 +50,8 @@ internal sealed class Formation(LeaderParts parts, IRpcClient calls)
                 return false;
             try
             {
-                // No attempt gets beyond its fence without this host. From then on, only the log tells whether Consul may run.
                 bool isLost = HasLog && HostTable.LeaderOf(parts.Server) is null
-                    && await parts.Consul.HasLeaderAsync(cancellation).ConfigureAwait(false) && !(known()?.Phase >= MovePhase.Fencing);
+                    && await parts.Consul.HasLeaderAsync(cancellation).ConfigureAwait(false) && HostDuty.MayDiscardCopy(known());
                 leaderless = isLost ? leaderless + 1 : 0;
                 if (parts.Server.Root.Move is null && known() is { Phase: < MovePhase.Fencing } move
                     && (HasLog ? parts.Server.IsReadyLeader : await TryFormAsync(move.Token, cancellation).ConfigureAwait(false))

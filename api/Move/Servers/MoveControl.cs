@@ -1,5 +1,6 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
+using Praetor.Core.Move;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Move;
@@ -65,7 +66,7 @@ internal sealed class MoveControl(
                 else if (time.GetElapsedTime(begun) > s_leaderLimit)
                 {
                     throw new IOException("Praetor's servers have no leader. Look at their logs, and whether they reach the extra port."
-                        + (server.Root.Move is { Phase: >= MovePhase.Fencing } ? "" : " `praetor move start` there forms them anew."));
+                        + (HostDuty.MayDiscardCopy(server.Root.Move) ? " `praetor move start` there forms them anew." : ""));
                 }
             }
         }

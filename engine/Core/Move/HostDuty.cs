@@ -27,6 +27,12 @@ public readonly record struct HostDuty(bool RunsConsul, bool Holds, bool IsSwitc
     public static long PatienceMs(bool watchesLock, long uncheckedMs, long silentMs) =>
         RequestLimitMs - (watchesLock ? uncheckedMs : Math.Min(uncheckedMs, silentMs));
 
+    /// <summary>
+    /// True if a server with this revision may discard its copy. After the hold comes a fence, which another host may have stored
+    /// already. A log that has lost it would give the abort the same revision, and that host would never take it.
+    /// </summary>
+    public static bool MayDiscardCopy(MoveState? known) => known is null or { Phase: < MovePhase.Holding };
+
     /// <summary>Returns the duty of a host.</summary>
     /// <param name="known">The highest revision that it has stored; null before the first.</param>
     /// <param name="id">Its node id.</param>
