@@ -72,7 +72,7 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
         }
 
         foreach (LocalService proxy in _loaded?.Services.Values.Where(static each => each.Record.Kind.Length > 0) ?? [])
-            found.Add(await ProxyTrial.RunAsync(proxy, setup, copy, cancellation).ConfigureAwait(false));
+            found.Add(await ProxyTrial.RunAsync(proxy, setup, copy, consul, cancellation).ConfigureAwait(false));
         return found;
     }
 

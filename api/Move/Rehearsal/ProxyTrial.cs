@@ -13,17 +13,23 @@ internal static class ProxyTrial
 {
     public const string Route = "local proxies";
 
-    public static async Task<LocalFinding> RunAsync(LocalService proxy, LocalSetup setup, DatacenterCall copy, CancellationToken limit)
+    public static async Task<LocalFinding> RunAsync(
+        LocalService proxy, LocalSetup setup, DatacenterCall copy, DatacenterCall consul, CancellationToken limit)
     {
+        string token = setup.Tokens.OfRegistration(proxy.Token, proxy.Source);
         var request = new WantedPlan(setup.Node.NodeName, proxy.Record.Id, IsForEnvoy: true);
-        Task<DatacenterAnswer> asked =
-            copy(request with { Token = setup.Tokens.OfRegistration(proxy.Token, proxy.Source) }, limit).AsTask();
+        Task<DatacenterAnswer> asked = copy(request with { Token = token }, limit).AsTask();
         await ((Task)asked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         DatacenterAnswer answer = asked.IsCompletedSuccessfully ? await asked.ConfigureAwait(false)
             : DatacenterAnswer.Failed(asked.Exception?.InnerException?.Message ?? "no answer");
         // The copy may be older than a registration, or than its token.
         if (answer.Failure is { Rejection: Rejection.NotFound } or { Rejection: Rejection.Forbidden, Kind: FailureKind.UnknownToken })
-            return new(Route, proxy.Record.Id, Outcome.Newer, []);
+        {
+            return await IsDeletedAsync(token, consul, limit).ConfigureAwait(false)
+                ? new(Route, proxy.Record.Id, Outcome.Different, ["the token of its registration does not exist"])
+                : new(Route, proxy.Record.Id, Outcome.Newer, []);
+        }
+
         if (answer.Status is not (200 or 403))
             return new(Route, proxy.Record.Id, Outcome.Failed, [$"the copy gives no plan: {answer.Text.Trim()}"]);
         string[] problems = answer.As(static body => PlanReader.Read(body.Span)).Value is { } plan
@@ -31,6 +37,10 @@ internal static class ProxyTrial
             : [$"the token of its registration is refused: {answer.Text.Trim()}"];
         return new(Route, proxy.Record.Id, problems.Length > 0 ? Outcome.Different : Outcome.Equal, problems);
     }
+
+    /// <summary>Consul refuses this request only for a token that it does not know.</summary>
+    private static async Task<bool> IsDeletedAsync(string token, DatacenterCall consul, CancellationToken limit) =>
+        token.Length > 0 && (await consul(new("GET", "/v1/acl/token/self") { Token = token }, limit).ConfigureAwait(false)).Status == 403;
 
     private static IEnumerable<string> ProblemsOf(ProxyPlan plan) => plan.Problems.Select(static each => each.Text).Concat(
         ProxyPatch.In(plan.Envoy?.ConfigJson, plan.Envoy?.Extensions)

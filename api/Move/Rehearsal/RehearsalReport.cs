@@ -97,6 +97,8 @@ internal static class RehearsalReport
         {
             if (row[Outcome.Different] > 0)
                 reasons.Add($"{row.Route}: Praetor differs from Consul.");
+            else if (row.Route == ProxyTrial.Route && row[Outcome.Newer] + row[Outcome.Failed] is > 0 and var untried)
+                reasons.Add($"{row.Route}: {untried} not tried, because the copy lacked them or gave no answer. Rehearse again.");
             else if (row[Outcome.Equal] == 0 && row[Outcome.Undated] >= NeverEqual
                 && !findings.Exists(sum => sum.Finding.Route == row.Route && sum.Finding.Detail == DnsComparison.SomeAnswers))
                 reasons.Add($"{row.Route}: Praetor never agreed with Consul. If that data has just changed, rehearse again.");

@@ -157,7 +157,9 @@ internal sealed class MoveLeader(LeaderParts parts)
             MoveStatus status = await StatusAsync(cancellation).ConfigureAwait(false);
             List<string> obstacles = status.Remaining(request).ConvertAll(static each => $"{each}");
             string? untold = await DelayRefusalAsync(request.Token, cancellation).ConfigureAwait(false);
-            obstacles.AddRange(new[] { unreplayed, untold }.OfType<string>());
+            HashSet<string> tried = new(counts.Keys, StringComparer.OrdinalIgnoreCase);
+            string? untried = UntriedProxies.ReasonOf(Server.Root, node => tried.Contains(node) || request.GivesUp(node));
+            obstacles.AddRange(new[] { unreplayed, untold, untried }.OfType<string>());
             long holdMs = FixedHoldMs + (long)parts.Copies.Time.TotalMilliseconds;
             return new MoveAnswer(200, RehearsalReport.Write(hosts, parts.Copies.Report, obstacles, holdMs));
         }

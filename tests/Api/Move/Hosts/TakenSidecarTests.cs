@@ -80,7 +80,7 @@ public sealed class TakenSidecarTests : IDisposable
         var comparison = new FileComparison(_data.Path, _setup, static (request, _) => request.Target switch
         {
             "/v1/agent/services" => Answer(200, Listed),
-            "/v1/agent/checks" => Answer(200, "{}"),
+            "/v1/agent/checks" or "/v1/acl/token/self" => Answer(200, "{}"),
             _ => Answer(403, "Permission denied"),
         }, "agent");
 

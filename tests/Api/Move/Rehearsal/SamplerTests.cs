@@ -272,6 +272,24 @@ public sealed partial class SamplerTests
     }
 
     [Theory]
+    [InlineData(200, "local proxies: 1 not tried")]
+    [InlineData(403, "edge: the token of its registration does not exist")]
+    public async Task A_proxy_that_the_copy_lacks_does_not_count_as_ready(int statusOfItsToken, string said)
+    {
+        using var data = new TemporaryDirectory();
+        AgentConfig config = ConfigHarness.Good("""{"services":[{"name":"edge","kind":"mesh-gateway","port":5,"token":"own"}]}""");
+        _copy = static () => Answer(404, "no proxy");
+
+        await _sampler.CompareFilesAsync(data.Path, new(LocalServices.IdentityOf(config), new(), LocalServices.DefinitionsOf(config)),
+            (request, _) => new(Answer(request.Target == "/v1/acl/token/self" ? statusOfItsToken : 200, "{}")), "agent",
+            TestContext.Current.CancellationToken);
+
+        JsonNode report = Report();
+        Assert.Equal("not ready", (string?)report["Verdict"]);
+        Assert.Contains(said, (string?)report["Text"], StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("services")]
     [InlineData("checks")]
     public async Task A_file_that_cannot_be_loaded_would_be_lost_even_if_Consul_lists_nothing(string folder)
