@@ -67,7 +67,7 @@ install_package() {
   done
   mkdir -p /etc/consul.d /opt/consul /etc/dnsmasq.d
   printf '%s\n' '127.0.0.1 localhost' '10.0.0.1 s1' '10.0.0.2 s2' '10.0.0.3 s3' '10.0.0.4 s4' '10.0.0.5 s5' '10.0.0.11 c1' \
-    '10.0.0.12 c2' '10.0.0.100 store' >hosts
+    '10.0.0.12 c2' '10.0.0.21 t1' '10.0.0.22 d1' '10.0.0.100 store' >hosts
   mount --bind hosts /etc/hosts
   echo 'nameserver 127.0.0.1' >resolv.conf
   cp --remove-destination resolv.conf /etc/ || mount --bind resolv.conf /etc/resolv.conf
@@ -85,13 +85,16 @@ empty_machine() {
 }
 
 add_machine() {
+  local address
+  address=$(awk -v h="$1" '$2 == h { print $1 }' hosts)
+  ln -s "$1.machine" "$address.machine"
   empty_machine "$1"
   unshare --net --mount --uts sh -c "mount --bind $1/etc/consul.d /etc/consul.d && mount --bind $1/opt/consul /opt/consul &&
     hostname $1 && echo \$\$ >$1.machine && exec sleep infinity" &
   eventually test -s "$1.machine"
   ip link add "$1" type veth peer name eth0 netns "$(<"$1.machine")"
   ip link set "$1" master lan up
-  ssh "$1" "ip link set lo up && ip link set eth0 up && ip address add $(awk -v h="$1" '$2 == h { print $1 }' hosts)/24 dev eth0"
+  ssh "$1" "ip link set lo up && ip link set eth0 up && ip address add $address/24 dev eth0"
 }
 
 add_machines() {

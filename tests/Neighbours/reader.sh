@@ -19,12 +19,14 @@ comparable() {
 }
 
 # A line "..." stands for any others. A command that should fail ends with "# exit code N".
+# With `only_codes`, the cluster is not that of the pages, and a command that changes it may print something else.
 does_as_shown() {
   local code=0 wanted
   wanted=$(sed -n 's/.*# exit code //p' "$1")
   bash -eo pipefail "$1" >step.out 2>&1 </dev/null || code=$?
   cat step.out
   [ "$code" = "${wanted:-0}" ] || return 1
+  [ -z "${only_codes:-}" ] || is_read "$(<"$1")" || return 0
   if grep -qx ' *\.\.\.' "$1.shown"; then
     [ "$(comm -23 <(comparable "$1.shown") <(comparable step.out) | tr -d ' ' | uniq)" = ... ]
   else

@@ -4,6 +4,7 @@ import base64
 import contextlib
 import http.client
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -34,6 +35,7 @@ class Host:
         self.binary, self.address, self.is_server = binary, f"127.0.1.{number}", is_server
         self.name = f"server-127-0-1-{number}" if is_server else f"c{number}"
         self.folder, self.process = Path(self.address).resolve(), None
+        self.flags, self.variables = [], {}
 
     def install(self):
         shutil.copytree(f"cluster/servers/{self.address}" if self.is_server else "cluster/clients", self.folder)
@@ -43,7 +45,9 @@ class Host:
     def start(self):
         flags = [f"-config-dir={self.folder}", f"-node={self.name}", f"-bind={self.address}", f"-client={self.address}", f"-hcl={SETTINGS}"]
         with open(f"{self.name}-{self.address}.log", "a") as log:
-            self.process = subprocess.Popen([self.binary, "agent", *flags], stdout=log, stderr=log)
+            self.process = subprocess.Popen([self.binary, "agent", *flags, *self.flags], stdout=log, stderr=log,
+                                            env=os.environ | self.variables)
+        Path(f"{self.folder}.pid").write_text(str(self.process.pid))
 
     def stop(self):
         self.process.kill()

@@ -3,12 +3,14 @@
 import base64
 import json
 import os
+import signal
 import socket
 import subprocess
 import uuid
 from pathlib import Path
+from typing import NamedTuple
 
-from cluster import Host, until
+from cluster import PATIENCE, Host, until
 
 RULES = 'node_prefix "" { policy = "write" } service_prefix "" { policy = "write" } agent_prefix "" { policy = "read" }'
 QUERY = bytes.fromhex("000100000001000000000000") + b"\6consul\7service\6consul\0\0\1\0\1"
@@ -33,13 +35,45 @@ def certify(folder: Path, name: str, *more: str) -> None:
     openssl("req", "-x509", *key, "-out", f"{folder}/cert.pem", "-subj", f"/CN={name}", "-days", "300", *more)
 
 
+class Shape(NamedTuple):
+    sites: int
+    # In the primary datacenter. Any other has one.
+    servers: int
+    is_json: bool
+    replicates: bool
+    # The first client of each datacenter has its gossip key and its tokens in flags.
+    has_flags: bool
+    # The program of Consul, for a cluster that begins behind fronts.
+    consul: Path | None
+
+
 class OwnHost(Host):
     """Node names repeat in each datacenter."""
 
-    def __init__(self, binary: Path, site: int, number: int, is_json: bool):
-        super().__init__(binary, site * 20 + number, is_server=number == 1)
-        self.datacenter, self.name, self.is_json = f"dc{site}", "s1" if self.is_server else f"c{number}", is_json
-        self.service, self.is_from_api = f"web-{site}-{number}", False
+    def __init__(self, binary: Path, site: int, name: str, shape: Shape):
+        super().__init__(binary, site * 20 + int(name[1]) + (10 if name[0] == "c" else 0), is_server=name[0] == "s")
+        self.datacenter, self.name, self.is_json = f"dc{site}", name, shape.is_json
+        self.service, self.is_from_api = f"web-{site}-{name}", False
+        # Consul 1.7 does not watch its files.
+        self.needs_signal = shape.consul is not None
+        self.variables = {"PRAETOR_MOVE_FROM": str(shape.consul), "CHECKPOINT_DISABLE": "1"} if shape.consul else {}
+        self.in_flags: dict[str, object] = {}
+
+    def use_flags(self, key: str, acl: dict[str, object]) -> None:
+        self.in_flags = {"encrypt": key, "acl": acl}
+        self.flags = [f"-encrypt={key}", f"-hcl={as_hcl({'acl': acl})}"]
+
+    def drop_flags(self) -> None:
+        """As the runbook advises. The values go into a file that those of a rotation override."""
+        self.stop()
+        self.write("flags", self.in_flags)
+        self.flags = []
+        self.start()
+        until(f"{self.name} is back", lambda: self.ask("GET", "status/leader", "")[0] in (200, 403))
+
+    def reload(self) -> None:
+        if self.needs_signal:
+            self.process.send_signal(signal.SIGHUP)
 
     def write(self, name: str, settings: dict[str, object]) -> None:
         self.put({f"{name}.json": json.dumps(settings)} if self.is_json else {f"{name}.hcl": as_hcl(settings)})
@@ -57,6 +91,7 @@ class OwnHost(Host):
         else:
             self.write("web", {"service": {"name": self.service, "token": token, "check": {"ttl": "1h"}}})
         self.put({"watch.json": json.dumps({"watches": [{"type": "nodes", "token": token, "args": ["true"]}]})})
+        self.reload()
 
     def resolves(self) -> bool:
         with socket.socket(type=socket.SOCK_DGRAM) as asker:
@@ -66,41 +101,82 @@ class OwnHost(Host):
 
 
 class Federation:
-    def __init__(self, binary: Path, sites: int, is_json: bool, replicates: bool):
-        self.binary, self.token, self.shared = binary, new_secret(), new_secret()
-        self.live = [OwnHost(binary, site, number, is_json) for site in range(1, sites + 1) for number in range(1, 5)]
+    def __init__(self, binary: Path, shape: Shape):
+        self.binary, self.shape, self.token, self.shared = binary, shape, new_secret(), new_secret()
+        names = {1: [*["s1", "s2", "s3"][:shape.servers], "c1", "c2", "c3"], 2: ["s1", "c1", "c2"]}
+        self.live = [OwnHost(binary, site, name, shape) for site in range(1, shape.sites + 1) for name in names[site]]
         self.primary, self.status = self.live[0], "passing"
-        key, recovery, replication = base64.b64encode(os.urandom(32)).decode(), new_secret(), new_secret()
+        self.key, self.recovery, self.replication = base64.b64encode(os.urandom(32)).decode(), new_secret(), new_secret()
         Path("company").mkdir()
         certify(Path("company"), "Company CA")
+        self.start(self.live[:shape.servers])
+        until("a leader", lambda: self.send("PUT", "acl/policy", {"Name": "agents", "Rules": RULES})[0] == 200)
+        self.create(self.shared)
+        self.create(self.replication, "global-management")
+        self.start(self.live[shape.servers:])
         for host in self.live:
-            tokens = {"agent": self.shared, "default": self.shared, "agent_recovery": recovery}
-            if host.is_server:
-                tokens |= {"initial_management": self.token} if host is self.primary else {"replication": replication}
-            acl = {"enabled": True, "default_policy": "deny", "token_ttl": "1s", "enable_token_replication": replicates, "tokens": tokens}
-            self.install(host, {"encrypt": key, "acl": acl})
-            host.start()
-            if host is self.primary:
-                until("a leader", lambda: self.send("PUT", "acl/policy", {"Name": "agents", "Rules": RULES})[0] == 200)
-                self.create(self.shared)
-                self.create(replication, "global-management")
-        until("all report", lambda: all(len([each for each in self.members(host) if "holds" in each["Tags"]]) == 4 for host in self.live))
+            until(f"{host.name}.{host.datacenter} has a leader", lambda host=host: self.send("GET", "catalog/nodes", host=host)[0] == 200)
 
-    def install(self, host: OwnHost, secrets: dict[str, object]) -> None:
-        server = next(each for each in self.live if each.datacenter == host.datacenter)
+    def hosts_of(self, datacenter: str) -> list[OwnHost]:
+        return [host for host in self.live if host.datacenter == datacenter]
+
+    def start(self, hosts: list[OwnHost]) -> None:
+        for host in hosts:
+            self.install(host)
+            host.start()
+
+    def acl_of(self, host: OwnHost) -> dict[str, object]:
+        recovery, initial = ("agent_master", "master") if self.shape.consul else ("agent_recovery", "initial_management")
+        tokens = {"agent": self.shared, "default": self.shared, recovery: self.recovery}
+        if host.is_server:
+            tokens |= {initial: self.token} if host.datacenter == "dc1" else {"replication": self.replication}
+        return {"enabled": True, "default_policy": "deny", "token_ttl": "1s", "enable_token_replication": self.shape.replicates,
+                "tokens": tokens}
+
+    def install(self, host: OwnHost) -> None:
+        servers = [each.address for each in self.hosts_of(host.datacenter) if each.is_server]
         name, tls = f"{'server' if host.is_server else 'client'}.{host.datacenter}.consul", host.folder / "tls"
         host.put({"tls/ca.pem": Path("company/cert.pem").read_text()})
         certify(tls, name, "-CA", "company/cert.pem", "-CAkey", "company/key.pem", "-addext", f"subjectAltName=DNS:{name}",
                 "-addext", "basicConstraints=CA:FALSE")
         settings = {
-            "datacenter": host.datacenter, "primary_datacenter": "dc1", "data_dir": f"{host.folder}.data", "auto_reload_config": True,
-            "server": host.is_server, "bootstrap": host.is_server, "retry_join": [] if host.is_server else [server.address],
-            "retry_join_wan": [self.primary.address] if host.is_server and host is not self.primary else [],
+            "datacenter": host.datacenter, "primary_datacenter": "dc1", "data_dir": f"{host.folder}.data", "disable_update_check": True,
+            "server": host.is_server, "bootstrap_expect": len(servers) if host.is_server else 0, "retry_join": servers,
+            "retry_join_wan": [self.primary.address] if host.is_server and host.datacenter != "dc1" else [],
             "ca_file": f"{tls}/ca.pem", "cert_file": f"{tls}/cert.pem", "key_file": f"{tls}/key.pem",
             "verify_outgoing": True, "verify_server_hostname": True, "verify_incoming_rpc": True,
-        }
+        } | ({} if host.needs_signal else {"auto_reload_config": True})
+        secrets: dict[str, object] = {"encrypt": self.key, "acl": self.acl_of(host)}
+        if self.shape.has_flags and host.name == "c1":
+            host.use_flags(self.key, self.acl_of(host))
+            secrets = {}
         for file, part in {"agent": settings | secrets}.items() if host.is_json else {"agent": settings, "secrets": secrets}.items():
             host.write(file, part)
+
+    def move(self, finishes: bool) -> None:
+        """Each step can be repeated, and is refused until all hosts report."""
+        def passes(host: OwnHost, verb: str) -> None:
+            words = [self.binary, "move", verb, f"-http-addr={host.address}:8500", f"-token={self.token}"]
+            runs: list[subprocess.CompletedProcess[str]] = []
+
+            def succeeds() -> bool:
+                runs.append(subprocess.run(words, capture_output=True, text=True))
+                return runs[-1].returncode == 0
+
+            until(lambda: f"move {verb} fails: {runs[-1].stdout}{runs[-1].stderr}", succeeds, 2 * PATIENCE)
+
+        firsts = [host for host in self.live if host.name == "s1"]
+        for host in firsts:
+            passes(host, "start")
+        passes(self.primary, "switch")
+        for host in firsts if finishes else []:
+            passes(host, "finish")
+
+    def await_reports(self) -> None:
+        def all_report(host: OwnHost) -> bool:
+            return len([each for each in self.members(host) if "holds" in each["Tags"]]) == len(self.hosts_of(host.datacenter))
+
+        until("all report", lambda: all(map(all_report, self.live)))
 
     def send(self, method: str, path: str, body: object = None, host: OwnHost | None = None) -> tuple[int, bytes]:
         return (host or self.primary).ask(method, path, self.token, None if body is None else json.dumps(body))

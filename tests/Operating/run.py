@@ -13,7 +13,7 @@ from pathlib import Path
 
 import fleet
 from cluster import Finding
-from second_day import SecondDay
+from second_day import ORIGINS, SecondDay
 from sequence import STEPS, Sequence
 
 
@@ -30,8 +30,8 @@ def inside(options):
     try:
         if options.fleet:
             fleet.rotate(options.praetor, options.fleet)
-        elif origin_of(options, options.inside) == "hand-made":
-            SecondDay(options.praetor, options.inside).play(options.length)
+        elif (origin := origin_of(options, options.inside)) in ORIGINS:
+            SecondDay(options.praetor, options.inside, origin, options.consul).play(options.length)
         else:
             Sequence(options.praetor, options.inside).play(options.steps.split(","), options.length)
     except Finding as finding:
@@ -45,7 +45,7 @@ def play(options, seed):
     with tempfile.TemporaryDirectory(dir="/dev/shm") as folder:
         apart = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
         flags = [f"--inside={seed}", f"--steps={options.steps}", f"--length={options.length}", f"--fleet={options.fleet}"]
-        flags.append(f"--origins={options.origins}")
+        flags += [f"--origins={options.origins}", *([f"--consul={options.consul}"] if options.consul else [])]
         done = subprocess.run([*apart, sys.executable, "-Bu", Path(__file__).resolve(), options.praetor, *flags], cwd=folder,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         if done.returncode and options.keep:
@@ -63,12 +63,17 @@ def main():
     parser.add_argument("--first", type=int, default=1, help="the first seed")
     parser.add_argument("--length", type=int, default=3, help="steps after the first rotation")
     parser.add_argument("--steps", default=",".join(STEPS), help="the kinds of steps in a cluster of init")
-    parser.add_argument("--origins", default="init,hand-made", help="where the clusters come from, in turn")
-    parser.add_argument("--jobs", type=int, default=6 * os.cpu_count(), help="sequences at once; they mostly wait")
+    parser.add_argument("--consul", type=lambda text: Path(text).resolve(), help="Consul's program, for clusters that have moved")
+    parser.add_argument("--origins", help="where the clusters come from, in turn; by default all that can be made")
+    parser.add_argument("--jobs", type=int, default=4 * os.cpu_count(), help="sequences at once; they mostly wait")
     parser.add_argument("--keep", type=Path, help="a folder for the files of failed sequences")
     parser.add_argument("--fleet", type=int, default=0, help="rotates so many agents under load, in place of the sequences")
     parser.add_argument("--inside", type=int, help=argparse.SUPPRESS)
     options = parser.parse_args()
+    possible = ["init", *(origin for origin, finishes in ORIGINS.items() if finishes is None or options.consul)]
+    options.origins = options.origins or ",".join(possible)
+    if not set(options.origins.split(",")) <= set(possible):
+        parser.error(f"--origins takes {', '.join(possible)}. A move needs --consul.")
     if options.inside is not None:
         return inside(options)
     seeds = range(options.first, options.first + (1 if options.fleet else options.sequences))

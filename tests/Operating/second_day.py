@@ -8,21 +8,29 @@ import time
 from pathlib import Path
 
 from cluster import Finding, until
-from handmade import Federation, OwnHost, new_secret
+from handmade import Federation, OwnHost, Shape, new_secret
 
-STEPS = {"rotate_tokens": 3, "rotate_gossip": 1, "restore": 3, "evict": 2}
+STEPS = {"rotate_tokens": 3, "rotate_gossip": 1, "restore": 3, "evict": 2, "evict_server": 1}
+# The origins of this file, and whether their move is finished. None is for a cluster that has never run Consul.
+ORIGINS = {"hand-made": None, "switched": False, "finished": True}
 
 
 class SecondDay:
-    def __init__(self, binary: Path, seed: int):
+    def __init__(self, binary: Path, seed: int, origin: str, consul: Path | None):
         self.dice = dice = random.Random(seed)
-        self.cluster = cluster = Federation(binary, dice.choice([1, 2, 2]), is_json=dice.random() < 0.5, replicates=dice.random() < 0.5)
+        shape = Shape(sites=dice.choice([1, 2, 2]), servers=dice.choice([1, 3]), is_json=dice.random() < 0.5,
+                      replicates=dice.random() < 0.5, has_flags=dice.random() < 0.3, consul=None if ORIGINS[origin] is None else consul)
         self.is_adopted, self.number, self.replaced = dice.random() < 0.5, 0, set[str]()
-        print(f"{len(cluster.live)} hosts, {'adopted' if self.is_adopted else 'with -out'}")
+        print(f"{shape}, {'adopted' if self.is_adopted else 'with -out'}")
+        self.cluster = cluster = Federation(binary, shape)
         for host in cluster.live:
             host.is_from_api = dice.random() < 0.2
             host.register(cluster.shared if dice.random() < 0.5 else cluster.create(new_secret()))
         cluster.expect_working()
+        if shape.consul:
+            cluster.move(finishes=bool(ORIGINS[origin]))
+            cluster.expect_working()
+        cluster.await_reports()
         if self.is_adopted:
             self.expect_success("init -adopt", *self.run("init", "-adopt", "-ca-file=company/cert.pem", *self.shell(cluster.primary)))
 
@@ -45,16 +53,39 @@ class SecondDay:
 
     def change(self, *words: str) -> tuple[int, str]:
         """Runs a command to its end, over ssh or with -out."""
-        if self.is_adopted:
-            return self.run(*words, f"-ssh=sed s,/etc/consul.d,{Path.cwd()}/%a, | sh", "-timeout=40s")
-        for _ in range(8):
-            code, printed = self.run(*words, "-out=out", "-format=json", *self.shell(self.cluster.primary))
+        return self.change_over_ssh(*words) if self.is_adopted else self.change_with_out(*words)
+
+    def change_over_ssh(self, *words: str) -> tuple[int, str]:
+        place = f"{Path.cwd()}/%a"
+        ssh = f'-ssh=sed "s,/etc/consul.d,{place},; s,systemctl reload consul,kill -HUP $(cat {place}.pid)," | sh'
+        code, printed = self.run(*words, ssh, "-timeout=30s")
+        flagged = [host for host in self.cluster.live if host.flags]
+        if not flagged or "A changed flag needs a restart" not in printed:
+            return code, printed
+        self.drop_flags(flagged)
+        return self.run(*words, ssh, "-timeout=30s")
+
+    def change_with_out(self, *words: str) -> tuple[int, str]:
+        given: dict[OwnHost, dict[str, str]] = {}
+        for _ in range(12):
+            code, printed = self.run(*words, "-out=out", "-format=json", "-ca-file=company/cert.pem", *self.shell(self.cluster.primary))
             if code != 3:
                 return code, printed
             for listed in json.loads(printed)["Hosts"]:
                 host = next(each for each in self.cluster.live if each.address == listed["Address"])
-                host.put({name: Path(listed["Folder"], name).read_text() for name in listed["Files"]})
+                files = {name: Path(listed["Folder"], name).read_text() for name in listed["Files"]}
+                if host.flags and given.get(host) == files:
+                    self.drop_flags([host])
+                    continue
+                given[host] = files
+                host.put(files)
+                host.reload()
         raise Finding(f"{words} keeps waiting")
+
+    def drop_flags(self, hosts: list[OwnHost]) -> None:
+        print("the secrets move from flags into files")
+        for host in hosts:
+            host.drop_flags()
 
     def expect_success(self, command: str, code: int, printed: str) -> None:
         if code:
@@ -99,16 +130,29 @@ class SecondDay:
         self.expect_success("the command after a restore", *self.change(*healing))
 
     def evict(self) -> None:
+        clients = [host for host in self.cluster.hosts_of("dc1") if not host.is_server]
+        if len(clients) > 1:
+            self.shut_out(self.dice.choice(clients))
+
+    def evict_server(self) -> None:
+        """It has the management token, which the folder then replaces."""
         cluster = self.cluster
-        clients = [host for host in cluster.live if host.datacenter == "dc1" and not host.is_server]
-        if len(clients) < 2:
+        servers = [host for host in cluster.hosts_of("dc1") if host.is_server]
+        if len(servers) < 3:
             return
-        host = self.dice.choice(clients)
+        self.replaced.add(cluster.token)
+        self.shut_out(servers[-1])
+
+    def shut_out(self, host: OwnHost) -> None:
+        cluster = self.cluster
         host.stop()
         cluster.live.remove(host)
         until("it fails", lambda: any(each["Name"] == host.name and each["Status"] != 1 for each in cluster.members(cluster.primary)))
+        until("a leader", lambda: cluster.send("GET", "catalog/nodes?consistent")[0] == 200)
         self.replaced.add(self.default_token())
         code, printed = self.change("evict", host.name)
+        if host.is_server:
+            cluster.token = Path("cluster" if self.is_adopted else "out", "management.token").read_text().strip()
         if "agent_recovery" not in printed:
             raise Finding(f"evict does not name the shared recovery token: {printed}")
         if code and "has lost its token" in printed:
