@@ -22,6 +22,9 @@ internal interface IEnvoyStream
 
     DateTimeOffset Since { get; }
 
+    /// <summary>The id of the mesh's key that has signed the certificate of the agent's port. Empty for a file, and without TLS.</summary>
+    string MeshSigner { get; }
+
     /// <summary>What is left out of its configuration, or keeps it from being built.</summary>
     IReadOnlyList<ProxyProblem> Problems { get; }
 
@@ -46,6 +49,8 @@ internal sealed class EndedEnvoy(IEnvoyStream stream) : IEnvoyStream
     public string Version { get; } = stream.Version;
 
     public DateTimeOffset Since { get; } = stream.Since;
+
+    public string MeshSigner { get; } = stream.MeshSigner;
 
     public IReadOnlyList<ProxyProblem> Problems { get; } = stream.Problems;
 
@@ -73,13 +78,14 @@ internal static class EnvoyReport
     public static OwnReport Of(IEnvoyStream envoy, IReadOnlyList<XdsStatus> status, string agent)
     {
         var (end, version, since) = (envoy.EndCause, envoy.Version, envoy.Since);
+        string signer = envoy.MeshSigner;
         ProxyProblem[] problems = [.. envoy.Problems.Where(static each => each.IsReported)];
         bool isRepeated = envoy is EndedEnvoy;
         string kept = status.Any(static each => each.KeepsOldRules) ? "intentions"
             : status.Any(static each => each.Refused.Count > each.Absent.Count) ? "others" : "nothing";
         return new(envoy.Node, envoy.Id, IsOfEnvoy: true, () => JsonValues.Object(
             ("Connected", end is null), ("Agent", agent), ("Version?", version), ("Since", GoTime.Format(since)),
-            ("Repeated?", isRepeated), ("KeepsOld", kept),
+            ("Repeated?", isRepeated), ("KeepsOld", kept), ("MeshSigner?", signer),
             ("Counts", status.Select(CountsOf)), ("Services", ServicesOf(status)), ("Details", DetailsOf(status, problems, end))));
     }
 

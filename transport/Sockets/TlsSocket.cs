@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Praetor.Core.Background;
 
 namespace Praetor.Transport.Sockets;
@@ -22,6 +23,9 @@ public sealed class TlsSocket(AcceptedSocket plain, SocketStream below, SslStrea
 
     /// <summary>True if the client has chosen HTTP/2.</summary>
     public bool IsHttp2 => secured.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2;
+
+    /// <summary>The certificate that the client was shown.</summary>
+    public X509Certificate2? OwnCertificate => secured.LocalCertificate as X509Certificate2;
 
     /// <inheritdoc/>
     public override Socket? Socket => plain.Socket;

@@ -52,6 +52,8 @@ internal sealed class ConnectedEnvoy(AdsClient client, string node, string servi
 
     public DateTimeOffset Since => since;
 
+    public string MeshSigner => client.MeshSigner;
+
     public IReadOnlyList<ProxyProblem> Problems
     {
         get;

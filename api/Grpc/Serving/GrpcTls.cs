@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Connections;
 using Praetor.Api.Proxy.Links;
+using Praetor.Runtime.Mesh;
 using Praetor.Transport.Peering;
 using Praetor.Transport.Sockets;
 
@@ -10,12 +11,16 @@ internal sealed class GrpcTls
 {
     private volatile TlsListener? _listener;
     private volatile string _refusal = "";
+    private volatile bool _showsMeshCertificate;
 
     /// <summary>The current TLS for clients of gRPC; null without a certificate.</summary>
     public TlsListener? Listener { get => _listener; set => _listener = value; }
 
     /// <summary>The reason that is logged while there is no <see cref="Listener"/>.</summary>
     public string Refusal { get => _refusal; set => _refusal = value; }
+
+    /// <summary>True if the certificate of the <see cref="Listener"/> is one of the mesh, and no file.</summary>
+    public bool ShowsMeshCertificate { get => _showsMeshCertificate; set => _showsMeshCertificate = value; }
 
     /// <summary>Takes the connections of peered clusters. Optional.</summary>
     public PeeringListener? Peers { get; set; }
@@ -33,9 +38,22 @@ internal sealed class GrpcTls
         (TlsListener? tls, string refusal) = (Listener, Refusal);
         if (hello.Seen.Span.StartsWith("PRI "u8))
             (tls, refusal) = (null, "it speaks no TLS, which needs ports.grpc");
-        if (tls is not null)
-            return await tls.SecureAsync(hello).ConfigureAwait(false);
-        log.Refused(hello.Client, refusal);
-        return null;
+        if (tls is null)
+        {
+            log.Refused(hello.Client, refusal);
+            return null;
+        }
+
+        string hint = ShowsMeshCertificate ? ". An Envoy with a former root of the mesh needs a new bootstrap" : "";
+        void Report(string reason) => log.Refused(hello.Client, $"the TLS handshake has failed: {reason.TrimEnd('.')}{hint}");
+        return await tls.SecureAsync(hello, Report).ConfigureAwait(false);
     }
+
+    /// <summary>Null if a connection was shown a certificate from a file.</summary>
+    public MeshSigner? SignerOf(TlsSocket secured) =>
+        ShowsMeshCertificate && secured.OwnCertificate is { } own ? new(CertificateForm.SigningKeyId(own)) : null;
 }
+
+/// <summary>A feature of the calls on a connection whose client has trusted a certificate of the mesh.</summary>
+/// <param name="KeyId">The id of the key that has signed it.</param>
+internal sealed record MeshSigner(string KeyId);

@@ -14,7 +14,8 @@ internal sealed class OwnHoldings(AgentContext context, LocalAgent agent, Gossip
     /// <param name="own">What this agent tells of its other secrets.</param>
     public string Report(UsedSecrets own)
     {
-        (Dictionary<string, string> known, _marks) = (_marks, []);
+        Dictionary<string, string> known = _marks;
+        _marks = [];
         HashSet<Holding> held = [];
         void Add(Holder holder, string secret)
         {

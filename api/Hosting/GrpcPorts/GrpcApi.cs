@@ -103,6 +103,7 @@ internal sealed class GrpcApi
     {
         _tls.Refusal = _certificate.Tls is null ? $"tls.grpc is unusable: {_certificate.Fault}"
             : "it has no certificate: set tls.grpc.cert_file, or tls.grpc.use_auto_cert with auto_encrypt or auto_config";
+        _tls.ShowsMeshCertificate = _certificate.Tls is { Settings.CertFile.Length: 0 };
         _tls.Listener = _certificate.Tls is { } tls && (tls.HasCertificate || _meshCertificate is not null)
             ? new(tls, Config.Limits.HttpsHandshakeTimeout.OrLongest(), _context.Time, _log) { OtherCertificate = MeshCertificateAsync }
             : null;

@@ -27,7 +27,9 @@ internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, Tim
     public Func<Task<SslStreamCertificateContext>>? OtherCertificate { get; init; }
 
     /// <summary>Does the handshake. Null if it fails; the client has been told why, where that is possible.</summary>
-    public async Task<TlsSocket?> SecureAsync(AcceptedSocket plain)
+    /// <param name="plain">The connection.</param>
+    /// <param name="onFailure">Gets the reason in place of the debug log. Optional.</param>
+    public async Task<TlsSocket?> SecureAsync(AcceptedSocket plain, Action<string>? onFailure = null)
     {
         // The caller accepts other connections.
         await Task.Yield();
@@ -46,7 +48,10 @@ internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, Tim
             string refusal = raw.IsPlainHttp ? PlainRefusal
                 : time.GetElapsedTime(begun) >= handshakeTimeout ? "it took longer than limits.https_handshake_timeout"
                 : refused.GetBaseException().Message;
-            HttpLog.HandshakeFailed(log, client, refusal);
+            if (onFailure is null)
+                HttpLog.HandshakeFailed(log, client, refusal);
+            else
+                onFailure(refusal);
         }
 
         await secured.DisposeAsync().ConfigureAwait(false);

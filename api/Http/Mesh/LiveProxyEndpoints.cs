@@ -42,6 +42,8 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         // GET /v1/internal/mesh/troubles: Lists what is wrong in the mesh, the worst first.
         routes.Map("GET", "/v1/internal/mesh/troubles", request => RequestForwarder.AtLeaderAsync(request, TroublesAsync),
             RouteRules.State);
+        // GET /v1/internal/mesh/pinned: Lists the Envoys whose bootstrap has a root of the mesh.
+        routes.Map("GET", "/v1/internal/mesh/pinned", request => RequestForwarder.AtLeaderAsync(request, PinnedAsync), RouteRules.State);
         // GET /v1/internal/mesh/traffic/: Lists the rates of calls to a service and from it.
         routes.Map("GET", "/v1/internal/mesh/traffic/", request => RequestForwarder.AtLeaderAsync(request, TrafficAsync), RouteRules.State);
     }
@@ -67,6 +69,18 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
 
     private ValueTask TroublesAsync(ApiRequest request) => request.Services.Budgets.Scans.RunAsync(request, () =>
         request.RespondJsonAsync(new MeshTroubles(VisibleTo(request), request.Options.Datacenter, otherwise).Write));
+
+    private ValueTask PinnedAsync(ApiRequest request)
+    {
+        request.Require(new AclRight(AclResource.Operator, AclLevel.Read));
+        ServerRuntime server = request.Services.Runtime;
+        bool onlyOutdated = request.Query.Has("outdated");
+        return request.Services.Budgets.Scans.RunAsync(request, () => request.RespondJsonAsync(json =>
+        {
+            VisibleReports all = VisibleTo(server.Root, server.ReadyTerm, Authorizer.Everything, Moment.Of(request.Services.Time));
+            new PinnedEnvoys(all).Write(json, request.Caller.Authorizer, onlyOutdated);
+        }));
+    }
 
     private ValueTask TrafficAsync(ApiRequest request)
     {

@@ -16,6 +16,9 @@ public sealed record Finding(bool IsCritical, string Topic, string Text, string 
     /// <summary>Nothing is wrong, so it is not even a warning.</summary>
     public bool IsNote { get; init; }
 
+    /// <summary>True for a warning that a member has a secret which no longer works. A critical finding needs no such mark.</summary>
+    public bool IsOfDeadSecret { get; init; }
+
     /// <summary>Writes it as the HTTP API shows it.</summary>
     public void Write(GoJsonWriter json)
     {
@@ -26,6 +29,8 @@ public sealed record Finding(bool IsCritical, string Topic, string Text, string 
         json.StringListOrEmpty(Nodes);
         json.Member("Text"u8, Text);
         json.Member("Remedy"u8, Remedy);
+        if (IsOfDeadSecret)
+            json.Member("DeadSecret"u8, true);
         json.EndObject();
     }
 }
@@ -33,7 +38,6 @@ public sealed record Finding(bool IsCritical, string Topic, string Text, string 
 /// <summary>What findings are about. Monitoring relies on these names.</summary>
 public static class Topics
 {
-    internal const string Quorum = "quorum";
     internal const string Members = "members";
     internal const string Versions = "versions";
     internal const string Ports = "ports";
@@ -44,14 +48,16 @@ public static class Topics
     internal const string Catalog = "catalog";
     internal const string Mesh = "mesh";
     internal const string Kubernetes = "kubernetes";
-    internal const string Encryption = "encryption";
     internal const string Acl = "acl";
     internal const string Backups = "backups";
     internal const string Settings = "settings";
     internal const string Duties = "duties";
 
+    /// <summary>Its findings name the servers that do not count for the majority.</summary>
+    public const string Quorum = "quorum";
+
     /// <summary>The topics of secrets, by which a rotation is judged.</summary>
-    public const string Certificates = "certificates", Tokens = "tokens";
+    public const string Certificates = "certificates", Tokens = "tokens", Encryption = "encryption";
 
     /// <summary>The move from Consul. An agent in front of Consul has no other topic.</summary>
     public const string Move = "move";
@@ -67,11 +73,14 @@ internal sealed class FindingList
 {
     private readonly List<Finding> _found = [];
 
-    public void Add(bool isCritical, string topic, IEnumerable<SeenAgent> agents, string text, string remedy, bool isNote = false)
+    public void Add(bool isCritical, string topic, IEnumerable<SeenAgent> agents, string text, string remedy, bool isNote = false) =>
+        Add(new Finding(isCritical, topic, text, remedy) { IsNote = isNote }, agents);
+
+    public void Add(Finding added, IEnumerable<SeenAgent> agents)
     {
-        Finding? finding = _found.Find(each => each.IsCritical == isCritical && each.Text == text);
+        Finding? finding = _found.Find(each => each.IsCritical == added.IsCritical && each.Text == added.Text);
         if (finding is null)
-            _found.Add(finding = new Finding(isCritical, topic, text, remedy) { IsNote = isNote });
+            _found.Add(finding = added);
         foreach (SeenAgent agent in agents)
         {
             if (!agent.IsHidden && finding.Nodes.Count < Thresholds.NamedNodes && !finding.Nodes.Contains(agent.Name))
@@ -80,6 +89,9 @@ internal sealed class FindingList
     }
 
     public void Warn(string topic, IEnumerable<SeenAgent> agents, string text, string remedy) => Add(false, topic, agents, text, remedy);
+
+    public void WarnOfDeadSecret(string topic, IEnumerable<SeenAgent> agents, string text, string remedy) =>
+        Add(new Finding(IsCritical: false, topic, text, remedy) { IsOfDeadSecret = true }, agents);
 
     public List<Finding> WorstFirst() => [.. ByTopic(isCritical: true), .. ByTopic(isCritical: false)];
 

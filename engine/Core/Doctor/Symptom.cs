@@ -77,6 +77,9 @@ public enum SymptomKind : byte
 
     /// <summary>A token that the node holds outside of acl.tokens does not exist. The detail says what holds it.</summary>
     DeadHolding = 24,
+
+    /// <summary>An Envoy of the node has connected under a former root of the mesh. The detail names it.</summary>
+    PinnedRoot = 25,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

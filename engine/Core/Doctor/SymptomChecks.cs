@@ -8,7 +8,7 @@ internal static class SymptomChecks
     public const string RepairTrust = $"Restart no agent yet. {Sync} Otherwise correct ca_file and cert_file, and reload.";
 
     private const string Sync = "Run `praetor init -sync` beside the directory of `init`, or repeat the last rotation with its -out "
-        + "(runbooks/rotate.md).";
+        + "(runbooks/rotate.md). With the chart, see kubernetes.md instead.";
     private const string DeleteKeyring = "delete serf/*.keyring in its data directory (after a move from Consul, in praetor-move there)";
     private const string Stolen = "follow runbooks/stolen-host.md (`praetor evict NAME`).";
     private const string RenewToken = $"{Sync} If you have revoked the token, run `praetor rotate tokens` in place of that. "
@@ -41,7 +41,7 @@ internal static class SymptomChecks
                 found.Add(true, Topics.Tokens, node, $"The {symptom.Detail} token does not exist, or has expired.", RenewToken);
                 break;
             case SymptomKind.DeadHolding:
-                found.Warn(Topics.Tokens, node, $"An agent holds a token that does not exist, for {symptom.Detail}.",
+                found.WarnOfDeadSecret(Topics.Tokens, node, $"An agent holds a token that does not exist, for {symptom.Detail}.",
                     "Give it a valid token: edit the file and reload, or register it again. Until then it cannot change or read anything.");
                 break;
             case SymptomKind.StoppedByToken:
@@ -53,7 +53,7 @@ internal static class SymptomChecks
                     "Set the clocks of these hosts, and run NTP. Their logs show when the certificates are valid.");
                 break;
             case SymptomKind.StaleKey:
-                found.Warn(Topics.Encryption, node,
+                found.WarnOfDeadSecret(Topics.Encryption, node,
                     "The configured gossip key is not in the keyring: with an empty data directory, the agent could not join.",
                     $"{Sync} Otherwise set encrypt to the key of `praetor keyring -list-primary`. "
                     + "If the agent has never joined, restart it.");
@@ -133,6 +133,10 @@ internal static class SymptomChecks
             case SymptomKind.MissingAuthorizer:
                 found.Add(true, Topics.Mesh, node, $"An ext-authz extension is left out: {symptom.Detail}.",
                     "The log of its agent tells the cause. Mend the extension, or remove it. Only Envoy can apply one.");
+                break;
+            case SymptomKind.PinnedRoot:
+                found.Warn(Topics.Mesh, node, $"An Envoy will get no change once its stream breaks: {symptom.Detail}.",
+                    "Start it again with a new bootstrap, whose -grpc-ca-file has the active root (runbooks/rotate.md).");
                 break;
             case SymptomKind.OutdatedEnvoy:
                 found.Warn(Topics.Mesh, node, $"An Envoy is not up to date, and may enforce old intentions: {symptom.Detail}.",

@@ -26,7 +26,7 @@ public static class CertificateForm
         certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes.ToArray() ?? KeyId(certificate.PublicKey);
 
     /// <summary>Identifier of the key that signed a certificate, as hexadecimal bytes with colons.</summary>
-    internal static string SigningKeyId(X509Certificate2 certificate) =>
+    public static string SigningKeyId(X509Certificate2 certificate) =>
         Hex((certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier ?? default).Span);
 
     /// <summary>Subject key identifier.</summary>
@@ -88,7 +88,7 @@ public static class CertificateForm
     }
 
     /// <summary>Bytes as clients of the mesh know them: <c>1f:02</c>.</summary>
-    internal static string Hex(ReadOnlySpan<byte> bytes) => string.Join(':', Convert.ToHexStringLower(bytes).Chunk(2).Select(static pair => new string(pair)));
+    public static string Hex(ReadOnlySpan<byte> bytes) => string.Join(':', Convert.ToHexStringLower(bytes).Chunk(2).Select(static pair => new string(pair)));
 
     /// <summary>A new common name for a certificate of the authority.</summary>
     /// <param name="provider">Name of the provider.</param>

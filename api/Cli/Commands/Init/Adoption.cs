@@ -208,7 +208,7 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
         if (signer is null)
             yield return $"  The key of the CA. Put it into {Word(shown)}/{AuthorityKey}, or make a new CA with rotate ca.";
         if (_directory.Servers.Exists(static server => !File.Exists(Path.Join(server.Folder, KeyPair))))
-            yield return "  The keys of the servers' certificates. rotate ca makes new ones.";
+            yield return "  The keys of the servers' certificates. rotate ca makes new ones, and so does tls cert renew.";
         string[] absent =
             [.. _directory.Tokens.Where(token => !_live.Exists(each => each.Secret == token.Secret)).Select(static t => t.Name)];
         if (absent.Length > 0)

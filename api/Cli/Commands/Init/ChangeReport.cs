@@ -54,10 +54,11 @@ internal sealed class ChangeReport(CliIo io, bool isJson)
         Notes.ForEach(Line);
         if (Missed.Count > 0)
             Line($"Not reached:{Lines(Missed)}\n{Remedy}");
-        string findings = string.Concat(Findings.Select(static each => $"\n  {CliOutput.Plain(each)}"));
-        return Broken.Count > 0 ? Fail($"These members still do not work:{Lines(Broken)}")
-            : Findings.Count > 0 ? Fail($"The doctor still finds:{findings}")
-            : Json(status, ExitCode.Success);
+        if (Broken.Count > 0)
+            return Fail($"These members still do not work:{Lines(Broken)}");
+        if (Findings.Count > 0)
+            return Fail($"The doctor still finds:{string.Concat(Findings.Select(static each => $"\n  {CliOutput.Plain(each)}"))}");
+        return Json(status, ExitCode.Success);
     }
 
     public int Wait(List<ListedMember> members, OutFolder folder, string shown)

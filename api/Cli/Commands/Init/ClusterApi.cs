@@ -6,6 +6,7 @@ using Praetor.Api.Client;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
+using Praetor.Core.Doctor;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
@@ -90,9 +91,18 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
     }
 
     /// <summary>Returns null if a server answers now, and knows a leader. Where only one agent can be asked, gossip decides.</summary>
-    public async Task<string?> ProblemOfAsync(KnownAgent server) => given is null ? await AskForLeaderAsync(server)
-        : (await MembersAsync()).Exists(member => member.Name == server.Node && member.IsAlive) ? null
-        : "it is not alive";
+    public async Task<string?> ProblemOfAsync(KnownAgent server)
+    {
+        if (given is null)
+            return await AskForLeaderAsync(server);
+        if (!(await MembersAsync()).Exists(member => member.Name == server.Node && member.IsAlive))
+            return "it is not alive";
+        // The API of a hand-made server may be closed to us. The doctor calls its server port, and so knows of a loss before gossip.
+        bool Names(JsonElement finding) =>
+            finding.Text("Topic") == Topics.Quorum && finding.Field("Nodes").Elements().Any(node => $"{node}" == server.Node);
+        return (await GetAsync("/v1/operator/doctor")).Field("Findings").Elements().Where(Names)
+            .Select(static finding => CliOutput.Plain(finding.Text("Text"))).FirstOrDefault();
+    }
 
     public Task<ApiAnswer> SendAsync(HttpMethod method, string target, byte[]? body = null, string? token = null, KnownAgent? to = null) =>
         to is not null && given is not null
@@ -156,6 +166,18 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
         }
 
         return best;
+    }
+
+    /// <summary>Returns the keys of the LAN pools of a federation, by datacenter. None while one of them is silent.</summary>
+    public async Task<ILookup<string, string>> KeyringsAsync()
+    {
+        using JsonDocument? pools =
+            await IsFederatedAsync() ? (await SendAsync(HttpMethod.Get, "/v1/operator/keyring")).ReadJson(out _) : null;
+        return (from pool in pools?.RootElement.Elements() ?? []
+                where !pool.IsSet("WAN")
+                from key in pool.Field("Keys").Members()
+                select (Datacenter: pool.Text("Datacenter"), Key: key.Name))
+            .ToLookup(static each => each.Datacenter, static each => each.Key);
     }
 
     public async Task<bool> IsEncryptedAsync() => (await GetAsync("/v1/agent/self")).At("Stats", "serf_lan").Text("encrypted") == "true";

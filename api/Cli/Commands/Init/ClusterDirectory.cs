@@ -136,11 +136,12 @@ internal sealed class ClusterDirectory(string path) : WorkFolder(path)
         try
         {
             using X509Certificate2 certificate = X509Certificate2.CreateFromPem(pair, pair);
+            if (!certificate.MatchesHostname(name))
+                return "has other names";
+            if (certificate.NotAfter.ToUniversalTime() <= now.UtcDateTime)
+                return "has expired";
             HashSet<string> issuers = [.. Pem.Read(pair).Select(static each => each.Issuer)];
-            return !certificate.MatchesHostname(name) ? "has other names"
-                : certificate.NotAfter.ToUniversalTime() <= now.UtcDateTime ? "has expired"
-                : !Authorities.Exists(each => issuers.Contains(each.Subject)) ? $"is of no CA in {Authority}"
-                : null;
+            return Authorities.Exists(each => issuers.Contains(each.Subject)) ? null : $"is of no CA in {Authority}";
         }
         catch (Exception unfit) when (unfit is CryptographicException or ArgumentException)
         {

@@ -46,7 +46,7 @@ internal static class Repairs
     public static void Prepare(Change change)
     {
         change.Others.MayBeSilent = true;
-        change.Judged.UnionWith([Topics.Tokens, Topics.Certificates]);
+        change.Judged.UnionWith([Topics.Tokens, Topics.Certificates, Topics.Encryption]);
     }
 
     /// <summary>Reports who still holds a deleted token, and keeps the rights of those in use for the time after a restore.</summary>
@@ -75,15 +75,20 @@ internal static class Repairs
                 return unlisted.Message;
             }
         });
-        if (key is not null)
-            await SpreadGossipKeyAsync(change, key, member => !member.Secrets.HasKey || member.Secrets.Uses(key));
+        if (key is null)
+            return;
+        ILookup<string, string> keyrings = await change.Api.KeyringsAsync();
+        // Another datacenter may have keys of its own.
+        bool HasOwnKey(ListedMember member) => member.IsForeign
+            && (!keyrings[member.Datacenter].Contains(key) || keyrings[member.Datacenter].Any(member.Secrets.Uses));
+        await SpreadGossipKeyAsync(change, key, member => !member.Secrets.HasKey || member.Secrets.Uses(key) || HasOwnKey(member));
     }
 
-    public static Task SpreadGossipKeyAsync(Change change, string key, Func<ListedMember, bool> isInUse, bool isGlobal = false)
+    public static Task SpreadGossipKeyAsync(Change change, string key, Func<ListedMember, bool> isInUse)
     {
         (change.Folder as ClusterDirectory)?.Edit((_, text) => AgentFile.Set(text, HostEdit.Encrypt, AgentFile.Quote(key)));
         var edit = new HostEdit { Settings = { [HostEdit.Encrypt] = AgentFile.Quote(key) } };
-        return new Spreading(change, _ => edit, isInUse) { IsGlobal = isGlobal }.RunAsync();
+        return new Spreading(change, _ => edit, isInUse) { IsGlobal = true }.RunAsync();
     }
 
     /// <summary>Gives members the CAs of the folder, and a certificate of its CA if they have another.</summary>

@@ -9,7 +9,7 @@ internal static class Verdict
     /// <summary>Members report a reload within seconds.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
 
-    /// <summary>Reports the critical findings of some topics that last, unless they only name members that are left out.</summary>
+    /// <summary>Reports the critical findings and dead secrets of some topics, unless they pass or only name members left out.</summary>
     public static async Task JudgeAsync(Change change, IReadOnlyCollection<string> topics)
     {
         change.Others.MayBeSilent = true;
@@ -28,7 +28,8 @@ internal static class Verdict
             return [.. findings.Select(finding => Describe(change, finding, datacenter)).OfType<string>()];
         }
 
-        bool Counts(JsonElement finding) => finding.Text("Severity") == "critical" && topics.Contains(finding.Text("Topic"));
+        bool Counts(JsonElement finding) => topics.Contains(finding.Text("Topic"))
+            && (finding.Text("Severity") == "critical" || finding.IsSet("DeadSecret"));
     }
 
     /// <summary>Null if it only names members that are left out.</summary>

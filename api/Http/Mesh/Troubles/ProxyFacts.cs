@@ -93,6 +93,9 @@ internal sealed class ProxyFacts
     /// <summary>What a connected Envoy has not taken; empty for nothing. It follows the name of the proxy.</summary>
     public string Lag { get; private set; } = "";
 
+    /// <inheritdoc cref="ProxyFeed.IEnvoyStream.MeshSigner"/>
+    public string MeshSigner { get; private set; } = "";
+
     /// <summary>True if calls pass without an external authorizer that is configured for them.</summary>
     public bool LacksAuthorizer { get; private set; }
 
@@ -126,6 +129,7 @@ internal sealed class ProxyFacts
         double Count(string state, string? type = null) => ListOf(content, "Counts").OfType<SortedList<string, object?>>()
             .Sum(each => type is null || TextOf(each, "Type") == type ? RateOf(each, state) : 0);
         IsConnected = content.GetValueOrDefault("Connected") is true;
+        MeshSigner = TextOf(content, "MeshSigner");
         Refusal = Version.TryParse(TextOf(content, "Version"), out Version? version) && version < XdsNode.OldestEnvoy
                 ? $"its version {version} is too old"
             : problems.Exists(static each => each is { IsOfToken: true, Kind: ProblemKind.Plan }) ? TokenRefused

@@ -33,6 +33,21 @@ public sealed class FederationTests
     }
 
     [Fact]
+    public async Task A_repeat_gives_the_gossip_key_again_to_one_that_has_its_old_files()
+    {
+        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync(datacenters: 2);
+        await cluster.DistributeAsync("rotate", "gossip");
+        string file = cluster.PathOf(cluster.Agents[3].Address, HostEdit.GossipFile);
+        File.Delete(file);
+        await cluster.UntilAsync("operator/doctor?dc=dc2", static found => found.Contains("\"DeadSecret\":true", StringComparison.Ordinal));
+
+        (int code, string printed) = await cluster.DistributeAsync("rotate", "gossip");
+
+        Assert.True(code == 0, printed);
+        Assert.True(File.Exists(file));
+    }
+
+    [Fact]
     public async Task A_silent_datacenter_stops_a_rotation_before_it_begins()
     {
         await using HandMadeCluster cluster = await HandMadeCluster.StartAsync(datacenters: 2);

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Praetor.Api.Cli.Commands.Init;
 using Praetor.Api.Hosting.Gossip;
 
@@ -70,7 +71,23 @@ public sealed class HolderTests
     }
 
     [Fact]
-    public async Task An_eviction_first_says_who_loses_the_token_and_fails_in_the_end()
+    public async Task A_rotation_that_leaves_a_holder_with_a_dead_token_is_no_success()
+    {
+        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync();
+        string own = NewCluster.NewSecret();
+        await cluster.CreateTokenAsync(own);
+        await cluster.RegisterAsync(cluster.Client, own);
+        using var self = JsonDocument.Parse((await cluster.SendAsync("GET", "acl/token/self", token: own)).Body);
+        await cluster.SendAsync("DELETE", $"acl/token/{self.RootElement.GetProperty("AccessorID")}");
+
+        (int code, string printed) = await cluster.DistributeAsync("rotate", "tokens");
+
+        Assert.Equal(1, code);
+        Assert.Contains("c1: An agent holds a token that does not exist", printed, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_eviction_that_takes_a_shared_token_is_no_success()
     {
         await using HandMadeCluster cluster = await HandMadeCluster.StartAsync(detectsFailures: true);
         await cluster.RegisterAsync(cluster.Server, cluster.Shared);

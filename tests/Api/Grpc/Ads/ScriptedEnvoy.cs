@@ -8,11 +8,12 @@ using Praetor.Tests.Grpc.Serving;
 namespace Praetor.Tests.Grpc.Ads;
 
 /// <summary>A client of the incremental method that asks and answers as Envoy does, while a test waits for something.</summary>
-internal sealed class ScriptedEnvoy(string address, string id, string token, string node = "", uint minor = 35) : IAsyncDisposable
+internal sealed class ScriptedEnvoy(
+    string address, string id, string token, string node = "", uint minor = 35, SocketsHttpHandler? handler = null) : IAsyncDisposable
 {
     public const string Method = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources";
 
-    private readonly GrpcCall _call = GrpcCall.Open(address, Method, token);
+    private readonly GrpcCall _call = GrpcCall.Open(address, Method, token, handler);
     private readonly HashSet<(XdsType Type, string Name)> _subscribed = [];
     private readonly HashSet<(XdsType Type, string Name)> _awaited = [];
     private bool _hasStarted;

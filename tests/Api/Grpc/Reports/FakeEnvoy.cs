@@ -17,6 +17,8 @@ internal sealed class FakeEnvoy(string id = "web-proxy") : IEnvoyStream
 
     public DateTimeOffset Since { get; init; } = DateTimeOffset.UnixEpoch;
 
+    public string MeshSigner => "";
+
     public IReadOnlyList<string> Problems { get; set; } = [];
 
     IReadOnlyList<ProxyProblem> IEnvoyStream.Problems => [.. Problems.Select(static text => new ProxyProblem(text))];

@@ -133,6 +133,7 @@ public sealed class RouteRightsTests
         PUT /v1/internal/connect/sign||{csr}|service:write named
         GET /v1/internal/mesh/explain|?source=named&destination=x||service:read named
         GET /v1/internal/mesh/live/{rest}|named||service:read named
+        GET /v1/internal/mesh/pinned|||operator:read
         GET /v1/internal/mesh/traffic/{rest}|named||service:read named
         GET /v1/internal/mesh/troubles|||200 {"Troubles":[],"More":0}*
         GET /v1/internal/mesh/node/{rest}|named||200 {"Address":*

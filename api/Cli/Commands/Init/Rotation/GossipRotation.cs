@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core.Doctor;
 
 namespace Praetor.Api.Cli.Commands.Init.Rotation;
 
@@ -16,11 +17,12 @@ internal static class GossipRotation
             return false;
         // The keyring changes in all datacenters.
         change.NeedReports(await change.Others.MembersAsync());
+        change.Judged.Add(Topics.Encryption);
         string Key() => change.Journal.Kept("gossip-key", NewCluster.NewGossipKey);
         async Task<string?> SendAsync(HttpMethod method, string key) =>
             (await change.Api.SendAsync(method, Keyring, Encoding.UTF8.GetBytes($$"""{"Key": "{{key}}"}"""))).Error;
         async Task<string?> UseAsync() => await SendAsync(HttpMethod.Post, Key()) ?? await SendAsync(HttpMethod.Put, Key());
-        Task SpreadAsync() => Repairs.SpreadGossipKeyAsync(change, Key(), member => member.Secrets.Uses(Key()), isGlobal: true);
+        Task SpreadAsync() => Repairs.SpreadGossipKeyAsync(change, Key(), member => member.Secrets.Uses(Key()));
 
         // Ends when the keyrings show no other key. A member may have returned meanwhile.
         async Task<string?> RemoveOthersAsync()

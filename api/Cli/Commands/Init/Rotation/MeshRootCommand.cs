@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 
@@ -23,6 +24,7 @@ internal sealed class MeshRootCommand : ClientCommand
         call.RequireAtMost(0);
         using ConsulClient client = Connect(call);
         bool keepsActive = _keepsActive.Get(call.Flags);
+        await NameEnvoysAsync(client, call.Io, keepsActive, cancellation);
         string[] before = (await MeshRoots.ReadAsync(client, cancellation)).Ids;
         ApiQuery query = new ApiQuery("/v1/connect/ca/trust").WithFlag("replace", !keepsActive);
         if (await client.SendAsync(HttpMethod.Delete, query, null, cancellation) is { Error: { } error } refused)
@@ -30,7 +32,36 @@ internal sealed class MeshRootCommand : ClientCommand
         if ((await MeshRoots.ReadAsync(client, cancellation)).Ids is not [var only] || (!keepsActive && before.Contains(only)))
             return call.Io.Fail("The cluster still lists a former root. Run this again.");
         call.Io.Out.WriteLine("The mesh has one root, and trusts no former one. Agents renew their certificates within 30 seconds.");
-        call.Io.Error.WriteLine("An Envoy whose -grpc-ca-file is a root of the mesh needs a new bootstrap now: it cannot connect again.");
         return ExitCode.Success;
+    }
+
+    /// <summary>Names the Envoys that could not connect again afterwards. A new root also reaches the other datacenters.</summary>
+    private static async Task NameEnvoysAsync(ConsulClient client, CliIo io, bool keepsActive, CancellationToken cancellation)
+    {
+        using JsonDocument? all = (await client.GetAsync(new ApiQuery("/v1/catalog/datacenters"), cancellation)).ReadJson(out _);
+        string[] datacenters = !keepsActive && all?.RootElement.Elements().ToList() is [_, _, ..] several
+            ? [.. several.Select(static name => $"{name}")]
+            : [""];
+        List<string> lines = [];
+        foreach (string datacenter in datacenters)
+        {
+            ApiQuery query = new ApiQuery(ClusterApi.In(datacenter, "/v1/internal/mesh/pinned")).WithFlag("outdated", keepsActive);
+            using JsonDocument? answer = (await client.GetAsync(query, cancellation)).ReadJson(out string? error);
+            string place = datacenter.Length > 0 ? $"in {datacenter}: " : "";
+            lines.AddRange(LinesOf(answer?.RootElement, error).Select(line => $"\n  {CliOutput.Plain(place + line)}"));
+        }
+
+        if (lines.Count > 0)
+            io.Error.WriteLine($"These Envoys will need a new bootstrap, with the new root as -grpc-ca-file:{string.Concat(lines)}");
+    }
+
+    private static List<string> LinesOf(JsonElement? answer, string? error)
+    {
+        if (answer is not { } found)
+            return [$"all whose -grpc-ca-file is a root of the mesh. They cannot be listed: {error}"];
+        List<string> lines = [.. found.Field("Envoys").Elements().Select(static envoy => $"{envoy.Text("Node")}/{envoy.Text("ID")}")];
+        if (found.Field("Hidden").GetInt32() is > 0 and var hidden)
+            lines.Add($"{hidden} more, which service:read and node:read would show");
+        return lines;
     }
 }

@@ -49,8 +49,10 @@ internal static class RemainingRisks
     {
         Holding? own = used.Holdings.FirstOrDefault(static holding => holding.Holder == Holder.Recovery);
         List<string> names = NamesOf(members.Where(member => member.Secrets.Holdings.Contains(own)));
-        return names.Count == 0 ? null
-            : $"  Its agent_recovery token (agent_master) {(own!.Mark.Length > 0 ? "can" : "may")} reload and stop "
-                + $"{TokenHolders.Some(names)}. Replace it in their files, and reload.";
+        if (own is null || names.Count == 0)
+            return null;
+        string verb = own.Mark.Length > 0 ? "can" : "may";
+        return $"  Its agent_recovery token (agent_master) {verb} reload and stop {TokenHolders.Some(names)}. "
+            + "Replace it in their files, and reload.";
     }
 }

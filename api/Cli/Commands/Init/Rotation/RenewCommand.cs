@@ -60,8 +60,12 @@ internal sealed class RenewCommand : CliCommand
     {
         if (directory.IsOfKubernetes)
             return null;
-        if (directory.IsAdopted)
-            return $"The hosts do not have the files of this directory. Renew their certificates with: {io.ProgramName} rotate ca";
+        if (directory.IsAdopted && directory.Read(AuthorityKey).Length == 0)
+        {
+            return $"The directory lacks the key of the CA. Put it into {AuthorityKey}, have that CA renew the certificates, "
+                + $"or make a new one with: {io.ProgramName} rotate ca";
+        }
+
         List<X509Certificate2> known = [.. directory.Authorities, .. directory.RetiredAuthorities];
         X509Certificate2?[] presented =
             await Task.WhenAll(directory.Servers.Select(server => Pem.FetchAsync(server.Address, ClusterApi.Port, io.Time, cancellation)));
@@ -84,12 +88,13 @@ internal sealed class RenewCommand : CliCommand
             return io.Fail($"The CA has ended on {Day(end)}. Replace it first, as the runbook Rotate describes.");
         bool isCut = days > (end - from).TotalDays;
         DateTimeOffset until = isCut ? end : from.AddDays(days);
+        var cluster = new ClusterDirectory(io.PathOf(directory));
         string[] renewed;
         try
         {
             using var signer = X509Certificate2.CreateFromPemFile(rootFile, keyFile);
             // All are made before the first is written, so that a damaged file changes nothing.
-            renewed = [.. folders.Select(folder => Renewed(signer, CertificateIn(Path.Join(folder, KeyPair)), from, days))];
+            renewed = [.. folders.Select(folder => Renewed(signer, ModelOf(cluster, folder, io.Time), from, days))];
         }
         catch (Exception broken) when (broken is CryptographicException or ArgumentException)
         {
@@ -98,9 +103,8 @@ internal sealed class RenewCommand : CliCommand
 
         for (int i = 0; i < folders.Length; i++)
             Write(Path.Join(folders[i], KeyPair), renewed[i]);
-        bool isOfKubernetes = new ClusterDirectory(io.PathOf(directory)).IsOfKubernetes;
-        io.Out.WriteLine($"Renewed until {Day(until)}. " + (isOfKubernetes ? "Give this file to kubectl apply. No pod needs a restart:"
-            : $"Copy each file over {Installed}/{KeyPair} of its server, which needs no restart:"));
+        bool isOfKubernetes = cluster.IsOfKubernetes;
+        io.Out.WriteLine($"Renewed until {Day(until)}. {AdviceFor(cluster)}");
         foreach (string folder in folders)
         {
             string file = isOfKubernetes
@@ -113,6 +117,19 @@ internal sealed class RenewCommand : CliCommand
             io.Error.WriteLine($"The CA itself ends on that day. Replace it before{(isOfKubernetes ? "" : ", with rotate ca")}.");
         return ExitCode.Success;
     }
+
+    /// <summary>Returns a certificate with a server's names. An adopted directory may not have its present one.</summary>
+    private static X509Certificate2 ModelOf(ClusterDirectory cluster, string folder, TimeProvider time) =>
+        cluster.IsAdopted && !File.Exists(Path.Join(folder, KeyPair)) && cluster.Servers.Find(each => each.Folder == folder) is { } server
+            ? X509Certificate2.CreateFromPem(cluster.KeyPairOf(NewServer.Of(server), time))
+            : CertificateIn(Path.Join(folder, KeyPair));
+
+    private static string AdviceFor(ClusterDirectory cluster) => cluster switch
+    {
+        { IsOfKubernetes: true } => "Give this file to kubectl apply. No pod needs a restart:",
+        { IsAdopted: true } => "Check the names in each file. Put it into the cert_file and the key_file of its server, and reload:",
+        _ => $"Copy each file over {Installed}/{KeyPair} of its server, which needs no restart:",
+    };
 
     private static string Day(DateTimeOffset time) => time.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
 }
