@@ -22,8 +22,8 @@ internal interface IEnvoyStream
 
     DateTimeOffset Since { get; }
 
-    /// <summary>The id of the mesh's key that has signed the certificate of the agent's port. Empty for a file, and without TLS.</summary>
-    string MeshSigner { get; }
+    /// <summary>The ids of the mesh's keys that have signed the chain of the agent's port. Empty for a file, and without TLS.</summary>
+    string MeshSigners { get; }
 
     /// <summary>What is left out of its configuration, or keeps it from being built.</summary>
     IReadOnlyList<ProxyProblem> Problems { get; }
@@ -50,7 +50,7 @@ internal sealed class EndedEnvoy(IEnvoyStream stream) : IEnvoyStream
 
     public DateTimeOffset Since { get; } = stream.Since;
 
-    public string MeshSigner { get; } = stream.MeshSigner;
+    public string MeshSigners { get; } = stream.MeshSigners;
 
     public IReadOnlyList<ProxyProblem> Problems { get; } = stream.Problems;
 
@@ -78,14 +78,14 @@ internal static class EnvoyReport
     public static OwnReport Of(IEnvoyStream envoy, IReadOnlyList<XdsStatus> status, string agent)
     {
         var (end, version, since) = (envoy.EndCause, envoy.Version, envoy.Since);
-        string signer = envoy.MeshSigner;
+        string signers = envoy.MeshSigners;
         ProxyProblem[] problems = [.. envoy.Problems.Where(static each => each.IsReported)];
         bool isRepeated = envoy is EndedEnvoy;
         string kept = status.Any(static each => each.KeepsOldRules) ? "intentions"
             : status.Any(static each => each.Refused.Count > each.Absent.Count) ? "others" : "nothing";
         return new(envoy.Node, envoy.Id, IsOfEnvoy: true, () => JsonValues.Object(
             ("Connected", end is null), ("Agent", agent), ("Version?", version), ("Since", GoTime.Format(since)),
-            ("Repeated?", isRepeated), ("KeepsOld", kept), ("MeshSigner?", signer),
+            ("Repeated?", isRepeated), ("KeepsOld", kept), ("MeshSigners", signers),
             ("Counts", status.Select(CountsOf)), ("Services", ServicesOf(status)), ("Details", DetailsOf(status, problems, end))));
     }
 

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Praetor.Core.Background;
 
 namespace Praetor.Transport.Sockets;
@@ -24,8 +23,8 @@ public sealed class TlsSocket(AcceptedSocket plain, SocketStream below, SslStrea
     /// <summary>True if the client has chosen HTTP/2.</summary>
     public bool IsHttp2 => secured.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2;
 
-    /// <summary>The certificate that the client was shown.</summary>
-    public X509Certificate2? OwnCertificate => secured.LocalCertificate as X509Certificate2;
+    /// <summary>The certificates that the client was shown. Optional.</summary>
+    public SslStreamCertificateContext? Shown { get; init; }
 
     /// <inheritdoc/>
     public override Socket? Socket => plain.Socket;

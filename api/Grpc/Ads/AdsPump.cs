@@ -30,7 +30,7 @@ internal sealed class AdsPump(
     public async Task RunAsync(TimeProvider time)
     {
         using var client = new AdsClient(wire, GrpcCaller.TokenOf(call), time);
-        client.MeshSigner = call.GetHttpContext().Features.Get<MeshSigner>()?.KeyId ?? "";
+        client.MeshSigners = call.GetHttpContext().Features.Get<MeshSigners>()?.KeyIds ?? "";
         try
         {
             await PumpAsync(client, time).ConfigureAwait(false);

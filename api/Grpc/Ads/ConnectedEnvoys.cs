@@ -52,7 +52,7 @@ internal sealed class ConnectedEnvoy(AdsClient client, string node, string servi
 
     public DateTimeOffset Since => since;
 
-    public string MeshSigner => client.MeshSigner;
+    public string MeshSigners => client.MeshSigners;
 
     public IReadOnlyList<ProxyProblem> Problems
     {

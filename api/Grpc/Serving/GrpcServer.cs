@@ -135,7 +135,7 @@ internal sealed class GrpcServer : IAsyncDisposable
             using ITimer opening = socket.AbortAfter(_options.HandshakeTimeout, _time);
             if (tls is null)
             {
-                await ServeAsync(socket, opening, place, signer: null).ConfigureAwait(false);
+                await ServeAsync(socket, opening, place, signers: null).ConfigureAwait(false);
                 return null;
             }
 
@@ -145,7 +145,7 @@ internal sealed class GrpcServer : IAsyncDisposable
                 return hello.ToStream();
             using TlsSocket? secured = await tls.SecureAsync(hello, _log).ConfigureAwait(false);
             if (secured is not null)
-                await ServeAsync(secured, opening, place, tls.SignerOf(secured)).ConfigureAwait(false);
+                await ServeAsync(secured, opening, place, tls.SignersOf(secured)).ConfigureAwait(false);
             return null;
         }
         finally
@@ -170,13 +170,13 @@ internal sealed class GrpcServer : IAsyncDisposable
         return null;
     }
 
-    private async Task ServeAsync(AcceptedSocket socket, ITimer opening, LinkedListNode<AcceptedSocket> place, MeshSigner? signer)
+    private async Task ServeAsync(AcceptedSocket socket, ITimer opening, LinkedListNode<AcceptedSocket> place, MeshSigners? signers)
     {
         var peeked = new PeekedSocket(socket, Preface.Length);
         if (!await BeginsHttp2Async(peeked).ConfigureAwait(false))
             return;
         await opening.DisposeAsync().ConfigureAwait(false);
-        await new Http2Connection(peeked, (stream, client) => AnswerAsync(stream, client, place, signer), _kestrel).RunAsync()
+        await new Http2Connection(peeked, (stream, client) => AnswerAsync(stream, client, place, signers), _kestrel).RunAsync()
             .ConfigureAwait(false);
     }
 
@@ -200,10 +200,10 @@ internal sealed class GrpcServer : IAsyncDisposable
         return false;
     }
 
-    private Task AnswerAsync(IFeatureCollection stream, IPEndPoint? client, LinkedListNode<AcceptedSocket> place, MeshSigner? signer)
+    private Task AnswerAsync(IFeatureCollection stream, IPEndPoint? client, LinkedListNode<AcceptedSocket> place, MeshSigners? signers)
     {
-        if (signer is not null)
-            stream.Set(signer);
+        if (signers is not null)
+            stream.Set(signers);
         _unproven.Watch(place, stream);
         if (!GrpcMethods.IsCall(stream.GetRequiredFeature<IHttpRequestFeature>()))
             return ProxyRoutes?.TryAnswerAsync(new Http2Exchange(stream, client)) ?? AnswerNotFoundAsync(stream);

@@ -50,10 +50,11 @@ internal sealed class GrpcTls
     }
 
     /// <summary>Null if a connection was shown a certificate from a file.</summary>
-    public MeshSigner? SignerOf(TlsSocket secured) =>
-        ShowsMeshCertificate && secured.OwnCertificate is { } own ? new(CertificateForm.SigningKeyId(own)) : null;
+    public MeshSigners? SignersOf(TlsSocket secured) => ShowsMeshCertificate && secured.Shown is { } shown
+        ? new(string.Join(' ', shown.IntermediateCertificates.Prepend(shown.TargetCertificate).Select(CertificateForm.SigningKeyId)))
+        : null;
 }
 
 /// <summary>A feature of the calls on a connection whose client has trusted a certificate of the mesh.</summary>
-/// <param name="KeyId">The id of the key that has signed it.</param>
-internal sealed record MeshSigner(string KeyId);
+/// <param name="KeyIds">The ids of the keys that have signed it and its intermediates, with spaces between them.</param>
+internal sealed record MeshSigners(string KeyIds);

@@ -80,8 +80,8 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
             reports.Disconnected(service).Select(each => Of(each.Proxy, each.Fault.Text))
                 .Concat(reports.Of(service).Where(static each => each.Facts.Lag.Length > 0).Select(each => Of(each, each.Facts.Lag))));
         return reports.WithoutAuthorizer().Select(each => Of(each, ProxyFacts.WithoutAuthorizer, SymptomKind.MissingAuthorizer))
-            .Concat(new PinnedEnvoys(reports).Outdated().Select(each => Of(each, "trusts a former root", SymptomKind.PinnedRoot)))
-            .Concat(outdated);
+            .Concat(outdated)
+            .Concat(new PinnedEnvoys(reports).Outdated().Select(each => Of(each, "trusts a former root", SymptomKind.PinnedRoot)));
     }
 
     private IEnumerable<Symptom> JudgeMembers(StateRoot root, TlsContext tls)

@@ -40,8 +40,8 @@ internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, Tim
         try
         {
             using ITimer limit = plain.AbortAfter(handshakeTimeout, time);
-            if (await TryHandshakeAsync(raw, secured, client).ConfigureAwait(false))
-                return new TlsSocket(plain, raw, secured) { Client = plain.Client };
+            if (await TryHandshakeAsync(raw, secured, client).ConfigureAwait(false) is { } shown)
+                return new TlsSocket(plain, raw, secured) { Client = plain.Client, Shown = shown };
         }
         catch (Exception refused) when (refused is AuthenticationException or IOException)
         {
@@ -61,7 +61,8 @@ internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, Tim
         return null;
     }
 
-    private async Task<bool> TryHandshakeAsync(HandshakeStream raw, SslStream secured, string client)
+    /// <summary>Returns the certificates that it has shown; null if it has refused the client's.</summary>
+    private async Task<SslStreamCertificateContext?> TryHandshakeAsync(HandshakeStream raw, SslStream secured, string client)
     {
         CertificateFault? fault = CertificateFault.Missing;
         SslServerAuthenticationOptions options = tls.ServerOptions(judged => fault = judged);
@@ -73,12 +74,12 @@ internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, Tim
         if (fault is null)
         {
             await raw.ReleaseAsync(CancellationToken.None).ConfigureAwait(false);
-            return true;
+            return options.ServerCertificateContext;
         }
 
         if (_pace.MayWrite((int)fault.Alert, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
             CertificateAnswer.Log(log, client, fault.Text + LogPace.More(leftOut));
         await CertificateAnswer.SendAsync(raw, secured, fault, CancellationToken.None).ConfigureAwait(false);
-        return false;
+        return null;
     }
 }

@@ -74,11 +74,10 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     {
         request.Require(new AclRight(AclResource.Operator, AclLevel.Read));
         ServerRuntime server = request.Services.Runtime;
-        bool onlyOutdated = request.Query.Has("outdated");
         return request.Services.Budgets.Scans.RunAsync(request, () => request.RespondJsonAsync(json =>
         {
             VisibleReports all = VisibleTo(server.Root, server.ReadyTerm, Authorizer.Everything, Moment.Of(request.Services.Time));
-            new PinnedEnvoys(all).Write(json, request.Caller.Authorizer, onlyOutdated);
+            new PinnedEnvoys(all).Write(json, request.Caller.Authorizer);
         }));
     }
 

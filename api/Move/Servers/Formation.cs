@@ -20,7 +20,7 @@ internal sealed class Formation(LeaderParts parts, IRpcClient calls)
     /// <summary>True if this server cannot take part in a new cluster.</summary>
     public bool HasLog => parts.Server.HasPeers || parts.Server.Status.Term > 0;
 
-    /// <summary>Forms a cluster of Consul's servers. False if one has a log: it has a leader, or will be discarded.</summary>
+    /// <summary>Forms a cluster of Consul's servers. False if a server has a log: it discards that, or is elected.</summary>
     public async Task<bool> TryFormAsync(string token, CancellationToken cancellation)
     {
         ServerMember[] servers = Array.ConvertAll(await parts.Consul.ServersAsync(token, cancellation).ConfigureAwait(false),

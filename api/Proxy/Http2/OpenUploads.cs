@@ -19,11 +19,11 @@ internal sealed class OpenUploads
     }
 
     /// <summary>Completes when those that are open now have settled (<see cref="Upload.SettleAsync"/>).</summary>
-    public Task SettleAsync()
+    public Task SettleAsync(TimeProvider time)
     {
         Upload[] open;
         lock (_gate)
             open = [.. _open];
-        return Task.WhenAll(open.Select(static upload => upload.SettleAsync()));
+        return Task.WhenAll(open.Select(upload => upload.SettleAsync(time)));
     }
 }

@@ -41,13 +41,14 @@ internal sealed class OrderlyEnd(Stream connection, OpenUploads uploads, TimePro
         return _resets is { IsEmpty: false } resets ? Pass(resets, buffer) : await EndAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Leaves a failure to the reader, who meets it after the responses that are still unread.</summary>
+    /// <summary>Leaves a failure to the reader. A socket that fails a write also ends its reads, after the unread responses.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         try
         {
-            await base.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
+            if (_failure is null)
+                await base.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
         }
         catch (IOException failure)
         {
@@ -65,7 +66,7 @@ internal sealed class OrderlyEnd(Stream connection, OpenUploads uploads, TimePro
 
     private async Task<int> EndAsync()
     {
-        await uploads.SettleAsync().WithinAsync(ProxyLimits.Linger, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await uploads.SettleAsync(time).WithinAsync(ProxyLimits.Linger, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _failure?.Throw();
         return 0;
     }

@@ -1,12 +1,16 @@
 using System.Net;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Requests;
+using Praetor.Core.Background;
 
 namespace Praetor.Api.Proxy.Http2;
 
 /// <summary>Sends a request's body while the response is read. Thread-safe.</summary>
 internal sealed class Upload(RequestBody body, long? announced, Lane lane) : HttpContent
 {
+    /// <summary>An upload that takes longer to begin waits for another connection, or for status 100.</summary>
+    private static readonly TimeSpan s_toBegin = TimeSpan.FromMilliseconds(250);
+
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopped = new();
     private Task? _copying;
@@ -49,12 +53,12 @@ internal sealed class Upload(RequestBody body, long? announced, Lane lane) : Htt
     /// Completes when the upload has begun and, if the client has cancelled it, the client has seen it end. An instance can answer
     /// before the client has begun the upload, or has begun to wait for it.
     /// </summary>
-    public async Task SettleAsync()
+    public async Task SettleAsync(TimeProvider time)
     {
         Task begun, awaited, reported;
         lock (_gate)
             begun = _copying is null ? NextStep() : Task.CompletedTask;
-        await begun.ConfigureAwait(false);
+        await begun.WithinAsync(s_toBegin, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
             if (!_cancellation.IsCancellationRequested)

@@ -53,7 +53,7 @@ public static class Topics
     internal const string Settings = "settings";
     internal const string Duties = "duties";
 
-    /// <summary>Its findings name the servers that do not count for the majority.</summary>
+    /// <summary>Its findings name the servers that are missing, behind or without a vote, and all of them during an election.</summary>
     public const string Quorum = "quorum";
 
     /// <summary>The topics of secrets, by which a rotation is judged.</summary>

@@ -135,7 +135,7 @@ internal static class SymptomChecks
                     "The log of its agent tells the cause. Mend the extension, or remove it. Only Envoy can apply one.");
                 break;
             case SymptomKind.PinnedRoot:
-                found.Warn(Topics.Mesh, node, $"An Envoy will get no change once its stream breaks: {symptom.Detail}.",
+                found.Warn(Topics.Mesh, node, $"An Envoy may get no change once its stream breaks: {symptom.Detail}.",
                     "Start it again with a new bootstrap, whose -grpc-ca-file has the active root (runbooks/rotate.md).");
                 break;
             case SymptomKind.OutdatedEnvoy:

@@ -88,7 +88,8 @@ public static class CertificateForm
     }
 
     /// <summary>Bytes as clients of the mesh know them: <c>1f:02</c>.</summary>
-    public static string Hex(ReadOnlySpan<byte> bytes) => string.Join(':', Convert.ToHexStringLower(bytes).Chunk(2).Select(static pair => new string(pair)));
+    public static string Hex(ReadOnlySpan<byte> bytes) =>
+        string.Join(':', Convert.ToHexStringLower(bytes).Chunk(2).Select(static pair => new string(pair)));
 
     /// <summary>A new common name for a certificate of the authority.</summary>
     /// <param name="provider">Name of the provider.</param>

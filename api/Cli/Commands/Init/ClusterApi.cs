@@ -169,10 +169,13 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
     }
 
     /// <summary>Returns the keys of the LAN pools of a federation, by datacenter. None while one of them is silent.</summary>
-    public async Task<ILookup<string, string>> KeyringsAsync()
+    public async Task<ILookup<string, string>> KeyringsAsync(Action<string> onError)
     {
+        string? error = null;
         using JsonDocument? pools =
-            await IsFederatedAsync() ? (await SendAsync(HttpMethod.Get, "/v1/operator/keyring")).ReadJson(out _) : null;
+            await IsFederatedAsync() ? (await SendAsync(HttpMethod.Get, "/v1/operator/keyring")).ReadJson(out error) : null;
+        if (error is not null)
+            onError(error);
         return (from pool in pools?.RootElement.Elements() ?? []
                 where !pool.IsSet("WAN")
                 from key in pool.Field("Keys").Members()

@@ -77,7 +77,8 @@ internal static class Repairs
         });
         if (key is null)
             return;
-        ILookup<string, string> keyrings = await change.Api.KeyringsAsync();
+        ILookup<string, string> keyrings = await change.Api.KeyringsAsync(
+            onError: error => change.Notes.Add($"The gossip keys in other datacenters' files were not checked: {CliOutput.Plain(error)}"));
         // Another datacenter may have keys of its own.
         bool HasOwnKey(ListedMember member) => member.IsForeign
             && (!keyrings[member.Datacenter].Contains(key) || keyrings[member.Datacenter].Any(member.Secrets.Uses));
@@ -152,7 +153,9 @@ internal static class Repairs
     public static string PairFor(ClusterDirectory? directory, string node, X509Certificate2 signer, string? present, TimeProvider time)
     {
         KnownAgent? server = directory?.Servers.Find(each => each.Node == node);
-        using X509Certificate2 model = server is not null && File.Exists(Path.Join(server.Folder, KeyPair))
+        // A hand-made certificate may have names that an adopted directory does not know.
+        bool hasOwnNames = directory is { IsAdopted: true } && present?.Contains("END CERTIFICATE", StringComparison.Ordinal) == true;
+        using X509Certificate2 model = server is not null && !hasOwnNames && File.Exists(Path.Join(server.Folder, KeyPair))
             ? CertificateIn(Path.Join(server.Folder, KeyPair))
             : X509Certificate2.CreateFromPem(present);
         // A host chooses what its files have.

@@ -12,16 +12,19 @@ internal sealed class PinnedEnvoys(VisibleReports reports)
     /// <summary>Returns those that have connected under another root than the active one.</summary>
     public List<ProxyReport> Outdated()
     {
-        List<ProxyReport> all = All();
-        HashSet<string> signers = all.Count > 0 ? ActiveSigners() : [];
-        return all.FindAll(envoy => !signers.Contains(envoy.Facts.MeshSigner));
+        List<ProxyReport> pinned = Envoys(IsPinned);
+        if (pinned.Count == 0 || reports.Root.CertificateAuthority.ActiveRoot is not { } root)
+            return [];
+        using var certificate = X509Certificate2.CreateFromPem(root.Certificate);
+        string[] active = [root.SigningKeyId, CertificateForm.Hex(CertificateForm.KeyId(certificate))];
+        return pinned.FindAll(envoy => !envoy.Facts.MeshSigners!.Split(' ').Intersect(active).Any());
     }
 
-    /// <summary>Writes those that a caller may know, and the number of the others.</summary>
-    public void Write(GoJsonWriter json, Authorizer rights, bool onlyOutdated)
+    /// <summary>Writes those that a caller may know. It counts the others, and those whose agent does not tell.</summary>
+    public void Write(GoJsonWriter json, Authorizer rights)
     {
-        List<ProxyReport> all = onlyOutdated ? Outdated() : All();
-        List<ProxyReport> shown = all.FindAll(envoy => rights.ServiceRead(envoy.Service) && rights.NodeRead(envoy.Node));
+        List<ProxyReport> pinned = Envoys(IsPinned);
+        List<ProxyReport> shown = pinned.FindAll(envoy => rights.ServiceRead(envoy.Service) && rights.NodeRead(envoy.Node));
         json.BeginObject();
         json.Name("Envoys"u8);
         json.ObjectList(shown, envoy =>
@@ -29,27 +32,19 @@ internal sealed class PinnedEnvoys(VisibleReports reports)
             json.Member("Node"u8, envoy.Node);
             json.Member("ID"u8, envoy.Id);
         });
-        json.Member("Hidden"u8, all.Count - shown.Count);
+        json.Member("Hidden"u8, pinned.Count - shown.Count);
+        json.Member("Unknown"u8, Envoys(static report => report is { IsOfEnvoy: true, Facts.MeshSigners: null }).Count);
         json.EndObject();
     }
 
-    private static bool IsPinned(ProxyReport report) => report.Facts.MeshSigner.Length > 0;
+    private static bool IsPinned(ProxyReport report) => report is { IsOfEnvoy: true, Facts.MeshSigners.Length: > 0 };
 
-    private List<ProxyReport> All() =>
+    /// <summary>Returns those that pass a test and may run, also without a stream.</summary>
+    private List<ProxyReport> Envoys(Func<ProxyReport, bool> test) =>
     [
-        .. from service in reports.ServicesWith(static all => all.Any(IsPinned)).Order(StringComparer.Ordinal)
+        .. from service in reports.ServicesWith(all => all.Any(test)).Order(StringComparer.Ordinal)
            from report in reports.Of(service).Concat(reports.Disconnected(service).Select(static each => each.Proxy))
-           where IsPinned(report)
+           where test(report)
            select report,
     ];
-
-    /// <summary>A renewed intermediate leaves the root as it is, so the former ones count, too.</summary>
-    private HashSet<string> ActiveSigners() =>
-        reports.Root.CertificateAuthority.ActiveRoot is { } root ? [root.SigningKeyId, .. root.Intermediates.Select(KeyIdOf)] : [];
-
-    private static string KeyIdOf(string pem)
-    {
-        using var certificate = X509Certificate2.CreateFromPem(pem);
-        return CertificateForm.Hex(CertificateForm.KeyId(certificate));
-    }
 }

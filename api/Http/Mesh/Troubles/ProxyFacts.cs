@@ -93,8 +93,8 @@ internal sealed class ProxyFacts
     /// <summary>What a connected Envoy has not taken; empty for nothing. It follows the name of the proxy.</summary>
     public string Lag { get; private set; } = "";
 
-    /// <inheritdoc cref="ProxyFeed.IEnvoyStream.MeshSigner"/>
-    public string MeshSigner { get; private set; } = "";
+    /// <summary>See <see cref="ProxyFeed.IEnvoyStream.MeshSigners"/>. Null if the agent has an older release.</summary>
+    public string? MeshSigners { get; private set; }
 
     /// <summary>True if calls pass without an external authorizer that is configured for them.</summary>
     public bool LacksAuthorizer { get; private set; }
@@ -129,7 +129,7 @@ internal sealed class ProxyFacts
         double Count(string state, string? type = null) => ListOf(content, "Counts").OfType<SortedList<string, object?>>()
             .Sum(each => type is null || TextOf(each, "Type") == type ? RateOf(each, state) : 0);
         IsConnected = content.GetValueOrDefault("Connected") is true;
-        MeshSigner = TextOf(content, "MeshSigner");
+        MeshSigners = content.ContainsKey("MeshSigners") ? TextOf(content, "MeshSigners") : null;
         Refusal = Version.TryParse(TextOf(content, "Version"), out Version? version) && version < XdsNode.OldestEnvoy
                 ? $"its version {version} is too old"
             : problems.Exists(static each => each is { IsOfToken: true, Kind: ProblemKind.Plan }) ? TokenRefused

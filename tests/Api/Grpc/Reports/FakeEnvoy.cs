@@ -17,7 +17,7 @@ internal sealed class FakeEnvoy(string id = "web-proxy") : IEnvoyStream
 
     public DateTimeOffset Since { get; init; } = DateTimeOffset.UnixEpoch;
 
-    public string MeshSigner => "";
+    public string MeshSigners => "";
 
     public IReadOnlyList<string> Problems { get; set; } = [];
 

@@ -42,11 +42,22 @@ public sealed class PinnedEnvoyTests : IAsyncLifetime
         (int code, _, string error) = await _client.RunAsync("rotate", "mesh-ca");
 
         Assert.Equal(0, code);
-        Assert.Contains($"will need a new bootstrap, with the new root as -grpc-ca-file:\n  c1/{Proxy}", error, StringComparison.Ordinal);
+        Assert.Contains($"need a new bootstrap, unless -grpc-ca-file has the new root:\n  c1/{Proxy}", error, StringComparison.Ordinal);
         await MeshSteps.UntilTextAsync(async () => (await _client.RunAsync("doctor")).Output, Finding);
         await _client.UntilAsync(async () => await ShownIssuerAsync() != before, "a new certificate");
         await using ScriptedEnvoy anew = await ConnectAsync($"https://{_client.Address}:8503");
-        await _client.UntilBodyAsync("/v1/internal/mesh/pinned?outdated", "\"Envoys\":[]");
+        await _client.UntilAsync(
+            async () => !(await _client.RunAsync("doctor")).Output.Contains(Finding, StringComparison.Ordinal), "end of the finding");
+    }
+
+    [Fact]
+    public async Task One_at_an_agent_that_does_not_tell_is_counted()
+    {
+        await _client.WriteAsync($"/v1/internal/mesh/envoy/{Proxy}?node=c1", "{'Connected':true}");
+
+        string error = (await _client.RunAsync("rotate", "mesh-ca")).Error;
+
+        Assert.Contains("any of 1 at agents of an older release", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -45,14 +45,14 @@ internal sealed class MeshRootCommand : ClientCommand
         List<string> lines = [];
         foreach (string datacenter in datacenters)
         {
-            ApiQuery query = new ApiQuery(ClusterApi.In(datacenter, "/v1/internal/mesh/pinned")).WithFlag("outdated", keepsActive);
+            var query = new ApiQuery(ClusterApi.In(datacenter, "/v1/internal/mesh/pinned"));
             using JsonDocument? answer = (await client.GetAsync(query, cancellation)).ReadJson(out string? error);
             string place = datacenter.Length > 0 ? $"in {datacenter}: " : "";
             lines.AddRange(LinesOf(answer?.RootElement, error).Select(line => $"\n  {CliOutput.Plain(place + line)}"));
         }
 
         if (lines.Count > 0)
-            io.Error.WriteLine($"These Envoys will need a new bootstrap, with the new root as -grpc-ca-file:{string.Concat(lines)}");
+            io.Error.WriteLine($"These Envoys need a new bootstrap, unless -grpc-ca-file has the new root:{string.Concat(lines)}");
     }
 
     private static List<string> LinesOf(JsonElement? answer, string? error)
@@ -62,6 +62,8 @@ internal sealed class MeshRootCommand : ClientCommand
         List<string> lines = [.. found.Field("Envoys").Elements().Select(static envoy => $"{envoy.Text("Node")}/{envoy.Text("ID")}")];
         if (found.Field("Hidden").GetInt32() is > 0 and var hidden)
             lines.Add($"{hidden} more, which service:read and node:read would show");
+        if (found.Field("Unknown").GetInt32() is > 0 and var unknown)
+            lines.Add($"any of {unknown} at agents of an older release, if its -grpc-ca-file is a root of the mesh");
         return lines;
     }
 }

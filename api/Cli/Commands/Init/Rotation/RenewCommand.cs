@@ -27,6 +27,7 @@ internal sealed class RenewCommand : CliCommand
     public override string Description => """
         Gives each server in the directory of init a new key and a new certificate with the same names. Copy the files to
         the servers, which use them within seconds and without a restart. The old certificates stay valid until they expire.
+        An adopted directory needs the key of the CA, and knows only the usual names of a server.
         """;
 
     /// <inheritdoc/>
