@@ -148,7 +148,10 @@ def all_killed(cluster):
     for host in cluster.servers:
         cluster.await_agent(host)
         cluster.start_programs(host)
-    recover(cluster, attempt, leader, begin, now())
+    healed = now()
+    cluster.await_return(cluster.servers)
+    cluster.faults.extend(Fault(host.name, True, begin, healed, now()) for host in cluster.servers if host != leader)
+    recover(cluster, attempt, leader, begin, healed)
 
 
 def recover(cluster, attempt, server, begin, healed):

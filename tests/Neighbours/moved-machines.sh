@@ -62,9 +62,21 @@ keeps_running() {
   secret=$management at s1 GET "catalog/node/$1?dc=$(datacenter_of "$1")" | jq -e '.Node.TaggedAddresses.lan'
 }
 
+# Consul syncs its node only after a minute or two if it has first met a token that was not copied yet.
+copy_tokens() {
+  local replication
+  replication=$(praetor acl token create -policy-name=global-management -format=json | jq -er .SecretID)
+  echo "acl { enable_token_replication = true, tokens { replication = \"$replication\" } }" >t1/etc/consul.d/replication.hcl
+  ssh t1 systemctl start --no-block consul
+  eventually has_copied_tokens
+  ssh t1 systemctl stop consul
+}
+
+has_copied_tokens() { secret=$management at t1 GET acl/replication | jq -e '.ReplicatedTokenIndex > 0'; }
+
 # The servers of dc1 get their tokens through the API, and the others in a file. DNS uses the default token, which all share.
 start_consul() {
-  local host replication
+  local host
   for host in "${servers[@]}"; do ssh "$host" systemctl start --no-block consul; done
   eventually praetor acl policy create -name=reader '-rules=node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }'
   praetor acl token create -policy-name=reader -format=json | jq -er .SecretID >default.token
@@ -75,10 +87,7 @@ start_consul() {
   done
   for host in c1 c2 "${far[@]}"; do
     echo "acl { tokens { agent = \"$(<"$host.token")\", default = \"$(<default.token)\" } }" >"$host/etc/consul.d/tokens.hcl"
-    if [ "$host" = t1 ]; then
-      replication=$(praetor acl token create -policy-name=global-management -format=json | jq -er .SecretID)
-      echo "acl { enable_token_replication = true, tokens { replication = \"$replication\" } }" >t1/etc/consul.d/replication.hcl
-    fi
+    if [ "$host" = t1 ]; then copy_tokens; fi
     ssh "$host" systemctl start --no-block consul
     eventually keeps_running "$host"
   done
