@@ -84,6 +84,8 @@ give() { cat "$2" >"$1/etc/consul.d/agent.pem" && cat "$3" >"$1/etc/consul.d/age
 # The steps of cli 13.3.
 replace_ca() {
   local each host datacenter role
+  # A new CA is dated back by a minute, and must be younger than the servers' certificates.
+  sleep $((SECONDS < 90 ? 90 - SECONDS : 0))
   cat consul-agent-ca.pem >both.pem
   (cd cluster && rm consul-agent-ca*.pem && praetor tls ca create && cat consul-agent-ca.pem >>../both.pem)
   export CONSUL_CACERT=both.pem

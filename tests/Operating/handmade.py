@@ -115,7 +115,13 @@ class Federation:
         self.create(self.replication, "global-management")
         self.start(self.live[shape.servers:])
         for host in self.live:
-            until(f"{host.name}.{host.datacenter} has a leader", lambda host=host: self.send("GET", "catalog/nodes", host=host)[0] == 200)
+            until(f"{host.name}.{host.datacenter} has a leader", lambda host=host: self.has_started(host))
+
+    def has_started(self, host: OwnHost) -> bool:
+        """A client of Consul 1.7.3 may panic in its first moment. Only that is started again, as systemd would."""
+        if host.process.poll() and "monitorACLMode" in Path(f"{host.name}-{host.address}.log").read_text():
+            host.start()
+        return self.send("GET", "catalog/nodes", host=host)[0] == 200
 
     def hosts_of(self, datacenter: str) -> list[OwnHost]:
         return [host for host in self.live if host.datacenter == datacenter]
@@ -145,6 +151,7 @@ class Federation:
             "retry_join_wan": [self.primary.address] if host.is_server and host.datacenter != "dc1" else [],
             "ca_file": f"{tls}/ca.pem", "cert_file": f"{tls}/cert.pem", "key_file": f"{tls}/key.pem",
             "verify_outgoing": True, "verify_server_hostname": True, "verify_incoming_rpc": True,
+            "gossip_wan": {"probe_interval": "1s", "probe_timeout": "500ms", "suspicion_mult": 3},
         } | ({} if host.needs_signal else {"auto_reload_config": True})
         secrets: dict[str, object] = {"encrypt": self.key, "acl": self.acl_of(host)}
         if self.shape.has_flags and host.name == "c1":

@@ -10,7 +10,7 @@ from pathlib import Path
 from cluster import Finding, until
 from handmade import Federation, OwnHost, Shape, new_secret
 
-STEPS = {"rotate_tokens": 3, "rotate_gossip": 1, "restore": 3, "evict": 2, "evict_server": 1}
+STEPS = {"rotate_tokens": 3, "rotate_gossip": 1, "restore": 3, "evict": 2, "evict_server": 1, "lose_majority": 1}
 # The origins of this file, and whether their move is finished. None is for a cluster that has never run Consul.
 ORIGINS = {"hand-made": None, "switched": False, "finished": True}
 
@@ -142,6 +142,28 @@ class SecondDay:
             return
         self.replaced.add(cluster.token)
         self.shut_out(servers[-1])
+
+    def lose_majority(self) -> None:
+        """The survivor goes on as the runbook says, with the usual paths."""
+        cluster = self.cluster
+        survivor, *lost = [host for host in cluster.hosts_of("dc1") if host.is_server]
+        for host in (*lost, survivor):
+            host.stop()
+        cluster.live = [host for host in cluster.live if host not in lost]
+        data = Path(f"{survivor.folder}.data")
+        try:
+            peers = [{"id": (data / "node-id").read_text().strip(), "address": f"{survivor.address}:8300"}]
+            (data / "raft/peers.json").write_text(json.dumps(peers))
+        except FileNotFoundError as missing:
+            raise Finding(f"a path of the runbook is missing: {missing}") from missing
+        survivor.start()
+        until("the survivor leads", lambda: cluster.send("GET", "catalog/nodes?consistent")[0] == 200)
+        for host in cluster.live:
+            until("gossip knows who is left", lambda host=host: self.has_true_members(host))
+
+    def has_true_members(self, host: OwnHost) -> bool:
+        alive = {each["Name"] for each in self.cluster.members(host) if each["Status"] == 1}
+        return alive == {each.name for each in self.cluster.hosts_of(host.datacenter)}
 
     def shut_out(self, host: OwnHost) -> None:
         cluster = self.cluster

@@ -85,12 +85,24 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
                 throw new IOException($"{node} is alive again, and would receive the new gossip key. Block it for all machines.");
             if ((await api.TokensAsync()).Find(token => stolen.Contains(token.Mark)) is { } left)
                 throw new IOException($"{node} has the token with the accessor {left.Accessor}, which still works.");
+            if (isServer && await api.IsFederatedAsync())
+                await change.UntilAsync(() => LifeInWanAsync(api, node));
             await ServerChanges.ForgetAsync(change, node);
             await api.WriteAsync(HttpMethod.Put, "/v1/catalog/deregister", new JsonObject { ["Node"] = node });
             change.Notes.InsertRange(0, await RemainingRisks.OfAsync(change, used, change.Journal.Find("services"), isServer));
         });
         if (!await GossipRotation.TryAddAsync(change))
             change.Notes.Add("Gossip is not encrypted, so only the firewall keeps it from joining.");
+    }
+
+    /// <summary>Returns a complaint while the WAN pool counts a server as alive. That pool is slower, and also gets the new key.</summary>
+    private static async Task<string?> LifeInWanAsync(ClusterApi api, string node)
+    {
+        string name = $"{node}.{(await api.GetAsync("/v1/agent/self")).Field("Config").Text("Datacenter")}";
+        return ClusterApi.MembersIn(await api.GetAsync("/v1/agent/members?wan=1")).Exists(each => each.Name == name && each.IsAlive)
+            ? $"{node} is still alive in the WAN pool, and would receive the new gossip key. Block it for the servers of all datacenters. "
+                + "They notice that within three minutes."
+            : null;
     }
 
     /// <summary>What a host may have beyond its report: the tokens of its last files, and those that clients share.</summary>
