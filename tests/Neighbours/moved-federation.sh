@@ -18,6 +18,7 @@ both_work() {
   eventually resolves c1 api.service.consul
   eventually resolves d1 api.service.dc1.consul
   eventually is 10.0.0.22 ssh c1 dig +short @127.0.0.1 -p 8600 d1.node.dc2.consul
+  eventually at d1 PUT 'kv/from-afar?dc=dc1' x
   eventually far_doctor
 }
 
@@ -152,11 +153,14 @@ lost_disk() {
   follow runbooks/lost-disk Symptom Replace Check
 }
 
+has_lost_dc1() { at t1 GET 'agent/members?wan=1' | jq -e 'map(select(.Status == 1)) | length == 1'; }
+
 restore() {
   start_s3_store 10.0.0.100
   follow production Keep
   check "the store has a snapshot" eventually praetor snapshot inspect s3://backups/consul-snapshot/
   check "all servers of dc1 are lost" lose "${servers[@]}"
+  check "dc2 notices that" eventually has_lost_dc1
   check "their folders get certificates" praetor tls cert renew
   follow runbooks/restore New Restore Check
 }

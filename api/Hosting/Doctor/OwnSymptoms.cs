@@ -33,6 +33,9 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
 
     private readonly GossipPools _pools = datacenter.Pools;
 
+    /// <summary>True for a secondary datacenter whose copy of the tokens is current.</summary>
+    public bool HasCopiedTokens { get; init; }
+
     public async Task<List<Symptom>> OfClientAsync(Authorizer rights)
     {
         string name = rights.NodeRead(context.Config.NodeName) ? context.Config.NodeName : "";
@@ -87,7 +90,7 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
     private IEnumerable<Symptom> JudgeMembers(StateRoot root, TlsContext tls)
     {
         AgentConfig config = context.Config;
-        AclTables? acl = config is { IsPrimary: true, Acl.Enabled: true } ? root.Acl : null;
+        AclTables? acl = config.Acl.Enabled && (config.IsPrimary || HasCopiedTokens) ? root.Acl : null;
         IEnumerable<Symptom> replaced =
             config.DevMode ? [] : KnownCluster.Judge(_pools.LanMembers, root, config.Mesh.Entries.Count, context.Time.GetUtcNow());
         return new MemberSecrets(_pools.LanMembers, _pools.Lan.Keys, acl, tls).Judge().GroupBy(static each => $"{each.Kind} {each.Detail}")

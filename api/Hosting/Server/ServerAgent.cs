@@ -236,7 +236,8 @@ internal sealed class ServerAgent : IDatacenter
     {
         var reporter = new ServerReporter(_server, _tokens.Callers, _callee.Syncs, () => _duties.Backups.Status, own, _context.Time)
         {
-            Symptoms = rights => new OwnSymptoms(_context, this).OfServerAsync(_server, tls, rights),
+            Symptoms = rights => new OwnSymptoms(_context, this) { HasCopiedTokens = _federation.HasCopiedTokens }
+                .OfServerAsync(_server, tls, rights),
         };
         _callee.Serve(ServerMethod.Doctor, reporter.AnswerAsync);
         return reporter;

@@ -77,6 +77,9 @@ internal sealed class ServerFederation
     /// <summary>How well access control and config entries are copied; empty in the primary.</summary>
     public IReadOnlyList<ReplicationStatus> Replication => [.. _duties.Select(static duty => duty.Status).Where(static status => status.Table != ReplicatedTable.FederationStates.Name)];
 
+    /// <summary>True if this server copies the tokens of the primary datacenter, and its last round has worked.</summary>
+    public bool HasCopiedTokens => Replication.Any(static status => status.Table == ReplicatedTable.Tokens.Name && status.HasWorked);
+
     /// <summary>Copies keys from them.</summary>
     public KeyReplication Keys { get; }
 

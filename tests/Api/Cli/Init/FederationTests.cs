@@ -48,6 +48,18 @@ public sealed class FederationTests
     }
 
     [Fact]
+    public async Task The_doctor_of_a_datacenter_that_copies_tokens_finds_a_dead_one_at_a_client()
+    {
+        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync(datacenters: 2);
+        string dead = $$"""acl { tokens { dns = "{{NewCluster.NewSecret()}}" } }""";
+
+        ClusterFiles.Write(cluster.PathOf(cluster.Agents[3].Address, HostEdit.TokensFile), dead);
+
+        await cluster.UntilAsync("operator/doctor?dc=dc2",
+            static found => found.Contains("\"Nodes\":[\"c1\"],\"Text\":\"The dns token does not exist", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_silent_datacenter_stops_a_rotation_before_it_begins()
     {
         await using HandMadeCluster cluster = await HandMadeCluster.StartAsync(datacenters: 2);
