@@ -23,9 +23,10 @@ internal static class UntriedProxies
         if (proxies.Count == 0)
             return null;
         List<ServiceRecord> routed = proxies.FindAll(proxy => MayPassOtherServices(root, proxy));
-        string reason = $"Proxies without an agent in this rehearsal were not tried: {proxies.Count} ({NamesOf(proxies)}).";
-        return routed.Count == 0 ? $"{reason} Check their tokens yourself."
-            : $"{reason} The tokens of these need service:read on each service that a route, split or redirect passes: {NamesOf(routed)}.";
+        string reason = $"Proxies without an agent in this rehearsal were not tried: {proxies.Count} ({NamesOf(proxies)}). "
+            + "This does not block the switch. Check that their tokens have service:read on their upstreams";
+        return routed.Count == 0 ? $"{reason}."
+            : $"{reason}, and on each service that a route, split or redirect passes. That may concern: {NamesOf(routed)}.";
     }
 
     /// <summary>The services of a gateway are not in its registration, so it always may.</summary>

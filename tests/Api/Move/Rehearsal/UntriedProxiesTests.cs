@@ -33,7 +33,7 @@ public sealed class UntriedProxiesTests
         const string Redirect = """{"Kind":"service-resolver","Name":"db","Redirect":{"Service":"store"}}""";
         _copy.Apply(new SetEntry(EntryRecord.Of(TestEntries.Read(Redirect)), _copy.Root.ConfigEntries.Index).Encode());
 
-        Assert.EndsWith("passes: pod/web-proxy.", UntriedProxies.ReasonOf(_copy.Root, static _ => false), StringComparison.Ordinal);
+        Assert.EndsWith("concern: pod/web-proxy.", UntriedProxies.ReasonOf(_copy.Root, static _ => false), StringComparison.Ordinal);
     }
 
     private void Register(string id, string upstream) => _copy.Register(StateHarness.Node("pod") with

@@ -102,7 +102,9 @@ internal sealed class AuthorityRotation(Change change)
             }
         }
 
-        WriteIntoDirectory();
+        // The names of a hand-made server come from its own file.
+        if (_directory is not { IsAdopted: true })
+            WriteIntoDirectory();
         if (new[] { _folder.PathOf(ClusterApi.CallerPair), change.Api.Given?.ClientCertificate ?? "" }.Where(File.Exists)
             .Select(CertificateIn).FirstOrDefault(each => _old.Exists(ca => ca.Subject == each.Issuer)) is { } own)
         {

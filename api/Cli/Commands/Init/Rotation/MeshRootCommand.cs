@@ -24,11 +24,12 @@ internal sealed class MeshRootCommand : ClientCommand
         call.RequireAtMost(0);
         using ConsulClient client = Connect(call);
         bool keepsActive = _keepsActive.Get(call.Flags);
-        await NameEnvoysAsync(client, call.Io, keepsActive, cancellation);
         string[] before = (await MeshRoots.ReadAsync(client, cancellation)).Ids;
+        if (!keepsActive || before.Length > 1)
+            await NameEnvoysAsync(client, call.Io, keepsActive, cancellation);
         ApiQuery query = new ApiQuery("/v1/connect/ca/trust").WithFlag("replace", !keepsActive);
         if (await client.SendAsync(HttpMethod.Delete, query, null, cancellation) is { Error: { } error } refused)
-            return call.Io.Fail($"Error replacing the root: {(refused.IsNotFound ? "the servers have an older release" : error)}");
+            return call.Io.Fail($"Error replacing the root: {CauseOf(refused, error)}");
         if ((await MeshRoots.ReadAsync(client, cancellation)).Ids is not [var only] || (!keepsActive && before.Contains(only)))
             return call.Io.Fail("The cluster still lists a former root. Run this again.");
         call.Io.Out.WriteLine("The mesh has one root, and trusts no former one. Agents renew their certificates within 30 seconds.");
@@ -46,22 +47,25 @@ internal sealed class MeshRootCommand : ClientCommand
         foreach (string datacenter in datacenters)
         {
             var query = new ApiQuery(ClusterApi.In(datacenter, "/v1/internal/mesh/pinned"));
-            using JsonDocument? answer = (await client.GetAsync(query, cancellation)).ReadJson(out string? error);
+            ApiAnswer answer = await client.GetAsync(query, cancellation);
             string place = datacenter.Length > 0 ? $"in {datacenter}: " : "";
-            lines.AddRange(LinesOf(answer?.RootElement, error).Select(line => $"\n  {CliOutput.Plain(place + line)}"));
+            lines.AddRange(LinesOf(answer).Select(line => $"\n  {CliOutput.Plain(place + line)}"));
         }
 
         if (lines.Count > 0)
             io.Error.WriteLine($"These Envoys need a new bootstrap, unless -grpc-ca-file has the new root:{string.Concat(lines)}");
     }
 
-    private static List<string> LinesOf(JsonElement? answer, string? error)
+    private static string? CauseOf(ApiAnswer refused, string? error) => refused.IsNotFound ? "the servers have an older release" : error;
+
+    private static List<string> LinesOf(ApiAnswer answer)
     {
-        if (answer is not { } found)
-            return [$"all whose -grpc-ca-file is a root of the mesh. They cannot be listed: {error}"];
+        using JsonDocument? json = answer.ReadJson(out string? error);
+        if (json?.RootElement is not { } found)
+            return [$"all whose -grpc-ca-file is a root of the mesh. They cannot be listed: {CauseOf(answer, error)}"];
         List<string> lines = [.. found.Field("Envoys").Elements().Select(static envoy => $"{envoy.Text("Node")}/{envoy.Text("ID")}")];
         if (found.Field("Hidden").GetInt32() is > 0 and var hidden)
-            lines.Add($"{hidden} more, which service:read and node:read would show");
+            lines.Add($"{hidden} whose names need service:read and node:read");
         if (found.Field("Unknown").GetInt32() is > 0 and var unknown)
             lines.Add($"any of {unknown} at agents of an older release, if its -grpc-ca-file is a root of the mesh");
         return lines;
