@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Cli.Commands.Init;
 
 namespace Praetor.Tests.Cli.Init;
@@ -87,6 +88,32 @@ public sealed class OutdatedFilesTests
         Assert.Contains("of another CA", (await cluster.RunAsync("tls", "cert", "renew", "-dir=copy")).Printed, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_adopted_directory_with_the_key_of_the_CA_gets_certificates_for_its_servers()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        string pair = MarkAdopted(cluster);
+        File.Delete(pair);
+
+        Assert.Equal(0, (await cluster.RunAsync("tls", "cert", "renew")).Code);
+
+        using X509Certificate2 made = ClusterFiles.CertificateIn(pair);
+        Assert.True(made.MatchesHostname("server.dc1.consul"));
+    }
+
+    [Fact]
+    public async Task In_an_adopted_cluster_a_new_CA_keeps_the_names_that_a_server_has()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        await cluster.RunAsync("init", $"-servers={cluster.Address(9)}", "-dir=other");
+        File.Copy(cluster.PathOf($"other/servers/{cluster.Address(9)}/tls/server.pem"), MarkAdopted(cluster), overwrite: true);
+
+        await cluster.ChangeAsync("rotate ca");
+
+        using X509Certificate2 shown = ClusterFiles.CertificateIn(cluster.PathOf($"{cluster.Address(1)}/tls/server.pem"));
+        Assert.True(shown.MatchesHostname(cluster.Address(1)));
+    }
+
     [Theory]
     [InlineData("lost")]
     [InlineData("copy")]
@@ -105,5 +132,12 @@ public sealed class OutdatedFilesTests
             new ClusterDirectory(cluster.PathOf(directory)).Tokens.Select(static token => (token.Name, token.Secret)));
         Assert.Equal(directory == "lost", printed.Contains("The key of the CA", StringComparison.Ordinal));
         await cluster.ChangeAsync($"rotate ca -dir={directory}");
+    }
+
+    /// <summary>Returns the path of the server's certificate in the directory.</summary>
+    private static string MarkAdopted(InitCluster cluster)
+    {
+        File.WriteAllText(cluster.PathOf($"cluster/{ClusterFiles.Adopted}"), $"{cluster.Address(1)}:8500\n\n");
+        return cluster.PathOf($"cluster/servers/{cluster.Address(1)}/tls/server.pem");
     }
 }
