@@ -24,6 +24,9 @@ internal static class ClusterFiles
     public const string Serial = "serial";
     public const string Unfinished = "unfinished";
 
+    /// <summary>Each line has a replaced token, and its successor.</summary>
+    public const string Successors = "successors.tokens";
+
     /// <summary>The file of <see cref="KeptRights"/>.</summary>
     public const string Rights = "rights.json";
 

@@ -25,6 +25,9 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
     /// <summary>The secrets that have successors, by their marks.</summary>
     private Dictionary<string, string> _replaced = [];
 
+    /// <summary>The successors from earlier rotations, for a member that has missed those or has its old files again.</summary>
+    private Dictionary<string, string> _earlier = [];
+
     /// <summary>True to take a deleted initial_management token out of the files, because the next leader would create it again.</summary>
     public bool ClearsInitialManagement { get; init; }
 
@@ -34,6 +37,7 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
         _seen.Clear();
         _begun ??= change.Io.Time.GetTimestamp();
         _retired = [.. change.Folder.Retired];
+        _earlier = change.Folder.NewestSuccessors();
         _replaced = successors.Keys.DistinctBy(UsedSecrets.MarkOf).ToDictionary(UsedSecrets.MarkOf);
         await new Spreading(change, EditOf, IsServed) { Prepare = LearnAsync, IsGlobal = true }.RunAsync();
         foreach (ListedMember member in _members.Where(member => !change.IsAway(member)))
@@ -85,8 +89,12 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
         // Only who holds a token gets its successor.
         return Valid(named is not null && successors.ContainsKey(named) && !member.Secrets.Holds(member.Node, named) ? null : named)
             ?? Valid(change.Folder.TokenOf(member, name))
+            ?? Valid(name == UsedSecrets.InitialManagement ? null : EarlierSuccessor(member, mark))
             ?? (name == UsedSecrets.InitialManagement && ClearsInitialManagement ? "" : null);
     }
+
+    private string? EarlierSuccessor(ListedMember member, string mark) =>
+        _earlier.FirstOrDefault(pair => UsedSecrets.MarkOf(pair.Key) == mark && member.Secrets.Holds(member.Node, pair.Key)).Value;
 
     private Dictionary<string, string> Changes(ListedMember member, bool withOthers)
     {

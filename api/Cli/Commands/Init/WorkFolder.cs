@@ -28,6 +28,22 @@ internal abstract class WorkFolder(string path)
 
     public void Retire(IEnumerable<string> secrets) => AddLines(RetiredTokens, secrets);
 
+    public void NoteSuccessors(Dictionary<string, string> successors) =>
+        AddLines(Successors, successors.Select(static pair => $"{pair.Key} {pair.Value}"));
+
+    /// <summary>Returns the newest successor of each token that a rotation has replaced.</summary>
+    public Dictionary<string, string> NewestSuccessors()
+    {
+        Dictionary<string, string> newest = [];
+        foreach (string line in Enumerable.Reverse(Lines(Successors)))
+        {
+            if (line.Split(' ') is [var old, var next])
+                newest.TryAdd(old, newest.GetValueOrDefault(next, next));
+        }
+
+        return newest;
+    }
+
     /// <summary>Returns the token that a member should have under a name of <c>acl.tokens</c>; null if that is not known here.</summary>
     public abstract string? TokenOf(ListedMember member, string name);
 

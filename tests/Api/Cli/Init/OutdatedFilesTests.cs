@@ -89,6 +89,21 @@ public sealed class OutdatedFilesTests
     }
 
     [Fact]
+    public async Task A_sync_gives_the_newest_successor_of_a_token_under_any_name()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        string old = cluster.AtClient("dns"), file = cluster.PathOf($"{cluster.Address(11)}/own.hcl");
+        await cluster.ChangeAsync("rotate tokens");
+        await cluster.ChangeAsync("rotate tokens");
+        ClusterFiles.Write(file, $"acl {{\n  tokens {{\n    default = \"{old}\"\n  }}\n}}\n");
+        await cluster.UntilAsync("/v1/operator/doctor", static found => found.Contains("default token does not", StringComparison.Ordinal));
+
+        await cluster.ChangeAsync("init -sync");
+
+        Assert.Equal(cluster.AtClient("dns"), AgentFile.Get(File.ReadAllText(file), "acl.tokens.default"));
+    }
+
+    [Fact]
     public async Task An_adopted_directory_with_the_key_of_the_CA_gets_certificates_for_its_servers()
     {
         await using InitCluster cluster = await InitCluster.StartAsync();

@@ -52,6 +52,7 @@ internal sealed class TokenRotation(Change change, bool isForAll)
             if (_directory is null && change.Api.Token == change.Folder.Read(ManagementToken))
                 change.Notes.Add($"Your own token is replaced by {change.Shown}/{ManagementToken}.");
             _directory?.Edit((_, text) => AgentFile.Swap(text, _successors));
+            change.Folder.NoteSuccessors(_successors);
             change.Folder.Retire(_successors.Keys);
             return members.SpreadAsync();
         });
