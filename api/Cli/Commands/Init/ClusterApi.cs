@@ -106,7 +106,7 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
 
     public Task<ApiAnswer> SendAsync(HttpMethod method, string target, byte[]? body = null, string? token = null, KnownAgent? to = null) =>
         to is not null && given is not null
-            ? throw new IOException($"The directory knows no address of the API of {to.Node}. Run the command leave there first.")
+            ? throw new IOException($"The directory knows no address of the API of {to.Node}.")
             : SendAsync(to ?? _server, method, target, body, token ?? Token, s_patience);
 
     public async Task WriteAsync(HttpMethod method, string target, JsonNode? body = null) =>

@@ -26,7 +26,7 @@ internal sealed class RemoteFiles(string ssh, TimeProvider time)
             : (member.IsForeign ? member.Address : member.Name, member.Address);
         if (!IsWord(host) || !IsWord(address))
             return "its node name is no host name";
-        string command = ssh.Replace("%h", host, StringComparison.Ordinal).Replace("%a", address, StringComparison.Ordinal);
+        string command = CommandFor(host, address);
         try
         {
             string[] lines = await RunAsync(command, $"echo {PlaceMark}$PWD\n{Reading("*.hcl *.json")}", cancellation);
@@ -47,6 +47,25 @@ internal sealed class RemoteFiles(string ssh, TimeProvider time)
             return failure.Message;
         }
     }
+
+    /// <summary>Has a server leave, through the API that it offers on its own host. Returns null or the error.</summary>
+    public async Task<string?> LeaveAsync(KnownAgent server, string token, CancellationToken cancellation)
+    {
+        if (!IsWord(server.Host) || !IsWord(server.Address))
+            return "its name is no host name";
+        try
+        {
+            await RunAsync(CommandFor(server.Host, server.Address), $"CONSUL_HTTP_TOKEN={Word(token)} praetor leave", cancellation);
+            return null;
+        }
+        catch (Exception failure) when (failure is IOException or ChildStartException or TimeoutException)
+        {
+            return failure.Message;
+        }
+    }
+
+    private string CommandFor(string host, string address) =>
+        ssh.Replace("%h", host, StringComparison.Ordinal).Replace("%a", address, StringComparison.Ordinal);
 
     private static bool IsWord(string text) =>
         text is [not '-', ..] && text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' or ':');

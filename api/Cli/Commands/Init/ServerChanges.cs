@@ -95,11 +95,7 @@ internal static class ServerChanges
         List<ListedMember> members = await change.ConnectAsync(avoided: old.Node);
         await NeedKnownVotersAsync(change, []);
         if (members.Exists(member => member.Name == old.Node && !change.IsAway(member)))
-        {
-            change.Add($"Let {old.Node} leave", async () =>
-                ClusterApi.Checked(await change.Api.SendAsync(HttpMethod.Put, "/v1/agent/leave", to: old)));
-        }
-
+            AddLeave(change, old);
         await AddRemovalAsync(change, old);
         AddUpdates(change);
         change.Notes.Add($"Its certificate is still valid. On {old.Host}, disable consul.service, and empty {Installed} and /opt/consul.");
@@ -211,6 +207,24 @@ internal static class ServerChanges
         await change.Api.SendAsync(HttpMethod.Put, $"/v1/agent/force-leave/{Uri.EscapeDataString(node)}?prune");
         return (await change.Api.MembersAsync()).Exists(member => member.Name == node) ? $"{node} is still a member. Stop it." : null;
     });
+
+    /// <summary>The API of a hand-made server may be open only on its own host.</summary>
+    private static void AddLeave(Change change, KnownAgent server)
+    {
+        string text = $"Let {server.Node} leave", byHand = $"Run {change.Io.ProgramName} leave on {server.Host} yourself.";
+        if (change.Api.Given is null)
+        {
+            change.Add(text, async () => ClusterApi.Checked(await change.Api.SendAsync(HttpMethod.Put, "/v1/agent/leave", to: server)));
+            return;
+        }
+
+        RemoteFiles remote = change.Remote ?? throw new IOException($"Without ssh, {server.Node} cannot be told to leave. {byHand}");
+        change.Add(text, async () =>
+        {
+            if (await remote.LeaveAsync(server, change.Api.Token, change.Cancellation) is { } error)
+                throw new IOException($"{server.Node} has not left: {error}\n{byHand}");
+        });
+    }
 
     /// <summary>Returns why a server seems lost, or null. After a recovery by peers.json, Raft knows that before gossip.</summary>
     private static async Task<string?> SignOfLossAsync(Change change, KnownAgent server)
