@@ -1,13 +1,13 @@
 """One random sequence of rotations, evictions and restores on hand-made datacenters. After exit code 0, their users miss nothing."""
 
+import hashlib
 import json
 import random
 import re
 import subprocess
-import time
 from pathlib import Path
 
-from cluster import Finding, until
+from cluster import PATIENCE, Finding, until
 from handmade import Federation, OwnHost, Shape, new_secret
 
 STEPS = {"rotate_tokens": 3, "rotate_gossip": 1, "restore": 3, "evict": 2, "evict_server": 1, "lose_majority": 1}
@@ -97,10 +97,19 @@ class SecondDay:
         return re.findall(r'\bdefault"? *[:=] *"([^"]+)"', "".join(file.read_text() for file in files))[-1]
 
     def give_own_tokens(self) -> None:
-        for host in self.cluster.live:
-            host.register(self.cluster.create(new_secret()))
-        # Agents take two seconds to reload, and one more to tell.
-        time.sleep(5)
+        tokens = {host: self.cluster.create(new_secret()) for host in self.cluster.live}
+        for host, token in tokens.items():
+            host.register(token)
+        # Gossip can miss a member, which then learns it from the next exchange of whole states.
+        for host, token in tokens.items():
+            until(f"the servers know the token of {host.name}", lambda host=host, token=token: self.holds_only(host, token), 2 * PATIENCE)
+
+    def holds_only(self, host: OwnHost, token: str) -> bool:
+        """True if the servers of its datacenter list no other token for its service and its watch."""
+        mark = hashlib.sha256(token.encode()).hexdigest()[:10]
+        servers = [each for each in self.cluster.hosts_of(host.datacenter) if each.is_server]
+        tags = [each["Tags"].get("holds", "") for server in servers for each in self.cluster.members(server) if each["Name"] == host.name]
+        return len(tags) == len(servers) and all(set(re.findall(r"\b[fwa](\w{10})\b", tag)) == {mark} for tag in tags)
 
     def rotate(self, secret: str) -> None:
         self.number += 1
