@@ -17,6 +17,7 @@ internal sealed partial class KubernetesMethod : ILoginMethod
 
     private readonly CloudClient _machine;
     private readonly string[] _audiences;
+    private readonly bool _ignoresServiceName;
 
     /// <summary>Null for the cluster of this server's pod.</summary>
     private readonly KubernetesApi? _configured;
@@ -29,6 +30,7 @@ internal sealed partial class KubernetesMethod : ILoginMethod
             (settings.Text("Host"), settings.Text("CACert"), settings.Text("ServiceAccountJWT"));
         bool isInCluster = settings.Flag("InCluster");
         EndsWithPod = settings.Flag("EndWithPod");
+        _ignoresServiceName = settings.Flag("IgnoreServiceName");
         settings.ThrowIfWrong();
         if (!isInCluster)
             _configured = new KubernetesApi(host, authorities, token);
@@ -63,7 +65,7 @@ internal sealed partial class KubernetesMethod : ILoginMethod
             throw new AuthRefusedException("lookup failed: service account jwt has none of the bound audiences");
         JsonElement? user = status.Member("user");
         (string @namespace, string name) = AccountOf(user.Member("username").Text());
-        JsonElement? account = await AuthRefusedException.NamedAsync("annotation lookup failed", () =>
+        JsonElement? account = _ignoresServiceName ? null : await AuthRefusedException.NamedAsync("annotation lookup failed", () =>
             api.AskAsync(http, HttpMethod.Get, $"/api/v1/namespaces/{@namespace}/serviceaccounts/{name}", null, token))
             .ConfigureAwait(false);
         JsonElement? otherName = account.Member("metadata").Member("annotations").Member(ServiceName);

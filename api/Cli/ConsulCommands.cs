@@ -36,6 +36,7 @@ public static class ConsulCommands
         new("catalog datacenters", "Lists all known datacenters", () => new CatalogDatacentersCommand()),
         new("catalog nodes", "Lists all nodes in the given datacenter", () => new CatalogNodesCommand()),
         new("catalog services", "Lists all registered services in a datacenter", () => new CatalogServicesCommand()),
+        new("catalog sync", "Copies the Services of Kubernetes into the catalog, without an agent", () => new CatalogSyncCommand()),
         new("config", "Interact with Consul's Centralized Configurations", ConfigGroup.Group),
         new("config delete", "Delete a centralized config entry", () => new ConfigDeleteCommand()),
         new("config list", "List centralized config entries of a given kind", () => new ConfigListCommand()),

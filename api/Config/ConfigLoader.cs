@@ -46,6 +46,15 @@ public static class ConfigLoader
         return new ConfigLoad(error is null ? config : null, error, []);
     }
 
+    /// <summary>Reads only the stanza kubernetes, for a sync without an agent. Returns null or the error.</summary>
+    public static string? LoadKubernetes(ConfigInput input, out KubernetesSettings settings)
+    {
+        string? error = ConfigSources.Merge(input, [], out ConfigValue merged);
+        var keys = new ConfigReader(merged, devMode: false, new HostFacts("", static () => []), []);
+        settings = new KubernetesSettings(keys);
+        return error ?? (keys.Errors.Count > 0 ? MultiError.Of(keys.Errors) : null);
+    }
+
     /// <summary>Returns the defaults, on a host without a name. Nothing is read.</summary>
     public static AgentConfig Empty()
     {

@@ -4,7 +4,7 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Api.Config;
 
-/// <summary>The <c>kubernetes</c> stanza (kubernetes 2, 3.1).</summary>
+/// <summary>The <c>kubernetes</c> stanza (kubernetes 2, 3.1, 6, 7).</summary>
 /// <param name="keys">The merged keys.</param>
 public sealed partial class KubernetesSettings(ConfigReader keys)
 {
@@ -13,6 +13,15 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
 
     [Setting("kubernetes.stateful_set_pod", "`NAMESPACE/NAME` of this server's pod, so that it follows its StatefulSet.")]
     public string StatefulSetPod { get; } = PodOf(keys);
+
+    [Setting("kubernetes.config_entries", "`NAMESPACE/NAME` of a ConfigMap, whose config entries the leader keeps.")]
+    public string ConfigEntries { get; } = ConfigMapOf(keys);
+
+    [Setting("kubernetes.mesh_login", "The leader creates the auth method with which the sidecars of pods log in.")]
+    public bool HasMeshLogin { get; } = MeshLoginOf(keys);
+
+    [Setting("Secret token for `config_entries` and `mesh_login`; empty means the agent's token.")]
+    public string Token { get; } = keys.Text("kubernetes.token");
 
     [Setting("This agent offers to copy [Kubernetes Services](../Guides/kubernetes.md) into the catalog.")]
     public bool Syncs { get; } = keys.Flag("kubernetes.sync.enabled");
@@ -33,6 +42,7 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
     [Setting("kubernetes.sync.load_balancer_endpoints", "A LoadBalancer gets the addresses of its pods.",
         Part = "HasLoadBalancerEndpoints")]
     [Setting("kubernetes.sync.node_port_address", "For NodePorts: `ExternalFirst`, `ExternalOnly` or `InternalOnly`.", Part = "NodePorts")]
+    [Setting("kubernetes.sync.mesh", "Writes the entries of [pods with a sidecar](../Guides/kubernetes-mesh.md).", Part = "HasMesh")]
     public SyncRules Sync { get; } = RulesOf(keys, new SyncRules());
 
     private static string PodOf(ConfigReader keys)
@@ -42,6 +52,23 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
         if (pod.Length > 0 && !(PodName().IsMatch(pod) && keys.Flag("server")))
             keys.Report($"{Key}: only servers can have it, in the form NAMESPACE/NAME-ORDINAL");
         return pod;
+    }
+
+    private static string ConfigMapOf(ConfigReader keys)
+    {
+        const string Key = "kubernetes.config_entries";
+        string name = keys.Text(Key);
+        if (name.Length > 0 && !(ObjectName().IsMatch(name) && keys.Flag("server")))
+            keys.Report($"{Key}: only servers can have it, in the form NAMESPACE/NAME");
+        return name;
+    }
+
+    private static bool MeshLoginOf(ConfigReader keys)
+    {
+        const string Key = "kubernetes.mesh_login";
+        if (keys.Flag(Key) && !(keys.Flag("server") && keys.Flag("acl.enabled")))
+            keys.Report($"{Key}: only servers with acl.enabled can have it");
+        return keys.Flag(Key);
     }
 
     private static SyncRules RulesOf(ConfigReader keys, SyncRules unset)
@@ -70,9 +97,13 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
             HasClusterIps = keys.Flag(Key + "cluster_ip_services", unset.HasClusterIps),
             HasLoadBalancerEndpoints = keys.Flag(Key + "load_balancer_endpoints"),
             NodePorts = address,
+            HasMesh = keys.Flag(Key + "mesh"),
         };
     }
 
     [GeneratedRegex(@"^[a-z0-9-]+/[a-z0-9.-]+-[0-9]{1,9}\z")]
     private static partial Regex PodName();
+
+    [GeneratedRegex(@"^[a-z0-9-]+/[a-z0-9.-]+\z")]
+    private static partial Regex ObjectName();
 }

@@ -47,8 +47,12 @@ internal sealed class AutoReload(AgentContext context)
     {
         TlsSettings tls = context.Current.Tls;
         IEnumerable<string> certificates = new[] { tls.InternalRpc, tls.Https, tls.Grpc }.SelectMany(static each => new[] { each.CertFile, each.KeyFile });
-        return context.Setup.ConfigPaths.Concat(certificates.Where(static path => path.Length > 0)).Distinct();
+        IEnumerable<string> authorities = new[] { tls.InternalRpc, tls.Https, tls.Grpc }.Select(static each => each.CaFile).Where(IsOfPod);
+        return context.Setup.ConfigPaths.Concat(certificates.Where(static path => path.Length > 0)).Concat(authorities).Distinct();
     }
+
+    /// <summary>True for a file of a Secret or ConfigMap. Nobody can send a reload when the kubelet has replaced it.</summary>
+    private static bool IsOfPod(string path) => path.Length > 0 && Path.Exists(Path.Join(Path.GetDirectoryName(path), "..data"));
 
     /// <summary>Keeps the current security settings except for the paths of certificates, and logs that (config 4).</summary>
     public static AgentConfig WithoutSecurityChanges(AgentContext context, AgentConfig loaded)

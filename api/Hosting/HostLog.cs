@@ -94,10 +94,4 @@ internal static partial class HostLog
     [LoggerMessage(121, LogLevel.Warning, "stopping as a voter, without leaving: no leader has taken this server's vote. The usual "
         + "causes are autopilot's min_quorum, and other servers that are stopping or down. The command leave removes it nevertheless")]
     public static partial void StaysVoter(ILogger logger);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Duty} fails, and is tried again: error={Error}")]
-    public static partial void KubernetesFails(ILogger log, string duty, string error);
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "{Duty} works again")]
-    public static partial void KubernetesWorks(ILogger log, string duty);
 }

@@ -21,7 +21,11 @@ internal sealed class Telemetry : IDisposable
         _meter = context.Meter;
         Store = new MetricStore(_meter, OptionsOf(context.Config), context.Time)
         {
-            Announced = ["agent.tls.file.expiry", "agent.tls.cert.expiry", "leaf-certs.cert_expiry", "leaf-certs.cert_renewal_failure"],
+            Announced =
+            [
+                "agent.tls.file.expiry", "agent.tls.cert.expiry", "leaf-certs.cert_expiry", "leaf-certs.cert_renewal_failure",
+                "kubernetes.duty.failing",
+            ],
         };
         context.OnReload(config => Store.Filter(config.Telemetry.Filters, context.Config.Telemetry.FilterDefault));
     }

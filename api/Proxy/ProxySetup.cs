@@ -45,4 +45,11 @@ internal sealed record ProxySetup(ProxyPlan Plan, IReadOnlyList<string> Roots, I
 }
 
 /// <summary>A listener for plain HTTP on which <paramref name="Page"/> answers every request.</summary>
-internal sealed record PageListener(string Name, IPEndPoint Address, Func<RequestHead, Answer> Page);
+internal sealed record PageListener(string Name, IPEndPoint Address, Func<RequestHead, ValueTask<Answer?>> Page)
+{
+    /// <summary>For a page that need not wait.</summary>
+    public PageListener(string name, IPEndPoint address, Func<RequestHead, Answer> page)
+        : this(name, address, request => new ValueTask<Answer?>(page(request)))
+    {
+    }
+}

@@ -63,6 +63,8 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
             found.Add(new(SymptomKind.Redirected, name, GoQuote.Quote(wrong[..Math.Min(wrong.Length, 255)])));
         if (server.IsReadyLeader && await ChangeEntry.JudgeAsync(server).ConfigureAwait(false) is { } unfinished)
             found.Add(unfinished);
+        if (server.IsReadyLeader)
+            found.AddRange(context.Kubernetes.ReplacedTokens(server.Root.Acl, rights));
         IEnumerable<Symptom> ofClients = Stopped(context.StoppedByClock, SymptomKind.StoppedByClock)
             .Concat(Stopped(context.StoppedByToken, SymptomKind.StoppedByToken))
             .Concat(server.IsReadyLeader ? JudgeMembers(server.Root, tls) : [])

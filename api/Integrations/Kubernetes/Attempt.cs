@@ -19,10 +19,13 @@ internal static class Attempt
         await first;
     }
 
+    /// <summary>Waits until parts that have begun now would have failed if they were refused.</summary>
+    public static Task UntilProvenAsync(TimeProvider time, CancellationToken cancellation) => time.Delay(s_proof, cancellation);
+
     /// <summary>Returns a part that reports once that the others have lasted.</summary>
     public static Func<CancellationToken, Task> Reporting(Action works, TimeProvider time) => async cancellation =>
     {
-        await time.Delay(s_proof, cancellation);
+        await UntilProvenAsync(time, cancellation);
         works();
         await time.Delay(Timeout.InfiniteTimeSpan, cancellation);
     };

@@ -2,10 +2,9 @@ using System.Net;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Core.Background;
-using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
-using Praetor.Runtime.Agent.Sync;
+using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Integrations.Kubernetes;
 
@@ -15,16 +14,18 @@ namespace Praetor.Api.Integrations.Kubernetes;
 /// </summary>
 /// <param name="rules">Settings.</param>
 /// <param name="kubernetes">The source.</param>
-/// <param name="catalog">Reads the node.</param>
-/// <param name="token">Returns the token for that.</param>
+/// <param name="ask">Asks the servers.</param>
+/// <param name="read">Reads the node.</param>
 /// <param name="writer">Writes to the node.</param>
 /// <param name="time">Clock.</param>
 internal sealed class CatalogSync(
-    SyncRules rules, KubernetesClient kubernetes, ICatalogAccess catalog, Func<string> token, SyncLock writer, TimeProvider time)
+    SyncRules rules, KubernetesClient kubernetes, DatacenterCall ask, NodeReader read, SyncLock writer, TimeProvider time)
 {
     private const string Services = "/api/v1/services";
     private const string Slices = "/apis/discovery.k8s.io/v1/endpointslices";
     private const string Nodes = "/api/v1/nodes";
+    private const string Pods =
+        $"/api/v1/pods?labelSelector=consul.hashicorp.com%2Fconnect-inject-status%3Dinjected&{KubernetesClient.RunningPods}";
 
     /// <summary>With three operations each, they fit the default of limits.txn_max_ops.</summary>
     private const int ChangesTogether = 42;
@@ -38,10 +39,10 @@ internal sealed class CatalogSync(
     private readonly ChangeSignal _changed = new();
     private SyncModel _model = new(rules);
     private volatile string? _nodesFailure;
-    private string _owner = "";
+    private volatile string? _formerNodeFailure;
     private long _comparedIndex;
 
-    /// <summary>What is wrong with single Services. Thread-safe.</summary>
+    /// <summary>What is wrong with single Services and pods. Thread-safe.</summary>
     public List<string> Problems()
     {
         lock (_gate)
@@ -49,6 +50,8 @@ internal sealed class CatalogSync(
             List<string> problems = [.. _model.Problems().Order(StringComparer.Ordinal).Take(MaxProblems)];
             if (_nodesFailure is { } failure && _model.NodePorts().Any())
                 problems.Add($"NodePort Services stay as they are, because {failure}");
+            if (_formerNodeFailure is { } former)
+                problems.Add(former);
             return problems;
         }
     }
@@ -61,15 +64,16 @@ internal sealed class CatalogSync(
         // An agent that could not do the work must not take the lock.
         string cluster = await kubernetes.GetAsync(
             "/api/v1/namespaces/kube-system", static found => found.Field("metadata").Text("uid"), cancellation);
-        foreach (string path in (string[])[Services, Slices])
-            await kubernetes.GetAsync($"{path}?limit=1", static _ => "", cancellation);
-        _owner = $"{cluster} {rules.Owner}".Trim();
-        _model = new(rules with { Owner = _owner });
-        IsOurs((await ReadNodeOnlyAsync(cancellation)).View?.Node);
+        foreach (string path in Sources().Keys)
+            await kubernetes.ProbeAsync(path, cancellation);
+        SyncRules owned = rules with { Owner = $"{cluster} {rules.Owner}".Trim() };
+        _model = new(owned);
+        var node = new SyncNode(owned, ask, writer);
+        await node.PrepareAsync((await read(isWhole: false, cancellation)).View?.Node, cancellation);
         try
         {
             if (await writer.TryTakeAsync(works, cancellation))
-                await Attempt.RunAsync([writer.KeepAsync, ended => FollowAsync(works, ended)], cancellation);
+                await Attempt.RunAsync([writer.KeepAsync, ended => FollowAsync(node, works, ended)], cancellation);
         }
         finally
         {
@@ -77,20 +81,30 @@ internal sealed class CatalogSync(
         }
     }
 
-    private async Task FollowAsync(Action works, CancellationToken cancellation)
+    /// <summary>The lists without which nothing may be written, by their paths.</summary>
+    private Dictionary<string, KubernetesClient.Change> Sources()
     {
-        KubernetesClient.Change service = (item, isGone) => Change(() => _model.Take(KubeService.Read(item), isGone));
-        KubernetesClient.Change slice = (item, isGone) => Change(() => _model.Take(KubeSlice.Read(item), isGone));
-        string ofServices = await kubernetes.ListAsync(Services, service, isMetadataOnly: false, cancellation);
-        string ofSlices = await kubernetes.ListAsync(Slices, slice, isMetadataOnly: false, cancellation);
+        Dictionary<string, KubernetesClient.Change> sources = new()
+        {
+            [Services] = (item, isGone) => Change(() => _model.Take(KubeService.Read(item), isGone)),
+            [Slices] = (item, isGone) => Change(() => _model.Take(KubeSlice.Read(item), isGone)),
+        };
+        if (rules.HasMesh)
+            sources[Pods] = (item, isGone) => Change(() => _model.Take(KubePod.Read(item), isGone));
+        return sources;
+    }
+
+    private async Task FollowAsync(SyncNode node, Action works, CancellationToken cancellation)
+    {
+        List<Func<CancellationToken, Task>> parts = [];
+        foreach ((string path, KubernetesClient.Change take) in Sources())
+        {
+            string version = await kubernetes.ListAsync(path, take, isMetadataOnly: false, cancellation);
+            parts.Add(ended => kubernetes.WatchAsync(path, version, take, ended));
+        }
+
         await Attempt.RunAsync(
-        [
-            ended => kubernetes.WatchAsync(Services, ofServices, service, ended),
-            ended => kubernetes.WatchAsync(Slices, ofSlices, slice, ended),
-            FollowNodesAsync,
-            WriteDifferencesAsync,
-            Attempt.Reporting(works, time),
-        ], cancellation);
+            [.. parts, FollowNodesAsync, ended => WriteDifferencesAsync(node, ended), Attempt.Reporting(works, time)], cancellation);
     }
 
     /// <summary>Only NodePort Services need the right to read Nodes.</summary>
@@ -124,34 +138,55 @@ internal sealed class CatalogSync(
         _changed.Raise();
     }
 
-    private async Task WriteDifferencesAsync(CancellationToken cancellation)
+    private async Task WriteDifferencesAsync(SyncNode node, CancellationToken cancellation)
     {
         Task repair = Task.CompletedTask;
+        bool mayHaveFormerNodes = false;
         var pace = new LoopPace(time, cancellation);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             if (repair.IsCompleted)
             {
-                await CompareAsync(cancellation);
+                await CompareAsync(node, cancellation);
                 repair = time.Delay(s_repairPeriod, cancellation);
+                // Without an owner of their own, two syncs of one cluster look alike.
+                mayHaveFormerNodes = rules.Owner.Length > 0;
             }
 
             Task changed = _changed.Next;
             List<SyncChange> changes;
             lock (_gate)
                 changes = _model.NextChanges(ChangesTogether);
-            HashSet<string> refused = [];
+            HashSet<Refusal> refused = [];
             foreach (SyncChange[] together in changes.Chunk(ChangesTogether))
                 await WriteAsync(together, refused, cancellation);
-            if (changes.Count == 0)
-                await Task.WhenAny(changed, repair).Unwrap().WaitAsync(cancellation);
+            if (changes.Count > 0)
+                continue;
+            if (mayHaveFormerNodes)
+                _formerNodeFailure = await TryRemoveFormerAsync(node, cancellation);
+            mayHaveFormerNodes = false;
+            await Task.WhenAny(changed, repair).Unwrap().WaitAsync(cancellation);
         }
     }
 
-    /// <summary>Halves a refused transaction until it has found the change at fault. That ends the writes of its name only.</summary>
-    private async Task WriteAsync(SyncChange[] changes, HashSet<string> refused, CancellationToken cancellation)
+    /// <summary>Returns null, or a failure. That must not stop the writes to the present node.</summary>
+    private static async Task<string?> TryRemoveFormerAsync(SyncNode node, CancellationToken cancellation)
     {
-        changes = Array.FindAll(changes, change => !refused.Contains(change.Name));
+        try
+        {
+            await node.RemoveFormerAsync(cancellation);
+            return null;
+        }
+        catch (IOException failure)
+        {
+            return failure.Message;
+        }
+    }
+
+    /// <summary>Halves a refused transaction until it has found the change at fault. That ends only the writes that are like it.</summary>
+    private async Task WriteAsync(SyncChange[] changes, HashSet<Refusal> refused, CancellationToken cancellation)
+    {
+        changes = Array.FindAll(changes, change => !refused.Contains(new(change)));
         List<byte[]> operations = [.. changes.SelectMany(change => SyncOperations.Of(change, rules.NodeName))];
         string? refusal = changes.Length == 0 ? null : await writer.WriteAsync(operations, cancellation);
         // An election can fail one attempt.
@@ -162,11 +197,11 @@ internal sealed class CatalogSync(
             lock (_gate)
                 Array.ForEach(changes, _model.Written);
         }
-        else if (changes is [{ Name: var name }])
+        else if (changes is [var only])
         {
-            refused.Add(name);
+            refused.Add(new(only));
             lock (_gate)
-                _model.Refused(name, refusal);
+                _model.Refused(only.Name, refusal);
         }
         else
         {
@@ -175,42 +210,24 @@ internal sealed class CatalogSync(
         }
     }
 
-    private ValueTask<NodeReading> ReadNodeOnlyAsync(CancellationToken cancellation) =>
-        catalog.ReadInstanceAsync(rules.NodeName, "", 0, TimeSpan.Zero, token(), cancellation);
-
     /// <summary>Reads the node if it has changed, and creates it if it is missing.</summary>
-    private async Task CompareAsync(CancellationToken cancellation)
+    private async Task CompareAsync(SyncNode node, CancellationToken cancellation)
     {
         lock (_gate)
             _model.MarkRefused();
-        if ((await ReadNodeOnlyAsync(cancellation)).Index == _comparedIndex)
+        if ((await read(isWhole: false, cancellation)).Index == _comparedIndex)
             return;
-        (_comparedIndex, NodeView? view) = await catalog.ReadNodeAsync(rules.NodeName, 0, TimeSpan.Zero, token(), cancellation);
-        if (!IsOurs(view?.Node))
-        {
-            NodeRecord node = (view?.Node ?? new() { Name = rules.NodeName, Address = "127.0.0.1" }) with
-            {
-                Meta = SyncedInstance.MetaOf(_owner),
-            };
-            if (await writer.WriteAsync([SyncOperations.Of(node)], cancellation) is { } refusal)
-                throw new IOException(refusal);
-        }
-
+        (_comparedIndex, NodeView? view) = await read(isWhole: true, cancellation);
+        await node.ClaimAsync(view?.Node, cancellation);
         lock (_gate)
             _model.Hold(view?.Services ?? [], view?.Checks ?? []);
     }
 
-    /// <summary>False if this sync may create or adopt the node.</summary>
-    /// <exception cref="IOException">It belongs to another writer.</exception>
-    private bool IsOurs(NodeRecord? node)
+    /// <summary>Writes of one name and kind. A new instance that is refused must not keep a dead one in use.</summary>
+    private sealed record Refusal(string Name, SyncStep Step, bool Withdraws)
     {
-        string? owner = node?.Meta?.GetValueOrDefault(SyncedInstance.OwnerKey);
-        bool isOfHashiCorp = owner is null && node?.Meta?.GetValueOrDefault(SyncedInstance.SourceKey) == SyncedInstance.Source;
-        if (node is null || owner == _owner || (isOfHashiCorp && rules.TakesOver))
-            return owner == _owner;
-        throw new IOException($"the node {GoQuote.Quote(node.Name)} " + (isOfHashiCorp
-            ? "belongs to HashiCorp's sync: stop that, and set kubernetes.sync.take_over"
-            : $"belongs to {(owner is null ? "another writer" : $"the sync of {GoQuote.Quote(owner)}")}: "
-                + "choose another kubernetes.sync.node_name, or deregister the node if its writer is gone"));
+        public Refusal(SyncChange change) : this(change.Name, change.Step, change.Withdraws)
+        {
+        }
     }
 }

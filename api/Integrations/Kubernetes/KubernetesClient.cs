@@ -13,6 +13,9 @@ namespace Praetor.Api.Integrations.Kubernetes;
 /// <param name="time">Clock.</param>
 internal sealed class KubernetesClient(Func<CancellationToken, Task<KubernetesCluster>> find, TimeProvider time)
 {
+    /// <summary>The parameter that selects the pods that have not ended.</summary>
+    public const string RunningPods = "fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed";
+
     /// <summary>A page of 50 EndpointSlices has 5,000 endpoints in 2 MB.</summary>
     private const int PageSize = 50;
 
@@ -32,9 +35,16 @@ internal sealed class KubernetesClient(Func<CancellationToken, Task<KubernetesCl
     /// <summary>Takes an object that is new, changed or gone. The element is valid only during the call.</summary>
     public delegate void Change(JsonElement item, bool isGone);
 
+    /// <summary>Returns the client for the cluster of a kubeconfig; without one, for that of this pod or user.</summary>
+    public static KubernetesClient Of(string kubeconfig, TimeProvider time) =>
+        new(cancellation => KubernetesCluster.FindAsync(kubeconfig, new CloudClient(time), cancellation), time);
+
     /// <summary>Returns what <paramref name="read"/> takes from the answer at a path.</summary>
     public Task<T> GetAsync<T>(string path, Func<JsonElement, T> read, CancellationToken cancellation) =>
         ConnectedAsync(connection => ReadAsync(connection, path, Json, read, cancellation), cancellation);
+
+    /// <summary>Fails if a list cannot be read.</summary>
+    public Task ProbeAsync(string path, CancellationToken cancellation) => GetAsync(With(path, "limit=1"), static _ => "", cancellation);
 
     /// <summary>Passes on all objects, as they were at one moment after the call began. Returns the version of that moment.</summary>
     public Task<string> ListAsync(string path, Change take, bool isMetadataOnly, CancellationToken cancellation) =>

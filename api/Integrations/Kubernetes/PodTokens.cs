@@ -17,7 +17,6 @@ namespace Praetor.Api.Integrations.Kubernetes;
 internal sealed class PodTokens(ServerRuntime server, bool isPrimary, LoginMethods logins, TimeProvider time)
 {
     private const int MaxTogether = 1000;
-    private const string Running = "fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed";
 
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(30);
 
@@ -67,7 +66,8 @@ internal sealed class PodTokens(ServerRuntime server, bool isPrimary, LoginMetho
     {
         HashSet<string> running = [];
         void Take(JsonElement pod, bool isGone) => running.Add(pod.Field("metadata").Text("uid"));
-        await kubernetes.ListAsync($"/api/v1/namespaces/{tokens.Key}/pods?{Running}", Take, isMetadataOnly: true, cancellation);
+        string path = $"/api/v1/namespaces/{tokens.Key}/pods?{KubernetesClient.RunningPods}";
+        await kubernetes.ListAsync(path, Take, isMetadataOnly: true, cancellation);
         foreach (PodLogin[] ended in tokens.Where(each => !running.Contains(each.Uid)).Chunk(MaxTogether))
             await server.ProposeAsLeaderAsync(new DeleteTokens([.. ended.Select(static each => each.Accessor)]).Encode());
     }

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Core.Background;
 using Praetor.Core.Json;
-using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Integrations.Kubernetes;
@@ -14,48 +13,46 @@ namespace Praetor.Api.Integrations.Kubernetes;
 /// </summary>
 /// <param name="ask">Asks the servers.</param>
 /// <param name="node">The node that it guards.</param>
-/// <param name="agent">The node name of this agent.</param>
+/// <param name="agent">The node name of this agent, or the host name of a process without one.</param>
 /// <param name="ttl">The TTL of its session.</param>
 /// <param name="time">Clock.</param>
 internal sealed class SyncLock(DatacenterCall ask, string node, string agent, TimeSpan ttl, TimeProvider time)
 {
-    private const int MaxErrorChars = 400;
-
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_releaseLimit = TimeSpan.FromSeconds(1);
 
     private readonly string _key = $"praetor/kubernetes-sync/{node}";
     private string? _session;
 
+    private DatacenterRequest Read => new("GET", $"/v1/kv/{_key}");
+
+    /// <summary>For a process without an agent: the node of its session, which must exist. Only the TTL ends that session.</summary>
+    public string? SessionNode { get; init; }
+
+    public bool HasAgent => SessionNode is null;
+
+    /// <summary>Returns the lock of another node.</summary>
+    public SyncLock Of(string other) => new(ask, other, agent, ttl, time) { SessionNode = SessionNode };
+
     /// <summary>Returns false after another agent has held it and has let it go.</summary>
     /// <param name="stays">Is called whenever that agent has kept it for a while.</param>
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<bool> TryTakeAsync(Action stays, CancellationToken cancellation)
     {
-        var read = new DatacenterRequest("GET", $"/v1/kv/{_key}");
-        DatacenterAnswer found = await ask(read, cancellation);
-        if (EntryOf(found).Text("Session") is [_, ..] holder)
-        {
-            // A session with the name of this agent is that of its last process, or its release has failed.
-            if (EntryOf(found).Text("Value") == Convert.ToBase64String(Encoding.UTF8.GetBytes(agent)))
-                JsonOf(await ask(new("PUT", $"/v1/session/destroy/{holder}"), cancellation));
-            while (EntryOf(found = await ask(read.After(found.Index, s_wait), cancellation)).Text("Session") == holder)
-                stays();
-            return false;
-        }
-
-        byte[] session = CompactJson.BytesOf(json => json.StringMap(new Dictionary<string, string>
-        {
-            ["Name"] = "Kubernetes sync",
-            ["Node"] = agent,
-            ["TTL"] = $"{(long)Math.Ceiling(ttl.TotalSeconds)}s",
-            ["LockDelay"] = "0s",
-            ["Behavior"] = "delete",
-        }));
-        _session = JsonOf(await ask(new("PUT", "/v1/session/create") { Body = session }, cancellation)).Text("ID");
-        var acquire = new DatacenterRequest("PUT", $"/v1/kv/{_key}?acquire={_session}") { Body = Encoding.UTF8.GetBytes(agent) };
-        return JsonOf(await ask(acquire, cancellation)).ValueKind == JsonValueKind.True;
+        DatacenterAnswer found = await ask(Read, cancellation);
+        if (EntryOf(found).Text("Session") is not [_, ..] holder)
+            return await AcquireAsync(cancellation);
+        // A session with the name of this agent is that of its last process, or its release has failed.
+        if (EntryOf(found).Text("Value") == Convert.ToBase64String(Encoding.UTF8.GetBytes(agent)))
+            (await ask(new("PUT", $"/v1/session/destroy/{holder}"), cancellation)).Json();
+        while (EntryOf(found = await ask(Read.After(found.Index, s_wait), cancellation)).Text("Session") == holder)
+            stays();
+        return false;
     }
+
+    /// <summary>Returns false at once if it is held.</summary>
+    public async Task<bool> TakeIfFreeAsync(CancellationToken cancellation) =>
+        EntryOf(await ask(Read, cancellation)).Text("Session").Length == 0 && await AcquireAsync(cancellation);
 
     /// <summary>Renews the session, until the lock is lost.</summary>
     public async Task KeepAsync(CancellationToken cancellation)
@@ -63,7 +60,7 @@ internal sealed class SyncLock(DatacenterCall ask, string node, string agent, Ti
         while (true)
         {
             await time.Delay(ttl / 3, cancellation);
-            JsonOf(await ask(new("PUT", $"/v1/session/renew/{_session}"), cancellation));
+            (await ask(new("PUT", $"/v1/session/renew/{_session}"), cancellation)).Json();
             await WriteAsync([], cancellation);
         }
     }
@@ -87,9 +84,9 @@ internal sealed class SyncLock(DatacenterCall ask, string node, string agent, Ti
         if (answer.Status == 200)
             return null;
         if (operations.Count == 0)
-            throw Failure(answer);
+            throw answer.ToException();
         await WriteAsync([], cancellation);
-        return ErrorOf(answer);
+        return answer.Error();
     }
 
     /// <summary>Ends the session, if there is one. Should that fail, its TTL ends it.</summary>
@@ -105,18 +102,22 @@ internal sealed class SyncLock(DatacenterCall ask, string node, string agent, Ti
         async Task DestroyAsync() => await ask(new("PUT", $"/v1/session/destroy/{session}"), limit.Token);
     }
 
-    private static JsonElement EntryOf(DatacenterAnswer answer) => answer.Status == 404 ? default : JsonOf(answer).Elements().First();
+    private static JsonElement EntryOf(DatacenterAnswer answer) => answer.Status == 404 ? default : answer.Json().Elements().First();
 
-    private static JsonElement JsonOf(DatacenterAnswer answer) =>
-        answer.Status == 200 ? JsonElement.Parse(answer.Body.Span) : throw Failure(answer);
-
-    private static IOException Failure(DatacenterAnswer answer) => new($"the servers answered {answer.Status} {ErrorOf(answer)}");
-
-    private static string ErrorOf(DatacenterAnswer answer)
+    private async Task<bool> AcquireAsync(CancellationToken cancellation)
     {
-        string text = JsonObjects.Parse(answer.Body.Span) is { } outcome
-            ? outcome.Field("Errors").Elements().FirstOrDefault().Text("What")
-            : answer.Text;
-        return text[..Math.Min(text.Length, MaxErrorChars)];
+        byte[] session = CompactJson.ObjectBytesOf(json =>
+        {
+            json.Member("Name"u8, "Kubernetes sync");
+            json.Member("Node"u8, SessionNode ?? agent);
+            json.Name("NodeChecks"u8);
+            json.StringList(HasAgent ? ["serfHealth"] : []);
+            json.Member("TTL"u8, $"{(long)Math.Ceiling(ttl.TotalSeconds)}s");
+            json.Member("LockDelay"u8, "0s");
+            json.Member("Behavior"u8, "delete");
+        });
+        _session = (await ask(new("PUT", "/v1/session/create") { Body = session }, cancellation)).Json().Text("ID");
+        var acquire = new DatacenterRequest("PUT", $"/v1/kv/{_key}?acquire={_session}") { Body = Encoding.UTF8.GetBytes(agent) };
+        return (await ask(acquire, cancellation)).Json().ValueKind == JsonValueKind.True;
     }
 }

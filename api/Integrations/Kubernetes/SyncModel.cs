@@ -5,7 +5,7 @@ namespace Praetor.Api.Integrations.Kubernetes;
 
 /// <summary>
 /// What Kubernetes has, what the catalog has, and the differences. A change marks its name in the catalog, and only marked names are
-/// compared. The caller asks for changes only when it has passed on whole lists of Services and slices. Pure, and not thread-safe.
+/// compared. The caller asks for changes only when it has passed on whole lists of Services, slices and pods. Pure, not thread-safe.
 /// </summary>
 internal sealed class SyncModel(SyncRules rules)
 {
@@ -14,6 +14,13 @@ internal sealed class SyncModel(SyncRules rules)
     private readonly Dictionary<string, SyncedService> _services = [];
     private readonly Dictionary<string, KubeSlice> _slices = [];
     private readonly Dictionary<string, KubeNode> _nodes = [];
+    private readonly Dictionary<string, SyncedPod> _pods = [];
+
+    /// <summary>The Services and the pods of each namespace.</summary>
+    private readonly Groups _servicesIn = new(), _podsIn = new();
+
+    /// <summary>The pods of each name in the catalog.</summary>
+    private readonly Groups _podsOf = new();
 
     /// <summary>The names of the slices of each Service.</summary>
     private readonly Groups _slicesOf = new();
@@ -36,17 +43,47 @@ internal sealed class SyncModel(SyncRules rules)
     {
         if (_services.Remove(source.Key, out SyncedService? old))
         {
+            _servicesIn.Remove(source.Namespace, source.Key);
             _claims.Remove(old.Name, source.Key);
             Mark(old.Name);
         }
 
-        if (isGone)
+        if (!isGone)
+        {
+            SyncedService service = _services[source.Key] = new SyncedService(source, rules);
+            _servicesIn.Add(source.Namespace, source.Key);
+            if (service.IsSynced)
+                _claims.Add(service.Name, source.Key);
+            MarkService(source.Key);
+        }
+
+        IEnumerable<KubePod> pods = _podsIn[source.Namespace].Select(key => _pods[key].Source);
+        foreach (KubePod pod in pods.Where(pod => source.Selects(pod) || old?.Source.Selects(pod) == true).ToList())
+            Take(pod, isGone: false);
+    }
+
+    public void Take(KubePod source, bool isGone)
+    {
+        if (_pods.Remove(source.Key, out SyncedPod? old))
+        {
+            _podsIn.Remove(source.Namespace, source.Key);
+            foreach (SyncedInstance instance in old.Instances)
+            {
+                _podsOf.Remove(instance.Service.Name, source.Key);
+                Mark(instance.Service.Name);
+            }
+        }
+
+        if (isGone || !rules.Covers(source.Namespace))
             return;
-        SyncedService service = _services[source.Key] = new SyncedService(source, rules);
-        if (!service.IsSynced)
-            return;
-        _claims.Add(service.Name, source.Key);
-        Mark(service.Name);
+        IEnumerable<KubeService> services = _servicesIn[source.Namespace].Select(key => _services[key].Source);
+        SyncedPod pod = _pods[source.Key] = new SyncedPod(source, [.. services.Where(each => each.Selects(source))], rules);
+        _podsIn.Add(source.Namespace, source.Key);
+        foreach (SyncedInstance instance in pod.Instances)
+        {
+            _podsOf.Add(instance.Service.Name, source.Key);
+            Mark(instance.Service.Name);
+        }
     }
 
     public void Take(KubeSlice slice, bool isGone)
@@ -103,7 +140,7 @@ internal sealed class SyncModel(SyncRules rules)
                 Written(new(SyncStep.Set, new(service)));
         }
 
-        foreach (string name in _held.Keys.Concat(_claims.Keys))
+        foreach (string name in _held.Keys.Concat(_claims.Keys).Concat(_podsOf.Keys))
             Mark(name);
     }
 
@@ -115,7 +152,8 @@ internal sealed class SyncModel(SyncRules rules)
         {
             _isMarked.Remove(name);
             List<SyncChange> differences = _hasNodes || !_claims[name].Any(key => _services[key].NeedsNodes) ? Differences(name) : [];
-            changes.AddRange(differences.OrderBy(static change => (int)change.Step));
+            // A reader between two transactions must not find the service empty.
+            changes.AddRange(differences.OrderBy(static change => change.Withdraws).ThenBy(static change => (int)change.Step));
         }
 
         return changes;
@@ -140,18 +178,26 @@ internal sealed class SyncModel(SyncRules rules)
             Mark(name);
     }
 
-    /// <summary>What keeps Services from being in the catalog as their owners may expect.</summary>
-    public IEnumerable<string> Problems() => _services.Values.SelectMany(static service => service.Problems).Concat(_refusals.Values)
-        .Concat(_claims.Keys.Where(name => _claims[name].Count > 1)
+    /// <summary>What keeps Services and pods from being in the catalog as their owners may expect.</summary>
+    public IEnumerable<string> Problems() => _services.Values.SelectMany(static service => service.Problems)
+        .Concat(_pods.Values.SelectMany(static pod => pod.Problems))
+        .Concat(_refusals.Values)
+        .Concat(_claims.Keys.Where(IsSharedUnasked)
             .Select(name => $"{string.Join(" and ", _claims[name].Take(3))} share the name {GoQuote.Quote(name)}, and its traffic"));
 
     /// <summary>The Services whose instances have the addresses of nodes.</summary>
     public IEnumerable<SyncedService> NodePorts() =>
         _services.Values.Where(static service => service is { IsSynced: true, NeedsNodes: true });
 
-    /// <summary>HashiCorp's syncs of several clusters can share a node. Their tags tell them apart.</summary>
+    /// <summary>Services that all ask for one name by an annotation mean to share it.</summary>
+    private bool IsSharedUnasked(string name) => _claims[name].Count > 1 && _claims[name].Any(key => !_services[key].IsRenamed);
+
+    /// <summary>
+    /// The servers had another owner in the cluster of a restored snapshot. HashiCorp's syncs of several clusters can share a node, and
+    /// their tags tell them apart.
+    /// </summary>
     private bool IsOurs(ServiceRecord service) => service.Meta?.GetValueOrDefault(SyncedInstance.OwnerKey) is { } owner
-        ? owner == rules.Owner
+        ? owner == rules.Owner || rules.IsInServers
         : rules.TakesOver && service.Meta?.GetValueOrDefault(SyncedInstance.SourceKey) == SyncedInstance.Source
             && service.Tags?.Contains(rules.Tag) == true;
 
@@ -190,16 +236,25 @@ internal sealed class SyncModel(SyncRules rules)
                     own[instance.Service.Id] = instance;
             }
 
-            foreach (SyncedInstance instance in own.Values.Select(each => wanted.ContainsKey(each.Service.Id) ? each.Apart(key) : each))
-            {
-                if (_foreign.Contains(instance.Service.Id))
-                    Refused(name, $"another writer has registered the ID {GoQuote.Quote(instance.Service.Id)}");
-                else
-                    wanted[instance.Service.Id] = instance;
-            }
+            foreach (SyncedInstance instance in own.Values)
+                Want(wanted.ContainsKey(instance.Service.Id) ? instance.Apart(key) : instance);
+        }
+
+        foreach (SyncedInstance instance in _podsOf[name].SelectMany(key => _pods[key].Instances))
+        {
+            if (s_anyCase.Equals(instance.Service.Name, name))
+                Want(instance);
         }
 
         return wanted;
+
+        void Want(SyncedInstance instance)
+        {
+            if (_foreign.Contains(instance.Service.Id))
+                Refused(name, $"another writer has registered the ID {GoQuote.Quote(instance.Service.Id)}");
+            else
+                wanted[instance.Service.Id] = instance;
+        }
     }
 
     private void MarkService(string key)

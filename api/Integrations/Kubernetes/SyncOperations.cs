@@ -8,13 +8,13 @@ namespace Praetor.Api.Integrations.Kubernetes;
 internal static class SyncOperations
 {
     /// <summary>The lock guards it, and not an index: a node that was imported from Consul may have none.</summary>
-    public static byte[] Of(NodeRecord node) => Operation("Node", "set", json => CatalogJson.Node(json, node));
+    public static byte[] Of(NodeRecord node, string verb = "set") => Operation("Node", verb, json => CatalogJson.Node(json, node));
 
     public static IEnumerable<byte[]> Of(SyncChange change, string node)
     {
         (ServiceRecord service, string checkId, string status) = change.Instance;
         byte[] OfService(string verb) =>
-            Operation("Service", verb, json => CatalogJson.NodeService(json, service, service.Tags, service.Port), node);
+            Operation("Service", verb, json => CatalogJson.NodeService(json, service, service.Tags, service.GivenPort), node);
         if (change.Step is SyncStep.Delete or SyncStep.Replace)
             yield return OfService("delete");
         if (change.Step is SyncStep.Set or SyncStep.Replace)

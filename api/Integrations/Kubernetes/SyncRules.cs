@@ -51,4 +51,13 @@ public sealed record SyncRules
 
     /// <summary>The address of NodePort Services.</summary>
     public NodePortAddress NodePorts { get; init; }
+
+    /// <summary>Pods with a sidecar get their entries in the mesh.</summary>
+    public bool HasMesh { get; init; }
+
+    /// <summary>The writers are the servers, so their node stays theirs in whichever cluster they run.</summary>
+    internal bool IsInServers { get; init; }
+
+    /// <summary>True if a namespace is synced.</summary>
+    internal bool Covers(string @namespace) => !Denied.Contains(@namespace) && Allowed.Any(each => each == "*" || each == @namespace);
 }

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using Praetor.Api.Shapes;
+using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Integrations.Kubernetes;
@@ -21,6 +23,10 @@ internal sealed record SyncedInstance(ServiceRecord Service, string CheckId = ""
     /// <summary>The ids are those of HashiCorp's sync, so its instances stay when this one takes over.</summary>
     public static string IdOf(string name, string address) => $"{name}-{Hash($"{name}-{address}") >> 16:x12}";
 
+    /// <summary>Returns an instance with a check.</summary>
+    public static SyncedInstance Checked(ServiceRecord service, string @namespace, bool isReady) =>
+        new(service, $"{@namespace}/{service.Id}", isReady ? CheckStatus.Passing : CheckStatus.Critical);
+
     /// <summary>Returns it with ids that only this Service has.</summary>
     public SyncedInstance Apart(string service)
     {
@@ -32,8 +38,13 @@ internal sealed record SyncedInstance(ServiceRecord Service, string CheckId = ""
     public InstanceMark Mark()
     {
         IEnumerable<string> meta = Service.Meta!.Keys.Order(StringComparer.Ordinal).Select(key => $"{key}={Service.Meta[key]}");
+        IEnumerable<string> ports = (Service.Ports ?? []).Select(static port => $"{port.Name}={port.Port}");
+        // The servers add the virtual address of the mesh.
+        IEnumerable<string> tagged = Service.TaggedAddresses?.Where(static each => each.Key != "consul-virtual")
+            .Select(static each => $"{each.Key}={each.Value.Address}:{each.Value.Port}") ?? [];
+        string proxy = Service.Kind.Length == 0 ? "" : CompactJson.Of(json => CatalogJson.Proxy(json, Service.Proxy));
         string text = $"{Service.Name}\0{Service.Address}\0{Service.Port}\0{Service.Weights.Passing}\0{Service.Weights.Warning}"
-            + $"\0{Service.Ports?.Length}\0{Service.TaggedAddresses?.Count ?? 0}\0{Service.EnableTagOverride}"
+            + $"\0{string.Join(',', ports)}\0{string.Join(',', tagged)}\0{Service.EnableTagOverride}\0{proxy}"
             + $"\0{string.Join('\0', Service.Tags ?? [])}\0\0{string.Join('\0', meta)}";
         return new(Hash(text), Hash(CheckId), Status);
     }
@@ -46,7 +57,7 @@ internal sealed record SyncedInstance(ServiceRecord Service, string CheckId = ""
 /// <summary>Hashes of an instance and of the id of its check, and the status of that check.</summary>
 internal sealed record InstanceMark(ulong Service, ulong CheckId, string Status);
 
-/// <summary>What a write does to an instance, in the order in which the writes of a service are made.</summary>
+/// <summary>What a write does to an instance.</summary>
 internal enum SyncStep
 {
     /// <summary>Sets only its check.</summary>
@@ -64,4 +75,7 @@ internal enum SyncStep
 internal sealed record SyncChange(SyncStep Step, SyncedInstance Instance)
 {
     public string Name => Instance.Service.Name;
+
+    /// <summary>True if it takes an instance out of use.</summary>
+    public bool Withdraws => Step == SyncStep.Delete || Instance.Status == CheckStatus.Critical;
 }

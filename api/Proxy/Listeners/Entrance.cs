@@ -86,7 +86,7 @@ internal sealed class Entrance
     public AccessLog? Log { get; init; }
 
     /// <summary>Answers all requests in place of the routes. Optional.</summary>
-    public Func<RequestHead, Answer>? Page { get; init; }
+    public Func<RequestHead, ValueTask<Answer?>>? Page { get; init; }
 
     /// <summary>True if it presents a certificate to clients from outside, whatever name they ask for.</summary>
     public bool IsPublicTls => Plan is { Tls.RequiresClient: false, ServerNames.Count: 0 };

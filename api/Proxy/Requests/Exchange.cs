@@ -66,7 +66,7 @@ internal abstract class Exchange
         try
         {
             answer ??= RequestHygiene.Check(Request, body is not null) ?? Entrance.Hygiene?.Apply(Request) ?? await AdmitAsync().ConfigureAwait(false)
-                ?? Entrance.Page?.Invoke(Request) ?? await _forwarder.ForwardAsync(body).ConfigureAwait(false);
+                ?? await (Entrance.Page is { } page ? page(Request) : _forwarder.ForwardAsync(body)).ConfigureAwait(false);
             if (answer is null)
                 return;
             (Record.Flags, Record.Details) = (answer.Flags, answer.Details);

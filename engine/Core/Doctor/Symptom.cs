@@ -80,6 +80,9 @@ public enum SymptomKind : byte
 
     /// <summary>An Envoy of the node has connected under a former root of the mesh. The detail names it.</summary>
     PinnedRoot = 25,
+
+    /// <summary>A token that the chart's Secret no longer has still works. The detail names it.</summary>
+    ReplacedToken = 26,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

@@ -8,7 +8,7 @@ internal static class SymptomChecks
     public const string RepairTrust = $"Restart no agent yet. {Sync} Otherwise correct ca_file and cert_file, and reload.";
 
     private const string Sync = "Run `praetor init -sync` beside the directory of `init`, or repeat the last rotation with its -out "
-        + "(runbooks/rotate.md). With the chart, see kubernetes.md instead.";
+        + "(runbooks/rotate.md). With the chart, follow Replace a secret in kubernetes.md instead.";
     private const string DeleteKeyring = "delete serf/*.keyring in its data directory (after a move from Consul, in praetor-move there)";
     private const string Stolen = "follow runbooks/stolen-host.md (`praetor evict NAME`).";
     private const string RenewToken = $"{Sync} If you have revoked the token, run `praetor rotate tokens` in place of that. "
@@ -128,7 +128,11 @@ internal static class SymptomChecks
                 break;
             case SymptomKind.KubernetesService:
                 found.Warn(Topics.Kubernetes, node, $"The catalog sync has a problem: {symptom.Detail.TrimEnd('.')}.",
-                    "Correct the Service, or the rights of the sync. Other services are not affected.");
+                    "Correct the Service or the pod, or the rights of the sync. Other services are not affected.");
+                break;
+            case SymptomKind.ReplacedToken:
+                found.Warn(Topics.Tokens, [], $"A token that the servers' Secret has replaced still works: {symptom.Detail}.",
+                    "A restore brings such a token back. When no pod or host uses it any more, run `praetor acl token delete -id=ID`.");
                 break;
             case SymptomKind.MissingAuthorizer:
                 found.Add(true, Topics.Mesh, node, $"An ext-authz extension is left out: {symptom.Detail}.",

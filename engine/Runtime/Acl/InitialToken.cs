@@ -40,6 +40,7 @@ public sealed class InitialToken(string name, string secret, string? rules)
         return commands;
     }
 
-    private AclToken With(string policy, DateTimeOffset now) =>
+    /// <summary>Returns the token with one policy.</summary>
+    public AclToken With(string policy, DateTimeOffset now) =>
         new() { AccessorId = KeptTokens.AccessorOf(secret), SecretId = secret, Description = name, PolicyIds = [policy], CreateTime = now };
 }

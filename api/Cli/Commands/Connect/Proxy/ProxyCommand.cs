@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Praetor.Api.Cli.Commands.Connect.Pod;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Config;
@@ -34,14 +35,19 @@ internal sealed class ProxyCommand : ClientCommand
     private readonly DurationFlag _tcpIdleTimeout =
         new("tcp-idle-timeout", "How long a TCP session may be idle; 0 for no limit.", MeshSettings.DefaultTcpIdleTimeout);
     private readonly GatewayFlags _gateway = new();
+    private readonly PodFlags _pod = new();
 
     /// <summary>Declares the flags.</summary>
     public ProxyCommand() : base(ClientFlagGroups.Client | ClientFlagGroups.Server)
     {
-        DeclareAll([.. _gateway.All, _proxyId, _sidecarFor, _service, _serviceAddress, _listen, _upstreams, _register, _registerId]);
+        DeclareAll([.. OfAgent, .. _pod.All]);
         DeclareAll([_logLevel, _logJson, _drainTime, _tcpIdleTimeout]);
         Declare(new StringFlag("pprof-addr", "Accepted for compatibility; there are no Go profiles."));
     }
+
+    /// <summary>The flags that describe a proxy beside an agent.</summary>
+    private CliFlag[] OfAgent =>
+        [.. _gateway.All, _proxyId, _sidecarFor, _service, _serviceAddress, _listen, _upstreams, _register, _registerId];
 
     /// <inheritdoc/>
     public override string Usage => "connect proxy [options]";
@@ -65,6 +71,8 @@ internal sealed class ProxyCommand : ClientCommand
             return call.Io.Fail("-tcp-idle-timeout must not be negative");
         if (!LogLevels.TryParse(_logLevel.Get(call.Flags), out LogLevel level))
             return call.Io.Fail(LogLevels.Refusal(_logLevel.Get(call.Flags)));
+        if (_pod.AreGiven(call))
+            return await RunInPodAsync(call, level, cancellation).ConfigureAwait(false);
         using ConsulClient client = Connect(call);
         ProxyChoice choice;
         try
@@ -84,9 +92,25 @@ internal sealed class ProxyCommand : ClientCommand
         foreach (string line in choice.Banner)
             call.Io.Out.WriteLine(new string(' ', LabelWidth - line.IndexOf(':', StringComparison.Ordinal)) + line);
         call.Io.Out.WriteLine("\n==> Log data will now stream in as it occurs:\n");
-        await ServeAsync(call, client, choice, level, cancellation).ConfigureAwait(false);
+        await ServeAsync(call, level, (proxy, log) =>
+            new ProxyProcess(client, choice, call.Io.Time, log).ServeAsync(proxy, _drainTime.Get(call.Flags), cancellation))
+            .ConfigureAwait(false);
         call.Io.Out.WriteLine("==> Consul Connect proxy shutdown");
         return ExitCode.Success;
+    }
+
+    private async Task<int> RunInPodAsync(CliCall call, LogLevel level, CancellationToken cancellation)
+    {
+        if (Array.Find(OfAgent, flag => flag.IsSet(call.Flags)) is { } other)
+            return call.Io.Fail($"-{other.Name} does not go with the flags of a pod, whose entry in the catalog describes its sidecar.");
+        string? error = Client.Resolve(call, withToken: false, out ClientSettings settings);
+        if (error is null)
+        {
+            await ServeAsync(call, level, async (proxy, log) =>
+                error = await _pod.ServeAsync(call, settings, proxy, log, _drainTime.Get(call.Flags), cancellation)).ConfigureAwait(false);
+        }
+
+        return error is null ? ExitCode.Success : call.Io.Fail(error);
     }
 
     private async Task<ProxyChoice> ChooseAsync(CliCall call, ConsulClient client, CancellationToken cancellation)
@@ -116,7 +140,7 @@ internal sealed class ProxyCommand : ClientCommand
         };
     }
 
-    private async Task ServeAsync(CliCall call, ConsulClient client, ProxyChoice choice, LogLevel level, CancellationToken cancellation)
+    private async Task ServeAsync(CliCall call, LogLevel level, Func<FedProxy, ILoggerFactory, Task> serve)
     {
         using var log = new AgentLog([call.Io.StandardOutput], level, _logJson.Get(call.Flags), call.Io.Time);
         using var meter = new Meter("Praetor");
@@ -124,7 +148,6 @@ internal sealed class ProxyCommand : ClientCommand
         if (call.Io.OwnsProcess)
             new AgentFailures(log.CreateLogger("proxy"), call.Io.Time).TakeOverProcess(log);
         var proxy = new FedProxy(ProxyFence.None, call.Io.Time, log, meter, new ProxyOptions(_tcpIdleTimeout.Get(call.Flags)));
-        await new ProxyProcess(client, choice, call.Io.Time, log).ServeAsync(proxy, _drainTime.Get(call.Flags), cancellation)
-            .ConfigureAwait(false);
+        await serve(proxy, log).ConfigureAwait(false);
     }
 }
