@@ -1,6 +1,6 @@
 apiVersion: v2
 name: praetor
-description: Servers, DNS and catalog sync of Praetor, which takes the place of HashiCorp Consul
+description: Servers, DNS, catalog sync and mesh of Praetor, which takes the place of HashiCorp Consul
 type: application
 version: 0.5.0
 appVersion: 0.5.0

@@ -22,7 +22,7 @@ secrets:
   metricsToken: {name: "", key: metrics-token}
 
 server:
-  # False runs client agents for servers elsewhere: see client.join.
+  # False is for servers elsewhere: see client.join and externalServers.
   enabled: true
   replicas: 3
   # False lets servers share a node, which then takes them down together.
@@ -43,6 +43,8 @@ client:
   enabled: false
   # Addresses of servers outside this release.
   join: []
+  # A directory of each node for the agent's data. Without one, a restart of the pod forgets all that was registered there.
+  dataHostPath: ""
   resources:
     requests: {cpu: 20m, memory: 50Mi}
     limits: {memory: 256Mi}
@@ -51,10 +53,42 @@ client:
 dns:
   # CoreDNS forwards to an address. Choose one to know it before the installation.
   clusterIP: ""
+  # The same for the Service that also leads to servers that are not ready.
+  fallbackClusterIP: ""
+  # Resolves the host names of load balancers in answers, and any other name for whoever can reach these Services.
+  recurse: false
 
-# The settings of kubernetes.sync. It runs in the servers, or without them in the client agents.
+# Lets hosts without a route to the pods join. Servers take the ports 8300 to 8302 and 8501 of their nodes, and client agents 8303.
+hostPorts:
+  enabled: false
+
+# The settings of kubernetes.sync. It runs in the servers. Without them it has a pod for externalServers, or runs in the client agents.
 sync:
   enabled: true
+
+# Servers elsewhere, for a sync that takes no part in gossip. It needs the Secrets tls (only ca.crt) and syncToken.
+externalServers:
+  # Such as https://servers.example.com:8501.
+  address: ""
+  # The name in their certificates. Empty for server.DATACENTER.consul.
+  tlsServerName: ""
+
+# Gives each pod with the annotation consul.hashicorp.com/connect-inject a sidecar.
+mesh:
+  enabled: false
+  # False for a cluster without MutatingAdmissionPolicy: then write the sidecar into the templates of your pods.
+  inject: true
+  # Leads all TCP connections of a pod through its sidecar, unless its annotation transparent-proxy says otherwise.
+  transparent: true
+  # How long the containers of a deleted pod go on, so that callers can turn away. At most half of the pod's grace period.
+  drainSeconds: 5
+  # The ConfigMap in each namespace that has the servers' CA as ca.pem.
+  caConfigMap: praetor-ca
+  resources:
+    requests: {cpu: 10m, memory: 32Mi}
+    limits: {memory: 256Mi}
+  # Intentions, routes and other config entries, in the form of the HTTP API. One that leaves the list is deleted.
+  configEntries: []
 
 # Gives the servers the rights for auth methods with InCluster and EndWithPod.
 logins:
@@ -65,5 +99,5 @@ serviceMonitor:
   enabled: false
 
 # Merged into the object KIND/SUFFIX, such as StatefulSet/server or Service/ui. Service/http is the one named as the release.
-# Lists whose items have a name are merged by it, and other lists are replaced. Null removes a key.
+# Lists whose items have a name are merged by it, and other lists are replaced. Null or $delete removes a key.
 patch: {}

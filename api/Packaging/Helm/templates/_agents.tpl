@@ -1,8 +1,19 @@
 {{/* What servers and client agents share. Each template takes the root and the role: server or client. */}}
 
-{{- define "praetor.syncs" }}
-  {{- $v := (first .).Values }}
-  {{- if and $v.sync.enabled (eq (last .) (ternary "server" "client" $v.server.enabled)) }}true{{ end }}
+{{/* Takes only the root, and prints where the sync runs: server, client, sync for a pod of its own, or nothing. */}}
+{{- define "praetor.syncRole" }}
+  {{- if not .Values.sync.enabled }}
+  {{- else if .Values.server.enabled }}server
+  {{- else if .Values.externalServers.address }}sync
+  {{- else }}client
+  {{- end }}
+{{- end }}
+
+{{- define "praetor.syncs" }}{{ if eq (include "praetor.syncRole" (first .)) (last .) }}true{{ end }}{{ end }}
+
+{{/* Takes only the root. */}}
+{{- define "praetor.syncConfig" }}
+  {{- toJson (dict "kubernetes" (dict "sync" (merge (dict "owner" (printf "%s/%s" .Release.Namespace .Release.Name)) .Values.sync))) }}
 {{- end }}
 
 {{/* The settings without secrets, as JSON. A change of them restarts the pods, so they must not depend on the replicas. */}}
@@ -11,8 +22,7 @@
   {{- $config := include "praetor.commonConfig" $root | fromYaml }}
   {{- include "praetor.merge" (list $config (include (printf "praetor.%sConfig" (last .)) $root | fromYaml)) }}
   {{- if include "praetor.syncs" . }}
-    {{- $sync := merge (dict "owner" (printf "%s/%s" $root.Release.Namespace $root.Release.Name)) $root.Values.sync }}
-    {{- $_ := set $config "kubernetes" (dict "sync" $sync) }}
+    {{- include "praetor.merge" (list $config (include "praetor.syncConfig" $root | fromJson)) }}
   {{- end }}
   {{- include "praetor.merge" (list $config (get $root.Values (last .)).config) }}
   {{- toPrettyJson $config }}
@@ -31,34 +41,37 @@ tls:
   internal_rpc: {verify_incoming: true, verify_outgoing: true, verify_server_hostname: true}
 {{- end }}
 
-{{/* The kubelet puts the secrets into this JSON, and the entry point writes it to a volume in memory. */}}
+{{/*
+The kubelet puts the secrets and the names of the pod into this JSON, and the entry point writes it to a volume in memory.
+Settings that 0.4.0 does not know belong here, too: its pods read the ConfigMap until they are replaced.
+*/}}
 {{- define "praetor.secretConfig" }}
   {{- $root := first . }}
   {{- $tokens := dict "agent" (printf "$(%sToken)" (last .)) "dns" "$(dnsToken)" }}
   {{- $config := dict "encrypt" "$(gossipKey)" "acl" (dict "tokens" $tokens) }}
-  {{- if eq (last .) "server" }}{{ $_ := set $config.acl "initial_tokens" (include "praetor.tokens" $root | fromYamlArray) }}{{ end }}
+  {{- if $root.Values.hostPorts.enabled }}{{ $_ := set $config "advertise_addr" "$(HOST_IP)" }}{{ end }}
   {{- if include "praetor.syncs" . }}{{ $_ := set $config "kubernetes" (dict "sync" (dict "token" "$(syncToken)")) }}{{ end }}
+  {{- if eq (last .) "server" }}
+    {{- include "praetor.merge" (list $config (include "praetor.serverSecretConfig" $root | fromYaml)) }}
+  {{- end }}
   {{- toJson $config }}
 {{- end }}
 
 {{/* The first line of start.sh. A Secret that was made from a file ends with a line break. */}}
 {{- define "praetor.trimSecrets" }}CONSUL_LOCAL_CONFIG=$(printf %s "$CONSUL_LOCAL_CONFIG" | tr -d '\r\n'){{ end }}
 
-{{/* The template of a pod, which the role completes. */}}
-{{- define "praetor.pod" }}
-{{- $root := first . }}
-{{- $v := $root.Values }}
-{{- $secretConfig := include "praetor.secretConfig" . }}
-{{- $image := required "Set image.repository: the image is in no public registry." $v.image.repository }}
-{{- $port := ternary "port: https, scheme: HTTPS" "port: http" (eq (last .) "server") }}
-metadata:
-  labels: {{ include "praetor.labels" . }}
-  annotations: {checksum/config: {{ include "praetor.config" . | sha256sum | quote }}}
-spec:
-  serviceAccountName: {{ $root.Release.Name }}-{{ last . }}
+{{/* Takes the name of a pool and its port. */}}
+{{- define "praetor.gossipPorts" -}}
+- {name: {{ first . }}-tcp, containerPort: {{ last . }}, hostPort: {{ last . }}}
+- {name: {{ first . }}-udp, containerPort: {{ last . }}, hostPort: {{ last . }}, protocol: UDP}
+{{- end }}
+
+{{/* What all our pods have in their spec. The role may also be sync. */}}
+{{- define "praetor.podSpec" }}
+  serviceAccountName: {{ (first .).Release.Name }}-{{ last . }}
   # Their variables could have the names of Consul's, such as CONSUL_HTTP_ADDR.
   enableServiceLinks: false
-  {{- with $v.image.pullSecrets }}
+  {{- with (first .).Values.image.pullSecrets }}
   imagePullSecrets: [{{ range . }}{name: {{ quote . }}}, {{ end }}]
   {{- end }}
   securityContext:
@@ -68,14 +81,34 @@ spec:
     fsGroup: 1000
     fsGroupChangePolicy: OnRootMismatch
     seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{/*
+The template of a pod, which the role completes. It has its own copy of the settings and of the script: the ConfigMap would also bring a
+bad setting to the pods that still run, at their next restart.
+*/}}
+{{- define "praetor.pod" }}
+{{- $root := first . }}
+{{- $v := $root.Values }}
+{{- $secretConfig := include "praetor.secretConfig" . }}
+{{- $files := (include "praetor.object" (list $root (printf "ConfigMap/%s" (last .))) | fromJson).data }}
+{{- $copied := pick $files "agent.json" "start.sh" }}
+{{- $port := ternary "port: https, scheme: HTTPS" "port: http" (eq (last .) "server") }}
+metadata:
+  labels: {{ include "praetor.labels" . }}
+  annotations: { {{- range $name, $text := $copied }}praetor/{{ $name }}: {{ toJson $text }}, {{ end }}}
+spec:
+  {{- include "praetor.podSpec" . }}
   containers:
     - name: praetor
-      image: {{ printf "%s:%s" $image ($v.image.tag | default $root.Chart.AppVersion) | quote }}
+      image: {{ include "praetor.image" $root }}
       command: [sh, /consul/chart/start.sh]
       resources: {{ toJson (get $v (last .)).resources }}
-      securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+      securityContext: { {{- include "praetor.confined" . }}, capabilities: {drop: [ALL]}}
       env:
         - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+        - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
+        - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         {{- range $key, $_ := $v.secrets }}
         {{- if contains (printf "$(%s)" $key) $secretConfig }}
         - {name: {{ $key }}, valueFrom: {secretKeyRef: {{ include "praetor.secretKey" (list $root $key) }}}}
@@ -94,7 +127,19 @@ spec:
         - {name: tls, mountPath: /consul/tls}
         - {name: tmp, mountPath: /tmp}
   volumes:
-    - {name: chart, configMap: {name: {{ $root.Release.Name }}-{{ last . }}}}
+    - name: chart
+      projected:
+        sources:
+          - downwardAPI:
+              items:
+                {{- range $name, $_ := $copied }}
+                - {path: {{ $name }}, fieldRef: {fieldPath: "metadata.annotations['praetor/{{ $name }}']"}}
+                {{- end }}
+          {{- with omit $files "agent.json" "start.sh" }}
+          - configMap:
+              name: {{ $root.Release.Name }}-{{ last $ }}
+              items: [{{ range $name, $_ := . }}{key: {{ quote $name }}, path: {{ quote $name }}}, {{ end }}]
+          {{- end }}
     - {name: secrets, emptyDir: {medium: Memory}}
     - {name: tls, secret: {secretName: {{ include "praetor.tlsSecret" $root }}, defaultMode: 288}}
     - {name: tmp, emptyDir: {}}

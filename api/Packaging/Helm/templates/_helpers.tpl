@@ -8,6 +8,29 @@
 
 {{- define "praetor.tlsSecret" }}{{ .Values.secrets.tls.name | default (printf "%s-tls" .Release.Name) | quote }}{{ end }}
 
+{{- define "praetor.image" }}
+  {{- $repository := required "Set image.repository: the image is in no public registry." .Values.image.repository }}
+  {{- printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{- end }}
+
+{{- define "praetor.confined" }}allowPrivilegeEscalation: false, readOnlyRootFilesystem: true{{ end }}
+
+{{/* Takes the root and KIND/SUFFIX, and prints the object as JSON, with its head and the user's patch. */}}
+{{- define "praetor.object" }}
+  {{- $root := first . }}
+  {{- $key := last . }}
+  {{- $metadata := dict "name" (printf "%s-%s" $root.Release.Name (base $key)) "namespace" $root.Release.Namespace }}
+  {{- if eq $key "Service/http" }}{{ $_ := set $metadata "name" $root.Release.Name }}{{ end }}
+  {{- if hasPrefix "Cluster" $key }}{{ $metadata = dict "name" (include "praetor.clusterWide" $root) }}{{ end }}
+  {{- if hasPrefix "Mutating" $key }}{{ $metadata = dict "name" (include "praetor.policyName" $root) }}{{ end }}
+  {{- $_ := set $metadata "labels" (include "praetor.labels" (list $root (base $key)) | fromYaml) }}
+  {{- $object := include $key $root | fromYaml }}
+  {{- with $object.Error }}{{ fail (printf "%s: %s" $key .) }}{{ end }}
+  {{- include "praetor.merge" (list $object (dict "kind" (dir $key) "metadata" $metadata)) }}
+  {{- include "praetor.merge" (list $object (get $root.Values.patch $key | default dict)) }}
+  {{- toJson $object }}
+{{- end }}
+
 {{/* Takes the root and a key of the value secrets. */}}
 {{- define "praetor.secretKey" -}}
 {{- $secret := get (first .).Values.secrets (last .) -}}
@@ -19,7 +42,7 @@
   {{- $into := first . }}
   {{- range $key, $new := last . }}
     {{- $old := get $into $key }}
-    {{- if kindIs "invalid" $new }}
+    {{- if or (kindIs "invalid" $new) (and (kindIs "string" $new) (eq (toString $new) "$delete")) }}
       {{- $_ := unset $into $key }}
     {{- else if and (kindIs "map" $old) (kindIs "map" $new) }}
       {{- include "praetor.merge" (list $old $new) }}

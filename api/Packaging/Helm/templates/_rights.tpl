@@ -2,9 +2,15 @@
 
 {{- define "ServiceAccount/client" }}apiVersion: v1{{ end }}
 
+{{- define "ServiceAccount/sync" }}apiVersion: v1{{ end }}
+
 {{- define "Role/server" }}
 apiVersion: rbac.authorization.k8s.io/v1
-rules: [{apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ .Release.Name }}-server], verbs: [list, watch]}]
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ .Release.Name }}-server], verbs: [list, watch]}
+  {{- if .Values.mesh.enabled }}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ .Release.Name }}-entries], verbs: [list, watch]}
+  {{- end }}
 {{- end }}
 
 {{- define "RoleBinding/server" }}
@@ -27,6 +33,10 @@ rules:
   - {apiGroups: [""], resources: [serviceaccounts], verbs: [get]}
   - {apiGroups: [""], resources: [pods], verbs: [list]}
   {{- end }}
+  {{- if .Values.mesh.enabled }}
+  - {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
+  - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
+  {{- end }}
 {{- end }}
 
 {{- define "ClusterRoleBinding/agents" }}
@@ -34,6 +44,6 @@ apiVersion: rbac.authorization.k8s.io/v1
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ include "praetor.clusterWide" . | quote }}}
 subjects:
   - kind: ServiceAccount
-    name: {{ .Release.Name }}-{{ ternary "server" "client" .Values.server.enabled }}
+    name: {{ .Release.Name }}-{{ include "praetor.syncRole" . | default "server" }}
     namespace: {{ quote .Release.Namespace }}
 {{- end }}

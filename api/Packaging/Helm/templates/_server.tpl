@@ -11,6 +11,18 @@ tls: {defaults: {cert_file: /consul/tls/tls.crt, key_file: /consul/tls/tls.key}}
 snapshot_agent: {snapshot: {interval: 6h, retain: 4}, local_storage: {path: /consul/data/backups}}
 {{- end }}
 
+{{- define "praetor.serverSecretConfig" }}
+acl: {initial_tokens: {{ include "praetor.tokens" . | fromYamlArray | toJson }}}
+kubernetes:
+  stateful_set_pod: {{ .Release.Namespace }}/$(POD_NAME)
+  {{- if .Values.mesh.enabled }}
+  token: $(managementToken)
+  mesh_login: true
+  config_entries: {{ .Release.Namespace }}/{{ .Release.Name }}-entries
+  sync: {mesh: true}
+  {{- end }}
+{{- end }}
+
 {{- define "praetor.tokens" }}
 {{- $sync := .Values.sync.node_name | default "k8s-sync" }}
 - {name: management, secret: $(managementToken), management: true}
@@ -56,6 +68,9 @@ data:
     [ "${POD_NAME##*-}" -lt "$expect" ] || expect=0
     [ "$expect" != 1 ] || ! nc -z -w 2 {{ .Release.Name }}-server-1.{{ .Release.Name }}-server 8300 2>/dev/null || expect=0
     exec docker-entrypoint.sh agent -config-file=/consul/chart/agent.json -node="$POD_NAME" -bind="$POD_IP" -bootstrap-expect="$expect" \
+      {{- if .Values.dns.recurse }}
+      -recursor="$(awk '$1 == "nameserver" { print $2; exit }' /etc/resolv.conf)" \
+      {{- end }}
       -hcl="autopilot { min_quorum = $expect }" "$@"
 {{- end }}
 
@@ -74,14 +89,19 @@ spec:
       labelSelector: {matchLabels: {{ include "praetor.labels" (list . "server") }}}
   containers:
     - name: praetor
-      args: ['-hcl=kubernetes { stateful_set_pod = "{{ .Release.Namespace }}/$(POD_NAME)" }']
       env:
-        - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         # For `kubectl exec`, which can read all tokens anyway.
         - {name: CONSUL_HTTP_TOKEN_FILE, value: /consul/operator/token}
       volumeMounts: [{name: operator, mountPath: /consul/operator}]
       ports:
+        {{- if .Values.hostPorts.enabled }}
+        - {name: https, containerPort: 8501, hostPort: 8501}
+        - {name: server, containerPort: 8300, hostPort: 8300}
+        {{- include "praetor.gossipPorts" (list "lan" 8301) | nindent 8 }}
+        {{- include "praetor.gossipPorts" (list "wan" 8302) | nindent 8 }}
+        {{- else }}
         - {name: https, containerPort: 8501}
+        {{- end }}
         - {name: http, containerPort: 8500}
         - {name: dns-tcp, containerPort: 8600}
         - {name: dns-udp, containerPort: 8600, protocol: UDP}

@@ -24,12 +24,21 @@ spec:
   ports: [{name: https, port: 443, targetPort: https}{{ if .Values.server.plainHttp }}, {name: http, port: 80, targetPort: http}{{ end }}]
 {{- end }}
 
-{{- define "Service/dns" }}
-{{- include "praetor.service" . }}
-  {{- with .Values.dns.clusterIP }}
+{{/* Takes the root and an address, which may be empty. */}}
+{{- define "praetor.dnsService" }}
+{{- include "praetor.service" (first .) }}
+  {{- with last . }}
   clusterIP: {{ quote . }}
   {{- end }}
   ports: [{name: dns-tcp, port: 53, targetPort: dns-tcp}, {name: dns-udp, port: 53, targetPort: dns-udp, protocol: UDP}]
+{{- end }}
+
+{{- define "Service/dns" }}{{ include "praetor.dnsService" (list . .Values.dns.clusterIP) }}{{ end }}
+
+{{/* Without a majority no server is ready, though each can answer. As the only Service, it would send queries to pods that stop. */}}
+{{- define "Service/dns-fallback" }}
+{{- include "praetor.dnsService" (list . .Values.dns.fallbackClusterIP) }}
+  publishNotReadyAddresses: true
 {{- end }}
 
 {{- define "ServiceMonitor/server" }}

@@ -1,38 +1,44 @@
-{{- /* Every object is a named template KIND/SUFFIX without its head. This file chooses them, and adds names, labels and patches. */}}
+{{- /* Every object is a named template KIND/SUFFIX without its head. This file chooses them. */}}
 {{- $v := .Values }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" .Release.Name) }}
   {{- fail "The name of the release must begin with a letter, and have at most 45 letters, digits and hyphens." }}
 {{- end }}
 {{- if regexMatch ":[^/]*$" $v.image.repository }}{{ fail "image.repository has a tag: put that into image.tag." }}{{ end }}
-{{- if and (not $v.server.enabled) (not (and $v.client.enabled $v.client.join)) }}
-  {{- fail "Without servers, set client.enabled and client.join." }}
+{{- $isSyncAlone := eq (include "praetor.syncRole" .) "sync" }}
+{{- if and (not $v.server.enabled) (ternary (not $v.client.join) (not $isSyncAlone) $v.client.enabled) }}
+  {{- fail "Without servers, set client.enabled and client.join, or externalServers.address." }}
 {{- end }}
 {{- if and $v.server.enabled $v.client.join }}{{ fail "client.join is for servers elsewhere: set server.enabled to false." }}{{ end }}
+{{- if and $v.externalServers.address (not $isSyncAlone) }}
+  {{- fail "externalServers is for a sync without servers: set server.enabled to false, and sync.enabled to true." }}
+{{- end }}
 {{- $objects := list }}
 {{- if $v.server.enabled }}
   {{- $objects = list "ServiceAccount/server" "Role/server" "RoleBinding/server" "ConfigMap/server" "StatefulSet/server" }}
-  {{- $objects = concat $objects (list "PodDisruptionBudget/server" "Service/server" "Service/http" "Service/ui" "Service/dns") }}
+  {{- $objects = concat $objects (list "PodDisruptionBudget/server" "Service/server" "Service/http" "Service/ui") }}
+  {{- $objects = concat $objects (list "Service/dns" "Service/dns-fallback") }}
   {{- if $v.serviceMonitor.enabled }}{{ $objects = append $objects "ServiceMonitor/server" }}{{ end }}
-{{- else if or $v.serviceMonitor.enabled $v.logins.enabled }}
-  {{- fail "serviceMonitor and logins need server.enabled." }}
+{{- else if or $v.serviceMonitor.enabled $v.logins.enabled $v.mesh.enabled }}
+  {{- fail "serviceMonitor, logins and mesh need server.enabled." }}
 {{- end }}
 {{- if $v.client.enabled }}{{ $objects = concat $objects (list "ServiceAccount/client" "ConfigMap/client" "DaemonSet/client") }}{{ end }}
+{{- if $isSyncAlone }}{{ $objects = concat $objects (list "ServiceAccount/sync" "Deployment/sync") }}{{ end }}
 {{- if or $v.sync.enabled $v.logins.enabled }}
   {{- $objects = concat $objects (list "ClusterRole/agents" "ClusterRoleBinding/agents") }}
+{{- end }}
+{{- if $v.mesh.enabled }}
+  {{- if not $v.sync.enabled }}{{ fail "mesh needs sync.enabled. With sync.default set to false, it syncs only the pods." }}{{ end }}
+  {{- $objects = append $objects "ConfigMap/entries" }}
+  {{- if $v.mesh.inject }}
+    {{- $objects = concat $objects (list "MutatingAdmissionPolicy/mesh" "MutatingAdmissionPolicyBinding/mesh") }}
+  {{- end }}
+{{- else if $v.mesh.configEntries }}
+  {{- fail "mesh.configEntries needs mesh.enabled." }}
 {{- end }}
 {{- range $key, $_ := $v.patch }}
   {{- if not (has $key $objects) }}{{ fail (printf "patch: %s is none of %s" $key (join ", " $objects)) }}{{ end }}
 {{- end }}
 {{- range $key := $objects }}
-  {{- $kind := dir $key }}
-  {{- $metadata := dict "name" (printf "%s-%s" $.Release.Name (base $key)) "namespace" $.Release.Namespace }}
-  {{- if eq $key "Service/http" }}{{ $_ := set $metadata "name" $.Release.Name }}{{ end }}
-  {{- if hasPrefix "Cluster" $kind }}{{ $metadata = dict "name" (include "praetor.clusterWide" $) }}{{ end }}
-  {{- $_ := set $metadata "labels" (include "praetor.labels" (list $ (base $key)) | fromYaml) }}
-  {{- $object := include $key $ | fromYaml }}
-  {{- with $object.Error }}{{ fail (printf "%s: %s" $key .) }}{{ end }}
-  {{- include "praetor.merge" (list $object (dict "kind" $kind "metadata" $metadata)) }}
-  {{- include "praetor.merge" (list $object (get $v.patch $key | default dict)) }}
 ---
-{{ toYaml $object }}
+{{ include "praetor.object" (list $ $key) | fromJson | toYaml }}
 {{- end }}
