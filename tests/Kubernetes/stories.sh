@@ -3,7 +3,7 @@
 set -euo pipefail
 # Each story is the first process of a namespace, so all that it starts ends with it.
 if [ $$ != 1 ]; then
-  [ $# -gt 0 ] || set -- guide changes sync previous migrate
+  [ $# -gt 0 ] || set -- guide changes sync previous migrate restores outage hosts mesh mesh_changes
   for story in "$@"; do unshare --pid --fork --kill-child --mount-proc bash "$0" "$story"; done
   exit
 fi
@@ -22,11 +22,17 @@ unset http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY
 export PATH=$work/bin:$PATH KUBECONFIG=$work/kubeconfig chart=$api/Packaging/Helm image=localhost/praetor PYTHONDONTWRITEBYTECODE=1
 trap '[ $? = 0 ] || { kubectl get pods -o wide; kubectl logs -l app.kubernetes.io/name=praetor --prefix --tail=12; }; rm -rf "$work"' EXIT
 
-is_read() { [[ $1 =~ nslookup|list-peers|praetor\ (doctor|catalog|migrate) ]]; }
+# shellcheck source=SCRIPTDIR/second-day.sh
+source "$here/second-day.sh"
+# shellcheck source=SCRIPTDIR/mesh.sh
+source "$here/mesh.sh"
+
+is_read() { [[ $1 =~ nslookup|list-peers|app\ --\ curl|praetor\ (doctor|catalog|migrate|connect\ explain) ]]; }
 is() { [ "$("${@:2}")" = "$1" ]; }
 fails() { ! "$@"; }
 inside() { kubectl exec svc/praetor -- "$@"; }
 upgrade() { helm upgrade praetor "$chart" --wait --timeout 5m --reset-then-reuse-values --set "image.repository=$image" "$@"; }
+says() { grep -F -- "$1" <<<"$("${@:2}" 2>&1)"; }
 finds() { grep -F "$1" <<<"$(inside praetor doctor)"; }
 
 has_voters() {
@@ -38,10 +44,18 @@ has_voters() {
 # Removes what the last story has left in the cluster.
 begin() {
   printf '\n== %s\n' "$1"
-  helm -n praetor uninstall praetor --ignore-not-found >/dev/null
-  kubectl delete pods --all -A --force >/dev/null 2>&1
-  kubectl delete namespace praetor consul shop --ignore-not-found >/dev/null
+  remove_all
   cd "$work"
+}
+
+remove_all() {
+  local name namespace
+  helm list -A -o json | jq -r '.[] | "\(.name) \(.namespace)"' |
+    while read -r name namespace; do helm -n "$namespace" uninstall "$name" >/dev/null; done
+  kubectl delete deployments,jobs --all -A >/dev/null
+  kubectl delete pods --all -A --force >/dev/null 2>&1
+  kubectl delete namespace praetor consul shop bank --ignore-not-found >/dev/null
+  kubectl uncordon -l kubernetes.io/os=linux >/dev/null
 }
 
 install() {
@@ -125,7 +139,12 @@ changes() {
 }
 
 has_login_tokens() { is "$1" grep -c '"AuthMethod": "pods"' <<<"$(inside praetor acl token list -format=json)"; }
-ask_client() { curl -sSf -H "X-Consul-Token: $(<cluster/management.token)" "http://10.200.0.13:8500/v1/$1"; }
+at_server() {
+  curl -sSf --cacert cluster/consul-agent-ca.pem -H "X-Consul-Token: $(<cluster/management.token)" \
+    --connect-to "::$(cluster_ip praetor):" "https://localhost:8501/v1/$1" "${@:2}"
+}
+cluster_ip() { kubectl get service "$@" -o 'jsonpath={.spec.clusterIP}'; }
+ask_client() { curl -sSf -H "X-Consul-Token: $(<cluster/management.token)" "http://10.200.0.13:8500/v1/$1" "${@:2}"; }
 client_resolves() { grep 10.244 <<<"$(dig +short @10.200.0.13 -p 8600 web-shop.service.consul)"; }
 
 guide() {
@@ -163,6 +182,7 @@ sync() {
     kubectl patch clusterrole praetor:praetor:praetor --type=json -p '[{"op": "remove", "path": "/rules/2/verbs/1"}]'
   check "the API server restarts" "$here/kube-up.sh" crash
   check "the doctor names the missing right" eventually finds 'endpointslices.discovery.k8s.io is forbidden'
+  check "so does a gauge" eventually says 'consul_kubernetes_duty_failing{duty="sync"} 1' at_server 'agent/metrics?format=prometheus'
   check "the rights return" upgrade --force-conflicts
   check "the finding ends" eventually inside praetor doctor
   check "an annotation is wrong" kubectl -n shop annotate service s0 consul.hashicorp.com/service-port=none
@@ -175,18 +195,32 @@ sync() {
   helm -n consul uninstall praetor >/dev/null
 }
 
-# That release has neither the probes nor the stanza kubernetes.
+# The chart and the image of the last release, with values that it has offered.
+# shellcheck disable=SC2016  # the kubelet expands it
 previous() {
-  local probe='{"httpGet": {"path": "/v1/status/leader"}}'
-  install --set image.tag=previous,sync.enabled=false --set-json "patch={\"StatefulSet/server\": {\"spec\": {\"template\": {\"spec\":
-    {\"containers\": [{\"name\": \"praetor\", \"args\": [],
-      \"startupProbe\": $probe, \"livenessProbe\": $probe, \"readinessProbe\": $probe}]}}}}}"
+  chart=$PRAETOR_PREVIOUS_CHART install --set image.tag=previous \
+    --set-json 'patch={"ConfigMap/server": {"data": {"more.json": "{\"node_meta\": {\"patched\": \"yes\"}}"}},
+      "StatefulSet/server": {"spec": {"template": {"spec": {"containers": [{"name": "praetor",
+        "args": ["-hcl=kubernetes { stateful_set_pod = \"praetor/$(POD_NAME)\" }", "-config-file=/consul/chart/more.json"]}]}}}}}'
   check "three servers vote" eventually has_voters 3
+  check "a Service has two pods" add_web
+  check "the sync runs" eventually has_web 2
+  local instances
+  instances=$(created_web)
   start_writes
-  check "the upgrade" planned 3 helm upgrade praetor "$chart" --wait --set "image.repository=$image"
+  check "the upgrade" planned 3 upgrade --set image.tag=
   stop_writes
-  check "the sync runs" eventually inside praetor catalog nodes -service=kubernetes-default
+  check "the sync has removed no instance" is "$instances" created_web
+  check "it follows a change" kubectl -n shop scale deployment web --replicas=3
+  check "to the catalog" eventually has_web 3
+  check "the patches still work" says praetor-server-0 inside praetor catalog nodes -node-meta=patched=yes
+  check "the doctor finds nothing" eventually inside praetor doctor
+  check "the way back" helm rollback praetor --wait --timeout 5m
+  check "keeps the sync" kubectl -n shop scale deployment web --replicas=1
+  check "at work" eventually has_web 1
 }
+
+created_web() { at_server catalog/service/web-shop | jq -c 'map(.CreateIndex)'; }
 
 migrate() {
   check "Consul runs, with the names of HashiCorp's chart" bash "$here/old-release.sh"

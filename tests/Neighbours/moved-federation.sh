@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# Follows every runbook, and the doctor's remedies for dead secrets, in two hand-made datacenters that have moved from Consul.
+# Follows every runbook, and the doctor's remedies, in two hand-made datacenters that have moved from Consul.
 # Usage: moved-federation.sh [STORY...], of those at the end of this file. Needs CONSUL_BINARY, weed, dnsmasq and nft.
 # shellcheck disable=SC2029,SC2033  # ssh is a function here
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/moved-machines.sh"
 # shellcheck source=SCRIPTDIR/s3-store.sh
 source "$api/../tests/Neighbours/s3-store.sh"
+# shellcheck source=SCRIPTDIR/moved-remedies.sh
+source "$api/../tests/Neighbours/moved-remedies.sh"
 
 far=(t1 d1)
 only_codes=1
@@ -170,7 +172,8 @@ port_53() { follow runbooks/port-53 Symptom dnsmasq Check; }
 stolen_host() { follow runbooks/stolen-host Block Evict Check; }
 
 set_up
-[ $# -gt 0 ] || set -- rotate remedies servers lost_majority lost_disk restore port_53 stolen_host
+[ $# -gt 0 ] ||
+  set -- rotate remedies of_members of_secrets of_settings of_registrations servers lost_majority lost_disk restore port_53 stolen_host
 for story in "$@"; do
   "$story"
   check "after $story, both datacenters work" both_work

@@ -29,7 +29,8 @@ public class FrozenEnumTests
         "DeadToken=0 StaleKey=1 Undecryptable=2 StoppedByClock=3 StoppedByToken=4 Unverified=5 Redirected=6 StartedEmpty=7"
         + " NotRestored=8 AwaitedAgent=9 RefusedRegistration=10 LeftHealthy=11 RepeatedId=12 OutdatedEnvoy=13"
         + " LacksAuthority=14 UnknownIssuer=15 RefusedFiles=16 MissedRotation=17 UnfinishedChange=18"
-        + " KubernetesDuty=19 KubernetesService=20 StuckWatch=21 FailingDuty=22 MissingAuthorizer=23",
+        + " KubernetesDuty=19 KubernetesService=20 StuckWatch=21 FailingDuty=22 MissingAuthorizer=23"
+        + " DeadHolding=24 PinnedRoot=25 ReplacedToken=26",
         Values<Core.Doctor.SymptomKind>());
 
     [Fact]

@@ -253,6 +253,24 @@ tests:
       - {eval_time: 19m, expr: 'count(ALERTS{alertname="PraetorMeshRequestsFail"})', exp_samples: []}
       - {eval_time: 40m, expr: 'count(ALERTS{alertname="PraetorMeshRequestsFail", alertstate="firing"})', exp_samples: [{value: 1}]}
 
+  - name: PraetorKubernetesDutyFails
+    interval: 1m
+    input_series:
+      - series: consul_kubernetes_duty_failing{job="praetor", instance="s1", duty="sync"}
+        values: 0x19 1x40
+    promql_expr_test:
+      - {eval_time: 19m, expr: 'count(ALERTS{alertname="PraetorKubernetesDutyFails"})', exp_samples: []}
+      - {eval_time: 30m, expr: 'count(ALERTS{alertname="PraetorKubernetesDutyFails", alertstate="firing"})', exp_samples: [{value: 1}]}
+
+  - name: PraetorKubernetesSyncProblems
+    interval: 1m
+    input_series:
+      - series: consul_kubernetes_sync_problems{job="praetor", instance="s1"}
+        values: 0x19 2x40
+    promql_expr_test:
+      - {eval_time: 19m, expr: 'count(ALERTS{alertname="PraetorKubernetesSyncProblems"})', exp_samples: []}
+      - {eval_time: 40m, expr: 'count(ALERTS{alertname="PraetorKubernetesSyncProblems", alertstate="firing"})', exp_samples: [{value: 1}]}
+
   - name: A single server, and a certificate that renews itself every three days, are no faults
     interval: 1m
     input_series:

@@ -280,3 +280,25 @@ groups:
             end with 5xx.
           remedy: >-
             Run "praetor health service DESTINATION", and read the log of that service.
+
+  - name: praetor-kubernetes
+    rules:
+      - alert: PraetorKubernetesDutyFails
+        expr: consul_kubernetes_duty_failing == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The duty {{ $labels.duty }} of {{ $labels.instance }} fails. While it is the sync, dead pods go on passing.
+          remedy: >-
+            "praetor doctor" and the log name the cause. Mostly a right is missing, or the API of Kubernetes does not answer.
+
+      - alert: PraetorKubernetesSyncProblems
+        expr: consul_kubernetes_sync_problems > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The sync of {{ $labels.instance }} cannot write some Services or pods as they ask.
+          remedy: >-
+            "praetor doctor" names them. Correct their annotations, or the rights of the sync.

@@ -48,6 +48,23 @@ public sealed class KubernetesLoginTests : IDisposable
         Assert.StartsWith("GET /api/v1/namespaces/prod/serviceaccounts/web HTTP/1.1\r\n", requests[1], StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task With_IgnoreServiceName_no_annotation_changes_the_name()
+    {
+        await using CannedServer cluster = Cluster(Reviewed, """{"metadata":{"annotations":{"consul.hashicorp.com/service-name":"db"}}}""");
+        string config = JsonSerializer.Serialize(new
+        {
+            Host = $"127.0.0.1:{cluster.Port}",
+            CACert = _certificate.ExportCertificatePem(),
+            ServiceAccountJWT = _ownToken,
+            IgnoreServiceName = true,
+        });
+
+        LoginAnswer answer = await new LoginMethods(new ManualTime()).LoginAsync("kubernetes", config, _token, default);
+
+        Assert.Equal("web", answer.Fields!.Values["name"]);
+    }
+
     [Theory]
     [InlineData("""{"status":{"authenticated":false}}""", "lookup failed: service account jwt not valid")]
     [InlineData("""{"status":{"error":"[invalid bearer token, TOKEN]"}}""", "lookup failed: [invalid bearer token, <hidden>]")]

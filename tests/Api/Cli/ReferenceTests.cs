@@ -78,6 +78,7 @@ public sealed class ReferenceTests
         { "catalog datacenters", "C S", "" },
         { "catalog nodes", "C S P", "detailed filter near node-meta service" },
         { "catalog services", "C S N", "node node-meta tags" },
+        { "catalog sync", "C", "config-file status-addr" },
         { "config", "group", "" },
         { "config delete", "C S N", "cas filename kind modify-index name" },
         { "config list", "C S N", "filter kind" },
@@ -99,8 +100,9 @@ public sealed class ReferenceTests
         { "connect grpc-bootstrap", "C", "grpc-addr grpc-ca-file grpc-ca-path name" },
         {
             "connect proxy", "C S",
-            "address bind-address deregister-after-critical drain-time expose-servers gateway listen log-json log-level pprof-addr "
-            + "proxy-id register register-id service service-addr sidecar-for tcp-idle-timeout upstream wan-address"
+            "address bind-address deregister-after-critical drain-time expose-servers gateway listen log-json log-level "
+            + "login-bearer-token-file login-method pod pprof-addr probe proxy-id register register-id service service-addr sidecar-for "
+            + "status-addr tcp-idle-timeout upstream wan-address"
         },
         {
             "connect redirect-traffic", "C N", "consul-dns-ip consul-dns-port exclude-inbound-port exclude-outbound-cidr "

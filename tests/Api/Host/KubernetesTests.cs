@@ -1,43 +1,16 @@
-using System.Collections.Concurrent;
-using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.Integrations.Kubernetes;
-using Praetor.Tests.Storage;
 
 namespace Praetor.Tests.Host;
 
-/// <summary>Whole agents beside an API whose watches end at once, with an event for each object (kubernetes 1, 2, 3.3).</summary>
+/// <summary>Whole agents beside a stand-in for Kubernetes (kubernetes 1, 2, 3.3).</summary>
 public sealed class KubernetesTests : IAsyncDisposable
 {
     private const string Web = "/v1/health/service/web-shop?passing";
     private const string Sync = """sync { enabled = true }""";
 
-    private readonly TemporaryDirectory _directory = new();
-    private readonly ConcurrentDictionary<string, string[]?> _objects = new()
-    {
-        ["services"] = [Kube.Service("web")],
-        ["endpointslices"] = [Kube.Slice("web", "10.0.0.1")],
-        ["nodes"] = [],
-    };
+    private readonly KubeApi _api = new();
 
-    private readonly CannedServer _api;
-    private volatile bool _mayWatch = true;
-
-    public KubernetesTests() => _api = new(request =>
-        request.Split(' ').ElementAtOrDefault(1)?.Split('?')[0].Split('/')[^1] switch
-        {
-            // An agent has given up its request.
-            null => "",
-            "kube-system" => CannedServer.Answer("200 OK", """{"metadata": {"uid": "u-1"}}"""),
-            var kind when _objects[kind] is { } items && (_mayWatch || !request.Contains("watch=1")) => CannedServer.Answer("200 OK",
-                request.Contains("watch=1") ? string.Concat(items.Select(item => Kube.Event("MODIFIED", item))) : Kube.List(items)),
-            var kind => CannedServer.Answer("403 Forbidden", Kube.Status(403, $"{kind} is forbidden")),
-        });
-
-    public async ValueTask DisposeAsync()
-    {
-        await _api.DisposeAsync();
-        _directory.Dispose();
-    }
+    public ValueTask DisposeAsync() => _api.DisposeAsync();
 
     [Fact]
     public async Task Agents_live_before_there_is_a_cluster_and_are_ready_once_there_is_one()
@@ -70,13 +43,13 @@ public sealed class KubernetesTests : IAsyncDisposable
     [Fact]
     public async Task A_server_beyond_the_replicas_leaves_and_min_quorum_follows()
     {
-        _objects["statefulsets"] = ["""{"spec": {"replicas": 3}}"""];
+        _api.Objects["statefulsets"] = ["""{"spec": {"replicas": 3}}"""];
         await using var cluster = AgentCluster.Empty();
         for (int i = 0; i < 3; i++)
-            await cluster.AddAsync(isServer: true, expect: 3, Settings($"stateful_set_pod = \"a/s-{i}\""));
+            await cluster.AddAsync(isServer: true, expect: 3, _api.Settings($"stateful_set_pod = \"a/s-{i}\""));
         await cluster.Agents[0].UntilBodyAsync("/v1/operator/autopilot/configuration", "\"MinQuorum\":3");
 
-        _objects["statefulsets"] = ["""{"spec": {"replicas": 1}}"""];
+        _api.Objects["statefulsets"] = ["""{"spec": {"replicas": 1}}"""];
 
         await cluster.Agents[0].UntilBodyAsync("/v1/status/peers", $"[\"{cluster.Agents[0].Address}:8300\"]");
         await cluster.Agents[0].UntilBodyAsync("/v1/operator/autopilot/configuration", "\"MinQuorum\":1");
@@ -87,13 +60,13 @@ public sealed class KubernetesTests : IAsyncDisposable
     public async Task Another_agent_goes_on_without_touching_what_the_first_has_written()
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
-        HostedAgent server = cluster.Agents[0], first = await cluster.AddAsync(isServer: false, settings: Settings(Sync));
+        HostedAgent server = cluster.Agents[0], first = await cluster.AddAsync(isServer: false, settings: _api.Settings(Sync));
         string written = (await server.UntilBodyAsync(Web, "10.0.0.1")).Body;
-        await cluster.AddAsync(isServer: false, settings: Settings(Sync));
+        await cluster.AddAsync(isServer: false, settings: _api.Settings(Sync));
 
         await first.StopAsync();
-        _objects["endpointslices"] = [Kube.Slice("web", "10.0.0.1"), Kube.Slice("db", "10.0.0.2")];
-        _objects["services"] = [Kube.Service("web"), Kube.Service("db")];
+        _api.Objects["endpointslices"] = [Kube.Slice("web", "10.0.0.1"), Kube.Slice("db", "10.0.0.2")];
+        _api.Objects["services"] = [Kube.Service("web"), Kube.Service("db")];
 
         await server.UntilBodyAsync("/v1/health/service/db-shop?passing", "10.0.0.2");
         Assert.Equal(written, (await server.GetAsync(Web)).Body);
@@ -102,22 +75,108 @@ public sealed class KubernetesTests : IAsyncDisposable
     [Fact]
     public async Task A_missing_right_is_a_finding_and_removes_nothing()
     {
-        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, settings: Settings(Sync));
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, settings: _api.Settings(Sync));
         HostedAgent server = cluster.Agents[0];
         await server.UntilBodyAsync(Web, "10.0.0.1");
 
-        _objects["endpointslices"] = null;
+        _api.Objects["endpointslices"] = null;
 
         await UntilFindingAsync(server, "The catalog sync fails: the API of Kubernetes answered 403 endpointslices is forbidden");
         Assert.Contains("10.0.0.1", (await server.GetAsync(Web)).Body);
     }
 
     [Fact]
+    public async Task A_sync_that_fails_shows_in_a_gauge()
+    {
+        _api.Objects["endpointslices"] = null;
+
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, settings: _api.Settings(Sync)
+            + """ telemetry { prometheus_retention_time = "1h" disable_hostname = true }""");
+
+        await cluster.Agents[0].UntilBodyAsync("/v1/agent/metrics?format=prometheus", "consul_kubernetes_duty_failing{duty=\"sync\"} 1");
+    }
+
+    [Fact]
+    public async Task Servers_go_on_with_their_node_after_a_restore_in_another_cluster()
+    {
+        byte[] snapshot;
+        await using (AgentCluster lost = await AgentCluster.StartAsync(servers: 1, settings: _api.Settings(Sync)))
+        {
+            await lost.Agents[0].UntilBodyAsync(Web, "10.0.0.1");
+            // Its session would hold the lock until its TTL has passed.
+            await lost.Agents[0].SendAsync("DELETE", "/v1/kv/praetor?recurse");
+            snapshot = (await lost.Agents[0].GetAsync("/v1/snapshot")).Bytes;
+        }
+
+        _api.BecomeAnotherCluster();
+        _api.Objects["endpointslices"] = [Kube.Slice("web", "10.0.0.2")];
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, settings: _api.Settings(Sync));
+        HostedAgent server = cluster.Agents[0];
+
+        Assert.Equal(200, (await server.SendAsync("PUT", "/v1/snapshot", snapshot)).Status);
+
+        await server.UntilAsync(
+            async () => (await server.GetAsync(Web)).Body is var now && now.Contains("10.0.0.2") && !now.Contains("10.0.0.1"), "one pod");
+    }
+
+    [Fact]
+    public async Task A_sync_with_a_new_node_name_removes_its_former_node()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
+        HostedAgent server = cluster.Agents[0];
+        HostedAgent first = await cluster.AddAsync(isServer: false, settings: _api.Settings("""sync { enabled = true, owner = "a" }"""));
+        await server.UntilBodyAsync(Web, "k8s-sync");
+        await first.StopAsync();
+
+        await cluster.AddAsync(isServer: false, settings: _api.Settings("""sync { enabled = true, owner = "a", node_name = "next" }"""));
+
+        await server.UntilAsync(async () => !(await server.GetAsync("/v1/catalog/nodes")).Body.Contains("k8s-sync"), "the removal");
+        Assert.Contains("\"Node\":\"next\"", (await server.GetAsync(Web)).Body);
+    }
+
+    [Fact]
+    public async Task An_instance_that_the_servers_refuse_keeps_no_dead_one_in_the_catalog()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, settings: _api.Settings(Sync));
+        await cluster.Agents[0].UntilBodyAsync(Web, "10.0.0.1");
+
+        _api.Objects["endpointslices"] = [Kube.Slice("web", "0.0.0.0")];
+
+        await cluster.Agents[0].UntilAsync(async () => (await cluster.Agents[0].JsonAsync(Web)).GetArrayLength() == 0, "no instance");
+    }
+
+    [Fact]
+    public async Task A_sync_without_an_agent_takes_the_instances_as_they_are_and_goes_on()
+    {
+        _api.Objects["pods"] = [Kube.Pod("connect-service-upstreams=db:1")];
+        string settings = _api.Settings("sync { enabled = true, mesh = true }");
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
+        HostedAgent server = cluster.Agents[0], first = await cluster.AddAsync(isServer: false, settings: settings);
+        await server.UntilBodyAsync(Web, "10.0.0.1");
+        await server.UntilBodyAsync("/v1/health/connect/web--shop?passing", "10.0.0.1");
+        string written = await InstancesAsync();
+        await first.StopAsync();
+        _api.Objects["services"] = [Kube.Service("web"), Kube.Service("db")];
+        _api.Objects["endpointslices"] = [Kube.Slice("web", "10.0.0.1"), Kube.Slice("db", "10.0.0.2")];
+        using var stop = new CancellationTokenSource();
+
+        var sync = server.RunUntilAsync(
+            stop.Token, "catalog", "sync", $"-config-file={_api.FileOf(settings, ".hcl")}", $"-status-addr={server.Address}:8080");
+
+        await server.UntilBodyAsync("/v1/health/service/db-shop?passing", "10.0.0.2");
+        await stop.CancelAsync();
+        Assert.Equal((0, written), ((await sync).Code, await InstancesAsync()));
+
+        async Task<string> InstancesAsync() =>
+            (await server.GetAsync(Web)).Body + (await server.GetAsync("/v1/health/connect/web--shop")).Body;
+    }
+
+    [Fact]
     public async Task A_failure_of_each_writer_in_turn_is_a_finding()
     {
-        _mayWatch = false;
+        _api.ForbidWatches();
 
-        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, clients: 2, settings: Settings(Sync));
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, clients: 2, settings: _api.Settings(Sync));
 
         await UntilFindingAsync(cluster.Agents[1], "is forbidden");
     }
@@ -125,11 +184,11 @@ public sealed class KubernetesTests : IAsyncDisposable
     [Fact]
     public async Task A_service_that_the_servers_refuse_holds_up_no_other()
     {
-        _objects["services"] = [Kube.Service("bad"), Kube.Service("web")];
-        _objects["endpointslices"] = [Kube.Slice("bad", "0.0.0.0"), Kube.Slice("web", "10.0.0.1")];
-        _objects["nodes"] = null;
+        _api.Objects["services"] = [Kube.Service("bad"), Kube.Service("web")];
+        _api.Objects["endpointslices"] = [Kube.Slice("bad", "0.0.0.0"), Kube.Slice("web", "10.0.0.1")];
+        _api.Objects["nodes"] = null;
 
-        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, settings: Settings(Sync));
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, settings: _api.Settings(Sync));
 
         await cluster.Agents[0].UntilBodyAsync(Web, "10.0.0.1");
         await UntilFindingAsync(cluster.Agents[0], "\"bad-shop\": Invalid service address");
@@ -144,7 +203,7 @@ public sealed class KubernetesTests : IAsyncDisposable
         await using AgentCluster cluster = await WithOldNodeAsync(meta);
         string before = (await cluster.Agents[0].GetAsync("/v1/catalog/node/k8s-sync")).Body;
 
-        await UntilFindingAsync(await cluster.AddAsync(isServer: false, settings: Settings(Sync)), finding);
+        await UntilFindingAsync(await cluster.AddAsync(isServer: false, settings: _api.Settings(Sync)), finding);
 
         Assert.Equal(before, (await cluster.Agents[0].GetAsync("/v1/catalog/node/k8s-sync")).Body);
     }
@@ -154,7 +213,7 @@ public sealed class KubernetesTests : IAsyncDisposable
     {
         await using AgentCluster cluster = await WithOldNodeAsync("""{"external-source": "kubernetes"}""");
 
-        await cluster.AddAsync(isServer: false, settings: Settings("sync { enabled = true, take_over = true }"));
+        await cluster.AddAsync(isServer: false, settings: _api.Settings("sync { enabled = true, take_over = true }"));
 
         await cluster.Agents[0].UntilBodyAsync(Web, "10.0.0.1");
         await cluster.Agents[0].UntilBodyAsync("/v1/catalog/service/old", "[]");
@@ -170,19 +229,9 @@ public sealed class KubernetesTests : IAsyncDisposable
         return cluster;
     }
 
-    private static Task UntilFindingAsync(HostedAgent agent, string text) => agent.UntilAsync(async () =>
+    internal static Task UntilFindingAsync(HostedAgent agent, string text) => agent.UntilAsync(async () =>
         System.Text.RegularExpressions.Regex.Replace((await agent.RunAsync("doctor")).Output, @"\s+", " ").Contains(text), text);
 
     private static async Task<string> ProbesAsync(HostedAgent agent) =>
         $"{(await agent.GetAsync("/v1/agent/live")).Status} {(await agent.GetAsync("/v1/agent/ready")).Status}";
-
-    private string Settings(string stanza)
-    {
-        string path = Path.Combine(_directory.Path, Path.GetRandomFileName());
-        File.WriteAllText(path, $$"""
-            {"current-context": "k", "contexts": [{"name": "k", "context": {"cluster": "k"} }],
-             "clusters": [{"name": "k", "cluster": {"server": "{{_api.Url}}"} }]}
-            """);
-        return $"kubernetes {{\nkubeconfig = \"{path}\"\n{stanza}\n}}";
-    }
 }

@@ -50,13 +50,13 @@ internal sealed class CatalogSyncCommand : ClientCommand
     {
         if (call.TooMany(0) is { } surplus)
             return call.Io.Fail(surplus);
-        if (!GoAddress.TryParseEndPoint(_status.Get(call.Flags), out IPEndPoint? status))
-            return call.Io.Fail($"-status-addr {GoQuote.Quote(_status.Get(call.Flags))} is not ip:port");
         var input = new ConfigInput { Paths = Array.ConvertAll(_files.Get(call.Flags), call.Io.PathOf) };
         if (ConfigLoader.LoadKubernetes(input, out KubernetesSettings settings) is { } wrong)
             return call.Io.Fail($"Error in the configuration: {wrong}");
         if (Client.Resolve(call, withToken: true, out ClientSettings servers) is { } unresolved)
             return call.Io.Fail(ConnectErrorPrefix + unresolved);
+        if (!GoAddress.TryParseEndPoint(_status.Get(call.Flags), out IPEndPoint? status))
+            return call.Io.Fail($"-status-addr {GoQuote.Quote(_status.Get(call.Flags))} is not ip:port");
         using var client = new RenewedClient(settings.SyncToken.Length > 0 ? servers with { Token = settings.SyncToken } : servers);
         using var interrupts = new Interrupts(cancellation);
         Task serving = ServeAsync(call.Io, settings, new Followers(client.AskAsync, call.Io.Time).AskAsync, status, interrupts.Token);

@@ -26,7 +26,8 @@ volumeMounts: [{name: praetor-login, mountPath: /praetor}]
 {{- define "praetor.redirector" }}
 name: praetor-redirect
 image: {{ include "praetor.image" . }}
-command: [praetor, connect, redirect-traffic, -proxy-uid=5995, -proxy-inbound-port=20000, -exclude-inbound-port=20100, -ipv6]
+# As the first process of its container, praetor would not get the exit code of nft: the runtime collects all children there.
+command: [tini, --, praetor, connect, redirect-traffic, -proxy-uid=5995, -proxy-inbound-port=20000, -exclude-inbound-port=20100, -ipv6]
 args: >-
   =[]
   {{- range list "inbound-port" "outbound-port" "outbound-cidr" "uid" }}

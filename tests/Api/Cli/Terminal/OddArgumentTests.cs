@@ -19,6 +19,7 @@ public sealed partial class OddArgumentTests
         ["acl auth-method create"] = "-name=a -type=jwt",
         ["acl templated-policy preview"] = "-name=a",
         ["agent"] = "-log-level=refused -bind=127.0.0.1",
+        ["catalog sync"] = "-status-addr=refused",
         ["connect envoy"] = "-bootstrap -proxy-id=a",
         ["intention create"] = "-file",
         ["login"] = "-method=a -bearer-token-file=FILE -token-sink-file=FILE",

@@ -1,8 +1,8 @@
 using System.Text;
 using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Integrations.Kubernetes;
+using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Datacenters;
-using Praetor.Tests.Agent;
 using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.Support;
 
@@ -19,18 +19,18 @@ public sealed class CatalogSyncTests
         var kubernetes = new KubernetesClient(_ => Task.FromResult(KubernetesCluster.Of(api.Url, "t", null)), time);
         var writer = new SyncLock(Answer, "k8s-sync", "n1", TimeSpan.FromSeconds(10), time);
         bool hasReadLate = false;
-        var sync = new CatalogSync(new SyncRules(), kubernetes, new FakeCatalog(), TokenOfRead, writer, time);
+        var sync = new CatalogSync(new SyncRules(), kubernetes, Answer, Read, writer, time);
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sync.RunAsync(() => { }, ended.Token));
 
         Assert.False(hasReadLate);
 
         // Like a leader, this catalog answers a cancelled read. The exception ends a loop that would otherwise spin.
-        string TokenOfRead()
+        ValueTask<NodeReading> Read(bool isWhole, CancellationToken cancellation)
         {
             hasReadLate = ended.IsCancellationRequested;
             ended.Token.ThrowIfCancellationRequested();
-            return "";
+            return new(new NodeReading(1, null));
         }
 
         ValueTask<DatacenterAnswer> Answer(DatacenterRequest request, CancellationToken _)

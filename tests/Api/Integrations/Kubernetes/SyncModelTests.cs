@@ -39,7 +39,7 @@ public class SyncModelTests
 
         Assert.Equal(("web-shop-eb33e6c8b9a8", "shop/web-shop-eb33e6c8b9a8"), (instance.Service.Id, instance.CheckId));
         Assert.Equal(["k8s", "a", "b,c"], instance.Service.Tags!);
-        Assert.Equal("kubernetes  shop 80 90 Pod pod n1", string.Join(' ', instance.Service.Meta!.Values));
+        Assert.Equal("kubernetes  shop 8080 9090 Pod pod n1", string.Join(' ', instance.Service.Meta!.Values));
     }
 
     [Theory]
@@ -80,6 +80,42 @@ public class SyncModelTests
 
         Take(model, Kube.Service("other"), isGone: true);
         HasOnly(SyncStep.Delete);
+    }
+
+    [Fact]
+    public void Services_that_all_ask_for_a_name_share_it_without_a_problem() =>
+        Assert.Empty(Model(Kube.Service("blue", annotation: "name=web"), Kube.Service("green", annotation: "name=web")).Problems());
+
+    [Fact]
+    public void A_name_that_is_too_long_for_DNS_is_a_problem() =>
+        Assert.Contains("too long for DNS", Assert.Single(Model(Kube.Service(new string('a', 59))).Problems()));
+
+    [Theory]
+    [InlineData("ClusterIP", "", "http=8080! admin=9090")]
+    [InlineData("ClusterIP", "port=admin", "http=8080 admin=9090!")]
+    [InlineData("ClusterIP", "port=9090", "http=8080 admin=9090!")]
+    [InlineData("ClusterIP", "port=1234", "")]
+    [InlineData("NodePort", "", "http=30080! admin=30090")]
+    [InlineData("LoadBalancer", "", "http=80! admin=90")]
+    public void Several_ports_are_named_with_their_numbers_at_the_address(string type, string annotation, string expected)
+    {
+        SyncModel model = Model(Kube.Service("web", type, annotation: annotation), Kube.Slice("web", "10.0.0.1"));
+
+        ServicePort[] ports = model.NextChanges(1)[0].Instance.Service.Ports ?? [];
+
+        Assert.Equal(expected, string.Join(' ', ports.Select(port => $"{port.Name}={port.Port}{(port.IsDefault ? "!" : "")}")));
+    }
+
+    [Theory]
+    [InlineData("10.0.0.3 10.0.0.4")]
+    [InlineData("10.0.0.1! 10.0.0.2! 10.0.0.3 10.0.0.4")]
+    public void New_instances_pass_before_old_ones_are_withdrawn(string addresses)
+    {
+        SyncModel model = Written(Model(Kube.Service("web"), Kube.Slice("web", "10.0.0.1 10.0.0.2")));
+
+        Take(model, Kube.Slice("web", addresses));
+
+        Assert.Equal([false, false, true, true], model.NextChanges(9).Select(change => change.Withdraws));
     }
 
     [Fact]
