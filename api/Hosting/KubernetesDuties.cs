@@ -69,7 +69,11 @@ internal sealed class KubernetesDuties(AgentContext context) : IAsyncDisposable
     private void StartSync(IDatacenter datacenter)
     {
         string Token() => Texts.FirstOf(Settings.SyncToken, context.Tokens.OfAgent);
-        SyncRules rules = Settings.Sync with { IsInServers = context.Config.Server };
+        SyncRules rules = Settings.Sync with
+        {
+            IsInServers = context.Config.Server,
+            HasOneNode = Settings is { StatefulSetPod.Length: > 0, Sync.Owner.Length: > 0 },
+        };
         TimeSpan ttl = TimeSpan.FromSeconds(Math.Max(10, context.Config.SessionTtlMin.TotalSeconds));
         DatacenterCall ask = CallOf(datacenter, Token);
         var writer = new SyncLock(ask, rules.NodeName, context.Config.NodeName, ttl, context.Time);

@@ -25,7 +25,14 @@ public static partial class CatalogJson
     public static void RegisteredService(GoJsonWriter json, ServiceRecord service) =>
         NodeService(json, service, service.Tags ?? [], service.GivenPort);
 
-    /// <summary>The same with this port and these tags, which transactions show as null if none were given.</summary>
+    /// <summary>
+    /// Returns the <c>Port</c> of answers that leave it out beside named ports. Instances of the Kubernetes sync keep it, because readers
+    /// knew them before they had named ports.
+    /// </summary>
+    public static int ListedPort(ServiceRecord service) =>
+        service.Ports is not null && service.Meta?.ContainsKey("external-k8s-owner") == true ? service.Port : service.GivenPort;
+
+    /// <summary>A service with this port and these tags, which transactions show as null if none were given.</summary>
     [Mapping(Except = "Node", Order = LeaseLast)]
     public static partial void NodeService(GoJsonWriter json, ServiceRecord service, string[]? tags, int port);
 

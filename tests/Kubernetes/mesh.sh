@@ -56,11 +56,13 @@ add_second_service() {
   started twins
 }
 
-# The file ok decides its readiness.
+# The file ok decides its readiness, and needs the header.
 add_probed() {
-  app='args: [sh, -c, "touch /tmp/ok; exec busybox httpd -f -p 8080 -h /tmp"], ports: [{name: http, containerPort: 8080}],
+  app='args: [sh, -c, "touch /tmp/ok; echo /:a:b >/tmp/users; exec busybox httpd -f -p 8080 -h /tmp -c /tmp/users"],
+    ports: [{name: http, containerPort: 8080}],
     startupProbe: {tcpSocket: {port: http}, periodSeconds: 1}, livenessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1},
-    readinessProbe: {httpGet: {path: "/ok?a=b", port: http}, periodSeconds: 1}' add_pod probed other
+    readinessProbe: {httpGet: {path: "/ok?a=b", port: http, httpHeaders: [{name: Authorization, value: "Basic YTpi"}]},
+      periodSeconds: 1}' add_pod probed other
   started probed
 }
 

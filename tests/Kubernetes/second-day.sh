@@ -109,7 +109,7 @@ outage() {
 
 # host_settings ADDRESS...: the file of the guide, for servers at these addresses.
 host_settings() {
-  sed -n '/^    retry_join/,/^$/p' "$chart/../../Guides/kubernetes.md" | sed -e "s|GOSSIP-KEY|$(secret_of gossip-key)|" \
+  sed -n '/^retry_join/,/^tls /p' "$chart/../../Guides/kubernetes.md" | sed -e "s|GOSSIP-KEY|$(secret_of gossip-key)|" \
     -e "s/CLIENT-TOKEN/$(secret_of client-token)/" -e "s/DNS-TOKEN/$(secret_of dns-token)/" -e "s|/etc/consul.d|$work/cluster|" \
     -e "s/NODE1/$1/" -e "s/NODE2/$2/" -e "s/NODE3/$3/"
 }

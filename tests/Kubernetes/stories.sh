@@ -208,7 +208,7 @@ previous() {
   local instances
   instances=$(created_web)
   start_writes
-  check "the upgrade" planned 3 upgrade --set image.tag=
+  check "the upgrade" planned 3 helm upgrade praetor "$chart" --wait --reuse-values --set image.tag=
   stop_writes
   check "the sync has removed no instance" is "$instances" created_web
   check "it follows a change" kubectl -n shop scale deployment web --replicas=3

@@ -55,10 +55,27 @@ interrupt_rotation() {
 
 lose_log() {
   ssh s3 systemctl stop consul
-  ssh s3 'find /opt/consul/praetor-move/raft -name "*.log" -delete'
+  ssh s3 'find /opt/consul/praetor-move/raft -mindepth 1 -delete'
   start s3
 }
 
+two_services() {
+  local rest
+  rest="name = \"db\", token = \"$(token_for db)\""
+  setting c2 "services = [{ id = \"$1\", port = 1, $rest }, { id = \"$2\", port = 2, $rest }]"
+  reload c2
+}
+
+hang_handler() {
+  # shellcheck disable=SC2016  # the handler expands it
+  local args='["sh", "-c", "[ -e /opt/consul/handler ] || { echo $$ >/opt/consul/handler; exec sleep 1d; }"]'
+  setting c2 "watches = [{ type = \"key\", key = \"watched\", token = \"$(<cluster/management.token)\", args = $args }]"
+  reload c2
+  eventually test -s c2/opt/consul/handler
+  praetor kv put watched changed
+}
+
+end_handler() { kill "$(<c2/opt/consul/handler)"; }
 misplace_server() { at s1 PUT catalog/register '{\"Node\": \"s2\", \"Address\": \"10.0.0.77\"}'; }
 set_backups_mode() { for host in "${servers[@]}"; do ssh "$host" chmod "$1" /opt/consul/backups; done; }
 
@@ -80,12 +97,12 @@ of_secrets() {
     "setting c1 'acl { tokens { agent = \"$(token_for other)\" } }' && ssh c1 'systemctl restart consul'" 'setting c1 && restart c1'
   remedy s1 'refused the files of TLS' 'keep c2 agent.pem && echo torn >c2/etc/consul.d/agent.pem && reload c2' \
     'correct c2 agent.pem && reload c2'
-  remedy s1 "lack the CA of a server's certificate" trust_other_ca 'praetor init -sync'
+  remedy s1 'refused the files of TLS' trust_other_ca 'praetor init -sync'
   remedy s1 'The certificate of tls' 'give_certificate s2 5' 'give_certificate s2 365'
 }
 
 of_settings() {
-  remedy c2 'not in effect before a restart' "setting c2 'ports { grpc = 8502 }' && reload c2" 'restart c2'
+  remedy c2 'not in effect before a restart' "setting c2 'ports { https = 8501 }' && reload c2" 'restart c2'
   remedy c2 'has no effect' "setting c2 'kubernetes { sync { tag = \"a\" } }' && restart c2" 'setting c2 && restart c2'
   remedy c2 'accepted without encryption' "setting c2 'encrypt_verify_incoming = false' && restart c2" 'setting c2 && restart c2'
   remedy c2 'lack TLS or its verification' "setting c2 'verify_server_hostname = false' && restart c2" 'setting c2 && restart c2'
@@ -96,12 +113,8 @@ of_settings() {
 
 of_registrations() {
   remedy s1 'An agent is out of sync' 'service_with other' 'service_with db'
-  remedy c2 'An ID is repeated' \
-    "setting c2 'checks = [{ id = \"a\", name = \"a\", ttl = \"1h\" }, { id = \"a\", name = \"b\", ttl = \"1h\" }]' && reload c2" \
-    "sed -i 's/id = .a., name = .b./id = \"b\", name = \"b\"/' c2/etc/consul.d/zz.hcl && reload c2"
-  remedy c2 'A watch waits for a handler' \
-    "setting c2 'watches = [{ type = \"nodes\", args = [\"sh\", \"-c\", \"echo \$\$ >/opt/consul/handler; exec sleep 1d\"] }]' && reload c2" \
-    'kill "$(<c2/opt/consul/handler)"'
+  remedy c2 'An ID is repeated' 'two_services a a' 'two_services a b'
+  remedy c2 'A watch waits for a handler' hang_handler end_handler
   setting c2
   reload c2
 }

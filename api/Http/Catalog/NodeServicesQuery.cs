@@ -84,7 +84,8 @@ internal sealed class NodeServicesQuery(string nodeOrIdPrefix, bool asList, Filt
                 json.Name(service.Id);
             else if (IsMerged)
                 service = CentralConfigRead.Merge(root, service);
-            CatalogJson.RegisteredService(json, IsForWan ? WanAddresses.Of(service) : service);
+            service = IsForWan ? WanAddresses.Of(service) : service;
+            CatalogJson.NodeService(json, service, service.Tags ?? [], CatalogJson.ListedPort(service));
         }
     }
 

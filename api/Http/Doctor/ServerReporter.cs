@@ -36,9 +36,11 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
         if (verdict.IsAdmitted)
             server.CheckSnapshot();
         List<Symptom> symptoms = verdict.IsAdmitted ? await Symptoms(verdict.Caller!.Authorizer).ConfigureAwait(false) : [];
+        var lately = TimeSpan.FromSeconds(Thresholds.UnheardSeconds);
+        List<string> answering = await server.AnsweringAsync(lately).ConfigureAwait(false);
         ConsensusStatus status = server.Status;
         string[] unheard = [.. status.Servers.Select(static peer => peer.Id)
-            .Where(id => id != status.ServerId && !server.HasHeardFrom(id, TimeSpan.FromSeconds(Thresholds.UnheardSeconds)))];
+            .Where(id => id != status.ServerId && !answering.Contains(id) && !server.HasHeardFrom(id, lately))];
         return new ServerReport(server.LeaderId ?? "", status.Term, status.LastLogIndex, status.Servers, unheard)
         {
             Faults = await server.FaultsAsync().ConfigureAwait(false),

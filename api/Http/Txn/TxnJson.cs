@@ -38,7 +38,7 @@ internal static class TxnJson
         else if (result.Service is { } service)
         {
             json.Name("Service"u8);
-            CatalogJson.NodeService(json, service, service.Tags, service.GivenPort);
+            CatalogJson.NodeService(json, service, service.Tags, CatalogJson.ListedPort(service));
         }
         else
         {

@@ -149,22 +149,21 @@ internal sealed class CatalogSync(
             {
                 await CompareAsync(node, cancellation);
                 repair = time.Delay(s_repairPeriod, cancellation);
-                // Without an owner of their own, two syncs of one cluster look alike.
-                mayHaveFormerNodes = rules.Owner.Length > 0;
+                mayHaveFormerNodes = rules.HasOneNode;
             }
 
             Task changed = _changed.Next;
             List<SyncChange> changes;
+            bool isWhole;
             lock (_gate)
-                changes = _model.NextChanges(ChangesTogether);
+                (changes, isWhole) = (_model.NextChanges(ChangesTogether), mayHaveFormerNodes && _model.IsWhole);
             HashSet<Refusal> refused = [];
             foreach (SyncChange[] together in changes.Chunk(ChangesTogether))
                 await WriteAsync(together, refused, cancellation);
             if (changes.Count > 0)
                 continue;
-            if (mayHaveFormerNodes)
-                _formerNodeFailure = await TryRemoveFormerAsync(node, cancellation);
-            mayHaveFormerNodes = false;
+            if (isWhole)
+                (_formerNodeFailure, mayHaveFormerNodes) = (await TryRemoveFormerAsync(node, cancellation), false);
             await Task.WhenAny(changed, repair).Unwrap().WaitAsync(cancellation);
         }
     }

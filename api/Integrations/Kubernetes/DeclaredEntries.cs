@@ -53,6 +53,9 @@ internal sealed class DeclaredEntries(string configMap, string datacenter, Serve
 
     private static string NameOf(ConfigEntry entry) => $"{entry.Kind.Name}/{entry.Name}";
 
+    private static bool MayDeny(ConfigEntry entry) =>
+        entry is ServiceIntentions intentions && intentions.Sources?.Any(static source => source.Action != "allow") == true;
+
     /// <summary>The first round waits for the watch, whose failure must not look like a recovery.</summary>
     private async Task KeepAsync(Action works, CancellationToken cancellation)
     {
@@ -75,14 +78,27 @@ internal sealed class DeclaredEntries(string configMap, string datacenter, Serve
                 faults.Add($"{NameOf(entry)} is listed twice");
         }
 
-        foreach (ConfigEntry gone in stored.Values.Where(entry => entry.Meta?.GetValueOrDefault(OwnerKey) == datacenter))
-            writes[NameOf(gone)] = new("DELETE", $"/v1/config/{gone.Kind.Name}/{Uri.EscapeDataString(gone.Name)}");
-        faults.AddRange(await SendAsync(writes, cancellation));
-        if (faults.Count > 0)
-            throw new IOException(string.Join("; ", faults.Take(MaxNamed)));
+        List<ConfigEntry> gone = [.. stored.Values.Where(entry => entry.Meta?.GetValueOrDefault(OwnerKey) == datacenter)];
+        AddDeletions(gone.Where(static entry => !MayDeny(entry)));
+        List<string> refusals = await SendAsync(writes, cancellation);
+        // A refused entry may be a misspelt one that denies, whose stored form must then stay.
+        if (!writes.Values.Any(static write => write.Method == "PUT"))
+        {
+            AddDeletions(gone.Where(MayDeny));
+            refusals = await SendAsync(writes, cancellation);
+        }
+
+        if (faults.Count + refusals.Count > 0)
+            throw new IOException(string.Join("; ", faults.Concat(refusals).Take(MaxNamed)));
+
+        void AddDeletions(IEnumerable<ConfigEntry> entries)
+        {
+            foreach (ConfigEntry entry in entries)
+                writes[NameOf(entry)] = new("DELETE", $"/v1/config/{entry.Kind.Name}/{Uri.EscapeDataString(entry.Name)}");
+        }
     }
 
-    /// <summary>An entry can need another one, so what is refused is sent again while others succeed. Returns the refusals.</summary>
+    /// <summary>An entry can need another one, so the refused are sent again while others succeed. Leaves those, and says why.</summary>
     private async Task<List<string>> SendAsync(Dictionary<string, DatacenterRequest> writes, CancellationToken cancellation)
     {
         while (true)

@@ -16,7 +16,7 @@ internal static class MeshLogin
          "Config": {"InCluster": true, "BoundAudiences": ["praetor-mesh"], "EndWithPod": true, "IgnoreServiceName": true} }
         """;
 
-    /// <summary>Creates what is missing. What an operator has changed stays.</summary>
+    /// <summary>Creates what is missing, also after a restore. A method or rule that exists stays as it is.</summary>
     /// <param name="ask">Asks the servers, with a management token.</param>
     /// <param name="cancellation">Ends it.</param>
     /// <exception cref="IOException">The servers refuse.</exception>

@@ -1,6 +1,6 @@
 namespace Praetor.Api.Integrations.Kubernetes;
 
-/// <summary>The name of a pod in the mesh (kubernetes 6.1). The sync, the rule of its login and its sidecar must agree on it. Pure.</summary>
+/// <summary>The name of a pod in the mesh (kubernetes 6.1). The sync, its login and its sidecar must agree on it. Pure.</summary>
 internal static class PodIdentity
 {
     public const string BindName = $"${{serviceaccount.name}}{Separator}${{serviceaccount.namespace}}";

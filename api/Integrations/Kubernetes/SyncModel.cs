@@ -39,6 +39,9 @@ internal sealed class SyncModel(SyncRules rules)
     private readonly Queue<string> _marked = new();
     private bool _hasNodes;
 
+    /// <summary>True if the catalog has all that it should, once there are no further changes.</summary>
+    public bool IsWhole => _refusals.Count == 0 && (_hasNodes || !NodePorts().Any());
+
     public void Take(KubeService source, bool isGone)
     {
         if (_services.Remove(source.Key, out SyncedService? old))
@@ -236,25 +239,23 @@ internal sealed class SyncModel(SyncRules rules)
                     own[instance.Service.Id] = instance;
             }
 
-            foreach (SyncedInstance instance in own.Values)
-                Want(wanted.ContainsKey(instance.Service.Id) ? instance.Apart(key) : instance);
+            foreach (SyncedInstance instance in own.Values.Select(each => wanted.ContainsKey(each.Service.Id) ? each.Apart(key) : each))
+            {
+                if (_foreign.Contains(instance.Service.Id))
+                    Refused(name, $"another writer has registered the ID {GoQuote.Quote(instance.Service.Id)}");
+                else
+                    wanted[instance.Service.Id] = instance;
+            }
         }
 
+        // Any pod may register instances of its own service on the node. One with the ID of another pod must not keep that out.
         foreach (SyncedInstance instance in _podsOf[name].SelectMany(key => _pods[key].Instances))
         {
             if (s_anyCase.Equals(instance.Service.Name, name))
-                Want(instance);
+                wanted[instance.Service.Id] = instance;
         }
 
         return wanted;
-
-        void Want(SyncedInstance instance)
-        {
-            if (_foreign.Contains(instance.Service.Id))
-                Refused(name, $"another writer has registered the ID {GoQuote.Quote(instance.Service.Id)}");
-            else
-                wanted[instance.Service.Id] = instance;
-        }
     }
 
     private void MarkService(string key)

@@ -89,15 +89,13 @@ internal sealed class SyncNode(SyncRules rules, DatacenterCall ask, SyncLock wri
     private void RefuseForeign(NodeRecord? node)
     {
         string? owner = MetaOf(node, SyncedInstance.OwnerKey);
-        bool isOfSync = MetaOf(node, SyncedInstance.SourceKey) == SyncedInstance.Source;
+        bool isOfHashiCorp = owner is null && MetaOf(node, SyncedInstance.SourceKey) == SyncedInstance.Source;
         bool isOfServers = rules.IsInServers && MetaOf(node, WriterKey) == Servers;
-        bool isTakenOver = rules.TakesOver && isOfSync && (owner is null || rules.IsInServers);
-        if (node is null || owner == rules.Owner || isOfServers || isTakenOver)
+        if (node is null || owner == rules.Owner || isOfServers || (isOfHashiCorp && rules.TakesOver))
             return;
-        throw new IOException($"the node {GoQuote.Quote(node.Name)} " + (isOfSync && owner is null
+        throw new IOException($"the node {GoQuote.Quote(node.Name)} " + (isOfHashiCorp
             ? "belongs to HashiCorp's sync: stop that, and set kubernetes.sync.take_over"
             : $"belongs to {(owner is null ? "another writer" : $"the sync of {GoQuote.Quote(owner)}")}: "
-                + $"if that is gone, {(rules.IsInServers && isOfSync ? "set kubernetes.sync.take_over" : "deregister the node")}; "
-                + "otherwise choose another kubernetes.sync.node_name"));
+                + "if that is gone, deregister the node; otherwise choose another kubernetes.sync.node_name"));
     }
 }

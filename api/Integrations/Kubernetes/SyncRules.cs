@@ -58,6 +58,9 @@ public sealed record SyncRules
     /// <summary>The writers are the servers, so their node stays theirs in whichever cluster they run.</summary>
     internal bool IsInServers { get; init; }
 
+    /// <summary>No other sync has this owner, so another node with it is a former one. Hand-made settings may share an owner.</summary>
+    internal bool HasOneNode { get; init; }
+
     /// <summary>True if a namespace is synced.</summary>
     internal bool Covers(string @namespace) => !Denied.Contains(@namespace) && Allowed.Any(each => each == "*" || each == @namespace);
 }

@@ -78,7 +78,8 @@ internal sealed class SyncedPod
         ServiceUpstream[]? upstreams = null;
         _annotations.Get("connect-service-upstreams", "is no list of NAME:PORT, each with a port of its own",
             text => (upstreams = PodUpstreams.Parse(text)) is not null);
-        _notes.AddRange(_annotations.Unread.Except(s_ofPolicy).Select(static key => $"{Annotations.Prefix}{key} has no effect"));
+        IEnumerable<string> idle = _annotations.Unread.Except(Source.IsRedirected ? s_ofPolicy : []);
+        _notes.AddRange(idle.Select(static key => $"{Annotations.Prefix}{key} has no effect"));
         Dictionary<string, string> meta = new(service.Meta!);
         Tell(meta, FaultKey, _faults);
         Tell(meta, NoteKey, _notes);
@@ -109,7 +110,8 @@ internal sealed class SyncedPod
         if (Source.IsOnHostNetwork)
             _faults.Add("a pod with hostNetwork cannot have a sidecar");
         _annotations.Flag("connect-inject");
-        _annotations.Flag("transparent-proxy");
+        if (_annotations.Flag("transparent-proxy") == true && Source is { IsRedirected: false, IsOnHostNetwork: false })
+            _faults.Add($"the annotation {Annotations.Prefix}transparent-proxy needs the init container praetor-redirect");
         _annotations.Get("connect-service", $"cannot change its name {name}, which follows its service account and namespace",
             text => text == name || text == Source.Account);
     }

@@ -76,8 +76,9 @@ internal sealed class SyncedService
 
     private IEnumerable<SyncedInstance> InstancesIn(KubeSlice slice, IReadOnlyDictionary<string, KubeNode> nodes)
     {
+        int InSlice(KubePort port) => Array.Find(slice.Ports, each => each.Name == port.Name)?.Port ?? 0;
         ServiceRecord model = NeedsNodes ? ModelWith(static port => port.NodePort)
-            : ModelWith(port => Array.Find(slice.Ports, each => each.Name == port.Name)?.Port ?? 0, slice.Ports.FirstOrDefault()?.Port ?? 0);
+            : ModelWith(InSlice, otherwise: slice.Ports.FirstOrDefault()?.Port ?? 0);
         return slice.Endpoints.Select(endpoint =>
             Of(model, endpoint.Address, NeedsNodes ? AddressOf(nodes.GetValueOrDefault(endpoint.Node)) : endpoint.Address, endpoint));
     }
@@ -93,7 +94,7 @@ internal sealed class SyncedService
         foreach (KubePort port in present.Where(port => Annotations.Fits(meta, $"port-{port.Name}", "")))
             meta[$"port-{port.Name}"] = numberOf(port).ToString(CultureInfo.InvariantCulture);
         var model = new ServiceRecord { Name = Name, Tags = _tags, Port = chosen, Meta = meta, Weights = _weights };
-        // A single port stays in Port, which some answers leave out beside named ones.
+        // A single port needs no name to be found.
         KubePort? first = Array.Find(present, port => numberOf(port) == chosen && (_fixedPort is not null || port == _port));
         return present.Length < 2 || first is null ? model
             : model.WithPorts(Array.ConvertAll(present, port => new ServicePort(port.Name, numberOf(port), IsDefault: port == first)));

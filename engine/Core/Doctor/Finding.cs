@@ -40,7 +40,6 @@ public static class Topics
 {
     internal const string Members = "members";
     internal const string Versions = "versions";
-    internal const string Ports = "ports";
     internal const string Clock = "clock";
     internal const string Disk = "disk";
     internal const string Sync = "sync";
@@ -55,6 +54,9 @@ public static class Topics
 
     /// <summary>Its findings name the servers that are missing, behind or without a vote, and all of them during an election.</summary>
     public const string Quorum = "quorum";
+
+    /// <summary>Its findings name the members that the asked agent cannot reach, though others can.</summary>
+    public const string Ports = "ports";
 
     /// <summary>The topics of secrets, by which a rotation is judged.</summary>
     public const string Certificates = "certificates", Tokens = "tokens", Encryption = "encryption";

@@ -90,6 +90,19 @@ public sealed partial class ServerRuntime
         return faults;
     });
 
+    /// <summary>Returns the followers that have recently answered this server; none unless it leads.</summary>
+    public Task<List<string>> AnsweringAsync(TimeSpan within) => _raftLoop.InspectAsync(raft =>
+    {
+        List<string> answering = [];
+        foreach (PeerView peer in raft.Peers)
+        {
+            if (_raftLoop.NowMs - peer.LastContactMs <= within.TotalMilliseconds)
+                answering.Add(peer.Id);
+        }
+
+        return answering;
+    });
+
     /// <summary>Called by the apply loop before the writers of a batch get their results.</summary>
     private void OnPublished(StateRoot root)
     {

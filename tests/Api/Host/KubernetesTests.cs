@@ -120,18 +120,33 @@ public sealed class KubernetesTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_sync_with_a_new_node_name_removes_its_former_node()
+    public async Task Servers_of_a_StatefulSet_remove_the_node_of_an_earlier_name()
     {
-        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, settings: _api.Settings(
+            """stateful_set_pod = "a/s-0", sync { enabled = true, owner = "a", node_name = "next" }"""));
         HostedAgent server = cluster.Agents[0];
-        HostedAgent first = await cluster.AddAsync(isServer: false, settings: _api.Settings("""sync { enabled = true, owner = "a" }"""));
-        await server.UntilBodyAsync(Web, "k8s-sync");
-        await first.StopAsync();
+        await server.UntilBodyAsync(Web, "10.0.0.1");
+        foreach (string owner in (string[])["a", "b"])
+        {
+            string node = $$"""{"Node": "of-{{owner}}", "Address": "a", "NodeMeta": {"external-k8s-owner": "u-1 {{owner}}"} }""";
+            Assert.Equal(200, (await server.SendAsync("PUT", "/v1/catalog/register", node)).Status);
+        }
 
-        await cluster.AddAsync(isServer: false, settings: _api.Settings("""sync { enabled = true, owner = "a", node_name = "next" }"""));
+        // The writer begins anew.
+        await server.SendAsync("DELETE", "/v1/kv/praetor?recurse");
 
-        await server.UntilAsync(async () => !(await server.GetAsync("/v1/catalog/nodes")).Body.Contains("k8s-sync"), "the removal");
-        Assert.Contains("\"Node\":\"next\"", (await server.GetAsync(Web)).Body);
+        await server.UntilAsync(async () => !(await server.GetAsync("/v1/catalog/nodes")).Body.Contains("of-a"), "the removal");
+        Assert.Contains("of-b", (await server.GetAsync("/v1/catalog/nodes")).Body);
+    }
+
+    [Fact]
+    public async Task An_instance_with_named_ports_still_shows_its_port_in_the_list_of_its_node()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, settings: _api.Settings(Sync));
+
+        Reply listed = await cluster.Agents[0].UntilBodyAsync("/v1/catalog/node-services/k8s-sync", "\"Ports\"");
+
+        Assert.Contains("\"Port\":8080,\"Ports\"", listed.Body);
     }
 
     [Fact]

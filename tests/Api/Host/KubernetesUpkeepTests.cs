@@ -91,6 +91,21 @@ public sealed class KubernetesUpkeepTests : IAsyncDisposable
         Assert.Equal(before, (await server.GetAsync("/v1/config/service-defaults")).Body);
     }
 
+    [Theory]
+    [InlineData("deny", 200)]
+    [InlineData("allow", 404)]
+    public async Task A_misspelt_kind_takes_away_an_allow_but_no_deny(string action, int status)
+    {
+        string list = $$"""[{"Kind": "service-intentions", "Name": "db", "Sources": [{"Name": "web", "Action": "{{action}}"}]}]""";
+        await using AgentCluster cluster = await WithEntriesAsync(list);
+        await cluster.Agents[0].UntilBodyAsync("/v1/config/service-intentions", action);
+
+        List(list.Replace("intentions", "intention", StringComparison.Ordinal));
+
+        await UntilFindingAsync(cluster.Agents[0], "service-intention/db is refused");
+        Assert.Equal(status, (await cluster.Agents[0].GetAsync("/v1/config/service-intentions/db")).Status);
+    }
+
     private void List(string entries) =>
         _api.Objects["configmaps"] = [$$"""{"data": {"entries.json": {{JsonSerializer.Serialize(entries)}} } }"""];
 

@@ -11,6 +11,7 @@ using Praetor.Api.Logging;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Requests;
 using Praetor.Api.ProxyFeed;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Telemetry;
@@ -57,7 +58,10 @@ internal sealed class CatalogSyncCommand : ClientCommand
             return call.Io.Fail(ConnectErrorPrefix + unresolved);
         if (!GoAddress.TryParseEndPoint(_status.Get(call.Flags), out IPEndPoint? status))
             return call.Io.Fail($"-status-addr {GoQuote.Quote(_status.Get(call.Flags))} is not ip:port");
-        using var client = new RenewedClient(settings.SyncToken.Length > 0 ? servers with { Token = settings.SyncToken } : servers);
+        // The kubelet replaces the file of a token.
+        string Token() => Texts.FirstOf(
+            settings.SyncToken, (Client.Resolve(call, withToken: true, out ClientSettings now) is null ? now : servers).Token);
+        using var client = new RenewedClient(servers with { TokenSource = Token });
         using var interrupts = new Interrupts(cancellation);
         Task serving = ServeAsync(call.Io, settings, new Followers(client.AskAsync, call.Io.Time).AskAsync, status, interrupts.Token);
         await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -68,7 +72,7 @@ internal sealed class CatalogSyncCommand : ClientCommand
 
     private async Task ServeAsync(CliIo io, KubernetesSettings settings, DatacenterCall ask, IPEndPoint status, CancellationToken stopping)
     {
-        (TimeProvider time, SyncRules rules) = (io.Time, settings.Sync);
+        (TimeProvider time, SyncRules rules) = (io.Time, settings.Sync with { HasOneNode = settings.Sync.Owner.Length > 0 });
         using var log = new AgentLog([io.StandardOutput], LogLevel.Information, json: false, time);
         log.Start();
         using Meter meter = new("Praetor"), ofPages = new("Praetor");

@@ -28,9 +28,13 @@
   {{- toPrettyJson $config }}
 {{- end }}
 
+{{- define "praetor.join" }}
+  {{- .Values.client.join | default (list (printf "%s-server.%s.svc" .Release.Name .Release.Namespace)) | toJson }}
+{{- end }}
+
 {{- define "praetor.commonConfig" }}
 datacenter: {{ quote .Values.datacenter }}
-retry_join: {{ .Values.client.join | default (list (printf "%s-server.%s.svc" .Release.Name .Release.Namespace)) | toJson }}
+retry_join: {{ include "praetor.join" . }}
 retry_interval: 1s
 encrypt_verify_changes: true
 auto_reload_config: true
@@ -85,24 +89,24 @@ Settings that 0.4.0 does not know belong here, too: its pods read the ConfigMap 
 
 {{/*
 The template of a pod, which the role completes. It has its own copy of the settings and of the script: the ConfigMap would also bring a
-bad setting to the pods that still run, at their next restart.
+bad setting to the pods that still run, at their next restart. In the copies, $$ keeps the kubelet from expanding a variable.
 */}}
 {{- define "praetor.pod" }}
 {{- $root := first . }}
 {{- $v := $root.Values }}
 {{- $secretConfig := include "praetor.secretConfig" . }}
 {{- $files := (include "praetor.object" (list $root (printf "ConfigMap/%s" (last .))) | fromJson).data }}
-{{- $copied := pick $files "agent.json" "start.sh" }}
+{{- $script := get $files "start.sh" | replace "/consul/chart/agent.json" "/tmp/agent.json" }}
+{{- $script = print "printf %s \"$AGENT_SETTINGS\" >/tmp/agent.json && unset AGENT_SETTINGS\n" $script }}
 {{- $port := ternary "port: https, scheme: HTTPS" "port: http" (eq (last .) "server") }}
 metadata:
   labels: {{ include "praetor.labels" . }}
-  annotations: { {{- range $name, $text := $copied }}praetor/{{ $name }}: {{ toJson $text }}, {{ end }}}
 spec:
   {{- include "praetor.podSpec" . }}
   containers:
     - name: praetor
       image: {{ include "praetor.image" $root }}
-      command: [sh, /consul/chart/start.sh]
+      command: [sh, -c, {{ replace "$" "$$" $script | toJson }}, start.sh]
       resources: {{ toJson (get $v (last .)).resources }}
       securityContext: { {{- include "praetor.confined" . }}, capabilities: {drop: [ALL]}}
       env:
@@ -114,6 +118,7 @@ spec:
         - {name: {{ $key }}, valueFrom: {secretKeyRef: {{ include "praetor.secretKey" (list $root $key) }}}}
         {{- end }}
         {{- end }}
+        - {name: AGENT_SETTINGS, value: {{ get $files "agent.json" | replace "$" "$$" | toJson }}}
         - {name: CONSUL_LOCAL_CONFIG, value: {{ quote $secretConfig }}}
       # A large state takes minutes to load, and a client agent waits for its certificate.
       startupProbe: {httpGet: {path: /v1/agent/live, {{ $port }}}, periodSeconds: 1, failureThreshold: 3600}
@@ -127,19 +132,7 @@ spec:
         - {name: tls, mountPath: /consul/tls}
         - {name: tmp, mountPath: /tmp}
   volumes:
-    - name: chart
-      projected:
-        sources:
-          - downwardAPI:
-              items:
-                {{- range $name, $_ := $copied }}
-                - {path: {{ $name }}, fieldRef: {fieldPath: "metadata.annotations['praetor/{{ $name }}']"}}
-                {{- end }}
-          {{- with omit $files "agent.json" "start.sh" }}
-          - configMap:
-              name: {{ $root.Release.Name }}-{{ last $ }}
-              items: [{{ range $name, $_ := . }}{key: {{ quote $name }}, path: {{ quote $name }}}, {{ end }}]
-          {{- end }}
+    - {name: chart, configMap: {name: {{ $root.Release.Name }}-{{ last . }}}}
     - {name: secrets, emptyDir: {medium: Memory}}
     - {name: tls, secret: {secretName: {{ include "praetor.tlsSecret" $root }}, defaultMode: 288}}
     - {name: tmp, emptyDir: {}}

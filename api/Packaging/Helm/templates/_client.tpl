@@ -5,7 +5,7 @@ auto_encrypt: {tls: true}
 # A server on the same node has the usual port.
 ports: {serf_lan: 8303}
 retry_join:
-  {{- range .Values.client.join | default (list (printf "%s-server.%s.svc" .Release.Name .Release.Namespace)) }}
+  {{- range include "praetor.join" . | fromJsonArray }}
   - {{ ternary (printf "%s:8301" .) . (regexMatch "^[^:=]+$" .) | quote }}
   {{- end }}
 {{- end }}

@@ -55,7 +55,7 @@ spec:
         expression: |-
           variables.probes.map(probe, JSONPatch{op: "remove", path: probe.at + "/" + probe.action})
           + variables.probes.map(probe, JSONPatch{op: "add", path: probe.at + "/httpGet",
-            value: {"port": dyn(20100), "path": dyn("/probe/" + probe.name), "httpHeaders": dyn(probe.headers)}})
+            value: {"port": dyn(20100), "path": dyn("/probe/" + probe.name)}})
           + object.spec.containers.transformList(i, container, variables.drainSeconds > 0 && !has(container.lifecycle),
             JSONPatch{op: "add", path: "/spec/containers/" + string(i) + "/lifecycle", value: {}})
           + object.spec.containers.transformList(i, container, variables.drainSeconds > 0 && !container.?lifecycle.?preStop.hasValue(),

@@ -5,7 +5,8 @@ name: praetor-proxy
 image: {{ include "praetor.image" . }}
 restartPolicy: Always
 command: [praetor, connect, proxy, -pod=$(POD_NAME), -login-bearer-token-file=/praetor/token]
-args: =variables.probes.map(probe, "-probe=" + probe.name)
+args: >-
+  =variables.probes.map(probe, "-probe=" + probe.name + probe.headers.map(header, "\n" + header.name + ": " + header.value).join())
 env:
   - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
   - {name: CONSUL_HTTP_ADDR, value: "https://{{ .Release.Name }}.{{ .Release.Namespace }}.svc:8501"}

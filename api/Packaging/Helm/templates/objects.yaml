@@ -1,5 +1,8 @@
 {{- /* Every object is a named template KIND/SUFFIX without its head. This file chooses them. */}}
 {{- $v := .Values }}
+{{- /* With --reuse-values, Helm has only the defaults of the release that was installed. */}}
+{{- range list "mesh" "hostPorts" "externalServers" }}{{ $_ := set $v . (get $v . | default dict) }}{{ end }}
+{{- if and $v.mesh.enabled (not (hasKey $v.mesh "caConfigMap")) }}{{ fail "mesh needs --reset-then-reuse-values." }}{{ end }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" .Release.Name) }}
   {{- fail "The name of the release must begin with a letter, and have at most 45 letters, digits and hyphens." }}
 {{- end }}

@@ -105,6 +105,7 @@ public sealed class PodSidecarTests : IAsyncLifetime
     [Theory]
     [InlineData("-pod=p1", "needs both -pod and -login-bearer-token-file")]
     [InlineData("-probe=tcp/1", "needs both -pod and -login-bearer-token-file")]
+    [InlineData("-pod=p1 -token=t", "-token does not go with the flags of a pod")]
     [InlineData("-pod=p1 -service=web", "-service does not go with the flags of a pod")]
     [InlineData("-pod=p1 -login-bearer-token-file=t -probe=http/web/", "-probe \"http/web/\" does not begin with")]
     [InlineData("-pod=p1 -login-bearer-token-file=t -status-addr=20100", "is not ip:port")]

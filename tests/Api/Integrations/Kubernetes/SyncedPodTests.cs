@@ -56,6 +56,7 @@ public class SyncedPodTests
     [Theory]
     [InlineData("connect-inject=yes")]
     [InlineData("transparent-proxy=off")]
+    [InlineData("transparent-proxy=true")]
     [InlineData("connect-service=db--shop")]
     [InlineData("connect-service=web,admin")]
     [InlineData("connect-service-port=grpc")]
@@ -91,7 +92,7 @@ public class SyncedPodTests
     [InlineData("", "direct")]
     [InlineData(""" "initContainers": [{"name": "praetor-redirect"}], """, "transparent")]
     public void The_containers_decide_the_mode_and_no_annotation(string spec, string mode) =>
-        Assert.Equal(mode, SidecarOf(Kube.Pod("transparent-proxy=true", spec: spec)).Service.Proxy!.Mode);
+        Assert.Equal(mode, SidecarOf(Kube.Pod("transparent-proxy=false", spec: spec)).Service.Proxy!.Mode);
 
     [Theory]
     [InlineData("connect-inject=true", "10.96.0.2", "only the Service web leads here")]
@@ -122,6 +123,16 @@ public class SyncedPodTests
 
         ServiceRecord sidecar = model.NextChanges(9).Single(change => change.Instance.Service.Proxy is not null).Instance.Service;
         Assert.Equal(address, sidecar.TaggedAddresses?["virtual"].Address);
+    }
+
+    [Fact]
+    public void Another_writer_cannot_keep_a_pod_out_by_taking_its_id()
+    {
+        SyncModel model = Model(Kube.Pod());
+
+        model.Hold([new() { Id = "web--shop-sidecar-proxy.p1", Name = "other--bank" }], []);
+
+        Assert.Equal(["web--shop.p1", "web--shop-sidecar-proxy.p1"], model.NextChanges(9).Select(change => change.Instance.Service.Id));
     }
 
     [Fact]

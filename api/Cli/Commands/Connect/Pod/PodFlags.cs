@@ -18,7 +18,7 @@ internal sealed class PodFlags
     private readonly StringFlag _status =
         new("status-addr", $"With -pod: ip:port of /ready, /metrics and /probe. The default is {DefaultStatus}.", unset: DefaultStatus);
     private readonly ListFlag _probes = new("probe", "With -pod: a probe that /probe/ runs, such as http/8080/health, tcp/5432 or "
-        + "grpc/9090. May be given several times.");
+        + "grpc/9090. Further lines are headers. May be given several times.");
 
     public CliFlag[] All => [_pod, _method, _bearer, _status, _probes];
 

@@ -111,7 +111,7 @@ internal sealed partial class PodSidecar(string pod, LoggedInCalls calls, PodPro
         if (target == "/metrics")
             return MetricsPage.AnswerTo(request, proxy.Stats);
         bool? passes = target == "/ready" ? await IsServingAsync(proxy)
-            : target.StartsWith(ProbePath, StringComparison.Ordinal) ? await probes.PassesAsync(target[ProbePath.Length..], request)
+            : target.StartsWith(ProbePath, StringComparison.Ordinal) ? await probes.PassesAsync(target[ProbePath.Length..])
             : null;
         return passes is null ? Answer.NoRoute : Answer.Page(passes.Value ? 200 : 503, "");
     }

@@ -101,8 +101,9 @@ internal sealed class ProxyCommand : ClientCommand
 
     private async Task<int> RunInPodAsync(CliCall call, LogLevel level, CancellationToken cancellation)
     {
-        if (Array.Find(OfAgent, flag => flag.IsSet(call.Flags)) is { } other)
-            return call.Io.Fail($"-{other.Name} does not go with the flags of a pod, whose entry in the catalog describes its sidecar.");
+        IEnumerable<CliFlag> idle = OfAgent.Concat(Client.All.Where(static flag => flag.Name is "token" or "token-file"));
+        if (idle.FirstOrDefault(flag => flag.IsSet(call.Flags)) is { } other)
+            return call.Io.Fail($"-{other.Name} does not go with the flags of a pod, which logs in and finds its sidecar in the catalog.");
         string? error = Client.Resolve(call, withToken: false, out ClientSettings settings);
         if (error is null)
         {
