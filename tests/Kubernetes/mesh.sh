@@ -101,7 +101,10 @@ edit_entries() { upgrade --set-json "mesh.configEntries=$(helm get values praeto
 mesh() {
   install
   follow kubernetes DNS
+  space=default check "a pod asks for a sidecar before there is a mesh" add_pod bare default
   follow kubernetes-mesh Switch Start Call
+  check "the doctor names that pod" eventually finds 'until they are replaced: default/bare'
+  space=default check "it ends" remove_pods bare
   check "the topology has the caller" eventually has_topology
   check "the doctor finds nothing" eventually inside praetor doctor
   check "nothing passes the sidecar to the pod's port" fails curl -sSf -m 5 "http://$(address_of api):8080/"

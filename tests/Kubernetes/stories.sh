@@ -33,7 +33,7 @@ fails() { ! "$@"; }
 inside() { kubectl exec svc/praetor -- "$@"; }
 upgrade() { helm upgrade praetor "$chart" --wait --timeout 5m --reset-then-reuse-values --set "image.repository=$image" "$@"; }
 says() { grep -F -- "$1" <<<"$("${@:2}" 2>&1)"; }
-finds() { grep -F "$1" <<<"$(inside praetor doctor)"; }
+finds() { grep -F "$1" <<<"$(inside praetor doctor | tr -s ' \n' ' ')"; }
 
 has_voters() {
   inside praetor operator raft list-peers | awk -v n="$1" '$5 == "true" { voters++ } END { exit voters != n || NR != n + 1 }' &&

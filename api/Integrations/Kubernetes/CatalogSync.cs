@@ -24,8 +24,7 @@ internal sealed class CatalogSync(
     private const string Services = "/api/v1/services";
     private const string Slices = "/apis/discovery.k8s.io/v1/endpointslices";
     private const string Nodes = "/api/v1/nodes";
-    private const string Pods =
-        $"/api/v1/pods?labelSelector=consul.hashicorp.com%2Fconnect-inject-status%3Dinjected&{KubernetesClient.RunningPods}";
+    private const string Pods = $"/api/v1/pods?labelSelector={KubePod.InjectedLabel}%3Dinjected&{KubernetesClient.RunningPods}";
 
     /// <summary>With three operations each, they fit the default of limits.txn_max_ops.</summary>
     private const int ChangesTogether = 42;
@@ -37,6 +36,7 @@ internal sealed class CatalogSync(
 
     private readonly Lock _gate = new();
     private readonly ChangeSignal _changed = new();
+    private readonly UninjectedPods _uninjected = new(kubernetes, time);
     private SyncModel _model = new(rules);
     private volatile string? _nodesFailure;
     private volatile string? _formerNodeFailure;
@@ -52,6 +52,8 @@ internal sealed class CatalogSync(
                 problems.Add($"NodePort Services stay as they are, because {failure}");
             if (_formerNodeFailure is { } former)
                 problems.Add(former);
+            if (_uninjected.Problem is { } uninjected)
+                problems.Add(uninjected);
             return problems;
         }
     }
@@ -96,7 +98,7 @@ internal sealed class CatalogSync(
 
     private async Task FollowAsync(SyncNode node, Action works, CancellationToken cancellation)
     {
-        List<Func<CancellationToken, Task>> parts = [];
+        List<Func<CancellationToken, Task>> parts = rules.HasMesh ? [_uninjected.RunAsync] : [];
         foreach ((string path, KubernetesClient.Change take) in Sources())
         {
             string version = await kubernetes.ListAsync(path, take, isMetadataOnly: false, cancellation);

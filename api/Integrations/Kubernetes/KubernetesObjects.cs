@@ -56,6 +56,9 @@ internal sealed record KubeService(
 /// <summary>What the sync needs of a pod with a sidecar.</summary>
 internal sealed record KubePod
 {
+    /// <summary>The label of all pods with a sidecar, as a URL has it.</summary>
+    public const string InjectedLabel = "consul.hashicorp.com%2Fconnect-inject-status";
+
     /// <summary>The init container that leads all connections through the sidecar.</summary>
     private const string Redirector = "praetor-redirect";
 
@@ -77,6 +80,9 @@ internal sealed record KubePod
     public required bool IsOnHostNetwork { get; init; }
 
     public required bool IsRedirected { get; init; }
+
+    /// <summary>The user of each container; 0 where the image decides.</summary>
+    public required long[] Users { get; init; }
 
     /// <summary>The TCP ports that its containers declare.</summary>
     public required KubePort[] Ports { get; init; }
@@ -102,6 +108,7 @@ internal sealed record KubePod
             IsReady = ready.Text("status") == "True" && metadata.Text("deletionTimestamp").Length == 0,
             IsOnHostNetwork = spec.IsSet("hostNetwork"),
             IsRedirected = spec.Field("initContainers").Elements().Any(static each => each.Text("name") == Redirector),
+            Users = [.. spec.Field("containers").Elements().Select(container => UserOf(container) is > 0 and var own ? own : UserOf(spec))],
             Ports = [.. spec.Field("containers").Elements().SelectMany(static container => container.Field("ports").Elements())
                 .Where(static port => port.Text("protocol") is "TCP" or "")
                 .Select(static port => new KubePort(port.Text("name"), (int)port.Number("containerPort"), 0))],
@@ -109,6 +116,8 @@ internal sealed record KubePod
             Annotations = Kubernetes.Annotations.In(metadata),
         };
     }
+
+    private static long UserOf(JsonElement owner) => owner.Field("securityContext").Number("runAsUser");
 }
 
 /// <summary>An endpoint of a slice, usually a pod. Unknown fields are empty.</summary>

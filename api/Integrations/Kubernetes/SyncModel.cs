@@ -184,6 +184,7 @@ internal sealed class SyncModel(SyncRules rules)
     /// <summary>What keeps Services and pods from being in the catalog as their owners may expect.</summary>
     public IEnumerable<string> Problems() => _services.Values.SelectMany(static service => service.Problems)
         .Concat(_pods.Values.SelectMany(static pod => pod.Problems))
+        .Concat(MixedServices())
         .Concat(_refusals.Values)
         .Concat(_claims.Keys.Where(IsSharedUnasked)
             .Select(name => $"{string.Join(" and ", _claims[name].Take(3))} share the name {GoQuote.Quote(name)}, and its traffic"));
@@ -191,6 +192,14 @@ internal sealed class SyncModel(SyncRules rules)
     /// <summary>The Services whose instances have the addresses of nodes.</summary>
     public IEnumerable<SyncedService> NodePorts() =>
         _services.Values.Where(static service => service is { IsSynced: true, NeedsNodes: true });
+
+    /// <summary>The mesh knows a pod only by its account, so a call to either of two such Services reaches the pods of both.</summary>
+    private IEnumerable<string> MixedServices() => _pods.Values.Where(static pod => pod.Front is not null)
+        .GroupBy(static pod => (pod.Source.Namespace, pod.Source.Account), static pod => pod.Front)
+        .Select(static account => account.Distinct().Order(StringComparer.Ordinal).Take(3).ToList())
+        .Where(static services => services.Count > 1)
+        .Select(static services => $"the Services {string.Join(" and ", services)} get each other's calls through the mesh, "
+            + "because their pods have one service account");
 
     /// <summary>Services that all ask for one name by an annotation mean to share it.</summary>
     private bool IsSharedUnasked(string name) => _claims[name].Count > 1 && _claims[name].Any(key => !_services[key].IsRenamed);

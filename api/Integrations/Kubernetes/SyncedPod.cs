@@ -15,6 +15,7 @@ internal sealed class SyncedPod
     public const string NoteKey = "external-k8s-note";
 
     private const int ProxyPort = 20000;
+    private const int ProxyUser = 5995;
     private const int MaxTextLength = 500;
 
     /// <summary>The annotations that only the chart's policy reads.</summary>
@@ -45,6 +46,9 @@ internal sealed class SyncedPod
 
     public SyncedInstance[] Instances { get; } = [];
 
+    /// <summary>The key of the Service whose address leads here through the mesh, or null.</summary>
+    public string? Front { get; private set; }
+
     /// <summary>What keeps the pod out of the mesh.</summary>
     public IEnumerable<string> Problems => _faults.Select(fault => $"the pod {Source.Key} cannot start: {fault}");
 
@@ -58,6 +62,7 @@ internal sealed class SyncedPod
     {
         CheckWishes(name);
         KubeService? front = FrontAmong(services);
+        Front = front is { ClusterIp.Length: > 0 } ? front.Key : null;
         var service = new ServiceRecord
         {
             Id = PodIdentity.IdOf(name, Source.Name),
@@ -109,6 +114,8 @@ internal sealed class SyncedPod
     {
         if (Source.IsOnHostNetwork)
             _faults.Add("a pod with hostNetwork cannot have a sidecar");
+        if (Source.IsRedirected && Source.Users.Contains(ProxyUser))
+            _faults.Add($"a container runs as {ProxyUser}, the user of the sidecar, so its calls would not go through the mesh");
         _annotations.Flag("connect-inject");
         if (_annotations.Flag("transparent-proxy") == true && Source is { IsRedirected: false, IsOnHostNetwork: false })
             _faults.Add($"the annotation {Annotations.Prefix}transparent-proxy needs the init container praetor-redirect");

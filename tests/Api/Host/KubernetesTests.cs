@@ -1,4 +1,5 @@
 using Praetor.Tests.Integrations.Kubernetes;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Host;
 
@@ -184,6 +185,18 @@ public sealed class KubernetesTests : IAsyncDisposable
 
         async Task<string> InstancesAsync() =>
             (await server.GetAsync(Web)).Body + (await server.GetAsync("/v1/health/connect/web--shop")).Body;
+    }
+
+    [Fact]
+    public async Task A_pod_that_asks_for_a_sidecar_and_has_none_is_a_finding()
+    {
+        _api.Objects["pods"] = [];
+        _api.PodsWithoutSidecar = [Kube.Pod("connect-inject=false", space: "bank"), Kube.Pod()];
+
+        await using AgentCluster cluster =
+            await AgentCluster.StartAsync(servers: 1, settings: _api.Settings("sync { enabled = true, mesh = true }"));
+
+        await UntilFindingAsync(cluster.Agents[0], "until they are replaced: shop/p1.");
     }
 
     [Fact]

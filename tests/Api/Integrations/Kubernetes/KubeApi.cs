@@ -18,6 +18,8 @@ internal sealed class KubeApi : IAsyncDisposable
             // An agent has given up its request.
             null => "",
             "kube-system" => CannedServer.Answer("200 OK", $$"""{"metadata": {"uid": "{{_cluster}}"} }"""),
+            "pods" when request.Contains("status!%3D") =>
+                CannedServer.Answer("200 OK", Kube.List(PodsWithoutSidecar)),
             var kind when Objects[kind] is { } items && (_mayWatch || !request.Contains("watch=1")) => CannedServer.Answer("200 OK",
                 request.Contains("watch=1") ? string.Concat(items.Select(item => Kube.Event("MODIFIED", item))) : Kube.List(items)),
             var kind => CannedServer.Answer("403 Forbidden", Kube.Status(403, $"{kind} is forbidden")),
@@ -31,6 +33,8 @@ internal sealed class KubeApi : IAsyncDisposable
         ["nodes"] = [],
         ["statefulsets"] = [],
     };
+
+    public string[] PodsWithoutSidecar { get; set; } = [];
 
     public void ForbidWatches() => _mayWatch = false;
 

@@ -108,6 +108,25 @@ public class SyncedPodTests
     }
 
     [Fact]
+    public void Two_Services_whose_pods_have_one_account_are_a_problem()
+    {
+        SyncModel model = Model(Kube.Pod(), Kube.Front("cart"), Kube.Front("pay").Replace("\"a\"", "\"b\""));
+        Assert.Empty(model.Problems());
+
+        model.Take(KubePod.Read(JsonElement.Parse(Kube.Pod().Replace("\"a\"", "\"b\"").Replace("p1", "p2"))), isGone: false);
+
+        Assert.StartsWith("the Services shop/cart and shop/pay get each other's calls", Assert.Single(model.Problems()));
+    }
+
+    [Fact]
+    public void A_transparent_pod_cannot_run_as_the_user_of_its_sidecar()
+    {
+        string pod = Kube.Pod(spec: """ "securityContext": {"runAsUser": 5995}, "initContainers": [{"name": "praetor-redirect"}], """);
+
+        Assert.Contains("runs as 5995", SidecarOf(pod).Service.Meta![SyncedPod.FaultKey]);
+    }
+
+    [Fact]
     public void A_Service_of_another_namespace_does_not_lead_to_the_pod() =>
         Assert.Null(SidecarOf(Kube.Pod(space: "bank"), Kube.Front("web")).Service.TaggedAddresses);
 
