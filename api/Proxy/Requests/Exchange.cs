@@ -66,7 +66,9 @@ internal abstract class Exchange
         try
         {
             answer ??= RequestHygiene.Check(Request, body is not null) ?? Entrance.Hygiene?.Apply(Request) ?? await AdmitAsync().ConfigureAwait(false)
-                ?? await (Entrance.Page is { } page ? page(Request) : _forwarder.ForwardAsync(body)).ConfigureAwait(false);
+                ?? (Entrance.Page is { } page
+                    ? await page(Request).ConfigureAwait(false)
+                    : await _forwarder.ForwardAsync(body).ConfigureAwait(false));
             if (answer is null)
                 return;
             (Record.Flags, Record.Details) = (answer.Flags, answer.Details);
