@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # For moved-federation.sh: causes one finding of the doctor after another, and carries out its remedy as printed.
 # shellcheck disable=SC2029,SC2033  # ssh is a function here
+: "${servers:?}"
 
 doctor_at() { ssh "$1" praetor doctor "-token=$(<cluster/management.token)"; }
 tells() { tr -s ' \n' ' ' <<<"$(doctor_at "$1" 2>&1)" | tee /dev/stderr | grep -F "$2"; }
