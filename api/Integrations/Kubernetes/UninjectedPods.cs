@@ -12,8 +12,8 @@ internal sealed class UninjectedPods(KubernetesClient kubernetes, TimeProvider t
 {
     private const string Others = $"/api/v1/pods?labelSelector={KubePod.InjectedLabel}!%3Dinjected&{KubernetesClient.RunningPods}";
     private const int MaxNamed = 3;
-
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(30);
+    private const int FirstPauseSeconds = 30;
+    private const int MaxPauseSeconds = 300;
 
     private volatile string? _problem;
 
@@ -23,7 +23,7 @@ internal sealed class UninjectedPods(KubernetesClient kubernetes, TimeProvider t
     /// <summary>Runs until it is cancelled. A list that fails must not stop the sync.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        while (true)
+        for (int pause = FirstPauseSeconds; ; pause = Math.Min(2 * pause, MaxPauseSeconds))
         {
             try
             {
@@ -34,7 +34,7 @@ internal sealed class UninjectedPods(KubernetesClient kubernetes, TimeProvider t
                 _problem = $"pods without their sidecar are not looked for, because {failure.Message}";
             }
 
-            await time.Delay(_problem is null ? Timeout.InfiniteTimeSpan : s_period, cancellation);
+            await time.Delay(_problem is null ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(pause), cancellation);
         }
     }
 

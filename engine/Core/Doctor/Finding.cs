@@ -10,6 +10,9 @@ namespace Praetor.Core.Doctor;
 /// <param name="Remedy">What to do.</param>
 public sealed record Finding(bool IsCritical, string Topic, string Text, string Remedy)
 {
+    /// <summary>Begins the text for a server that the asked agent cannot call. Commands look for it.</summary>
+    public const string OfServerPort = "The server port";
+
     /// <summary>The nodes that it concerns, as far as the caller may know them.</summary>
     public List<string> Nodes { get; } = [];
 

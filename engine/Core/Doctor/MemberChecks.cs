@@ -55,7 +55,7 @@ internal static class MemberChecks
             if (agent.Silence.Length > 0)
             {
                 found.Warn(Topics.Ports, [agent],
-                    $"The server port {agent.Address} does not answer this agent: {agent.Silence.TrimEnd('.')}.",
+                    $"{Finding.OfServerPort} {agent.Address} does not answer this agent: {agent.Silence.TrimEnd('.')}.",
                     "If the server runs, open that port for TCP from all agents, and check the certificates of both sides.");
             }
 

@@ -96,7 +96,8 @@ public sealed partial class ServerRuntime
         List<string> answering = [];
         foreach (PeerView peer in raft.Peers)
         {
-            if (_raftLoop.NowMs - peer.LastContactMs <= within.TotalMilliseconds)
+            // The time of contact begins with the election, also for a follower that is dead.
+            if (peer.Match > 0 && _raftLoop.NowMs - peer.LastContactMs <= within.TotalMilliseconds)
                 answering.Add(peer.Id);
         }
 

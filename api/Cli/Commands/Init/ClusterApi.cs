@@ -98,7 +98,8 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
         if (!(await MembersAsync()).Exists(member => member.Name == server.Node && member.IsAlive))
             return "it is not alive";
         // The API of a hand-made server may be closed to us. The doctor calls its server port, and so knows of a loss before gossip.
-        bool Names(JsonElement finding) => finding.Text("Topic") is Topics.Quorum or Topics.Ports
+        bool Names(JsonElement finding) =>
+            (finding.Text("Topic") == Topics.Quorum || finding.Text("Text").StartsWith(Finding.OfServerPort, StringComparison.Ordinal))
             && finding.Field("Nodes").Elements().Any(node => $"{node}" == server.Node);
         return (await GetAsync("/v1/operator/doctor")).Field("Findings").Elements().Where(Names)
             .Select(static finding => CliOutput.Plain(finding.Text("Text"))).FirstOrDefault();

@@ -108,6 +108,7 @@ public sealed class PodSidecarTests : IAsyncLifetime
     [InlineData("-pod=p1 -token=t", "-token does not go with the flags of a pod")]
     [InlineData("-pod=p1 -service=web", "-service does not go with the flags of a pod")]
     [InlineData("-pod=p1 -login-bearer-token-file=t -probe=http/web/", "-probe \"http/web/\" does not begin with")]
+    [InlineData("-pod=p1 -login-bearer-token-file=t -probe=http/80/\nA:1 -probe=http/80/\nA:2", "is given with different headers")]
     [InlineData("-pod=p1 -login-bearer-token-file=t -status-addr=20100", "is not ip:port")]
     public async Task Bad_flags_are_refused(string flags, string error)
     {

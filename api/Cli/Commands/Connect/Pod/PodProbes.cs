@@ -33,7 +33,7 @@ internal sealed class PodProbes : IDisposable
 
     /// <param name="probes">Each is <c>http|https|tcp|grpc/PORT</c>, then a path or a gRPC service, then a line for each header.</param>
     /// <param name="time">Clock.</param>
-    /// <exception cref="FormatException">One has another form.</exception>
+    /// <exception cref="FormatException">One has another form, or two differ only in their headers.</exception>
     public PodProbes(IEnumerable<string> probes, TimeProvider time)
     {
         _time = time;
@@ -42,7 +42,10 @@ internal sealed class PodProbes : IDisposable
             if (lines[0].Split('/', 3) is not [("http" or "https" or "tcp" or "grpc") and var kind, var port, .. var rest]
                 || !ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out ushort number) || number == 0)
                 throw new FormatException($"-probe {GoQuote.Quote(lines[0])} does not begin with http, https, tcp or grpc, / and a port");
-            _probes[Uri.UnescapeDataString(lines[0])] = new(kind, $"{Hosts.Loopback4}:{number}", string.Concat(rest), lines[1..]);
+            (string name, string[] headers) = (Uri.UnescapeDataString(lines[0]), lines[1..]);
+            if (_probes.GetValueOrDefault(name)?.Headers.SequenceEqual(headers) == false)
+                throw new FormatException($"-probe {GoQuote.Quote(lines[0])} is given with different headers: let their paths differ, too");
+            _probes[name] = new(kind, $"{Hosts.Loopback4}:{number}", string.Concat(rest), headers);
         }
     }
 
