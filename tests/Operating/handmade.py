@@ -93,6 +93,10 @@ class OwnHost(Host):
         self.put({"watch.json": json.dumps({"watches": [{"type": "nodes", "token": token, "args": ["true"]}]})})
         self.reload()
 
+    def await_token(self, token: str) -> None:
+        """Waits until the token has reached this datacenter. Consul repeats a refused registration only after a minute or two."""
+        until(f"{self.name}.{self.datacenter} knows a new token", lambda: self.ask("GET", "catalog/nodes", token)[0] == 200)
+
     def resolves(self) -> bool:
         with socket.socket(type=socket.SOCK_DGRAM) as asker:
             asker.settimeout(10)

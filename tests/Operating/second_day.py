@@ -25,7 +25,10 @@ class SecondDay:
         self.cluster = cluster = Federation(binary, shape)
         for host in cluster.live:
             host.is_from_api = dice.random() < 0.2
-            host.register(cluster.shared if dice.random() < 0.5 else cluster.create(new_secret()))
+            token = cluster.shared if dice.random() < 0.5 else cluster.create(new_secret())
+            if shape.consul:
+                host.await_token(token)
+            host.register(token)
         cluster.expect_working()
         if shape.consul:
             cluster.move(finishes=bool(ORIGINS[origin]))

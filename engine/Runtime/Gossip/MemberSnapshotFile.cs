@@ -115,8 +115,12 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
         {
             if (Interlocked.Exchange(ref _isDirty, 0) == 0)
                 return;
+            IReadOnlyList<Member> members = _members();
+            // A pool that has not joined yet leaves the file as it is, because the next start may have no other address to join.
+            if (!_hasLeft && members.All(member => member.Name == _self))
+                return;
             var text = new StringBuilder();
-            foreach (Member member in _members())
+            foreach (Member member in members)
             {
                 if (member.Status == MemberStatus.Alive && member.Name != _self && GoAddress.TryParse(member.Addr, out IPAddress? address))
                     text.Append(CultureInfo.InvariantCulture, $"alive: {member.Name} {new IPEndPoint(address, member.Port)}\n");

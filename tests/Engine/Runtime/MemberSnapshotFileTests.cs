@@ -28,6 +28,19 @@ public sealed class MemberSnapshotFileTests : IDisposable
     }
 
     [Fact]
+    public async Task A_run_that_ends_before_it_has_joined_keeps_the_members_of_the_run_before()
+    {
+        await using (MemberSnapshotFile known = Open())
+            known.OnChange();
+        _members.RemoveAll(static member => member.Name != "self");
+
+        await using (MemberSnapshotFile known = Open())
+            known.OnChange();
+
+        Assert.Equal(2, Load().Count);
+    }
+
+    [Fact]
     public async Task Changes_are_written_together_after_a_short_delay()
     {
         await using MemberSnapshotFile known = Open();
