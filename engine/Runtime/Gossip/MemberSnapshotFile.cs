@@ -116,8 +116,9 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
             if (Interlocked.Exchange(ref _isDirty, 0) == 0)
                 return;
             IReadOnlyList<Member> members = _members();
-            // A pool that has not joined yet leaves the file as it is, because the next start may have no other address to join.
-            if (!_hasLeft && members.All(member => member.Name == _self))
+            bool hasJoined = members.Any(member => member.Name != _self);
+            // Keep the members of the previous run until this one has joined, because the next start may have no other address to join.
+            if (!hasJoined && !_hasLeft && Load(_path, rejoinAfterLeave: true, _log).Count > 0)
                 return;
             var text = new StringBuilder();
             foreach (Member member in members)
