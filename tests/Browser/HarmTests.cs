@@ -94,6 +94,14 @@ public sealed class HarmTests(Chromium chromium, HarmTests.Outage agent) : IClas
     });
 
     [Fact]
+    public Task The_map_marks_a_call_that_fails_although_all_checks_pass() => chromium.WalkAsync(agent.Ui, static async person =>
+    {
+        await person.OpenAsync("dc1/map");
+        await person.SeeRowAsync("web -> redis failing");
+        await person.ReadAsync(".map [href$='door/topology']");
+    });
+
+    [Fact]
     public Task The_answer_about_a_call_begins_with_what_happens() => chromium.WalkAsync(agent.Ui, static async person =>
     {
         await person.OpenAsync("dc1/intentions");

@@ -10,7 +10,7 @@ public sealed class PageTests(Chromium chromium, StatusTests.Shop agent) : IClas
         "dc1", "dc1/services", "dc1/services/db", "dc1/services/db/checks", "dc1/services/db/dns", "dc1/services/db/tags", "dc1/services/db/m1/db-1", "dc1/nodes", "dc1/nodes/n1", "dc1/nodes/n1/lock-sessions",
         "dc1/kv", "dc1/key?k=a/b", "dc1/kv/create", "dc1/locks", "dc1/events", "dc1/changes", "dc1/intentions", "dc1/intentions/create", "dc1/config", "dc1/gateways", "dc1/acls", "dc1/acls/explain", "dc1/peers",
         "dc1/queries", "dc1/operator", "dc1/agent", "dc1/api", "settings", "dc1/nowhere", "dc1/services/db/topology", "dc1/services/db/intentions", "dc1/services/db/routing", "dc1/services/db/changes",
-        "dc1/nodes/m1/service-instances", "dc1/config/service-defaults/db?new=1", "*/",
+        "dc1/map", "dc1/nodes/m1/service-instances", "dc1/config/service-defaults/db?new=1", "*/",
     ];
 
     [Theory]

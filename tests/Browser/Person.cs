@@ -173,6 +173,21 @@ public sealed class Person
         return await Page.EvaluateFunctionAsync<string[]>(Examine);
     }
 
+    /// <summary>Asserts that axe-core finds nothing in either theme, and that a telephone is wide enough for the page.</summary>
+    public async Task AssertAccessibleAsync()
+    {
+        foreach (string theme in new[] { "dark", "light" })
+        {
+            await PreferAsync(MediaFeature.PrefersColorScheme, theme);
+            Assert.Empty(await FindingsAsync());
+        }
+
+        (int width, int height) = (Page.Viewport.Width, Page.Viewport.Height);
+        await ResizeAsync(320, 640);
+        Assert.Equal(0, await Page.EvaluateExpressionAsync<int>("main.scrollWidth - main.clientWidth"));
+        await ResizeAsync(width, height);
+    }
+
     public async Task<IElementHandle> FindAsync(string kind, string name)
     {
         IElementHandle? found = null;

@@ -11,7 +11,7 @@ public sealed class Pictures(Chromium chromium, Pictures.Shop agent) : IClassFix
         await person.ResizeAsync(1200, 640);
         foreach ((string name, string path, string sight) in new[]
         {
-            ("overview", "dc1", "payments"), ("service", "dc1/services/payments", "connection refused"), ("key", "dc1/key?k=app/payments/db", "pool: 40"),
+            ("service", "dc1/services/payments", "connection refused"), ("key", "dc1/key?k=app/payments/db", "pool: 40"),
             ("intentions", "dc1/intentions", "web"), ("agent", "dc1/agent", "The last hour"),
         })
         {
@@ -22,6 +22,22 @@ public sealed class Pictures(Chromium chromium, Pictures.Shop agent) : IClassFix
             await person.Page.ScreenshotAsync(PathOf(name));
         }
     });
+
+    [Theory(Explicit = true)]
+    [InlineData("overview", "dc1", "rack=r7")]
+    [InlineData("map", "dc1/map", "11 services")]
+    public async Task Are_taken_of_an_outage(string name, string path, string sight)
+    {
+        await using DevAgent own = await DevAgent.StartAsync("");
+        await (name == "map" ? Estate.WithShopAsync(own) : Estate.WithLostRackAsync(own));
+        await chromium.WalkAsync(own.Ui, async person =>
+        {
+            await person.ResizeAsync(1200, 640);
+            await person.OpenAsync(path);
+            await person.SeeAsync(sight);
+            await person.Page.ScreenshotAsync(PathOf(name));
+        });
+    }
 
     private static string PathOf(string name, [CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "api", "Guides", "pictures", $"{name}.png");
 

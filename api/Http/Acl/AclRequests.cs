@@ -29,7 +29,7 @@ internal static class AclRequests
     /// <summary>Executes a write and answers with the stored record.</summary>
     public static async ValueTask SetAsync<T>(ApiRequest request, CommandBuffer command, Action<GoJsonWriter, T> write) where T : class, IAclRecord<T>
     {
-        if (await request.ApplyAsync(command).ConfigureAwait(false) is { } result)
+        if (await request.ApplyWithCasAsync(command).ConfigureAwait(false) is { } result)
             await request.RespondJsonAsync(json => write(json, AclRecord.Read<T>(result))).ConfigureAwait(false);
     }
 
@@ -54,6 +54,8 @@ internal static class AclRequests
     {
         if (result.Outcome == CommandOutcome.Refused)
             await request.RespondErrorAsync(500, result.Refusal!).ConfigureAwait(false);
+        else if (result.Outcome == CommandOutcome.FencedOff)
+            await request.RespondErrorAsync(409, result.Refusal!).ConfigureAwait(false);
         else if (result.IsApplied)
             await request.RespondTrueAsync().ConfigureAwait(false);
         else

@@ -28,21 +28,34 @@ internal sealed partial class AuthMethodEndpoints(LoginMethods logins)
         routes.Map("GET", "/v1/acl/auth-method/", static request => WithName(request, static (request, name) => AclRequests.GetAsync(
             request, Kind, static tables => tables.AuthMethods, tables => tables.FindAuthMethod(name), static (json, method, _) => AclJson.Method(json, method, isListed: false))), read);
         // PUT /v1/acl/auth-method: Creates an auth method.
-        routes.Map("PUT", "/v1/acl/auth-method", SetAsync, write);
+        routes.Map("PUT", "/v1/acl/auth-method", RecordVersions.AtLeaderWithCas(SetAsync), write);
         // PUT /v1/acl/auth-method/: Replaces an auth method.
-        routes.Map("PUT", "/v1/acl/auth-method/", SetAsync, write);
+        routes.Map("PUT", "/v1/acl/auth-method/", RecordVersions.AtLeaderWithCas(SetAsync), write);
         // DELETE /v1/acl/auth-method/: Deletes an auth method.
-        routes.Map("DELETE", "/v1/acl/auth-method/", static request => WithName(request, DeleteAsync), AclRequests.Deleting(write, Kind));
+        routes.Map("DELETE", "/v1/acl/auth-method/", RecordVersions.AtLeaderWithCas(static request => WithName(request, DeleteAsync)),
+            AclRequests.Deleting(write, Kind));
     }
+
+    /// <summary>Encodes a write of one auth method, with the request's <c>cas</c>.</summary>
+    private static CommandBuffer WriteOf<T>(ApiRequest request, string name, T command) where T : IClientCommand<T> =>
+        request.Authorized(command).WithCas(request, Kind, root => VersionOf(root, name));
+
+    private static StoredVersion? VersionOf(StateRoot root, string name) =>
+        root.Acl.FindAuthMethod(name) is { } method ? new StoredVersion(method.ModifyIndex) : null;
 
     private static ValueTask WithName(ApiRequest request, Func<ApiRequest, string, ValueTask> answer) =>
         request.Tail.Length == 0 ? request.RespondErrorAsync(400, "Missing auth method name") : answer(request, request.Tail);
 
     private static async ValueTask DeleteAsync(ApiRequest request, string name)
     {
-        CommandBuffer whole = request.Authorized(new DeleteAuthMethod(name));
+        CommandBuffer whole = WriteOf(request, name, new DeleteAuthMethod(name));
         CommandResult result = await request.Services.Runtime.ProposeAsync(whole, CancellationToken.None).ConfigureAwait(false);
-        if (result.Kind == FailureKind.Limit)
+        // A limit refuses before the condition is checked, and a removal in steps has none.
+        if (result.Kind == FailureKind.Limit && whole.Condition?.Invoke(request.Services.Runtime.Root) is { } conflict)
+        {
+            result = result with { Outcome = CommandOutcome.FencedOff, Refusal = conflict };
+        }
+        else if (result.Kind == FailureKind.Limit)
         {
             result = await LargeRemovals.DeleteAuthMethodAsync(request.Services.Runtime, name, request.Caller.AccessorId)
                 .ConfigureAwait(false);
@@ -73,9 +86,14 @@ internal sealed partial class AuthMethodEndpoints(LoginMethods logins)
             ?? TokenNames.Refusal(wanted, logins.ExampleOf(wanted.Type, wanted.ConfigJson))
             ?? await AclRequests.NameRefusalAsync(request, wanted.TokenNameFormat).ConfigureAwait(false);
         if (refusal is not null)
+        {
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
-        else
-            await AclRequests.SetAsync<AuthMethod>(request, request.Authorized(new SetAuthMethod(wanted)), static (json, method) => AclJson.Method(json, method, isListed: false)).ConfigureAwait(false);
+            return;
+        }
+
+        CommandBuffer command = WriteOf(request, wanted.Name, new SetAuthMethod(wanted));
+        await AclRequests.SetAsync<AuthMethod>(request, command, static (json, method) => AclJson.Method(json, method, isListed: false))
+            .ConfigureAwait(false);
     }
 
     public static AuthMethod Read(ref GoJsonReader json) => ReadMethod(ref json, new AuthMethod());

@@ -25,11 +25,21 @@ internal sealed partial class BindingRuleEndpoints(Func<Guid> newId, LoginMethod
         // PUT /v1/acl/binding-rule: Creates a binding rule.
         routes.Map("PUT", "/v1/acl/binding-rule", SetAsync, write);
         // PUT /v1/acl/binding-rule/: Replaces a binding rule.
-        routes.Map("PUT", "/v1/acl/binding-rule/", SetAsync, write);
+        routes.Map("PUT", "/v1/acl/binding-rule/", RecordVersions.AtLeaderWithCas(SetAsync), write);
         // DELETE /v1/acl/binding-rule/: Deletes a binding rule.
-        routes.Map("DELETE", "/v1/acl/binding-rule/", AclRequests.ById("binding rule ID", Kind, static (request, id) =>
-            AclRequests.DeleteAsync(request, request.Authorized(new DeleteBindingRule(id)), Kind)), AclRequests.Deleting(write, Kind));
+        routes.Map("DELETE", "/v1/acl/binding-rule/", RecordVersions.AtLeaderWithCas(AclRequests.ById("binding rule ID", Kind, DeleteAsync)),
+            AclRequests.Deleting(write, Kind));
     }
+
+    private static ValueTask DeleteAsync(ApiRequest request, string id) =>
+        AclRequests.DeleteAsync(request, WriteOf(request, id, new DeleteBindingRule(id)), Kind);
+
+    /// <summary>Encodes a write of one binding rule, with the request's <c>cas</c>.</summary>
+    private static CommandBuffer WriteOf<T>(ApiRequest request, string id, T command) where T : IClientCommand<T> =>
+        request.Authorized(command).WithCas(request, Kind, root => VersionOf(root, id));
+
+    private static StoredVersion? VersionOf(StateRoot root, string id) =>
+        root.Acl.FindBindingRule(id) is { } rule ? new StoredVersion(rule.ModifyIndex) : null;
 
     private static ValueTask ListAsync(ApiRequest request)
     {
@@ -54,9 +64,13 @@ internal sealed partial class BindingRuleEndpoints(Func<Guid> newId, LoginMethod
         AclTables tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
         BindingRule wanted = given with { Id = isNew ? newId().ToString() : id };
         if (Refusal(wanted, isNew, tables) is { } refusal)
+        {
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
-        else
-            await AclRequests.SetAsync<BindingRule>(request, request.Authorized(new SetBindingRule(wanted, isNew ? AclWrite.Create : AclWrite.Update)), AclJson.Rule).ConfigureAwait(false);
+            return;
+        }
+
+        CommandBuffer command = WriteOf(request, wanted.Id, new SetBindingRule(wanted, isNew ? AclWrite.Create : AclWrite.Update));
+        await AclRequests.SetAsync<BindingRule>(request, command, AclJson.Rule).ConfigureAwait(false);
     }
 
     public static BindingRule Read(ref GoJsonReader json) => ReadRule(ref json, new BindingRule());

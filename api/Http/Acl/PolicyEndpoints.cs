@@ -18,6 +18,7 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
 
     public void Map(RouteTable routes, RouteRules read, RouteRules write)
     {
+        write = write with { BeforePrimary = static request => CopiedCondition.AddAsync(request, root => VersionOf(root, request.Tail)) };
         // GET /v1/acl/policies: Lists the policies, without their rules.
         routes.Map("GET", "/v1/acl/policies", static request =>
             new AclListQuery<AclPolicyRecord>(static tables => tables.Policies, static _ => true, static (json, policy, _) => AclJson.ListedPolicy(json, policy)).AnswerAsync(request), read);
@@ -29,10 +30,21 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
         // PUT /v1/acl/policy: Creates a policy.
         routes.Map("PUT", "/v1/acl/policy", SetAsync, write);
         // PUT /v1/acl/policy/: Replaces a policy.
-        routes.Map("PUT", "/v1/acl/policy/", SetAsync, write);
+        routes.Map("PUT", "/v1/acl/policy/", RecordVersions.AtLeaderWithCas(SetAsync), write);
         // DELETE /v1/acl/policy/: Deletes a policy.
-        routes.Map("DELETE", "/v1/acl/policy/", AclRequests.ById("policy ID", Kind, static (request, id) => AclRequests.DeleteAsync(request, request.Authorized(new DeletePolicy(id)), Kind)), AclRequests.Deleting(write, Kind));
+        routes.Map("DELETE", "/v1/acl/policy/", RecordVersions.AtLeaderWithCas(AclRequests.ById("policy ID", Kind, DeleteAsync)),
+            AclRequests.Deleting(write, Kind));
     }
+
+    private static ValueTask DeleteAsync(ApiRequest request, string id) =>
+        AclRequests.DeleteAsync(request, WriteOf(request, id, new DeletePolicy(id)), Kind);
+
+    /// <summary>Encodes a write of one policy, with the request's <c>cas</c>.</summary>
+    private static CommandBuffer WriteOf<T>(ApiRequest request, string id, T command) where T : IClientCommand<T> =>
+        request.Authorized(command).WithCas(request, Kind, root => VersionOf(root, id));
+
+    private static StoredVersion? VersionOf(StateRoot root, string id) =>
+        root.Acl.FindPolicy(id) is { } policy ? new StoredVersion(policy.ModifyIndex, () => policy.Hash) : null;
 
     private static ValueTask GetAsync(ApiRequest request, Func<AclTables, AclPolicyRecord?> find) =>
         AclRequests.GetAsync(request, Kind, static tables => tables.Policies, find, static (json, policy, _) => AclJson.Policy(json, policy));
@@ -52,9 +64,13 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
 
         AclPolicyRecord wanted = given with { Id = isNew ? newId().ToString() : id };
         if (Refusal(wanted, hasDatacenters) is { } refusal)
+        {
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
-        else
-            await AclRequests.SetAsync<AclPolicyRecord>(request, request.Authorized(new SetPolicy(wanted, isNew ? AclWrite.Create : AclWrite.Update)), AclJson.Policy).ConfigureAwait(false);
+            return;
+        }
+
+        CommandBuffer command = WriteOf(request, wanted.Id, new SetPolicy(wanted, isNew ? AclWrite.Create : AclWrite.Update));
+        await AclRequests.SetAsync<AclPolicyRecord>(request, command, AclJson.Policy).ConfigureAwait(false);
     }
 
     /// <summary>Reads a policy.</summary>

@@ -16,6 +16,7 @@ internal sealed partial class RoleEndpoints(Func<Guid> newId)
 
     public void Map(RouteTable routes, RouteRules read, RouteRules write)
     {
+        write = write with { BeforePrimary = static request => CopiedCondition.AddAsync(request, root => VersionOf(root, request.Tail)) };
         // GET /v1/acl/roles: Lists the roles.
         routes.Map("GET", "/v1/acl/roles", ListAsync, read);
         // GET /v1/acl/role/name/: Reads a role by its name.
@@ -26,10 +27,21 @@ internal sealed partial class RoleEndpoints(Func<Guid> newId)
         // PUT /v1/acl/role: Creates a role.
         routes.Map("PUT", "/v1/acl/role", SetAsync, write);
         // PUT /v1/acl/role/: Replaces a role.
-        routes.Map("PUT", "/v1/acl/role/", SetAsync, write);
+        routes.Map("PUT", "/v1/acl/role/", RecordVersions.AtLeaderWithCas(SetAsync), write);
         // DELETE /v1/acl/role/: Deletes a role.
-        routes.Map("DELETE", "/v1/acl/role/", AclRequests.ById("role ID", Kind, static (request, id) => AclRequests.DeleteAsync(request, request.Authorized(new DeleteRole(id)), Kind)), AclRequests.Deleting(write, Kind));
+        routes.Map("DELETE", "/v1/acl/role/", RecordVersions.AtLeaderWithCas(AclRequests.ById("role ID", Kind, DeleteAsync)),
+            AclRequests.Deleting(write, Kind));
     }
+
+    private static ValueTask DeleteAsync(ApiRequest request, string id) =>
+        AclRequests.DeleteAsync(request, WriteOf(request, id, new DeleteRole(id)), Kind);
+
+    /// <summary>Encodes a write of one role, with the request's <c>cas</c>.</summary>
+    private static CommandBuffer WriteOf<T>(ApiRequest request, string id, T command) where T : IClientCommand<T> =>
+        request.Authorized(command).WithCas(request, Kind, root => VersionOf(root, id));
+
+    private static StoredVersion? VersionOf(StateRoot root, string id) =>
+        root.Acl.FindRole(id) is { } role ? new StoredVersion(role.ModifyIndex, () => role.Hash) : null;
 
     private static ValueTask ListAsync(ApiRequest request)
     {
@@ -55,9 +67,13 @@ internal sealed partial class RoleEndpoints(Func<Guid> newId)
         AclTables tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
         string? refusal = Refusal(given.Name, isNew ? null : id);
         if (refusal is not null || !grants.TryApply(given with { Id = isNew ? newId().ToString() : id }, tables, isLocal: false, out AclRole? wanted, out refusal))
+        {
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
-        else
-            await AclRequests.SetAsync<AclRole>(request, request.Authorized(new SetRole(wanted, isNew ? AclWrite.Create : AclWrite.Update)), (json, role) => AclJson.Role(json, role, tables)).ConfigureAwait(false);
+            return;
+        }
+
+        CommandBuffer command = WriteOf(request, wanted.Id, new SetRole(wanted, isNew ? AclWrite.Create : AclWrite.Update));
+        await AclRequests.SetAsync<AclRole>(request, command, (json, role) => AclJson.Role(json, role, tables)).ConfigureAwait(false);
     }
 
     public static (AclRole Role, GrantsBody Grants) Read(ref GoJsonReader json)

@@ -39,11 +39,18 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
         // PUT /v1/acl/token: Creates a token.
         routes.Map("PUT", "/v1/acl/token", CreateAsync, write);
         // PUT /v1/acl/token/: Replaces a token, or copies it (ID/clone).
-        routes.Map("PUT", "/v1/acl/token/", PutAsync, write);
+        routes.Map("PUT", "/v1/acl/token/", RecordVersions.AtLeaderWithCas(PutAsync), write);
         // DELETE /v1/acl/token/: Deletes a token.
-        routes.Map("DELETE", "/v1/acl/token/", PathName.Required("Missing token AccessorID", DeleteAsync),
+        routes.Map("DELETE", "/v1/acl/token/", RecordVersions.AtLeaderWithCas(PathName.Required("Missing token AccessorID", DeleteAsync)),
             AclRequests.Deleting(write, Kind));
     }
+
+    /// <summary>Encodes a write of one token, with the request's <c>cas</c>.</summary>
+    private static CommandBuffer WriteOf<T>(ApiRequest request, string id, T command) where T : IClientCommand<T> =>
+        request.Authorized(command).WithCas(request, Kind, root => VersionOf(root, id));
+
+    private static StoredVersion? VersionOf(StateRoot root, string id) =>
+        root.Acl.FindToken(id) is { } token ? new StoredVersion(token.ModifyIndex, () => token.Hash) : null;
 
     private static ValueTask ListAsync(ApiRequest request)
     {
@@ -180,7 +187,7 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
             RoleIds = [.. original.RoleIds.Where(role => tables.FindRole(role) is not null)],
             CreateTime = now,
         };
-        await RespondStoredAsync(request, clone, AclWrite.Create, tables).ConfigureAwait(false);
+        await RespondStoredAsync(request, WriteOf(request, id, new SetToken(clone, AclWrite.Create)), tables).ConfigureAwait(false);
     }
 
     private async ValueTask DeleteAsync(ApiRequest request)
@@ -192,7 +199,7 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
             : id.Equals(request.Caller.AccessorId, StringComparison.OrdinalIgnoreCase) ? "Deletion of the request's authorization token is not permitted"
             : null;
         if (refusal is null)
-            await AclRequests.DeleteAsync(request, request.Authorized(new DeleteTokens([id])), Kind).ConfigureAwait(false);
+            await AclRequests.DeleteAsync(request, WriteOf(request, id, new DeleteTokens([id])), Kind).ConfigureAwait(false);
         else
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
     }
@@ -206,9 +213,13 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
         if (request.Options.IsPrimary || (isLocal && hasLocalTokens))
             return false;
         if (isLocal)
+        {
             await request.RespondErrorAsync(500, "Local tokens are disabled").ConfigureAwait(false);
-        else
-            await request.Services.Datacenters!.ForwardReadAsync(request, request.Options.PrimaryDatacenter).ConfigureAwait(false);
+            return true;
+        }
+
+        await CopiedCondition.AddAsync(request, root => VersionOf(root, request.Tail.Split('/')[0])).ConfigureAwait(false);
+        await request.Services.Datacenters!.ForwardReadAsync(request, request.Options.PrimaryDatacenter).ConfigureAwait(false);
         return true;
     }
 
@@ -222,11 +233,12 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
         else if (write == AclWrite.Update && tables.FindToken(given.AccessorId) is null && tables.FindSecret(given.AccessorId) is not null)
             await request.RespondErrorAsync(500, SecretAsAccessor).ConfigureAwait(false);
         else
-            await RespondStoredAsync(request, wanted, write, tables).ConfigureAwait(false);
+            await RespondStoredAsync(request, WriteOf(request, wanted.AccessorId, new SetToken(wanted, write)), tables)
+                .ConfigureAwait(false);
     }
 
-    private static ValueTask RespondStoredAsync(ApiRequest request, AclToken wanted, AclWrite write, AclTables tables) =>
-        AclRequests.SetAsync<AclToken>(request, request.Authorized(new SetToken(wanted, write)), (json, token) => AclJson.Token(json, token, tables, hasSecret: true));
+    private static ValueTask RespondStoredAsync(ApiRequest request, CommandBuffer command, AclTables tables) =>
+        AclRequests.SetAsync<AclToken>(request, command, (json, token) => AclJson.Token(json, token, tables, hasSecret: true));
 
     private static async ValueTask<TokenBody?> BodyAsync(ApiRequest request) =>
         (await JsonBody.ReadAsync(request, "Token decoding failed", TokenBody.Read).ConfigureAwait(false)).Body;

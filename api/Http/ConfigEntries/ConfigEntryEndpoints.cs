@@ -52,7 +52,8 @@ public static class ConfigEntryEndpoints
         else if (await ApplyAsync(request, ChangeAt).ConfigureAwait(false) is { } result)
             await request.RespondBoolAsync(result.IsApplied).ConfigureAwait(false);
 
-        EntryChange ChangeAt(StateRoot root) => EntryChange.Set(entry, CopiedCondition.At(root, request, entry.Kind, entry.Name, expected));
+        EntryChange ChangeAt(StateRoot root) =>
+            EntryChange.Set(entry, CopiedCondition.At(request, VersionOf(root, entry.Kind.Name, entry.Name), expected));
     }
 
     /// <summary>The primary datacenter owns all entries. Its exports are not copied, so a write of them must name it (mesh 3).</summary>
@@ -94,9 +95,13 @@ public static class ConfigEntryEndpoints
             : ForwardAsync(request, owner, kind, name ?? "");
     }
 
+    private static StoredVersion? VersionOf(StateRoot root, string kind, string name) => root.ConfigEntries.Find(kind, name) is { } entry
+        ? new StoredVersion(entry.ModifyIndex, () => ReplicatedTable.DigestOfEntry(root, kind, name))
+        : null;
+
     private static async ValueTask ForwardAsync(ApiRequest request, string owner, string kind, string name)
     {
-        await CopiedCondition.AddAsync(request, kind, name).ConfigureAwait(false);
+        await CopiedCondition.AddAsync(request, root => VersionOf(root, kind, name)).ConfigureAwait(false);
         await request.Services.Datacenters!.ForwardReadAsync(request, owner).ConfigureAwait(false);
     }
 
@@ -109,7 +114,8 @@ public static class ConfigEntryEndpoints
             await request.RespondErrorAsync(400, UnknownKind(kindName)).ConfigureAwait(false);
         else if (!WriteCondition.TryRead(request.Query, out long? expected, out Refusal refusal))
             await request.RefuseAsync(refusal).ConfigureAwait(false);
-        else if (await ApplyAsync(request, root => EntryChange.Delete(kind, name, CopiedCondition.At(root, request, kind, name, expected)))
+        else if (await ApplyAsync(request, root =>
+                EntryChange.Delete(kind, name, CopiedCondition.At(request, VersionOf(root, kind.Name, name), expected)))
             .ConfigureAwait(false) is not { } result)
             return;
         else if (expected is not null)

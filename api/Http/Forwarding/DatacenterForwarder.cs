@@ -77,6 +77,8 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
     /// <summary>A read that finds no room runs again from its start, so it must get back what <see cref="Sign"/> has changed.</summary>
     private async ValueTask CallAsync(ApiRequest request, string datacenter)
     {
+        if (request.Rules.BeforePrimary is { } prepare)
+            await prepare(request).ConfigureAwait(false);
         string token = RequestToken.Peek(request);
         try
         {

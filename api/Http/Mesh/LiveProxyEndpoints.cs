@@ -46,6 +46,9 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         routes.Map("GET", "/v1/internal/mesh/pinned", request => RequestForwarder.AtLeaderAsync(request, PinnedAsync), RouteRules.State);
         // GET /v1/internal/mesh/traffic/: Lists the rates of calls to a service and from it.
         routes.Map("GET", "/v1/internal/mesh/traffic/", request => RequestForwarder.AtLeaderAsync(request, TrafficAsync), RouteRules.State);
+        // GET /v1/internal/mesh/calls: Lists the rates of all calls.
+        routes.Map("GET", "/v1/internal/mesh/calls", request => RequestForwarder.AtLeaderAsync(request, at => CallsAsync(at, null)),
+            RouteRules.State);
     }
 
     /// <summary>Returns the reports that the caller may see. Only the leader has any.</summary>
@@ -86,9 +89,12 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         if (request.Tail.Length == 0)
             return request.RespondErrorAsync(400, "Missing service name");
         request.Require(new AclRight(AclResource.Service, AclLevel.Read, request.Tail));
-        return request.Services.Budgets.Scans.RunAsync(request, () => request.RespondJsonAsync(
-            json => new MeshTroubles(VisibleTo(request), request.Options.Datacenter, otherwise).WriteTraffic(json, request.Tail)));
+        return CallsAsync(request, request.Tail);
     }
+
+    private ValueTask CallsAsync(ApiRequest request, string? service) => request.Services.Budgets.Scans.RunAsync(request, () =>
+        request.RespondJsonAsync(
+            json => new MeshTroubles(VisibleTo(request), request.Options.Datacenter, otherwise).WriteTraffic(json, service)));
 
     /// <summary>Keeps a report, or returns why not. A failure without a text is answered without a body.</summary>
     /// <exception cref="PermissionDeniedException">The caller may not act as the proxy.</exception>

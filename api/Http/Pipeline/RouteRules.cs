@@ -52,6 +52,9 @@ public sealed record RouteRules
     /// <summary>The primary datacenter answers, whatever datacenter the request names: it owns what is written (datacenters 4.1).</summary>
     public bool IsOfPrimary { get; init; }
 
+    /// <summary>Runs in a secondary datacenter, before a request of <see cref="IsOfPrimary"/> is passed on. Optional.</summary>
+    public Func<ApiRequest, ValueTask>? BeforePrimary { get; init; }
+
     /// <summary>The rows of all datacenters can be read at once, with <c>dc=*</c>. Each of them names its datacenter.</summary>
     public bool HasRowsOfAll { get; init; }
 

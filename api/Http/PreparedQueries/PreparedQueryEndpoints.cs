@@ -52,9 +52,9 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
             case "GET":
                 return tail.Length == UuidChars ? new DefinitionsQuery(tail).AnswerAsync(request) : request.RespondErrorAsync(500, LookupFailed);
             case "PUT" when !isRun:
-                return UpdateAsync(request, tail);
+                return RecordVersions.AtLeaderWithCas(static request => UpdateAsync(request, request.Tail))(request);
             case "DELETE" when !isRun:
-                return DeleteAsync(request, tail);
+                return RecordVersions.AtLeaderWithCas(static request => DeleteAsync(request, request.Tail))(request);
             default:
                 request.SetHeader("Allow", isRun ? "GET" : "GET,PUT,DELETE");
                 return request.RespondErrorAsync(405, $"method {request.Method} not allowed");
@@ -124,7 +124,7 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
     {
         if (!await ExistsAsync(request, id).ConfigureAwait(false))
             return;
-        if (await request.ApplyAsync(request.Authorized(new DeleteQuery(id)), WriteFailed).ConfigureAwait(false) is not null)
+        if (await ApplyAsync(request, id, new DeleteQuery(id)).ConfigureAwait(false))
             await request.RespondEmptyAsync().ConfigureAwait(false);
     }
 
@@ -152,10 +152,18 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
         return false;
     }
 
+    /// <summary>Writes one query, with the request's <c>cas</c>. False after an answer with the refusal.</summary>
+    private static async ValueTask<bool> ApplyAsync<T>(ApiRequest request, string id, T command) where T : IClientCommand<T>
+    {
+        CommandBuffer write = request.Authorized(command)
+            .WithCas(request, "prepared query", root => root.Queries.Find(id) is { } query ? new StoredVersion(query.ModifyIndex) : null);
+        return await request.ApplyWithCasAsync(write, WriteFailed).ConfigureAwait(false) is not null;
+    }
+
     private static async ValueTask<bool> SetAsync(ApiRequest request, PreparedQuery wanted, bool mustExist)
     {
         if (QueryBody.Refusal(wanted) is not { } refusal)
-            return await request.ApplyAsync(request.Authorized(new SetQuery(wanted, mustExist)), WriteFailed).ConfigureAwait(false) is not null;
+            return await ApplyAsync(request, wanted.Id, new SetQuery(wanted, mustExist)).ConfigureAwait(false);
         await request.RespondErrorAsync(500, $"Invalid prepared query: {refusal}").ConfigureAwait(false);
         return false;
     }

@@ -19,11 +19,11 @@ internal static class ChangesEndpoint
         long since = long.TryParse(request.Query.Get("since"), NumberStyles.None, CultureInfo.InvariantCulture, out long id) ? id : 0;
         string about = request.Query.Get("about");
         string kind = request.Query.Get("kind");
-        RecentChange[] found = [.. (since > 0 ? request.Services.Changes.After(since) : request.Services.Changes.All())
+        IEnumerable<RecentChange> listed = (since > 0 ? request.Services.Changes.After(since) : request.Services.Changes.All())
             .Where(change => kind.Length == 0 || ChangesTopic.NameOf(change.Change.Thing) == kind)
             .Where(change => about.Length == 0 || change.Change.Name == about || change.Change.Place.StartsWith(about, StringComparison.Ordinal))
-            .Where(change => ChangesTopic.IsListed(change.Change, request.Caller.Authorizer, request.Options))
-            .Take(MaxRows)];
+            .Where(change => ChangesTopic.IsListed(change.Change, request.Caller.Authorizer, request.Options));
+        List<RecentChange>[] found = [.. ChangesTopic.LinesOf(listed, request.Query.Has("fold")).Take(MaxRows)];
         return request.RespondObjectAsync(json =>
         {
             json.Name("changes"u8);

@@ -35,7 +35,7 @@ public static class UiEndpoints
         // GET /v1/internal/ui/service-topology/: Lists the upstreams and downstreams of a service.
         MapRead(routes, "/v1/internal/ui/service-topology/",
             PathName.Required("Missing service name", request => TopologyAsync(request, otherwise)));
-        new LiveEndpoint().Map(routes);
+        new LiveEndpoint(otherwise).Map(routes);
         KvLevelEndpoint.Map(routes);
         SearchEndpoint.Map(routes);
         ChangesEndpoint.Map(routes);

@@ -45,6 +45,7 @@ route('config/:kind/:name', 'entry');
 route('config/:kind', 'config');
 route('routing-config/:service', 'config');
 route('gateways', 'gateways');
+route('map', 'map');
 route('peers', 'peers');
 route('peers/:name', 'peer');
 route('peers/:name/:tab', 'peer');
@@ -61,9 +62,10 @@ route('operator', 'operator');
 route('agent', 'agent');
 route('api', 'explorer');
 
+const ofMesh = [['Map', 'map', 'm'], ['Intentions', 'intentions', 'i'], ['Config entries', 'config', 'c'], ['Gateways', 'gateways', '']];
 const menu = [
   { name: 'state', items: [['Overview', '', 'o'], ['Services', 'services', 's'], ['Nodes', 'nodes', 'n'], ['Key/Value', 'kv', 'k'], ['Locks', 'locks', 'l'], ['Events', 'events', 'e']] },
-  { name: 'mesh', items: [...facts.connectEnabled ? [['Intentions', 'intentions', 'i'], ['Config entries', 'config', 'c'], ['Gateways', 'gateways', '']] : [], ['Peers', 'peers', 'p']] },
+  { name: 'mesh', items: [...facts.connectEnabled ? ofMesh : [], ['Peers', 'peers', 'p']] },
   { name: 'rest', items: [...facts.aclsEnabled ? [['Access', 'acls', 'a']] : [], ['Operator', 'operator', 'r'], ['Agent', 'agent', ''], ['API', 'api', ''], ['Settings', '../settings', '']] },
 ].filter(group => group.items.length);
 
@@ -237,7 +239,7 @@ bind('everywhere', {
     <footer><button type="button" autofocus @click=${() => close()}>Close</button></footer>`)],
   ...Object.fromEntries(menu.flatMap(group => group.items).filter(item => item[2]).map(([title, path, key]) => [`g ${key}`, [`go to ${title}`, () => go(toPage(path))]])),
 });
-open(draw);
+open(draw, () => { subscribe(); draw(); });
 token.onChange(() => { identify(); move(); });
 if (settings.start && location.href === document.baseURI) go(toPage(settings.start), { isReplaced: true });
 start(move);

@@ -20,6 +20,11 @@ public sealed class CommandBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>Maximum length.</summary>
     public int MaxLength { get; set; } = Array.MaxLength;
 
+    /// <summary>
+    /// Returns why the command must not follow a state, or null. Optional. It is not encoded, so only the leader takes such a command.
+    /// </summary>
+    public Func<StateRoot, string?>? Condition { get; set; }
+
     /// <summary>The bytes written so far.</summary>
     public ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, Length);
 

@@ -26,12 +26,16 @@ internal sealed class Proposal : IValueTaskSource<CommandResult>
     /// <summary>The span of the write; null if it is not traced.</summary>
     public TraceSpan? Trace { get; private set; }
 
-    public static Proposal Rent(CommandBuffer command, TraceSpan? trace)
+    /// <summary>The only term in which it may enter the log; 0 for any.</summary>
+    public long Term { get; private set; }
+
+    public static Proposal Rent(CommandBuffer command, TraceSpan? trace, long term = 0)
     {
         if (!s_pool.TryDequeue(out Proposal? proposal))
             proposal = new Proposal();
         proposal.Command = command;
         proposal.Trace = trace;
+        proposal.Term = term;
         proposal._loop = EventLoop.Current;
         proposal.RentedAt = Stopwatch.GetTimestamp();
         return proposal;

@@ -178,6 +178,7 @@ internal sealed partial class RaftLoop : LoopThread
         _events.Clear();
         if (_nextTickMs is { } due && NowMs >= due)
             Step(new Posted(RaftEvent.Tick(NowMs), null, null));
+        FailOutdatedProposals();
         if (_proposals.Count > 0)
             Propose();
         if (Reads.TakeWaiting() is { } token)
@@ -248,6 +249,18 @@ internal sealed partial class RaftLoop : LoopThread
         if (posted.Entries is { Count: > 0 } received)
             return received.Entries[(int)(entry.Index - received.Entries[0].Index)].Payload;
         return entry.Shape.Servers is { } servers ? servers.Encode() : default(ReadOnlyMemory<byte>);
+    }
+
+    /// <summary>Fails the proposals whose condition was checked in an earlier term. Another leader may have written since.</summary>
+    private void FailOutdatedProposals()
+    {
+        for (int i = _proposals.Count - 1; i >= 0; i--)
+        {
+            if (_proposals[i].Term == 0 || _proposals[i].Term == _raft.Term)
+                continue;
+            _proposals[i].Fail(new NotLeaderException());
+            _proposals.RemoveAt(i);
+        }
     }
 
     private void Propose()

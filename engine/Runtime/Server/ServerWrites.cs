@@ -25,6 +25,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     private static readonly TimeSpan s_levelHold = TimeSpan.FromSeconds(5);
 
     private readonly RequestIds _writeNumbers = new();
+    private readonly ConditionalWrites _conditional = new(consensus);
     private long _results;
 
     /// <summary>Grows with each write of this server that gets a result, here or at the leader.</summary>
@@ -56,6 +57,9 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
                 }
             }
 
+            // Another server would get the command without its condition.
+            if (command.Condition is not null)
+                throw new NoLeaderException();
             CommandResult elsewhere = isInPieces
                 ? await UploadRefusalAsync(command, 0).ConfigureAwait(false)
                     ?? await NewUpload().SendAsync(command.Memory, cancellation).ConfigureAwait(false)
@@ -283,9 +287,13 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
         return await SubmitAtLevelAsync(command, needed).ConfigureAwait(false);
     }
 
-    private ValueTask<CommandResult> Submit(CommandBuffer command)
+    private ValueTask<CommandResult> Submit(CommandBuffer command) => ConditionalWrites.Concerns(CommandTable.KindOf(command.Span))
+        ? _conditional.ProposeAsync(command, SubmitInTerm)
+        : SubmitInTerm(command, term: 0);
+
+    private ValueTask<CommandResult> SubmitInTerm(CommandBuffer command, long term)
     {
-        Proposal proposal = Proposal.Rent(command, TraceSpan.Current?.Child("write"));
+        Proposal proposal = Proposal.Rent(command, TraceSpan.Current?.Child("write"), term);
         consensus.Meters?.Proposals.Add(1);
         ValueTask<CommandResult> result = proposal.Task;
         if (!raftLoop.TryPropose(proposal, out bool overloaded))

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Praetor.Api.Cli.Commands.Acl.Objects;
 using Praetor.Api.Client;
 
 namespace Praetor.Api.Cli.Commands.Acl;
@@ -10,6 +11,9 @@ namespace Praetor.Api.Cli.Commands.Acl;
 /// <param name="cancellation">Ends the requests.</param>
 internal sealed class AclCall(CliCall call, ConsulClient client, CancellationToken cancellation)
 {
+    /// <summary>Standard input can be read only once, and an update may run again.</summary>
+    private readonly Dictionary<string, string> _texts = new(StringComparer.Ordinal);
+
     /// <summary>Its flags.</summary>
     public ParseResult Flags => call.Flags;
 
@@ -35,11 +39,32 @@ internal sealed class AclCall(CliCall call, ConsulClient client, CancellationTok
     }
 
     /// <summary>Sends an object and gives what the agent answers.</summary>
-    public async Task<JsonElement> SendAsync(HttpMethod method, string path, byte[]? body, string failure) =>
-        Read(await client.SendAsync(method, new ApiQuery(path), body, cancellation).ConfigureAwait(false), failure);
+    /// <exception cref="OutdatedUpdateException">The path has a <c>cas</c>, and the object has another ModifyIndex.</exception>
+    public async Task<JsonElement> SendAsync(HttpMethod method, string path, byte[]? body, string failure)
+    {
+        ApiAnswer answer = await client.SendAsync(method, new ApiQuery(path), body, cancellation).ConfigureAwait(false);
+        return answer.Status == 409 ? throw new OutdatedUpdateException($"{failure}: {answer.Error}") : Read(answer, failure);
+    }
+
+    /// <summary>
+    /// Returns the version of an object that an update must name. A copy in a secondary datacenter has other indexes and may be behind, so
+    /// the original is read then.
+    /// </summary>
+    public async Task<JsonElement> OriginalOfAsync(AclKind kind, JsonElement read)
+    {
+        if (!kind.IsReplicated || read.IsSet("Local"))
+            return read;
+        using JsonDocument? replication = (await client.GetAsync(new ApiQuery("/v1/acl/replication"), cancellation).ConfigureAwait(false))
+            .ReadJson(out _);
+        if (replication?.RootElement.Text("SourceDatacenter") is not { Length: > 0 } primary)
+            return read;
+        ApiQuery original = new ApiQuery(kind.PathOf(read.Text(kind.IdField))).With("dc", primary);
+        return await GetAsync(original, $"Error reading the {kind.Noun} in {primary}").ConfigureAwait(false);
+    }
 
     /// <summary>An argument that may stand for a file or for standard input.</summary>
-    public string ReadText(string argument, string failure) => TextArgument.Read(argument, Io, $"{failure}: ");
+    public string ReadText(string argument, string failure) =>
+        _texts.TryGetValue(argument, out string? text) ? text : _texts[argument] = TextArgument.Read(argument, Io, $"{failure}: ");
 
     private static JsonElement Read(ApiAnswer answer, string failure)
     {
@@ -47,3 +72,6 @@ internal sealed class AclCall(CliCall call, ConsulClient client, CancellationTok
         return answer.Body.Length > 0 ? json.RootElement.Clone() : default;
     }
 }
+
+/// <summary>Another write came between the read of an object and its update.</summary>
+public sealed class OutdatedUpdateException(string message) : Exception(message);

@@ -11,6 +11,7 @@ internal abstract class AclObjectCommand : AclCommand
 {
     private const string Json = "json";
     private const string JsonIndent = "    ";
+    private const int MaxUpdateAttempts = 50;
 
     private readonly StringFlag _format;
     private readonly BoolFlag? _meta;
@@ -35,8 +36,20 @@ internal abstract class AclObjectCommand : AclCommand
         // First of all: a command that is refused must not have changed anything.
         if (_format.Get(call.Flags) is not ("pretty" or Json) and var unknown)
             throw new CliFailure(UnknownFormat(unknown));
-        await ShowAsync(call).ConfigureAwait(false);
-        return ExitCode.Success;
+        // An update that another write has overtaken begins again with the newer object, so that both changes are kept.
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await ShowAsync(call).ConfigureAwait(false);
+                return ExitCode.Success;
+            }
+            catch (OutdatedUpdateException outdated)
+            {
+                if (attempt == MaxUpdateAttempts)
+                    throw new CliFailure(outdated.Message);
+            }
+        }
     }
 
     /// <summary>Sends an object, and prints what the agent answers.</summary>

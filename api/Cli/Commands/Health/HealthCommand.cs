@@ -8,6 +8,7 @@ namespace Praetor.Api.Cli.Commands.Health;
 /// <summary>health: shows what fails and why. It reads what the web UI reads (ui 2.1), in two requests.</summary>
 internal sealed class HealthCommand : ClientCommand
 {
+    private const string Overview = "overview";
     private const string Troubled = "troubled";
     private const string Failing = "failing";
 
@@ -53,12 +54,12 @@ internal sealed class HealthCommand : ClientCommand
 
         string[] names = call.Arguments is [string kind, string name]
             ? [$"{(peer.Length > 0 ? $"peer:{peer}:" : "")}{kind}:{name}"]
-            : [Troubled, Failing];
+            : [Troubled, Failing, Overview];
         ApiAnswer answer = await AskAsync(client, names, Client.IsStale(call.Flags), cancellation).ConfigureAwait(false);
-        if (Says(answer, $"Unknown topic: {Troubled}"))
+        if (Says(answer, $"Unknown topic: {Troubled}") || Says(answer, $"Unknown topic: {Overview}"))
         {
-            // Servers of an older release know only the topic of all services.
-            names[0] = "services";
+            // Servers of older releases know no causes, and the oldest only the topic of all services.
+            names = [Says(answer, $"Unknown topic: {Troubled}") ? "services" : Troubled, Failing];
             answer = await AskAsync(client, names, Client.IsStale(call.Flags), cancellation).ConfigureAwait(false);
         }
 
@@ -83,6 +84,7 @@ internal sealed class HealthCommand : ClientCommand
         Severity worst = call.Arguments switch
         {
             [] => await HealthOverview.PrintAsync(text, rows, topics.RowsOf(Failing), troubles,
+                topics.RowsOf(Overview).FirstOrDefault()?.Field(Overview) ?? default,
                 () => AllWellAsync(client, topics.HasLeader, call.Io.ProgramName, cancellation)).ConfigureAwait(false),
             ["service", _] => new HealthDetails(text, troubles).PrintService(rows),
             _ => new HealthDetails(text, troubles).PrintNode(rows),

@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Praetor.Api.Cli.Commands.Health;
 
 /// <summary>All that fails in a datacenter, counted and ranked as the overview of the web UI does it (ui 4.1).</summary>
@@ -9,19 +11,22 @@ internal static class HealthOverview
     private const string Warnings = "Warnings";
     private const string Paused = "In maintenance";
 
-    /// <summary>Above every share of instances: a failed node explains the rest.</summary>
-    private const double NodeShare = 2;
+    /// <summary>Below every share of instances: services come first, because many failed nodes would hide them.</summary>
+    private const double NodeShare = -1;
 
     /// <summary>Prints it, and returns the worst that there is. <paramref name="allWell"/> gives the first line if nothing fails.</summary>
-    public static async Task<Severity> PrintAsync(
-        HealthText text, List<TopicRow> services, List<TopicRow> failing, List<ProxyTrouble> troubles, Func<Task<string>> allWell)
+    public static async Task<Severity> PrintAsync(HealthText text, List<TopicRow> services, List<TopicRow> failing,
+        List<ProxyTrouble> troubles, JsonElement overview, Func<Task<string>> allWell)
     {
-        List<Entry> all = [.. OfServices(services, troubles), .. OfNodes(failing)];
+        Dictionary<string, string> callers = HealthCauses.CallersOf(overview);
+        Entry WithCallers(Entry each) => each with { Why = HealthText.Join(" | ", each.Why, callers.GetValueOrDefault(each.Name, "")) };
+        List<Entry> all = [.. OfServices(services, troubles).Select(WithCallers), .. OfNodes(failing)];
         all.Sort(static (a, b) => b.Share != a.Share ? b.Share.CompareTo(a.Share)
             : Math.Abs(b.Since) != Math.Abs(a.Since) ? Math.Abs(b.Since).CompareTo(Math.Abs(a.Since))
             : string.CompareOrdinal(a.Name, b.Name));
         List<Entry> urgent = all.FindAll(static each => each.Harm != Paused);
         text.Line(urgent.Count > 0 ? Headline(urgent) : await allWell().ConfigureAwait(false));
+        HealthCauses.Print(text, overview);
         string[] lines = HealthText.Align(all.ConvertAll<string[]>(each => [each.Name, each.Places, text.Age(each.Since), each.Why]));
         Severity worst = Severity.Passing;
         foreach (string harm in new[] { Down, Partly, Mesh, Warnings, Paused })

@@ -5,6 +5,7 @@ using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Cluster;
 
 namespace Praetor.Api.Http.Mesh.Troubles;
 
@@ -30,10 +31,10 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         json.EndObject();
     }
 
-    /// <summary>Writes the calls to a service and from it.</summary>
-    public void WriteTraffic(GoJsonWriter json, string service)
+    /// <summary>Writes the calls to a service and from it; for null, all calls.</summary>
+    public void WriteTraffic(GoJsonWriter json, string? service)
     {
-        bool IsIt(string name) => name.Equals(service, StringComparison.OrdinalIgnoreCase);
+        bool IsIt(string name) => service is null || name.Equals(service, StringComparison.OrdinalIgnoreCase);
         List<string> sources = reports.ServicesWith(
             all => all.Any(report => IsIt(report.Service) || report.Facts.Upstreams.Any(each => IsIt(each.Service))));
         sources.Sort(StringComparer.Ordinal);
@@ -124,7 +125,7 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         return all;
     }
 
-    /// <summary>A stopped proxy has a failed check, or its node has.</summary>
+    /// <summary>A stopped proxy has a failed check of its port, or its node has failed.</summary>
     private IEnumerable<Trouble> Stopped()
     {
         CatalogTables catalog = reports.Root.Catalog;
@@ -133,8 +134,12 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         IEnumerable<ServiceRecord> ProxiesOf(string name) => catalog.EndpointsOf(name).Instances.Select(static each => each.Service)
             .Concat(catalog.Service(name).Instances.Select(static each => each.Service).Where(static each => each.MeshDestination is null))
             .Where(IsShown);
-        return catalog.FailingChecks().Select(static check => check.Node).Distinct()
-            .SelectMany(catalog.ServicesOfNode).Where(IsShown).Select(ProxyRights.ServiceOf).Distinct(StringComparer.OrdinalIgnoreCase)
+        IEnumerable<ServiceRecord> Suspects(CheckRecord check) =>
+            check.CheckId == MemberReconciliation.SerfCheckId ? catalog.ServicesOfNode(check.Node)
+            : check.Type == "tcp" && catalog.FindService(check.Node, check.ServiceId) is { } instance ? [instance]
+            : [];
+        return catalog.FailingChecks()
+            .SelectMany(Suspects).Where(IsShown).Select(ProxyRights.ServiceOf).Distinct(StringComparer.OrdinalIgnoreCase)
             .Select(name => reports.Stopped(ProxiesOf(name))).OfType<Trouble>();
     }
 

@@ -12,6 +12,9 @@ namespace Praetor.Api.Http.Ui.Live;
 /// </summary>
 internal static class InstanceStatus
 {
+    /// <summary>The results of <see cref="SeverityOf"/> for checks that do not pass.</summary>
+    public const int Warning = 1, Maintenance = 2, Critical = 3;
+
     private const int MaxWhy = 160;
 
     /// <summary>Returns what finds the checks that count for each instance of a service, those of its sidecar included.</summary>
@@ -45,9 +48,9 @@ internal static class InstanceStatus
     public static int SeverityOf(CheckRecord check) => check.Status switch
     {
         CheckStatus.Passing => 0,
-        CheckStatus.Warning => 1,
-        _ when check.IsMaintenance => 2,
-        _ => 3,
+        CheckStatus.Warning => Warning,
+        _ when check.IsMaintenance => Maintenance,
+        _ => Critical,
     };
 
     /// <summary>The check that decides for an instance or a node. Maintenance comes first: it explains why other checks fail.</summary>

@@ -24,6 +24,7 @@ internal sealed class LiveCache : ReadCache
     private static readonly TimeSpan s_sweep = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
+    private readonly Lock _renderingWhole = new();
     private volatile Dictionary<(string Topic, Authorizer Rights), Entry> _entries = [];
     private long _uses;
     private bool _isSweeping;
@@ -43,6 +44,15 @@ internal sealed class LiveCache : ReadCache
     /// <exception cref="TooManyRowsException">They exceed <see cref="MaxTopicBytes"/>.</exception>
     public LiveRows Get(LiveTopic topic, StateRoot root, Authorizer rights, RecentChanges changes, TimeProvider time)
     {
+        if (!topic.IsRenderedWhole)
+            return FindOrRender(topic, root, rights, changes, time);
+        // A reader who comes during the work takes its result.
+        lock (_renderingWhole)
+            return FindOrRender(topic, root, rights, changes, time);
+    }
+
+    private LiveRows FindOrRender(LiveTopic topic, StateRoot root, Authorizer rights, RecentChanges changes, TimeProvider time)
+    {
         LiveRows? before;
         NoteUse();
         // Elections and removals of servers are noted beside the state, so its index does not tell of them.
@@ -60,7 +70,9 @@ internal sealed class LiveCache : ReadCache
         StateRoot visible = root.VisibleTo(rights);
         topic.RoomBytes = MaxTopicBytes;
         // A restore replaces the tables: what they share with the old ones says nothing.
-        var rows = new LiveRows(topic.IndexOf(root), visible, topic.Render(visible, before?.Root.LastRestore == root.LastRestore ? before : null, changes));
+        LiveRows? comparable = before?.Root.LastRestore == root.LastRestore ? before : null;
+        bool isCurrent = topic.IsRenderedWhole && comparable?.Index == topic.IndexOf(root);
+        var rows = new LiveRows(topic.IndexOf(root), visible, isCurrent ? comparable!.Rows : topic.Render(visible, comparable, changes));
         long added = 0, removed = 0;
         foreach (IndexDifference<LiveRow> row in OrderedIndexDifference.Between(before?.Rows ?? OrderedIndex<LiveRow>.Empty, rows.Rows))
             (added, removed) = (added + BytesOf(row.After), removed + BytesOf(row.Before));

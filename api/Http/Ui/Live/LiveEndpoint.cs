@@ -5,6 +5,7 @@ using Praetor.Api.Http.Watch;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
@@ -14,7 +15,8 @@ namespace Praetor.Api.Http.Ui.Live;
 /// <summary>
 /// The stream behind the web UI (ui 2.1): rows of the wanted topics first, then those that change, at most four times a second. Thread-safe.
 /// </summary>
-internal sealed class LiveEndpoint
+/// <param name="otherwise">Whether a service may call another one if no intention decides.</param>
+internal sealed class LiveEndpoint(IntentionDecision otherwise)
 {
     private const int MaxTopics = 64;
 
@@ -27,6 +29,7 @@ internal sealed class LiveEndpoint
     private static readonly TimeSpan s_leaderCheck = TimeSpan.FromSeconds(1);
 
     private readonly LiveCache _cache = new();
+    private readonly SharedRoot _shared = new(s_pause);
     private bool _followsServer;
 
     /// <summary>GET /v1/internal/ui/live: Streams the rows of the web UI's pages, and their changes, as server-sent events.</summary>
@@ -44,7 +47,8 @@ internal sealed class LiveEndpoint
             int at = wanted.LastIndexOf('@');
             string name = at > 0 && long.TryParse(wanted.AsSpan(at + 1), NumberStyles.None, CultureInfo.InvariantCulture, out seen) ? wanted[..at] : wanted;
             // The name of a topic is a line of the answer.
-            if (topics.Count == MaxTopics || name.Any(char.IsControl) || LiveTopics.Find(name, request.Services) is not { } topic)
+            if (topics.Count == MaxTopics || name.Any(char.IsControl)
+                || LiveTopics.Find(name, request.Services, otherwise) is not { } topic)
             {
                 await request.RespondErrorAsync(400, topics.Count == MaxTopics ? $"More than {MaxTopics} topics" : $"Unknown topic: {wanted}").ConfigureAwait(false);
                 return;
@@ -80,18 +84,23 @@ internal sealed class LiveEndpoint
                 if (request.Services.Callers is { } callers)
                     request.Caller = await callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
                 string leader = server.Status.LeaderAddress;
+                bool isBehind = false;
                 foreach (Reader reader in readers)
                 {
                     // The readers hold a state that must go before the next one is loaded. The page connects again.
                     if (server.IsLoading)
                         return;
-                    await SendAsync(reader, server.Root, request, events).ConfigureAwait(false);
+                    StateRoot newest = server.Root;
+                    StateRoot root = !reader.Topic.IsRenderedWhole ? newest
+                        : _shared.Take(newest, mayLag: reader.RootIndex > 0, request.Services.Time);
+                    isBehind |= root.Index < newest.Index;
+                    await SendAsync(reader, root, request, events).ConfigureAwait(false);
                 }
 
                 if (request.Query.Has("once"))
                     return;
                 await request.Services.Time.Delay(s_pause, request.Aborted).ConfigureAwait(false);
-                if (!await HasNewsAsync(first!, leader, server, request).ConfigureAwait(false))
+                if (!isBehind && !await HasNewsAsync(first!, leader, server, request).ConfigureAwait(false))
                     await events.SendCommentAsync().ConfigureAwait(false);
             }
         }
@@ -176,13 +185,14 @@ internal sealed class LiveEndpoint
 
     private async ValueTask SendRowsAsync(Reader reader, StateRoot root, long index, WatchEvents events)
     {
-        (ApiRequest request, LiveTopic topic, Authorizer rights) = (events.Request, reader.Topic, events.Request.Caller.Authorizer);
+        (ApiRequest request, LiveTopic topic) = (events.Request, reader.Topic);
+        Authorizer rights = topic.RightsFor(request.Caller.Authorizer);
         bool hasRows = reader.Sent.TryGetTarget(out _);
         // After an eviction all rows are sent again, but not before they can have changed.
         if (!hasRows && ReferenceEquals(reader.Rights, rights) && reader.RootIndex == root.Index && topic is not ChangesTopic)
             return;
         // An open page needs only a difference, and its signs of life must not queue behind scans.
-        RenderTurns turns = hasRows ? request.Services.Budgets.Lookups : request.Services.Budgets.Scans;
+        RenderTurns turns = hasRows && !topic.IsRenderedWhole ? request.Services.Budgets.Lookups : request.Services.Budgets.Scans;
         (var written, bool differs) = (new WeakReference<LiveRows?>(null), false);
         await events.TrySendAsync(index, topic.Name, async () =>
         {

@@ -22,11 +22,19 @@ internal abstract class LiveTopic
     /// <summary>Names of the columns; empty for a topic without rows.</summary>
     public abstract string[] Columns { get; }
 
+    /// <summary>
+    /// True if <see cref="Render"/> costs as much for one change as for all. It then runs only for a new index, and for one reader at a time.
+    /// </summary>
+    public virtual bool IsRenderedWhole => false;
+
     /// <summary>Index of the last change that can concern the rows.</summary>
     public abstract long IndexOf(StateRoot root);
 
     /// <summary>Returns a right without which the topic is refused, if the caller lacks it. Most topics leave out rows instead.</summary>
     public virtual AclRight? Missing(Authorizer rights) => null;
+
+    /// <summary>Returns the rights that the rows are made with. Readers with the same result share them.</summary>
+    public virtual Authorizer RightsFor(Authorizer ofReader) => ofReader;
 
     /// <summary>A single object in place of rows, as JSON; null for topics with rows.</summary>
     /// <param name="root">The state, as the reader may see it.</param>

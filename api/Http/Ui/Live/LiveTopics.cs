@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Sessions;
@@ -15,13 +16,15 @@ internal static class LiveTopics
     private static readonly string[] s_sessionColumns = ["id", "name", "node", "ttl", "ttlMs", "since", "behavior", "checks", "statuses", "keys"];
 
     /// <summary>Returns the topic, or null if there is none of this name.</summary>
-    public static LiveTopic? Find(string name, ApiServices services)
+    public static LiveTopic? Find(string name, ApiServices services, IntentionDecision otherwise)
     {
         ServerRuntime server = services.Runtime;
         string[] parts = name.Split(Separator, 2);
         return parts switch
         {
             ["cluster"] => new ClusterTopic(server, services) { Name = name },
+            ["overview"] => new OverviewTopic(new MeshCalls(services.Options.Datacenter, otherwise)) { Name = name },
+            ["calls"] => new CallsTopic(new MeshCalls(services.Options.Datacenter, otherwise)) { Name = name },
             ["services"] => new ServicesTopic { Name = name },
             ["troubled"] => new ServicesTopic { Name = name, IsOnlyTroubled = true },
             ["service-details"] => new ServiceDetailsTopic { Name = name },
@@ -30,6 +33,7 @@ internal static class LiveTopics
             ["sessions"] => new ListTopic([WatchTopic.Table(WatchTable.Sessions), WatchTopic.Table(WatchTable.Checks), WatchTopic.KvPrefix([])], s_sessionColumns, static root => root.Index, Sessions) { Name = name },
             ["locks"] => LocksTopic.Named(name),
             ["changes"] => new ChangesTopic(services.Options) { Name = name },
+            ["folded-changes"] => new ChangesTopic(services.Options) { Name = name, IsFolded = true },
             ["intentions" or "config"] => IndexOnly(name, WatchTable.ConfigEntries, static root => root.ConfigEntries.Index),
             ["acl"] => IndexOnly(name, WatchTable.AclTokens, static root => Math.Max(root.Acl.Tokens.Index, Math.Max(root.Acl.Policies.Index, root.Acl.Roles.Index))),
             ["queries"] => IndexOnly(name, WatchTable.PreparedQueries, static root => root.Queries.Index),

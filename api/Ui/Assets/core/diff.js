@@ -32,7 +32,7 @@ export function difference(before, after, around = 3) {
   const lines = compare(before, after);
   const isNear = lines.map((_, i) => lines.slice(Math.max(0, i - around), i + around + 1).some(([sign]) => sign !== ' '));
   if (!isNear.includes(true)) return html`<p class="dim">No difference.</p>`;
-  return html`<pre class="diff">${lines.map(([sign, line], i) => !isNear[i]
+  return html`<pre class="diff" tabindex="0">${lines.map(([sign, line], i) => !isNear[i]
     ? isNear[i - 1] || i === 0 ? html`<span class="gap">...</span>` : ''
     : html`<span class=${sign === '+' ? 'add' : sign === '-' ? 'remove' : ''}>${sign} ${line}</span>`)}</pre>`;
 }

@@ -3,7 +3,7 @@ import { facts, get, token } from './api.js';
 import { isTroubled } from './banners.js';
 import { number, someOf } from './format.js';
 import { html } from './html.js';
-import { connection, display, shownDatacenters } from './store.js';
+import { connection, display, hasTopic, shownDatacenters } from './store.js';
 import { sortAnew } from './table.js';
 
 /**
@@ -26,7 +26,6 @@ const answers = new Map();
 token.onChange(() => answers.clear());
 /** @type {AbortSignal | undefined} */
 let following;
-let topicName = 'troubled';
 
 /**
  * Reports are not state, so the stream does not carry them.
@@ -81,17 +80,8 @@ export function unread() {
   return texts.length ? texts.map(text => html`<p class="dim">${text}</p>`) : '';
 }
 
-/**
- * The topic with the services that have trouble. Servers of an older release know only that of all services.
- * @param {Place} place
- */
-export function troubledTopic(place) {
-  if (topicName === 'troubled' && shownDatacenters().some(dc => connection(dc).error.includes('Unknown topic: troubled'))) {
-    topicName = 'services';
-    queueMicrotask(place.subscribe);
-  }
-  return topicName;
-}
+/** The topic with the services that have trouble. Servers of an older release know only that of all services. */
+export const troubledTopic = () => hasTopic('troubled') ? 'troubled' : 'services';
 
 /** @param {Trouble} trouble */
 export const statusOfTrouble = trouble => trouble.Harm === 'risk' ? 'warning' : 'critical';
@@ -104,6 +94,25 @@ export function textOfTrouble({ Service: service, Text: text, Callers: callers =
 
 /** @param {Row} row */
 export const okOf = row => `${number(row.instances - row.bad)} of ${number(row.instances)} ok`;
+
+/**
+ * True if a service has no instance that gets calls, and maintenance is not the only reason.
+ * @param {Row} row
+ */
+export const isDown = row => row.critical > 0 && row.critical + row.maintenance === row.instances;
+
+/**
+ * The share of its instances that a service has lost, from 0 to 1. A report of proxies counts for all or none.
+ * @param {Row} row
+ */
+export const lostShare = row => isDown(row) ? 1 : row.critical / row.instances || Number(row.status === 'critical');
+
+/**
+ * How many instances are ok, with a bar that shows their share.
+ * @param {Row} row
+ */
+export const shareOf = row => html`<i class=${`share ${row.status}`} .style=${`--ok-share: ${100 - 100 * row.bad / row.instances}%`}></i>${
+  isDown(row) ? html`<b class="bad">${okOf(row)}</b>` : okOf(row)}`;
 
 /** @param {Row} row */
 export const ofCounts = ({ instances, critical, warning, maintenance }) =>

@@ -1,7 +1,7 @@
 // What changed lately, and when.
 import { get } from '../core/api.js';
 import { filter } from '../core/filter.js';
-import { count, someOf } from '../core/format.js';
+import { count, number } from '../core/format.js';
 import { html } from '../core/html.js';
 import { at, empty, filterBox, firstOf, noMatch, Reading, toKey, toNode, toService, writer } from '../core/parts.js';
 import { go, link, linkWith } from '../core/router.js';
@@ -9,21 +9,16 @@ import { go, link, linkWith } from '../core/router.js';
 const toEntry = name => html`<a href=${link('config', ...name.split('/'))}>${name}</a>`;
 const links = { key: toKey, service: toService, node: toNode, session: toNode, config: toEntry };
 
-/** Three or more instances or nodes that came or went within a minute take one line: the first, with all as `run`. */
-export function folded(changes) {
-  const runs = [], open = new Map();
-  for (const change of changes) {
-    const key = /^(service|node)$/.test(change.kind) && /^(registered|removed)$/.test(change.to) && change.kind + change.to;
-    const run = key && open.get(key);
-    if (run && run.at(-1).time - change.time < 60_000) run.push(change);
-    else open.set(key, runs[runs.push([change]) - 1]);
-  }
-  const firsts = new Map(runs.filter(run => run.length > 2).flatMap(run => run.map((change, i) => [change, !i && { ...change, run }])));
-  return changes.map(change => firsts.get(change) ?? change).filter(Boolean);
-}
+const nouns = { service: ['instance'], node: ['node'], key: ['key'], config: ['config entry', 'config entries'], acl: ['ACL record'] };
 
-const many = ({ kind, to, run }) => html`<a href=${linkWith({ kind, filter: to }, 'changes')}>${
-  count(run.length, kind === 'node' ? kind : 'instance')} ${to}</a>: ${someOf([...new Set(run.map(each => each.name))])}`;
+/** Many similar changes, which the server has folded. The link leads to each. What was written has several verbs there. */
+function many({ kind, to, count: changes, distinct, names }) {
+  const isOfChecks = /^(service|node)$/.test(kind) && !/^(registered|removed)$/.test(to);
+  const [one, several] = isOfChecks ? ['check'] : nouns[kind] ?? ['change'];
+  const each = linkWith({ kind, filter: to === 'written' ? '/created|written|changed/' : to }, 'changes');
+  return html`<a href=${each}>${count(changes, one, several)} ${to}</a>: ${names.join(', ')}${
+    distinct > names.length && ` and ${number(distinct - names.length)} more`}`;
+}
 
 const one = ({ kind, name, from, to, place, times }) => html`${links[kind]?.(name) ?? name}
   ${to === 'critical' && place.endsWith(' Maintenance Mode') ? 'in maintenance' : from && to ? `${from} -> ${to}` : to || from}
@@ -31,7 +26,7 @@ const one = ({ kind, name, from, to, place, times }) => html`${links[kind]?.(nam
 
 /** One line of what changed. It is marked if it lies in the ten minutes before `mark`. */
 export const changeLine = (change, mark) => html`<li class=${change.time <= mark + 1000 && mark - change.time < 600_000 ? 'marked' : ''}>
-  ${at(change.time)} <span class="why">${(change.run ? many : one)(change)}</span><span class="time">${writer(change.by)}</span></li>`;
+  ${at(change.time)} <span class="why">${(change.count > 1 ? many : one)(change)}</span><span class="time">${writer(change.by)}</span></li>`;
 
 const kinds = { '': 'All', service: 'Services', node: 'Nodes', key: 'Keys', config: 'Config', acl: 'Access' };
 
@@ -44,8 +39,9 @@ export const kindChips = chosen => html`<span class="chips">${Object.entries(kin
 let older = {};
 
 /** A busy cluster changes all the time, so reads are a second apart. */
-function readChanges(kind, { signal, redraw }) {
-  const list = new Reading(() => get(`internal/ui/changes?kind=${encodeURIComponent(kind)}`, { signal }).finally(() => { list.pause = new Promise(done => setTimeout(done, 1000)); }), redraw);
+function readChanges(kind, isFolded, { signal, redraw }) {
+  const path = `internal/ui/changes?kind=${encodeURIComponent(kind)}${isFolded ? '&fold' : ''}`;
+  const list = new Reading(() => get(path, { signal }).finally(() => { list.pause = new Promise(done => setTimeout(done, 1000)); }), redraw);
   return list;
 }
 
@@ -57,12 +53,12 @@ export const page = {
   title: () => ({ name: 'Recent changes' }),
   enter: () => { older = {}; },
   view: place => {
-    const { query } = place, kind = query.get('kind') ?? '';
-    if (older.kind !== kind) older = { kind, list: readChanges(kind, place) };
+    const { query } = place, kind = query.get('kind') ?? '', isFolded = !query.get('filter');
+    if (older.kind !== kind || older.isFolded !== isFolded) older = { kind, isFolded, list: readChanges(kind, isFolded, place) };
     return html`<div class="title"><h1>Recent changes</h1>${filterBox(place, { hint: 'words, by:accessor' })}${kindChips(kind)}</div>
       ${older.list.follow({ index: Math.max(0, ...place.topic('changes').rows.map(row => row.id)) }).view('changes', ({ changes }) => {
         const found = changes.filter(filter(query.get('filter') ?? '', ['kind', 'name', 'place', 'from', 'to', 'by']));
-        return found.length ? changeList(query.get('filter') ? found : folded(found))
+        return found.length ? changeList(found)
           : changes.length || kind ? noMatch('change') : empty('No change is known.');
       })}<p class="dim">At most the newest 1,000. From before the start of the server, only those of keys and checks are known.</p>`;
   },

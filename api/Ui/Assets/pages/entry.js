@@ -1,6 +1,7 @@
 // One config entry, as text. The agent checks it with all others before it is written.
 import { datacenter, del, facts, get, ofPrimary, post, put } from '../core/api.js';
 import { code, editor } from '../core/code.js';
+import { Edit, orMissing } from '../core/conflict.js';
 import { attempt, command, confirm, show } from '../core/dialog.js';
 import { difference } from '../core/diff.js';
 import { fieldHelp } from '../core/fields.js';
@@ -25,6 +26,7 @@ let state = {};
 
 const path = ({ values }) => `config/${values.kind}/${encodeURIComponent(values.name)}`;
 const written = ({ CreateIndex, ModifyIndex, Hash, Status, ...entry }) => JSON.stringify(entry, null, 2);
+const versionOf = entry => ({ index: entry?.ModifyIndex ?? 0, value: entry ? JSON.parse(written(entry)) : null });
 
 async function load(place) {
   state = {};
@@ -38,24 +40,31 @@ async function load(place) {
     if (failure.status !== 404) state.failure = failure;
     else if (place.query.has('new')) edit(place, JSON.stringify({ Kind: kind, ...kind === 'mesh' ? {} : { Name: kind === 'proxy-defaults' ? 'global' : name }, ...templates[kind] }, null, 2));
   }
+  state.edit = new Edit('This entry', versionOf(state.entry), () => orMissing(get(ofPrimary(path(place)))).then(versionOf));
   state.isRead = true;
   place.redraw();
 }
 
 function edit(place, text = written(state.entry)) {
   Object.assign(state, { text, problems: [] });
-  state.editor = editor({ text, language: 'config-entry', label: 'Config entry', save: () => save(place), help: before => fieldHelp(state.fields, before),
-    changed: (next, problems) => { Object.assign(state, { text: next, problems }); place.redraw(); } });
+  const own = state.editor = editor({
+    text, language: 'config-entry', label: 'Config entry', save: () => save(place), help: before => fieldHelp(state.fields, before),
+    changed: (next, problems) => {
+      // An editor that was closed may still report.
+      if (state.editor === own) Object.assign(state, { text: next, problems });
+      place.redraw();
+    },
+  });
   place.redraw();
 }
 
 async function save(place) {
   // The API takes JSON only.
   if (!/^\s*\{/.test(state.text) && !await attempt(async () => state.editor.replace(written(await post('internal/ui/check?as=config-entry&convert', state.text))))) return;
-  const before = state.entry ? written(state.entry) : '', target = `config?cas=${state.entry?.ModifyIndex ?? 0}`;
-  if (!await show('Write this entry?', close => html`${difference(before, state.text)}${command('PUT', target, state.text)}
+  const { seen } = state.edit, before = seen.value ? written(seen.value) : '', target = index => `config?cas=${index}`;
+  if (!await show('Write this entry?', close => html`${difference(before, state.text)}${command('PUT', target(seen.index), state.text)}
     ${datacenter.name === facts.primaryDatacenter ? '' : html`<p class="banner">It is written in the primary datacenter ${facts.primaryDatacenter}, and copied to all others.</p>`}<footer><button type="button" @click=${() => close(false)}>Continue editing</button><button type="button" class="main" autofocus @click=${() => close(true)}>Write</button></footer>`, { isWide: true })) return;
-  if (!await attempt(() => put(target, state.text), 'The entry is saved.')) return;
+  if (!await attempt(() => state.edit.save(index => put(target(index), state.text)), 'The entry is saved.')) return place.redraw();
   const { Name: name = place.values.name } = JSON.parse(state.text);
   go(link('config', place.values.kind, name));
   load(place);
@@ -72,9 +81,14 @@ const linked = text => html`<p><span class="warn">${text}</span> ${mentions.flat
 
 async function remove(place) {
   const { kind, name } = place.values, refused = failure => { state.refusal = failure.message; place.redraw(); throw failure; };
-  if (await confirm({ title: `Delete ${kind} ${name}?`, text: 'Other entries may need it: then the agent refuses.', action: 'Delete', request: ['DELETE', path(place)] })
-    && await attempt(() => del(path(place)).catch(refused), 'The entry is deleted.')) go(link('config'));
+  const target = index => `${path(place)}?cas=${index}`, request = ['DELETE', target(state.edit.seen.index)];
+  const text = 'Other entries may need it: then the agent refuses.';
+  if (!await confirm({ title: `Delete ${kind} ${name}?`, text, action: 'Delete', request })) return;
+  if (await attempt(() => state.edit.remove(index => del(target(index)).catch(refused)), 'The entry is deleted.')) go(link('config'));
+  else if (state.edit.newer) load(place);
 }
+
+const conflict = place => state.edit.view(() => JSON.parse(state.text), value => state.editor.replace(written(value)), place.redraw);
 
 /** What the servers say about a gateway or a route. */
 const conditions = ({ Status: status }) => (status?.Conditions ?? []).map(each => html`<p class=${(each.Status === 'True') === (each.Type === 'Conflicted') ? 'banner' : 'dim'}>${each.Type}: ${each.Message}</p>`);
@@ -88,7 +102,7 @@ export const page = {
     return html`<div class="title"><h1><a href=${link('config')}>Config entries</a> / ${kind} / ${name}</h1><span class="gap"></span>${state.entry && !state.editor && !isReadOnly(kind) ? html`<button type="button" class="main" @click=${() => edit(place)}>Edit</button>
         <button type="button" class="danger" @click=${() => remove(place)}>Delete</button>` : ''}</div>
       ${state.failure ? failed(state.failure, () => load(place)) : !state.isRead ? waiting('the entry')
-        : state.editor ? html`${state.editor}<div class="title">${state.problems.map(problem => linked(`Line ${problem.line}: ${problem.text}`))}<span class="gap"></span><button type="button" @click=${() => load(place)}>Cancel</button><button type="button" class="main" @click=${() => save(place)}>Write</button></div>`
+        : state.editor ? html`${state.editor}${conflict(place)}<div class="title">${state.problems.map(problem => linked(`Line ${problem.line}: ${problem.text}`))}<span class="gap"></span><button type="button" @click=${() => load(place)}>Cancel</button><button type="button" class="main" @click=${() => save(place)}>Write</button></div>`
           : state.entry ? html`${state.refusal && linked(state.refusal)}${conditions(state.entry)}${code(written(state.entry))}` : html`<div class="empty"><p>There is no such entry.</p><a class="button" href="?new=1" @click=${event => { event.preventDefault(); place.query.set('new', '1'); load(place); }}>Create it</a></div>`}`;
   },
 };

@@ -1,5 +1,5 @@
 // What is done with a whole folder of keys: save, import, copy, move, delete.
-import { asCurl, datacenter, del, flagsOf, get, inPath, parse, put, quote } from '../core/api.js';
+import { asCurl, datacenter, del, flagsOf, get, inPath, parse, put, quote, read } from '../core/api.js';
 import { attempt, commandLine, confirm, download as saveFile, say, show } from '../core/dialog.js';
 import { count, someOf } from '../core/format.js';
 import { html } from '../core/html.js';
@@ -49,11 +49,13 @@ export async function removeRows(rows) {
 
 /** Deletes a folder with its final slash: without it, "app" would take "apple" along. Returns true if it is gone. */
 export async function remove(folder) {
-  const keys = (await attempt(() => get(`kv/${inPath(folder)}?keys`)))?.length;
+  const list = () => read(`kv/${inPath(folder)}?keys`), seen = await attempt(list), keys = seen?.value.length;
   if (!keys) return false;
   const path = `kv/${inPath(folder)}?recurse`;
   if (!await confirm({ title: `Delete ${folder}?`, action: `Delete ${count(keys, 'key')}`, typed: folder, request: ['DELETE', path], text: html`<p>${count(keys, 'key')} below this folder. A copy is saved to a file first.</p>` })) return false;
-  return !!(await attempt(() => download(folder)) && await attempt(() => del(path), `${folder} is deleted.`));
+  // The deletion of a prefix has no cas, so the index of the folder is compared just before.
+  const removeIfUnchanged = async () => (await list()).index === seen.index && del(path);
+  return !!(await attempt(() => download(folder)) && await attempt(removeIfUnchanged, `${folder} is deleted.`));
 }
 
 /** Sends writes in transactions that are small enough. Each happens whole or not at all. */

@@ -1,6 +1,7 @@
 // One token, policy, role, auth method or binding rule. An update replaces everything, so the whole object is written.
-import { del, get, put, token } from '../core/api.js';
+import { datacenter, del, facts, get, ofPrimary, put, token } from '../core/api.js';
 import { editor } from '../core/code.js';
+import { Edit, orMissing } from '../core/conflict.js';
 import { attempt, command, confirm, copyButton, show } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { failed, waiting } from '../core/parts.js';
@@ -21,6 +22,27 @@ let state = {};
 
 const path = ({ values }) => `acl/${singles[values.list]}${values.id ? `/${encodeURIComponent(values.id)}` : ''}`;
 const written = () => state.rules ? { ...state.object, Rules: state.ruleText } : state.object;
+const versionOf = stored => ({
+  index: stored?.ModifyIndex ?? 0, value: stored && Object.fromEntries(Object.entries(stored).filter(([name]) => !isOwn(name))),
+});
+
+/** Where a write goes. Of new objects, only an auth method can replace another: the others get a new ID. */
+const target = (place, index) => place.isNew && place.values.list !== 'auth-methods' ? path(place) : `${path(place)}?cas=${index}`;
+
+/** Reads the object where it is written. The page may show a copy, which has other indexes. */
+async function readStored(place, own) {
+  const { list } = place.values, isCopied = list === 'policies' || list === 'roles' || list === 'tokens' && !own.value.Local;
+  if (place.isNew && (list !== 'auth-methods' || !own.object.Name)) return versionOf(null);
+  const where = place.isNew ? `${path(place)}/${encodeURIComponent(own.object.Name)}` : path(place);
+  // With the header given here, a token that is deleted does not count as the end of the one in use.
+  return versionOf(await orMissing(get(isCopied ? ofPrimary(where) : where, { headers: { 'X-Consul-Token': token.secret } })));
+}
+
+/** Puts all fields into the form. */
+function fill({ Rules: rules, ...rest }) {
+  state.fields.replace(JSON.stringify(rest, null, 2));
+  state.rules?.replace(rules ?? '');
+}
 
 async function load(place) {
   // Editors and answers of the page before may still come: they change their own state.
@@ -30,8 +52,10 @@ async function load(place) {
   proposal.rule = '';
   try {
     own.value = isNew ? fresh[list] : await get(path(place), { signal });
-    const { Rules: rules, ...rest } = Object.fromEntries(Object.entries(own.value).filter(([name]) => !isOwn(name)));
+    const { Rules: rules, ...rest } = versionOf(own.value).value;
     own.object = structuredClone(rest);
+    own.edit = new Edit(`This ${singles[list]}`, versionOf(isNew ? null : own.value), () => readStored(place, own));
+    if (datacenter.name !== facts.primaryDatacenter) own.edit.check().then(redraw, () => {});
     if (isNew && query.has('method')) own.object.AuthMethod = query.get('method');
     if (list === 'auth-methods' && !isNew) own.logins = new Logins(place, own.value);
     own.fields = editor({ text: JSON.stringify(own.object, null, 2), language: 'json', label: 'Fields', changed: text => { try { own.object = JSON.parse(text); redraw(); } catch { /* Half typed. */ } } });
@@ -75,13 +99,29 @@ function template() {
 const rule = () => [text('AuthMethod', 'Auth method'), text('Selector', 'If', 'value.team == web; empty: always'), text('BindType', 'Gives a', 'service, node, role, policy or templated-policy'), text('BindName', 'Named', '${value.team}-api')];
 
 async function save(place) {
-  if (state.rules && !place.isNew && state.ruleText !== state.value.Rules && !await isMeant(state.value, state.ruleText)) return;
-  const saved = await attempt(() => put(path(place), written()), 'Saved.');
+  const own = state, { edit } = own, before = edit.seen.value;
+  if (own.rules && before && own.ruleText !== before.Rules && !await isMeant(before, own.ruleText)) return;
+  const body = written(), saved = await attempt(() => edit.save(index => put(target(place, index), body)), 'Saved.');
+  if (saved && !place.isNew) {
+    own.value = saved;
+    edit.seen = versionOf(saved);
+    // The server has added the IDs of links, and a later merge compares with that.
+    if (own === state && JSON.stringify(written()) === JSON.stringify(body)) fill(edit.seen.value);
+  }
+  place.redraw();
   if (!saved) return;
   if (place.isNew && saved.SecretID) {
     await show('The new token', close => html`<p>Its secret:</p><pre class="output" tabindex="0">${saved.SecretID}</pre>${copyButton(saved.SecretID)}<footer><button type="button" class="main" @click=${() => close()}>Close</button></footer>`);
   }
   go(link('acls', place.values.list, saved.AccessorID ?? saved.ID ?? saved.Name));
+}
+
+async function remove(place) {
+  const { list, id } = place.values, { edit, value } = state, request = ['DELETE', target(place, edit.seen.index)];
+  const text = `${value.Name || value.Description || id} ends at once.`;
+  if (!await confirm({ title: `Delete this ${singles[list]}?`, text, action: 'Delete', request })) return;
+  if (await attempt(() => edit.remove(index => del(target(place, index))), 'Deleted.')) go(link('acls', list));
+  else place.redraw();
 }
 
 async function clone(place) {
@@ -110,9 +150,10 @@ export const page = {
       <section class="card fields">${list === 'tokens' && place.isNew ? template() : ''}${text('Name', 'Name')}${text('Type', 'Type', 'jwt, oidc, kubernetes, aws-iam')}${text('Description', 'Description')}${list === 'binding-rules' ? rule() : ''}${links('Policies', 'Policies')}${links('Roles', 'Roles')}${identities()}</section>
       ${state.rules ? html`<h2>Rules</h2>${state.rules}${(state.problems ?? []).map(problem => html`<p class="warn">Line ${problem.line}: ${problem.text}</p>`)}` : ''}
       <details ?open=${list === 'auth-methods'}><summary>All fields as JSON</summary>${state.fields}</details>
-      ${command('PUT', path(place), written())}
+      ${command('PUT', target(place, state.edit.seen.index), written())}
+      ${state.edit.view(written, fill, place.redraw)}
       <p><button type="button" class="main" @click=${() => save(place)}>Save</button>
-      ${place.isNew ? '' : [token.secret, 'anonymous'].includes(state.value.SecretID) ? html`<span class="dim">Your own token and the anonymous one cannot be deleted.</span>` : html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: `Delete this ${kind}?`, text: `${state.value.Name || state.value.Description || id} ends at once.`, action: 'Delete', request: ['DELETE', path(place)] }) && await attempt(() => del(path(place)), 'Deleted.')) go(link('acls', list)); }}>Delete</button>`}</p>
+      ${place.isNew ? '' : [token.secret, 'anonymous'].includes(state.value.SecretID) ? html`<span class="dim">Your own token and the anonymous one cannot be deleted.</span>` : html`<button type="button" class="danger" @click=${() => remove(place)}>Delete</button>`}</p>
       ${state.logins?.view() ?? ''}`;
   },
 };

@@ -1,6 +1,7 @@
 // One intention. It is a part of the config entry of its destination, which is written as a whole.
 import { del, get, ofPrimary, put } from '../core/api.js';
 import { editor } from '../core/code.js';
+import { Edit, orMissing } from '../core/conflict.js';
 import { attempt, command, confirm } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { failed, waiting } from '../core/parts.js';
@@ -18,6 +19,21 @@ function partsOf(id) {
 const path = destination => `config/service-intentions/${encodeURIComponent(destination)}`;
 const isSame = (each, { source, peer }) => each.Name === source && (each.Peer ?? '') === peer;
 
+/** The fields of a source that the form edits. */
+const fieldsOf = ({ Action = '', Description = '', Permissions = [] }) =>
+  ({ Description, Rule: Permissions.length ? Permissions : Action });
+
+/** Changes of the entry's other sources are no conflict. */
+function versionOf(entry, names) {
+  const source = entry?.Sources?.find(each => isSame(each, names));
+  return { index: source ? entry.ModifyIndex : 0, value: source ? fieldsOf(source) : null };
+}
+
+/** The fields as the form keeps them. */
+const formOf = ({ Description: description, Rule: rule }) => Array.isArray(rule)
+  ? { description, isByRequest: true, action: '', permissions: JSON.stringify(rule, null, 2) }
+  : { description, isByRequest: false, action: rule, permissions: '[]' };
+
 async function load(place) {
   const { query, values, isNew } = place;
   state = { names: isNew ? { source: query.get('source') ?? '', destination: query.get('destination') ?? '', peer: '' } : partsOf(values.id), action: 'allow', description: '', permissions: '[]', isByRequest: false };
@@ -26,14 +42,19 @@ async function load(place) {
       // The address of an old intention is its ID.
       if (!state.names.destination) state.names = await get(`connect/intentions/${encodeURIComponent(values.id)}`, { signal: place.signal }).then(old => ({ peer: '', source: old.SourceName, destination: old.DestinationName }));
       state.entry = await get(ofPrimary(path(state.names.destination)), { signal: place.signal });
-      const known = (state.entry.Sources ?? []).find(each => isSame(each, state.names));
-      if (known) Object.assign(state, { action: known.Action ?? '', description: known.Description ?? '', permissions: JSON.stringify(known.Permissions ?? [], null, 2), isByRequest: !!known.Permissions?.length, isKnown: true });
+      const { value } = versionOf(state.entry, state.names);
+      if (value) Object.assign(state, formOf(value), { isKnown: true });
     } catch (failure) {
       if (failure.status !== 404 || !state.names.destination) state.failure = failure;
     }
   }
   // The editor of the page before may still report.
   const own = state;
+  state.edit = new Edit('This intention', versionOf(state.entry, state.names), async () => {
+    // A destination that was typed can have intentions already.
+    own.entry = await orMissing(get(ofPrimary(path(own.names.destination))));
+    return versionOf(own.entry, own.names);
+  });
   state.editor = editor({ text: state.permissions, language: 'json', label: 'Permissions', changed: text => { own.permissions = text; place.redraw(); } });
   state.isRead = true;
   place.redraw();
@@ -53,24 +74,27 @@ const sourceOf = () => ({
 });
 
 /** Writes the source as the form has it, or removes it. */
-async function write(isKept, text) {
-  const send = async () => {
-    const { destination } = state.names;
-    // A destination that was typed can have intentions already.
-    if (state.entry?.Name !== destination) state.entry = await get(ofPrimary(path(destination))).catch(failure => failure.status === 404 ? null : Promise.reject(failure));
+async function write(place, isKept, text) {
+  const send = () => {
     const entry = changed(isKept && sourceOf()), query = `?cas=${state.entry?.ModifyIndex ?? 0}`;
-    return entry.Sources.length ? put(`config${query}`, entry) : del(path(destination) + query);
+    return entry.Sources.length ? put(`config${query}`, entry) : del(path(state.names.destination) + query);
   };
-  if (await attempt(send, text)) go(link('intentions'));
+  if (await attempt(() => isKept ? state.edit.save(send) : state.edit.remove(send), text)) go(link('intentions'));
+  else place.redraw();
 }
 
+const conflict = place => state.edit.view(() => fieldsOf(sourceOf()), value => {
+  Object.assign(state, formOf(value));
+  state.editor.replace(state.permissions);
+}, place.redraw);
+
 /** Names the callers that a denial would cut off, as far as the mesh knows them. A wildcard leaves those with an intention of their own. */
-async function save() {
+async function save(place) {
   const { source, peer, destination } = state.names;
   const isDenial = state.action === 'deny' && !state.isByRequest && !peer;
   const callers = (isDenial && await get(`internal/ui/service-topology/${encodeURIComponent(destination)}?kind=`).catch(() => false)).Downstreams?.filter(each => each.Intention.Allowed || each.Intention.HasPermissions) ?? [];
   const losing = callers.filter(each => source === '*' ? !each.Intention.HasExact : each.Name === source).map(each => each.Name);
-  if (!losing.length || await confirm({ title: 'Deny these calls?', action: 'Deny', text: `${losing.length} of ${callers.length} current callers lose access: ${losing.join(', ')}` })) await write(true, 'The intention is saved.');
+  if (!losing.length || await confirm({ title: 'Deny these calls?', action: 'Deny', text: `${losing.length} of ${callers.length} current callers lose access: ${losing.join(', ')}` })) await write(place, true, 'The intention is saved.');
 }
 
 export const page = {
@@ -89,7 +113,8 @@ export const page = {
         ${state.isByRequest ? html`${permissions(state.permissions, state.editor.replace)}<details><summary>All permissions as JSON</summary>${state.editor}</details>` : ''}
         <label>Description<input .value=${state.description} maxlength="512" @change=${event => { state.description = event.target.value; }}></label></section>
       ${state.isByRequest || state.entry?.Name !== names.destination ? '' : command('PUT', `config?cas=${state.entry?.ModifyIndex ?? 0}`, changed(sourceOf()))}
-      <p><button type="button" class="main" @click=${save}>Save</button>
-        ${state.isKnown ? html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: 'Delete this intention?', text: 'The next one that matches, or the default, then decides.', action: 'Delete' })) write(false, 'The intention is deleted.'); }}>Delete</button>` : ''}</p>`;
+      ${conflict(place)}
+      <p><button type="button" class="main" @click=${() => save(place)}>Save</button>
+        ${state.isKnown ? html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: 'Delete this intention?', text: 'The next one that matches, or the default, then decides.', action: 'Delete' })) write(place, false, 'The intention is deleted.'); }}>Delete</button>` : ''}</p>`;
   },
 };

@@ -1,6 +1,7 @@
 // One key: reading first, editing as a step of its own, never over a newer version.
 import { ask, datacenter, del, facts, flagsOf, get, inPath, put } from '../core/api.js';
 import { code, editor, hex, languageOf } from '../core/code.js';
+import { confirmOutdated, conflictBanner } from '../core/conflict.js';
 import { attempt, command, confirm, copyButton, download as saveFile, say, show } from '../core/dialog.js';
 import { difference, merge } from '../core/diff.js';
 import { bytes, bytesOf, textOf } from '../core/format.js';
@@ -38,21 +39,30 @@ async function load(place) {
 const mayBreakLock = verb => !state.entry?.Session
   || confirm({ title: `${verb} a key that is held?`, action: `${verb} all the same`, text: 'A session holds this key as a lock. Writing to it breaks the lock: its holder may go on as if it still held it.' });
 
-async function begin(place, text = textOf(state.entry?.Value)) {
+/** Opens the editor. A draft brings its text, and the entry that it began with. */
+async function begin(place, { text, base } = { text: textOf(state.entry?.Value), base: state.entry }) {
   if (text === null) return say('This value is binary. Save it to a file, change that, and upload it.');
   if (!await mayBreakLock('Edit')) return;
   const language = languageOf(keyOf(place), text);
-  Object.assign(state, { base: state.entry, first: state.entry, text, problems: [], language });
-  state.editor = editor({
+  Object.assign(state, { base, first: base, text, problems: [], language });
+  const own = state.editor = editor({
     text, language, label: `Value of ${keyOf(place)}`, save: () => save(place),
     changed: (next, problems) => {
+      // An editor that was closed may still report, and its text belongs to an older version.
+      if (state.editor !== own) return;
       Object.assign(state, { text: next, problems });
-      if (next.length < mostDraft) sessionStorage.setItem(draftKey, JSON.stringify({ dc: datacenter.name, key: keyOf(place), text: next, index: state.base?.ModifyIndex ?? 0 }));
+      if (next.length < mostDraft) keepDraft(place);
       place.redraw();
     },
   });
   place.redraw();
   requestAnimationFrame(() => state.editor?.focusText());
+}
+
+/** A long value is left out. A conflict then shows the whole newer one. */
+function keepDraft(place) {
+  const base = state.base?.Value?.length > 2 * mostDraft ? { ...state.base, Value: '' } : state.base;
+  sessionStorage.setItem(draftKey, JSON.stringify({ dc: datacenter.name, key: keyOf(place), text: state.text, base }));
 }
 
 const end = place => { state.editor = null; sessionStorage.removeItem(draftKey); place.redraw(); };
@@ -66,11 +76,23 @@ const model = () => state.base ?? state.first;
 /** Writes only over the version that was read. Flags stay as they were: a write without them would reset them. */
 const target = place => path(keyOf(place), `cas=${state.base?.ModifyIndex ?? 0}&flags=${flagsOf(model())}${leaseOf(model())}`);
 
-/** Writes a whole value without the editor. */
-async function replace(place, value) {
-  state.base = state.entry;
-  if (await mayBreakLock('Overwrite')) await write(place, value);
+/** Asks if the key is no longer the entry that the user saw. Returns the entry that may be replaced, or undefined. */
+async function confirmSeen(place, seen, verb) {
+  await load(place);
+  const now = state.entry, shown = entry => entry ? textOf(entry.Value) ?? `binary data of index ${entry.ModifyIndex}` : '';
+  return now?.ModifyIndex === seen?.ModifyIndex || await confirmOutdated(keyOf(place), verb, shown(seen), shown(now)) ? now : undefined;
 }
+
+/** Writes a whole value without the editor. */
+async function replace(place, value, seen) {
+  const base = await confirmSeen(place, seen, 'Overwrite');
+  if (base === undefined || !await mayBreakLock('Overwrite')) return;
+  Object.assign(state, { base, first: base });
+  await write(place, value);
+}
+
+/** True if an entry has this text or file as its value. */
+const hasValue = async (entry, value) => String(bytesOf(entry?.Value)) === String(new Uint8Array(await new Blob([value]).arrayBuffer()));
 
 async function write(place, text) {
   const request = ['PUT', target(place), text];
@@ -84,7 +106,9 @@ async function write(place, text) {
   end(place);
   await load(place);
   // Undo can be pressed on another page, and after another write.
-  const back = path(keyOf(place), `cas=${state.entry?.ModifyIndex}&flags=${flagsOf(before)}${leaseOf(before)}&dc=${datacenter.name}`), old = before && textOf(before.Value);
+  const back = path(keyOf(place), `cas=${state.entry?.ModifyIndex}&flags=${flagsOf(before)}${leaseOf(before)}&dc=${datacenter.name}`);
+  // What was just read may be the write of another already.
+  const old = before && await hasValue(state.entry, text) && textOf(before.Value);
   say(`Saved at index ${state.entry?.ModifyIndex}.`, { request, undo: typeof old === 'string' && (() => attempt(() => put(back, old), 'The previous value is restored.')) });
   if (place.isNew) go(linkWith({ k: keyOf(place) }, 'key'));
 }
@@ -110,11 +134,12 @@ function lastWrite(place) {
 function conflict(place) {
   const [base, theirs] = [textOf(state.base?.Value) ?? '', textOf(state.entry?.Value) ?? ''];
   const merged = merge(base, state.text, theirs);
-  return html`<section class="banner stack"><p><b>${keyOf(place)} changed while you edited</b>: index ${state.base?.ModifyIndex ?? 0} -> ${state.entry?.ModifyIndex ?? 'deleted'}${lastWrite(place)}.</p>
-    ${difference(base, theirs)}
-    <p><button type="button" @click=${() => { state.base = state.entry; state.editor.replace(theirs); }}>Take theirs</button>
-    ${merged === null ? html`<span class="dim">Both edits touch the same lines.</span>` : html`<button type="button" @click=${() => { state.base = state.entry; state.editor.replace(merged); }}>Merge</button>`}
-    <button type="button" class="danger" @click=${() => { state.base = state.entry; place.redraw(); }}>Keep mine, over ${state.entry?.ModifyIndex ?? 0}</button></p></section>`;
+  const { entry } = state, indexes = `${state.base?.ModifyIndex ?? 0} -> ${entry?.ModifyIndex ?? 'deleted'}`;
+  const using = text => () => { state.base = entry; state.editor.replace(text); };
+  return conflictBanner({
+    title: html`<b>${keyOf(place)} changed while you edited</b>: index ${indexes}${lastWrite(place)}.`,
+    before: base, theirs, take: using(theirs), merge: merged === null ? undefined : using(merged), keep: using(state.text),
+  });
 }
 
 const editing = place => html`${(state.entry?.ModifyIndex ?? 0) !== (state.base?.ModifyIndex ?? 0) ? conflict(place) : ''}
@@ -126,29 +151,38 @@ const editing = place => html`${(state.entry?.ModifyIndex ?? 0) !== (state.base?
 async function history(place) {
   const answer = await attempt(() => ask('GET', path(keyOf(place), 'history')));
   if (!answer) return;
-  const versions = (await answer.json()).toReversed(), now = textOf(state.entry?.Value) ?? '';
+  const versions = (await answer.json()).toReversed(), seen = state.entry, now = textOf(seen?.Value) ?? '';
   const chosen = await show('Versions', close => html`<p class="dim">Compared with what is stored now. The last ten are kept, and deletions.</p>
     ${versions.map((version, i) => html`<details class="card" ?open=${i === 1}><summary>${version.Time ? ago(Date.parse(version.Time)) : ''} index ${version.ModifyIndex} ${version.ModifyIndex === state.entry?.ModifyIndex ? html`<span class="tag">now</span>` : ''} ${version.Deleted ? html`<b class="bad">deleted</b>` : bytes(bytesOf(version.Value).length)} ${version.By ? `by ${nameOfToken(version.By)}` : ''}</summary>
       ${version.Deleted ? '' : textOf(version.Value) === null ? html`<p>Binary data.</p>` : html`${difference(now, textOf(version.Value))}${version.ModifyIndex === state.entry?.ModifyIndex ? '' : html`<button type="button" @click=${() => close(version)}>Restore this version</button>`}`}</details>`)}
     <footer><button type="button" class="danger" @click=${() => close('purge')}>Delete with all versions</button> <button type="button" autofocus @click=${() => close()}>Close</button></footer>`, { isWide: true });
-  if (chosen === 'purge') await purge(place);
-  else if (chosen) await replace(place, textOf(chosen.Value));
+  if (chosen === 'purge') await purge(place, seen);
+  else if (chosen) await replace(place, textOf(chosen.Value), seen);
 }
 
 /** The folder of a key. */
 const toFolder = key => `${link('kv')}/${inPath(key.replace(/[^/]*$/, ''))}`;
 
 /** For secrets that should never have been stored. */
-async function purge(place) {
+async function purge(place, seen) {
   const key = keyOf(place);
   if (!await confirm({ title: `Delete ${key} with all versions?`, action: 'Delete with all versions', request: ['DELETE', path(key, 'purge')], text: 'Nobody can read or restore it afterwards. The files of the servers contain it until their next snapshots.' })) return;
+  if (await confirmSeen(place, seen, 'Delete') === undefined) return;
   if (await attempt(() => del(path(key, 'purge')), `${key} and its history are deleted.`)) go(toFolder(key));
 }
 
 async function remove(place) {
-  const key = keyOf(place), query = `cas=${state.entry.ModifyIndex}`;
+  const key = keyOf(place), seen = state.entry, query = `cas=${seen.ModifyIndex}`;
   if (!await confirm({ title: `Delete ${key}?`, action: 'Delete', request: ['DELETE', path(key, query)], text: state.entry.Session ? 'A session holds this key as a lock.' : 'Its last versions can be restored.' })) return;
-  if (await attempt(() => del(path(key, query)), `${key} is deleted.`)) go(toFolder(key));
+  const entry = await confirmSeen(place, seen, 'Delete');
+  if (entry && await attempt(() => del(path(key, `cas=${entry.ModifyIndex}`)), `${key} is deleted.`)) go(toFolder(key));
+}
+
+/** The key can change while the file is chosen. */
+function upload(place, input) {
+  const [file] = input.files, seen = state.beforeUpload ?? state.entry;
+  input.value = '';
+  if (file) replace(place, file, seen);
 }
 
 async function download(place) {
@@ -201,10 +235,11 @@ export const page = {
     return html`<div class="title"><h1><a href=${folder ? `${link('kv')}/${inPath(folder)}` : link('kv')}>${folder || 'Key/Value'}</a>${folder ? '' : ' / '}${key.slice(folder.length)}</h1><span class="gap"></span>
         ${state.entry && !state.editor ? html`<button type="button" class="main" title="e" @click=${() => begin(place)}>Edit</button><button type="button" @click=${() => history(place)}>History</button>
           ${copyButton(textOf(state.entry.Value) ?? state.entry.Value, 'Copy value', '')}<button type="button" @click=${() => download(place)}>Save to a file</button>
-          <label class="button">Upload<input type="file" class="hidden" @change=${event => { const [file] = event.target.files; event.target.value = ''; if (file) replace(place, file); }}></label><button type="button" class="danger" @click=${() => remove(place)}>Delete</button>` : ''}</div>
+          <label class="button">Upload<input type="file" class="hidden" @click=${() => { state.beforeUpload = state.entry; }}
+            @change=${event => upload(place, event.target)}></label><button type="button" class="danger" @click=${() => remove(place)}>Delete</button>` : ''}</div>
       ${lock()}
       ${state.isReadOnly && state.entry ? html`<p class="dim">Your token may read this key, but not write it. <a href=${linkWith({ resource: 'key', access: 'write', segment: key }, 'acls', 'explain')}>Why?</a></p>` : ''}
-      ${state.draft && !state.editor ? html`<p class="banner">An edit of this key was not saved. <button type="button" class="small" @click=${() => { const { text } = state.draft; state.draft = null; begin(place, text); }}>Continue with it</button>
+      ${state.draft && !state.editor ? html`<p class="banner">An edit of this key was not saved. <button type="button" class="small" @click=${() => { const { draft } = state; state.draft = null; begin(place, draft); }}>Continue with it</button>
         <button type="button" class="small" @click=${() => { state.draft = null; sessionStorage.removeItem(draftKey); place.redraw(); }}>Forget it</button></p>` : ''}
       ${!state.isRead && !state.editor ? waiting(key) : state.failure ? failed(state.failure, () => load(place))
         : state.editor ? editing(place)

@@ -35,7 +35,7 @@ function addRelease(row) {
 const table = new Table({
   label: 'Nodes', key: 'unique', open: row => linkIn(row, 'nodes', row.name),
   columns: [
-    statusColumn,
+    { ...statusColumn, sort: row => rank(row.status) - (row.services ? 1 - row.ok / row.services : 0) / 2 },
     { name: 'group', isFixed: true, title: 'Group', width: 'minmax(60px, .8fr)' },
     { name: 'name', isFixed: true, title: 'Node', width: 'minmax(140px, 1.2fr)', view: row => html`${toNode(row.name, row)}${origin(row)}` },
     { name: 'address', title: 'Address', width: 'minmax(100px, 1fr)' },

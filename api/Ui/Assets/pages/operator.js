@@ -1,6 +1,7 @@
 // Can I lose another server?
 import { address, ask, datacenter, del, facts, get, post, put, token } from '../core/api.js';
 import { inspect } from '../core/archive.js';
+import { Edit } from '../core/conflict.js';
 import { attempt, confirm, download as saveFile, show } from '../core/dialog.js';
 import { bytes, count, exact, number, span } from '../core/format.js';
 import { html } from '../core/html.js';
@@ -93,18 +94,30 @@ const certificates = () => readings.certificates.value?.map(([whose, end]) => ht
 const fieldsOf = found => Object.entries(found).filter(([name]) => !/Index$|Zone|Upgrade/.test(name));
 
 /** Writes all settings, because those that are left out would fall back to their defaults. */
-const editAutopilot = found => show('Autopilot', close => {
-  const wanted = { ...found }, path = `operator/autopilot/configuration?cas=${found.ModifyIndex}`;
-  const set = (name, event) => { wanted[name] = event.target.type === 'checkbox' ? event.target.checked : typeof found[name] === 'number' ? Number(event.target.value) : event.target.value.trim(); };
-  const save = async () => {
-    if (await put(path, wanted) === false) throw new Error('Somebody else has changed the settings meanwhile.');
-    close();
-    readings.autopilot.start();
+function editAutopilot(found) {
+  const path = 'operator/autopilot/configuration';
+  const versionOf = ({ CreateIndex, ModifyIndex: index, ...value }) => ({ index, value });
+  const edit = new Edit('Autopilot', versionOf(found), () => get(path).then(versionOf));
+  let wanted = { ...edit.seen.value };
+  const set = (name, { target }) => {
+    const typed = typeof found[name] === 'number' ? Number(target.value) : target.value.trim();
+    wanted[name] = target.type === 'checkbox' ? target.checked : typed;
   };
-  return html`${fieldsOf(found).map(([name, value]) => typeof value === 'boolean' ? html`<label><input type="checkbox" .checked=${value} @change=${event => set(name, event)}>${name}</label>`
-    : html`<label>${name}<input .value=${String(value)} @input=${event => set(name, event)}></label>`)}
-    <footer><button type="button" autofocus @click=${() => close()}>Cancel</button><button type="button" class="main" @click=${() => attempt(save, 'The settings of autopilot are changed.')}>Save</button></footer>`;
-});
+  return show('Autopilot', (close, draw) => {
+    const save = async () => {
+      const write = () => edit.save(index => put(`${path}?cas=${index}`, wanted));
+      if (!await attempt(write, 'The settings of autopilot are changed.')) return draw();
+      close();
+      return readings.autopilot.start();
+    };
+    return html`${fieldsOf(wanted).map(([name, value]) => typeof value === 'boolean'
+      ? html`<label><input type="checkbox" .checked=${value} @change=${event => set(name, event)}>${name}</label>`
+      : html`<label>${name}<input .value=${String(value)} @input=${event => set(name, event)}></label>`)}
+      ${edit.view(() => wanted, value => { wanted = { ...value }; draw(); }, draw)}
+      <footer><button type="button" autofocus @click=${() => close()}>Cancel</button>
+      <button type="button" class="main" @click=${save}>Save</button></footer>`;
+  });
+}
 
 /** Servers that have never had a leader wait for each other. */
 const unformed = alive => html`<p><b class="bad">No cluster has formed yet: ${count(alive.length, 'server has', 'servers have')} met${alive[0]?.Tags.expect ? `, and ${alive[0].Tags.expect} are expected` : ''}.</b></p>

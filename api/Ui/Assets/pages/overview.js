@@ -3,63 +3,20 @@ import { datacenter, facts, token } from '../core/api.js';
 import { isTroubled } from '../core/banners.js';
 import { findings, findingsCard, isCritical } from '../core/doctor.js';
 import { count, number } from '../core/format.js';
-import { okOf, troubledTopic, unread, withReports } from '../core/health.js';
-import { html, keyed } from '../core/html.js';
+import { unread } from '../core/health.js';
+import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { ago, brief, origin, plainTable, role, shown, toNode, toService, worst } from '../core/parts.js';
-import { link, linkIn, linkWith, toPage } from '../core/router.js';
-import { connection, topicIn } from '../core/store.js';
-import { changeLine, folded, kindChips } from './changes.js';
+import { outageOf, outageTopics, sumOf } from '../core/outage.js';
+import { ago, plainTable, shown, toNode, worst } from '../core/parts.js';
+import { link, linkIn, linkWith } from '../core/router.js';
+import { connection, hasTopic, topicIn } from '../core/store.js';
+import { changeLine, kindChips } from './changes.js';
+import { harmsCard } from './harms.js';
 
-/** The kinds of harm, the worst first. */
-const harms = { down: 'Down', partly: 'Partly down', mesh: 'Problems in the mesh', warning: 'Warnings', maintenance: 'In maintenance' };
-const mostOfAHarm = 20;
+/** How many are red in the lists. */
+const failing = tallies => sumOf(tallies, each => rank(each.status) <= rank('critical'));
 
-const harmOf = row => row.critical ? row.critical + row.maintenance === row.instances ? 'down' : 'partly'
-  : row.trouble ? 'mesh' : row.warning ? 'warning' : 'maintenance';
-
-/** Nodes by their own checks. Those of their services count for the services. */
-const nodeTroubles = rows => [...Map.groupBy(rows.filter(row => !row.service), row => `${row.dc}/${row.node}`)].map(([unique, checks]) => {
-  const failed = checks.find(row => row.check === 'serfHealth' && row.status === 'critical');
-  const paused = checks.find(row => row.check === '_node_maintenance');
-  const { dc, node, name, output, since, status: found } = failed ?? paused ?? checks.find(row => row.status === 'critical') ?? checks[0];
-  const state = failed ? 'failed' : paused ? 'maintenance' : found, why = [name, output.split('\n')[0]].filter(Boolean).join(': ');
-  return { unique: `node ${unique}`, dc, name: node, isNode: true, status: state, harm: state in harms ? state : 'down', since, why };
-});
-
-/** Within a kind of harm: failed nodes, which explain the rest, then the larger share of lost instances, then the newer. */
-function troubles(place) {
-  const share = each => each.isNode ? 2 : each.critical / each.instances || Number(each.status === 'critical');
-  const services = withReports(place, place.topic(troubledTopic(place)).rows, true).map(row => ({ ...row, harm: harmOf(row) }))
-    .filter(row => row.kind !== 'connect-proxy' && row.status !== 'passing');
-  return [...services, ...nodeTroubles(place.topic('failing').rows)]
-    .sort((a, b) => share(b) - share(a) || Math.abs(b.since) - Math.abs(a.since));
-}
-
-const atProxies = ({ Affected: affected, Total: total }) => `at ${number(affected)} of ${count(total, 'proxy', 'proxies')}`;
-
-const trouble = each => html`<li>${status(each.status)}
-  <b title=${each.name}>${(each.isNode ? toNode : toService)(each.name, each)}${origin(each)}${role(each)}</b>
-  <span class="places">${each.isNode ? 'node' : each.bad ? okOf(each) : atProxies(each.trouble)}</span>
-  <span class="why" title=${each.why}>${brief(each.why)}</span><span class="time">${each.since ? html`<a
-    href=${`${linkIn({ dc: each.dc }, '')}?near=${Math.abs(each.since)}`} title="Mark what changed just before">${ago(each.since)}</a>` : ''
-  }</span></li>`;
-
-const ofHarm = (title, found) => found.length > 0 && html`<h3>${title}</h3>
-  <ul class="list troubles">${found.slice(0, mostOfAHarm).map(each => keyed(each.unique, trouble(each)))}</ul>
-  ${found.length > mostOfAHarm && html`<p><a href=${toPage(found.at(-1).isNode ? 'nodes' : 'services')}>
-    All ${number(found.length)}</a></p>`}`;
-
-/** Maintenance is planned, and needs no attention. */
-function headline(all, isBroken) {
-  const urgent = all.filter(each => each.harm !== 'maintenance'), nodes = urgent.filter(each => each.isNode).length;
-  const names = [urgent.length > nodes && count(urgent.length - nodes, 'service'), nodes && count(nodes, 'node')].filter(Boolean);
-  return urgent.length ? `${names.join(' and ')} ${urgent.length === 1 ? 'needs' : 'need'} attention`
-    : isBroken ? 'The cluster needs attention' : 'Nothing needs attention';
-}
-
-/** What is red in the lists. */
-const failing = all => all.filter(each => rank(each.status) <= rank('critical'));
+const changesTopic = () => hasTopic('folded-changes') ? 'folded-changes' : 'changes';
 
 const servers = cluster => html`<section class="card"><h2>Servers</h2>
   <p>${cluster.leader ? `${cluster.leader} leads.` : html`<b class="bad">There is no leader.</b>`}
@@ -82,8 +39,8 @@ const peers = ({ peers: found }) => (found ?? []).filter(each => each.lost).map(
 function summary(dc, all) {
   const cluster = topicIn(dc, 'cluster').value, found = all.filter(each => each.dc === dc), isLive = connection(dc).state === 'live';
   return html`<tr><td>${!isLive ? status('unknown', 'no answer') : status(cluster?.leader === '' ? 'critical' : worst(found.map(each => each.status)))}</td><td><a href=${linkIn({ dc }, '')}>${dc}</a></td>
-    <td>${!isLive ? html`<b class="bad">no answer</b>` : failing(found).length
-      ? `${number(failing(found).length)} failing` : found.length ? 'none failing' : 'all pass'}</td>
+    <td>${!isLive ? html`<b class="bad">no answer</b>` : failing(found)
+      ? `${number(failing(found))} failing` : found.length ? 'none failing' : 'all pass'}</td>
     <td>${cluster?.leader ? toNode(cluster.leader, { dc }) : '-'}</td>
     ${[cluster?.servers.length, cluster?.services, cluster?.nodes, cluster?.keys].map(value => html`<td>${value === undefined ? '-' : number(value)}</td>`)}</tr>`;
 }
@@ -96,26 +53,25 @@ const allWell = (cluster, found) => facts.aclsEnabled && !cluster?.seesAll
   : isTroubled() || found.some(isCritical) ? html`<p class="dim">No failing check is known.</p>`
   : html`<p class="banner ok">${status('passing')} ${found.length ? 'All checks pass.' : 'Everything passes.'}</p>`;
 
-const recent = ({ topic, query }) => html`<section class="card"><div class="title"><h2>Recent changes</h2><span class="gap"></span>${kindChips('')}</div>${shown(topic('changes'), 'changes', ({ rows }) => rows.length
-  ? html`<ul class="list changes">${folded(rows.toSorted((a, b) => b.id - a.id)).slice(0, 30)
+const recent = ({ topic, query }) => html`<section class="card"><div class="title"><h2>Recent changes</h2><span class="gap"></span>${kindChips('')}</div>${shown(topic(changesTopic()), 'changes', ({ rows }) => rows.length
+  ? html`<ul class="list changes">${rows.toSorted((a, b) => b.id - a.id).slice(0, 30)
     .map(change => changeLine(change, Number(query.get('near'))))}</ul><p><a href=${link('changes')}>More</a></p>`
   : html`<p class="dim">No change is known.</p>`)}</section>`;
 
 export const page = {
-  topics: place => ['failing', troubledTopic(place), ...datacenter.isAll ? [] : ['changes']],
+  topics: () => [...outageTopics(), ...datacenter.isAll ? [] : [changesTopic()]],
   title: (_, place) => {
-    const found = troubles(place);
-    return { name: '', bad: failing(found).length, status: worst(found.map(each => each.status)) };
+    const found = outageOf(place).tallies;
+    return { name: '', bad: failing(found), status: worst(found.map(each => each.status)) };
   },
   view: place => {
     const { topic, query } = place;
-    const cluster = topic('cluster').value, all = troubles(place), found = findings(place);
-    const nodes = failing(all).filter(each => each.isNode).length, services = failing(all).length - nodes;
-    const isBroken = found.some(isCritical);
+    const cluster = topic('cluster').value, outage = outageOf(place), all = outage.tallies, found = findings(place);
+    const nodes = failing(all.filter(each => each.isNode)), services = failing(all) - nodes;
+    const [first, second = first] = outageTopics();
     return html`<h1 class="hidden">Overview</h1>
-      ${shown(topic('failing'), 'failing checks', () => shown(topic(troubledTopic(place)), 'services', () => all.length
-        ? html`<section class="card"><h2>${headline(all, isBroken)}</h2>
-            ${Object.entries(harms).map(([harm, title]) => ofHarm(title, all.filter(each => each.harm === harm)))}</section>${unread()}`
+      ${shown(topic(first), 'failing checks', () => shown(topic(second), 'services', () => all.length
+        ? html`${harmsCard(outage, found.some(isCritical))}${unread()}`
         : unread() || allWell(cluster, found)))}
       ${findingsCard(found)}
       ${datacenter.isAll ? html`<section class="card"><h2>Datacenters</h2>${plainTable(['', 'Datacenter', 'Health', 'Leader', 'Servers', 'Services', 'Nodes', 'Keys'], datacenter.known.map(dc => summary(dc, all)))}</section>`

@@ -1,6 +1,7 @@
 // Prepared queries.
 import { del, get, post, put } from '../core/api.js';
 import { editor } from '../core/code.js';
+import { Edit, orMissing } from '../core/conflict.js';
 import { attempt, confirm, show } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { empty, filterBox, filtered, Reading, readList, toService } from '../core/parts.js';
@@ -14,17 +15,33 @@ const failover = ({ NearestN: nearest, Datacenters: names, Targets: targets }) =
   [...nearest ? [`the nearest ${nearest}`] : [], ...names ?? [], ...(targets ?? []).map(each => each.Peer ? `peer ${each.Peer}` : each.Datacenter)].join(', ') || '-';
 
 /** A token that this person may not read is not written back as its placeholder. */
-function edit({ ID: id, CreateIndex, ModifyIndex, ...query }) {
-  const hasHiddenToken = query.Token === '<hidden>';
-  let text = JSON.stringify(hasHiddenToken ? { ...query, Token: '' } : query, null, 2);
+const versionOf = ({ ID, CreateIndex, ModifyIndex: index, ...query }) =>
+  ({ index, value: query.Token === '<hidden>' ? { ...query, Token: '' } : query });
+
+const editOf = query => new Edit('This query', versionOf(query), async () => {
+  const [stored] = await orMissing(get(`query/${query.ID}`)) ?? [];
+  return stored ? versionOf(stored) : { index: 0, value: null };
+});
+
+function edit(query) {
+  const { ID: id } = query, version = editOf(query), asText = value => JSON.stringify(value, null, 2);
+  let text = asText(version.seen.value);
   const field = editor({ text, language: 'json', label: 'Definition', changed: next => { text = next; } });
-  const save = () => attempt(() => id ? put(`query/${id}`, text) : post('query', text), 'The query is saved.');
-  return show(id ? 'Change the query' : 'New query', close => html`${hasHiddenToken ? html`<p class="banner">It has a token that you may not read. Saving removes it, unless you enter it again.</p>` : ''}${field}
-    <footer><button type="button" @click=${() => close()}>Cancel</button><button type="button" class="main" @click=${async () => await save() && close()}>Save</button></footer>`, { isWide: true });
+  const write = () => id ? version.save(index => put(`query/${id}?cas=${index}`, text)) : post('query', text);
+  return show(id ? 'Change the query' : 'New query', (close, draw) => html`
+    ${query.Token === '<hidden>' && html`<p class="banner">It has a token that you may not read.
+      Saving removes it, unless you enter it again.</p>`}${field}
+    ${version.view(() => JSON.parse(text), value => { field.replace(asText(value)); draw(); }, draw)}
+    <footer><button type="button" @click=${() => close()}>Cancel</button>
+    <button type="button" class="main" @click=${async () => await attempt(write, 'The query is saved.') ? close() : draw()}>Save</button>
+    </footer>`, { isWide: true });
 }
 
-async function remove({ ID: id, Name: name }) {
-  if (await confirm({ title: `Delete ${name || id}?`, action: 'Delete', request: ['DELETE', `query/${id}`], text: 'Its name is no longer found, by HTTP and by DNS.' })) await attempt(() => del(`query/${id}`), 'The query is deleted.');
+async function remove(query) {
+  const target = index => `query/${query.ID}?cas=${index}`, request = ['DELETE', target(query.ModifyIndex)];
+  const text = 'Its name is no longer found, by HTTP and by DNS.';
+  if (!await confirm({ title: `Delete ${query.Name || query.ID}?`, action: 'Delete', request, text })) return;
+  await attempt(() => editOf(query).remove(index => del(target(index))), 'The query is deleted.');
 }
 
 function buttons({ query }) {

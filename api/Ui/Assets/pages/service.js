@@ -49,14 +49,15 @@ function ports(row) {
   return html`<span title=${all.join(', ')}>${all.map((text, i) => html`${i ? ', ' : ''}<span>${text}</span>`)}</span>`;
 }
 
-/** Equal outputs of several instances are shown once. */
+/** Outputs that differ only in addresses and numbers are shown once. */
 function failures(rows) {
   const found = new Map();
   for (const row of rows) for (const each of row.checks) {
     if (each.status === 'passing') continue;
-    const key = `${each.name}\n${each.status}\n${each.output.replace(/\d+(\.\d+)?(ms|us|s)\b/g, '')}`;
+    const key = `${each.name}\n${each.status}\n${each.output.replace(/[\w.:[\]-]+/g, word => /\d/.test(word) ? '*' : word)}`;
     const known = found.get(key) ?? { ...each, places: [] };
     known.target ||= each.target;
+    known.isVaried ||= known.output !== each.output;
     known.places.push(row);
     found.set(key, known);
   }
@@ -66,7 +67,9 @@ function failures(rows) {
 const failure = each => html`<section class="card"><p>${status(statusOfCheck(each))} <b>${each.name}</b>
   ${lasts(each)} on ${count(each.places.length, 'instance')}:
   ${each.places.slice(0, 8).map((row, i) => html`${i ? ', ' : ''}${toNode(row.node, row)}`)}${each.places.length > 8 ? ' ...' : ''} ${each.output ? copyButton(each.output, 'Copy output') : ''}</p>
-  ${each.places[0].peer && !each.output ? html`<p class="dim">A peer tells the status, but not the reason.</p>` : output(each.output)}${schedule(each)}</section>`;
+  ${each.places[0].peer && !each.output ? html`<p class="dim">A peer tells the status, but not the reason.</p>` : output(each.output)}
+  ${each.isVaried && html`<p class="dim">This is the output on ${each.places[0].node}. The others differ in addresses or numbers.</p>`}
+  ${schedule(each)}</section>`;
 
 /** Gives rows of instances what tables show, the worst first. Rows are replaced when they change, so each is prepared once. */
 function prepared(place, rows) {
@@ -181,7 +184,7 @@ const statusOfAll = (place, rows) => worst([...rows.map(statusOf), ...troublesOf
 const banner = trouble => html`<p class=${statusOfTrouble(trouble) === 'critical' ? 'banner bad' : 'banner'}>${textOfTrouble(trouble)}</p>`;
 
 export const page = {
-  topics: place => [topicOf('service', place.values), ...place.tab === 'topology' ? [troubledTopic(place)] : []],
+  topics: place => [topicOf('service', place.values), ...place.tab === 'topology' ? [troubledTopic()] : []],
   enter: () => { readings = new Map(); lastRows = []; },
   title: (_, place) => {
     const rows = place.topic(topicOf('service', place.values)).rows ?? [];

@@ -3,9 +3,9 @@ import { get } from '../core/api.js';
 import { download, show } from '../core/dialog.js';
 import { filter } from '../core/filter.js';
 import { count, number } from '../core/format.js';
-import { okOf, withReports } from '../core/health.js';
+import { lostShare, shareOf, withReports } from '../core/health.js';
 import { html } from '../core/html.js';
-import { status } from '../core/icons.js';
+import { rank, status } from '../core/icons.js';
 import { ago, brief, columnsButton, empty, filterBox, hiddenColumns, hiddenRows, noMatch } from '../core/parts.js';
 import { origin, output, Reading, role, shown, sidecarsButton, tags, toNode, toService, waiting } from '../core/parts.js';
 import { linkIn } from '../core/router.js';
@@ -30,10 +30,10 @@ const table = new Table({
   label: 'Services', key: 'unique', open: row => linkIn(row, 'services', row.name), peek,
   actions: { 'Save as CSV': save, 'Save as JSON': rows => saveJson(rows) },
   columns: [
-    statusColumn,
+    { ...statusColumn, sort: row => rank(row.status) - lostShare(row) / 2 },
     { name: 'name', isFixed: true, title: 'Service', width: 'minmax(150px, 1.4fr)',
       view: row => html`${toService(row.name, row)}${origin(row)}${role(row)}` },
-    { name: 'instances', title: 'Instances', width: '92px', isNumber: true, view: row => row.bad ? okOf(row) : number(row.instances) },
+    { name: 'instances', title: 'Instances', width: '140px', isNumber: true, view: row => row.bad ? shareOf(row) : number(row.instances) },
     { name: 'why', title: 'Why', width: 'minmax(140px, 2fr)', view: row => html`<span class="dim" title=${row.why}>${brief(row.why)}</span>` },
     { name: 'tags', title: 'Tags', width: 'minmax(80px, 1fr)', view: row => tags(row.tags, 4) },
     { name: 'nodes', title: 'Nodes', width: '60px', isNumber: true },

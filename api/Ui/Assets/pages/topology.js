@@ -38,7 +38,7 @@ const rate = traffic => !traffic ? '' : !traffic.CallsPerSecond ? html`<p>${traf
  * @param {{ callers?: Record<string, Stat[]>, called?: Record<string, Stat[]> }} [metrics]
  */
 export function picture(place, found, reports, metrics) {
-  const { name } = place.values, rows = withReports(place, place.topic(troubledTopic(place)).rows, true);
+  const { name } = place.values, rows = withReports(place, place.topic(troubledTopic()).rows, true);
   const troubled = new Map(rows.map(row => [row.unique, row]));
   /** @param {string} service */
   const rowOf = service => troubled.get(`${datacenter.name}/${service}`);

@@ -26,6 +26,9 @@ internal sealed class ServiceGroup(string name, long index, long indexWithoutChe
     /// <summary>Kept by <see cref="CatalogSummaries"/>, and handed on while no instance changes.</summary>
     public ServiceVariant[]? VariantsInOrder { get; set; }
 
+    /// <summary>Of a group of mesh endpoints. Made by its first reader, and handed on while no instance changes.</summary>
+    public EndpointSummary? EndpointSummary { get; set; }
+
     /// <summary>Made by the first reader, and handed on to all later groups.</summary>
     public RosterKeeper Keeper => _keeper ?? Interlocked.CompareExchange(ref _keeper, new(), null) ?? _keeper;
 
@@ -44,6 +47,7 @@ internal sealed class ServiceGroup(string name, long index, long indexWithoutChe
         new(Name, changed, checksOnly ? IndexWithoutChecks : changed)
         {
             VariantsInOrder = checksOnly ? VariantsInOrder : null,
+            EndpointSummary = checksOnly ? EndpointSummary : null,
             _keeper = _keeper,
             _lastChange = _lastChange?.Then(node, serviceId),
         };

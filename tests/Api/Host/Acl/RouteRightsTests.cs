@@ -135,6 +135,7 @@ public sealed class RouteRightsTests
         GET /v1/internal/mesh/live/{rest}|named||service:read named
         GET /v1/internal/mesh/pinned|||operator:read
         GET /v1/internal/mesh/traffic/{rest}|named||service:read named
+        GET /v1/internal/mesh/calls|||200 []*
         GET /v1/internal/mesh/troubles|||200 {"Troubles":[],"More":0}*
         GET /v1/internal/mesh/node/{rest}|named||200 {"Address":*
         PUT /v1/internal/mesh/node/{rest}|named?metrics-port=1||service:write any service

@@ -38,6 +38,7 @@ public sealed partial class ConformanceTests
         GET /v1/internal/mesh/live/none||200|[]
         GET /v1/internal/mesh/pinned||200|{"Envoys":[]
         GET /v1/internal/mesh/traffic/none||200|[]
+        GET /v1/internal/mesh/calls||200|[
         GET /v1/internal/mesh/troubles||200|{"Troubles":
         GET /v1/internal/mesh/node/none||200|{"Address":
         PUT /v1/internal/mesh/node/none?metrics-port=1||404|

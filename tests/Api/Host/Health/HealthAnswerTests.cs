@@ -91,6 +91,45 @@ public sealed class HealthAnswerTests
         Assert.Equal([false, true], agent.Requests.ConvertAll(request => request.Contains(part, StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public async Task Causes_come_first_and_a_service_that_is_down_names_its_callers()
+    {
+        const string Row = """
+            {"causes":[{"text":"3 of 3 nodes with rack=r7 are down","output":"gone",
+            "services":["db","web"],"serviceCount":5,"downCount":1}],
+            "services":[{"name":"db","callers":["web"],"callerCount":1}],"moreCauses":2}
+            """;
+        await using FakeAgent agent = new FakeAgent().Answer(Troubles, "{}").Answer(Live, Cluster + NoChecks + $$"""
+            event: overview
+            data: {"cols":["id","overview"],"rows":[["overview",{{Row.ReplaceLineEndings("")}}]]}
+
+            event: troubled
+            data: {"cols":["name","instances","critical","why"],"rows":[["db",3,3,"gone"]]}
+            """);
+
+        Assert.Equal((2, """
+            1 service needs attention
+
+            Causes
+              3 of 3 nodes with rack=r7 are down    down: db | partly down: web and 3 more | gone
+              and 2 more
+
+            Down
+              db  0 of 3 ok    gone | called by web
+
+            """, ""), await RunAsync(agent));
+    }
+
+    [Fact]
+    public async Task Servers_that_know_no_causes_are_asked_again_without_them()
+    {
+        await using FakeAgent agent = new FakeAgent().Answer(Live, "Unknown topic: overview", 400);
+
+        await RunAsync(agent);
+
+        Assert.Equal([true, false], agent.Requests.ConvertAll(static request => request.Contains("overview", StringComparison.Ordinal)));
+    }
+
     [Theory]
     [InlineData(Cluster + NoChecks)]
     [InlineData(Cluster + NoChecks + "event: troubled\ndata: {\"cols\":[")]
@@ -102,6 +141,9 @@ public sealed class HealthAnswerTests
     }
 
     private static string Overview(string rows) => Cluster + NoChecks + $$"""
+        event: overview
+        data: {"cols":[],"rows":[]}
+
         event: troubled
         data: {"cols":["name","instances","warning","maintenance","why"],"rows":[{{rows}}]}
         """;

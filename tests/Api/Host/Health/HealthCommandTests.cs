@@ -11,8 +11,8 @@ public sealed partial class HealthCommandTests(HealthCommandTests.Shop shop) : I
         4 services and 1 node need attention
 
         Down
-         rack node Ping: no route
          db 0 of 1 ok Probe: refused[2J
+         rack node Ping: no route
 
         Partly down
          web 1 of 2 ok Probe: status 503

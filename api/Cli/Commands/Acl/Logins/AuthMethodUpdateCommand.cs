@@ -31,6 +31,8 @@ internal sealed class AuthMethodUpdateCommand : AuthMethodWriteCommand
         string path = AclKind.AuthMethod.PathOf(name);
         var current = await call.FindAsync(new ApiQuery(path), $"Error reading auth method \"{name}\"").ConfigureAwait(false)
             ?? throw new CliFailure($"Auth method not found with name \"{name}\"");
-        await SendAsync(call, path, current.Text("Type"), _noMerge.Get(call.Flags) ? default : current, $"Error updating auth method \"{name}\"").ConfigureAwait(false);
+        path = AclKind.AuthMethod.PathOfUpdate(name, current);
+        await SendAsync(call, path, current.Text("Type"), _noMerge.Get(call.Flags) ? default : current,
+            $"Error updating auth method \"{name}\"").ConfigureAwait(false);
     }
 }

@@ -23,6 +23,6 @@ internal sealed class BindingRuleCreateCommand : BindingRuleWriteCommand
 
     /// <inheritdoc/>
     protected override Task ShowAsync(AclCall call) => _method.Get(call.Flags) is { Length: > 0 } method
-        ? SendAsync(call, "", method, default, "Failed to create new binding rule")
+        ? SendAsync(call, stored: default, method, default, "Failed to create new binding rule")
         : throw new CliFailure("Missing required '-method' flag", hasHelp: true);
 }

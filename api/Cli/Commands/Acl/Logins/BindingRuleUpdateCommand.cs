@@ -34,6 +34,7 @@ internal sealed class BindingRuleUpdateCommand : BindingRuleWriteCommand
             throw new CliFailure("Cannot update a binding rule without specifying the -id parameter");
         string id = await ObjectFlags.ResolveAsync(call, AclKind.BindingRule, given).ConfigureAwait(false);
         var current = await ObjectFlags.ReadAsync(call, AclKind.BindingRule, id, "reading").ConfigureAwait(false);
-        await SendAsync(call, id, current.Text("AuthMethod"), _noMerge.Get(call.Flags) ? default : current, $"Error updating binding rule \"{id}\"").ConfigureAwait(false);
+        await SendAsync(call, current, current.Text("AuthMethod"), _noMerge.Get(call.Flags) ? default : current,
+            $"Error updating binding rule \"{id}\"").ConfigureAwait(false);
     }
 }

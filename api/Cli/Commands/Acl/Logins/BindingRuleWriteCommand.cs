@@ -31,12 +31,13 @@ internal abstract class BindingRuleWriteCommand : AclObjectCommand
 
     /// <summary>Sends the rule and prints what the agent answers.</summary>
     /// <param name="call">The command.</param>
-    /// <param name="id">Empty for a new one.</param>
+    /// <param name="stored">The version that it replaces; the default for a new one.</param>
     /// <param name="method">Its auth method.</param>
     /// <param name="current">What stays where no flag is given.</param>
     /// <param name="failure">What stands before the reason if it is refused.</param>
-    protected async Task SendAsync(AclCall call, string id, string method, JsonElement current, string failure)
+    protected async Task SendAsync(AclCall call, JsonElement stored, string method, JsonElement current, string failure)
     {
+        string id = stored.Text("ID");
         string Value(StringFlag flag, string field) => flag.IsSet(call.Flags) || current.ValueKind == JsonValueKind.Undefined ? flag.Get(call.Flags) : current.Text(field);
         string type = Value(_bindType, "BindType");
         if (_bindVars.IsSet(call.Flags) && type != TemplatedPolicy)
@@ -56,7 +57,7 @@ internal abstract class BindingRuleWriteCommand : AclObjectCommand
                 AclGrants.WriteVariable(json, variable);
             }
         });
-        string path = id.Length == 0 ? AclKind.BindingRule.CreatePath : AclKind.BindingRule.PathOf(id);
+        string path = id.Length == 0 ? AclKind.BindingRule.CreatePath : AclKind.BindingRule.PathOfUpdate(id, stored);
         await PutAsync(call, AclKind.BindingRule, path, body, failure).ConfigureAwait(false);
     }
 

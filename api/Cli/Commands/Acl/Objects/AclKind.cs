@@ -53,6 +53,13 @@ internal abstract class AclKind(string word, string listWord)
     /// <summary>Whether they can be found by name.</summary>
     public virtual bool HasName => false;
 
+    /// <summary>Whether secondary datacenters have copies of those of the primary.</summary>
+    public bool IsReplicated => this == Token || this == Policy || this == Role;
+
+    /// <summary>Where an update of this version of an object is sent. The server refuses it if there is a newer one.</summary>
+    public string PathOfUpdate(string id, JsonElement stored) =>
+        new ApiQuery(PathOf(id)).WithOptional("cas", stored.Text("ModifyIndex")).ToString();
+
     /// <summary>Where one is.</summary>
     public string PathOf(string id) => $"{CreatePath}/{Uri.EscapeDataString(id)}";
 

@@ -23,6 +23,6 @@ internal sealed class PolicyCreateCommand : PolicyWriteCommand
 
     /// <inheritdoc/>
     protected override Task ShowAsync(AclCall call) => _name.Get(call.Flags) is { Length: > 0 } name
-        ? SendAsync(call, "", name, default, "Failed to create new policy")
+        ? SendAsync(call, stored: default, name, default, "Failed to create new policy")
         : throw new CliFailure("Missing required '-name' flag", hasHelp: true);
 }

@@ -35,8 +35,10 @@ internal sealed class PolicyUpdateCommand : PolicyWriteCommand
     protected override async Task ShowAsync(AclCall call)
     {
         var current = await _policy.ReadAsync(call, "reading").ConfigureAwait(false);
+        current = await call.OriginalOfAsync(AclKind.Policy, current).ConfigureAwait(false);
         var (id, name) = (current.Text("ID"), _policy.GivenName(call));
         bool isMerged = !_noMerge.Get(call.Flags);
-        await SendAsync(call, id, isMerged && name.Length == 0 ? current.Text("Name") : name, isMerged ? current : default, $"Error updating policy \"{id}\"").ConfigureAwait(false);
+        name = isMerged && name.Length == 0 ? current.Text("Name") : name;
+        await SendAsync(call, current, name, isMerged ? current : default, $"Error updating policy \"{id}\"").ConfigureAwait(false);
     }
 }

@@ -23,12 +23,13 @@ internal abstract class PolicyWriteCommand : AclObjectCommand
 
     /// <summary>Sends the policy and prints what the agent answers.</summary>
     /// <param name="call">The command.</param>
-    /// <param name="id">Empty for a new one.</param>
+    /// <param name="stored">The version that it replaces; the default for a new one.</param>
     /// <param name="name">Its name.</param>
     /// <param name="current">What stays where no flag is given.</param>
     /// <param name="failure">What stands before the reason if it is refused.</param>
-    protected async Task SendAsync(AclCall call, string id, string name, JsonElement current, string failure)
+    protected async Task SendAsync(AclCall call, JsonElement stored, string name, JsonElement current, string failure)
     {
+        string id = stored.Text("ID");
         string description = _description.IsSet(call.Flags) ? _description.Get(call.Flags) : current.Text("Description");
         string rules = _rules.IsSet(call.Flags) ? call.ReadText(_rules.Get(call.Flags), "Error loading rules") : current.Text("Rules");
         string[] datacenters = _datacenters.IsSet(call.Flags) ? _datacenters.Get(call.Flags) : current.Strings("Datacenters");
@@ -40,7 +41,7 @@ internal abstract class PolicyWriteCommand : AclObjectCommand
             json.Member("Rules"u8, rules);
             json.ListIfSet("Datacenters", datacenters);
         });
-        string path = id.Length == 0 ? AclKind.Policy.CreatePath : AclKind.Policy.PathOf(id);
+        string path = id.Length == 0 ? AclKind.Policy.CreatePath : AclKind.Policy.PathOfUpdate(id, stored);
         await PutAsync(call, AclKind.Policy, path, body, failure).ConfigureAwait(false);
     }
 }

@@ -40,9 +40,9 @@ internal sealed class RoleUpdateCommand : RoleWriteCommand
             throw new CliFailure("Cannot update a role without specifying the -id parameter");
         string id = await ObjectFlags.ResolveAsync(call, AclKind.Role, given).ConfigureAwait(false);
         AclGrants grants = await ReadGrantsAsync(call).ConfigureAwait(false);
-        var current = await ObjectFlags.ReadAsync(call, AclKind.Role, id, "reading").ConfigureAwait(false);
-        if (_noMerge.Get(call.Flags))
-            current = default;
+        var stored = await ObjectFlags.ReadAsync(call, AclKind.Role, id, "reading").ConfigureAwait(false);
+        stored = await call.OriginalOfAsync(AclKind.Role, stored).ConfigureAwait(false);
+        var current = _noMerge.Get(call.Flags) ? default : stored;
         AclGrants old = AclGrants.Read(current);
         // The agent drops what is there twice.
         var all = new AclGrants
@@ -52,7 +52,7 @@ internal sealed class RoleUpdateCommand : RoleWriteCommand
             Nodes = [.. old.Nodes, .. grants.Nodes],
             Templates = [.. old.Templates, .. grants.Templates],
         };
-        await SendAsync(call, id, _name.IsSet(call.Flags) ? _name.Get(call.Flags) : current.Text("Name"),
+        await SendAsync(call, stored, _name.IsSet(call.Flags) ? _name.Get(call.Flags) : current.Text("Name"),
             DescriptionFlag.IsSet(call.Flags) ? DescriptionFlag.Get(call.Flags) : current.Text("Description"), all, $"Error updating role \"{id}\"").ConfigureAwait(false);
     }
 }

@@ -1,5 +1,7 @@
+using System.Text.Json;
 using Praetor.Api.Cli.Commands.Acl.Objects;
 using Praetor.Api.Cli.Flags;
+using Praetor.Api.Client;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands.Acl.Policies;
@@ -24,9 +26,10 @@ internal abstract class RoleWriteCommand : AclObjectCommand
     /// <summary>What the flags grant.</summary>
     protected async Task<AclGrants> ReadGrantsAsync(AclCall call) => await _grants.ReadAsync(call).ConfigureAwait(false) with { Templates = _templates.Read(call) };
 
-    /// <summary>Sends the role and prints what the agent answers. A new one has no id.</summary>
-    protected async Task SendAsync(AclCall call, string id, string name, string description, AclGrants grants, string failure)
+    /// <summary>Sends the role and prints what the agent answers. A new one has no stored version.</summary>
+    protected async Task SendAsync(AclCall call, JsonElement stored, string name, string description, AclGrants grants, string failure)
     {
+        string id = stored.Text("ID");
         byte[] body = CompactJson.ObjectBytesOf(json =>
         {
             json.MemberIfNotEmpty("ID"u8, id);
@@ -34,7 +37,7 @@ internal abstract class RoleWriteCommand : AclObjectCommand
             json.Member("Description"u8, description);
             grants.Write(json);
         });
-        string path = id.Length == 0 ? AclKind.Role.CreatePath : AclKind.Role.PathOf(id);
+        string path = id.Length == 0 ? AclKind.Role.CreatePath : AclKind.Role.PathOfUpdate(id, stored);
         await PutAsync(call, AclKind.Role, path, body, failure).ConfigureAwait(false);
     }
 }

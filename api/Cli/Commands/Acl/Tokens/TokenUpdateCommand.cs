@@ -59,6 +59,7 @@ internal sealed class TokenUpdateCommand : AclObjectCommand
         AclGrants added = await _added.ReadAsync(call).ConfigureAwait(false);
         var (replacing, templates) = (_replacingTemplates.Read(call), _addedTemplates.Read(call));
         JsonElement current = await call.GetAsync(new ApiQuery(AclKind.Token.PathOf(id)), "Error when retrieving current token").ConfigureAwait(false);
+        current = await call.OriginalOfAsync(AclKind.Token, current).ConfigureAwait(false);
         AclGrants old = AclGrants.Read(current);
         bool onlyAdds = Count(given) + replacing.Count == 0 && (_description.IsSet(call.Flags) || Count(added) + templates.Count > 0);
         var grants = new AclGrants
@@ -78,7 +79,8 @@ internal sealed class TokenUpdateCommand : AclObjectCommand
             json.Member("Local"u8, current.IsSet("Local"));
             json.TextsIfSet(current, "AuthMethod", "ExpirationTime");
         });
-        await PutAsync(call, AclKind.Token, AclKind.Token.PathOf(id), body, $"Failed to update token {id}").ConfigureAwait(false);
+        await PutAsync(call, AclKind.Token, AclKind.Token.PathOfUpdate(id, current), body, $"Failed to update token {id}")
+            .ConfigureAwait(false);
         if (old.Services.Count > 0 && grants.Services.Count == 0)
             call.Io.Error.WriteLine("The token's service identities were removed, because none were given");
         if (old.Nodes.Count > 0 && grants.Nodes.Count == 0)

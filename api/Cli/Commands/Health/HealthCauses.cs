@@ -1,0 +1,51 @@
+using System.Text.Json;
+using Praetor.Api.Client;
+
+namespace Praetor.Api.Cli.Commands.Health;
+
+/// <summary>Prints what the servers have found out about an outage: its causes, and the callers of what is down (ui 4.1).</summary>
+internal static class HealthCauses
+{
+    private const int MaxNames = 10;
+
+    /// <summary>Prints one line for each cause, and nothing without any.</summary>
+    public static void Print(HealthText text, JsonElement overview)
+    {
+        List<string[]> rows = [.. overview.Field("causes").Elements()
+            .Select(cause => new[] { cause.Text("text"), text.Age(cause.Number("since")), DetailsOf(cause) })];
+        if (rows.Count == 0)
+            return;
+        text.Line();
+        text.Line("Causes");
+        foreach (string line in HealthText.Align(rows))
+            text.Line($"  {line}");
+        if (overview.Number("moreCauses") is > 0 and long more)
+            text.Line($"  and {more} more");
+    }
+
+    /// <summary>Returns the words about the callers of each local service that is down and has some.</summary>
+    public static Dictionary<string, string> CallersOf(JsonElement overview) => overview.Field("services").Elements()
+        .Where(static service => service.Number("callerCount") > 0)
+        .ToDictionary(
+            static service => service.Text("name"),
+            static service => $"called by {SomeOf(service.Strings("callers"), service.Number("callerCount"))}",
+            StringComparer.OrdinalIgnoreCase);
+
+    private static string DetailsOf(JsonElement cause)
+    {
+        (long services, long down) = (cause.Number("serviceCount"), cause.Number("downCount"));
+        string[] names = cause.Strings("services");
+        string output = cause.Text("output").ReplaceLineEndings(" ");
+        return HealthText.Join(" | ",
+            down > 0 ? $"down: {SomeOf(names.Take((int)down), down)}" : "",
+            services > down ? $"partly down: {SomeOf(names.Skip((int)down), services - down)}" : "",
+            cause.Text("addressOf") is { Length: > 0 } owner ? $"{output} (the address of {owner})" : output);
+    }
+
+    private static string SomeOf(IEnumerable<string> names, long count)
+    {
+        string[] shown = [.. names.Take(MaxNames)];
+        return shown.Length == 0 ? HealthText.Count(count, "service", "services")
+            : string.Join(", ", shown) + (count > shown.Length ? $" and {count - shown.Length} more" : "");
+    }
+}

@@ -1,0 +1,152 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
+
+namespace Praetor.Api.Http.Ui.Outages;
+
+/// <summary>Groups failures by what they have in common (ui 4.1). All counts are of what the reader may see. Pure.</summary>
+internal sealed class CauseFinder(Failures failures)
+{
+    /// <summary>Fewer failures with one output are no group.</summary>
+    private const int LeastAlike = 3;
+
+    /// <summary>The line of a service says enough about fewer of its instances.</summary>
+    private const int LeastAlikeOfOneService = 5;
+
+    /// <summary>A rack or a tag says more than an output, so it wins over a somewhat larger group by output.</summary>
+    private const double WeightOfPlace = 1.25;
+
+    private readonly List<Cause> _causes = [];
+    private int? _allNodes, _allInstances;
+
+    private int AllNodes => _allNodes ??= failures.Catalog.CountNodes();
+
+    private int AllInstances => _allInstances ??= failures.Catalog.CountInstances(static each => each.Kind != ServiceKinds.ConnectProxy);
+
+    /// <summary>Returns the causes: first those that take the most services down, then the larger ones.</summary>
+    public List<Cause> Find()
+    {
+        List<NodeFailure> down = failures.Nodes.FindAll(static node => node.Harm == Harm.Down);
+        Take(ByMeta(down, static nodes => $"{nodes} are down").OrderByDescending(static cause => cause.Members.Count));
+        Take(NodesAlike(down.Where(static node => !node.IsExplained)));
+        Take(down.Where(static node => node.Hurt.Count > 1).Select(static node => new Cause($"Node {node.Node.Name} is down", [node])));
+
+        List<InstanceFailure> instances = failures.Instances;
+        IEnumerable<Cause> places = instances.GroupBy(static each => each.Service).SelectMany(ByTag)
+            .Concat(ByMeta(instances, static nodes => $"Instances fail on {nodes}").Where(static cause => cause.Services.Count > 1));
+        Take(places.Select(static cause => (Cause: cause, Weight: cause.Members.Count * WeightOfPlace))
+            .Concat(BySpecificOutput(instances).Select(static cause => (Cause: cause, Weight: (double)cause.Members.Count)))
+            .OrderByDescending(static each => each.Weight).Select(static each => each.Cause));
+        Take(ByPattern(instances.Where(static each => !each.IsExplained)));
+        return [.. _causes.OrderBy(static cause => (-cause.DownServices, -cause.Instances, -cause.Members.Count))];
+    }
+
+    private static string Number(int value) => value.ToString("N0", CultureInfo.InvariantCulture);
+
+    private static IEnumerable<KeyValuePair<string, string>> MetaOf(NodeRecord node) => node.Meta?.AsEnumerable() ?? [];
+
+    private static IEnumerable<Cause> BySpecificOutput(List<InstanceFailure> instances) =>
+        instances.GroupBy(static each => each.Pattern.Specific).Where(static same => same.Key is not null).Select(Alike).OfType<Cause>();
+
+    /// <summary>Returns the cause of instances with one output; null if they are too few.</summary>
+    private static Cause? Alike(IEnumerable<InstanceFailure> same)
+    {
+        if (same.Count() < LeastAlike)
+            return null;
+        List<InstanceFailure> members = [.. same];
+        (HurtService first, int services) = (members[0].Service, members.DistinctBy(static each => each.Service).Count());
+        return services > 1 ? new Cause($"{Number(members.Count)} instances of {Number(services)} services fail alike", members)
+            : members.Count < LeastAlikeOfOneService ? null
+            : new Cause($"{Number(members.Count)} of {Number(first.Instances)} instances of {first.Name} fail alike", members);
+    }
+
+    /// <summary>Keeps each cause of which most members have none yet.</summary>
+    private void Take(IEnumerable<Cause> candidates)
+    {
+        foreach (Cause cause in candidates)
+        {
+            if (2 * cause.Members.Count(static member => member.IsExplained) >= cause.Members.Count)
+                continue;
+            _causes.Add(cause);
+            foreach (Failure member in cause.Members)
+                member.IsExplained = true;
+        }
+    }
+
+    private IEnumerable<Cause> NodesAlike(IEnumerable<NodeFailure> nodes) =>
+        from same in nodes.GroupBy(static node => (node.Check.Name, node.Pattern.Specific ?? node.Pattern.General))
+        where same.Count() >= LeastAlike
+        select new Cause($"{Number(same.Count())} of {Number(AllNodes)} nodes are down", [.. same]);
+
+    /// <summary>Returns the pairs of node meta whose nodes stand out. The failures of one node come together.</summary>
+    private IEnumerable<Cause> ByMeta(IReadOnlyList<Failure> all, Func<string, string> sentenceAbout)
+    {
+        var pairs = new Dictionary<(string Key, string Value), MetaCounts>();
+        List<NodeRecord> nodes = [.. all.Where((each, at) => at == 0 || !ReferenceEquals(each.Node, all[at - 1].Node))
+            .Select(static each => each.Node)];
+        foreach ((string key, string value) in nodes.SelectMany(MetaOf))
+            (CollectionsMarshal.GetValueRefOrAddDefault(pairs, (key, value), out _) ??= new MetaCounts()).Failing++;
+        if (!pairs.Values.Any(static counts => counts.Failing > 1))
+            return [];
+        foreach (NodeRecord node in failures.Catalog.Nodes())
+        {
+            foreach ((string key, string value) in MetaOf(node))
+                pairs.GetValueOrDefault((key, value))?.All += 1;
+        }
+
+        Dictionary<(string Key, string Value), MetaCounts> marked =
+            pairs.Where(pair => Coincidence.StandsOut(pair.Value.Failing, pair.Value.All, nodes.Count, AllNodes)).ToDictionary();
+        foreach (Failure failure in marked.Count == 0 ? [] : all)
+        {
+            foreach ((string key, string value) in MetaOf(failure.Node))
+                marked.GetValueOrDefault((key, value))?.Members.Add(failure);
+        }
+
+        // Of two groups with the same failures, the narrower one says more.
+        return from pair in marked
+               orderby pair.Value.All
+               let text = $"{Number(pair.Value.Failing)} of {Number(pair.Value.All)} nodes with {pair.Key.Key}={pair.Key.Value}"
+               select new Cause(sentenceAbout(text), pair.Value.Members) { Meta = pair.Key };
+    }
+
+    /// <summary>Returns the tags of a service whose instances stand out, while those without the tag are mostly well.</summary>
+    private IEnumerable<Cause> ByTag(IGrouping<HurtService, InstanceFailure> failing)
+    {
+        (HurtService service, int allFailing) = (failing.Key, failing.Count());
+        if (allFailing < 2 || service.Variants.Count < 2)
+            return [];
+        Dictionary<string, int> sizes = service.Variants.SelectMany(static each => each.Tags.Distinct().Select(tag => (tag, each.Count)))
+            .AggregateBy(static each => each.tag, 0, static (sum, each) => sum + each.Count).ToDictionary();
+        return from same in failing.SelectMany(static each => each.Tags.Distinct().Select(tag => (tag, each)))
+                   .GroupBy(static pair => pair.tag, static pair => pair.each)
+               let count = same.Count()
+               let size = sizes.GetValueOrDefault(same.Key)
+               where size < service.Instances && 4.0 * (allFailing - count) / (service.Instances - size) <= (double)count / size
+               where Coincidence.StandsOut(count, size, failures.Instances.Count, AllInstances)
+               orderby size
+               select new Cause($"{Number(count)} of {Number(size)} instances of {service.Name} with tag {same.Key} fail", [.. same]);
+    }
+
+    /// <summary>Returns the patterns that take whole services. Single instances of many services say "connection refused" any day.</summary>
+    private IEnumerable<Cause> ByPattern(IEnumerable<InstanceFailure> instances)
+    {
+        foreach (Cause cause in instances.GroupBy(static each => each.Pattern.General).Select(Alike).OfType<Cause>())
+        {
+            // Each of these services has one member by definition, so only the further ones are evidence.
+            (int first, int size) = (cause.Services.Count, cause.Services.Sum(static service => service.Instances));
+            int further = cause.Members.Count - first;
+            if (2 * further >= first && Coincidence.StandsOut(further, size - first, failures.Instances.Count - first, AllInstances - first))
+                yield return cause;
+        }
+    }
+
+    private sealed class MetaCounts
+    {
+        public int Failing { get; set; }
+
+        public int All { get; set; }
+
+        public List<Failure> Members => field ??= [];
+    }
+}

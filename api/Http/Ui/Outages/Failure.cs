@@ -1,0 +1,52 @@
+using Praetor.Api.Http.Ui.Live;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Api.Http.Ui.Outages;
+
+/// <summary>A node or an instance that does not pass, by a check of its own.</summary>
+internal abstract class Failure(NodeRecord node, CheckRecord check)
+{
+    public NodeRecord Node => node;
+
+    /// <summary>The check that decides. Its output may be cut.</summary>
+    public CheckRecord Check => check;
+
+    public OutputPattern Pattern => field ??= OutputPattern.Of(check.Output, node, Address);
+
+    /// <summary>True once it belongs to a cause.</summary>
+    public bool IsExplained { get; set; }
+
+    /// <summary>The address that its checks call.</summary>
+    public virtual string Address => node.Address;
+
+    /// <summary>The service of each instance that it makes critical.</summary>
+    public abstract IReadOnlyList<HurtService> Hurt { get; }
+}
+
+/// <summary>A node with a check of its own that does not pass.</summary>
+internal sealed class NodeFailure(NodeRecord node, CheckRecord check, List<HurtService> hurt) : Failure(node, check)
+{
+    public Harm Harm => InstanceStatus.SeverityOf(Check) switch
+    {
+        InstanceStatus.Warning => Harm.Warning,
+        InstanceStatus.Maintenance => Harm.Maintenance,
+        _ => Harm.Down,
+    };
+
+    public override IReadOnlyList<HurtService> Hurt => hurt;
+}
+
+/// <summary>A critical instance on a node that is not down.</summary>
+internal sealed class InstanceFailure(NodeRecord node, CheckRecord check, ServiceRecord instance, HurtService service)
+    : Failure(node, check)
+{
+    public HurtService Service => service;
+
+    public string[] Tags { get; } = instance.Tags ?? [];
+
+    public int Port { get; } = instance.Port;
+
+    public override string Address { get; } = instance.Address.Length > 0 ? instance.Address : node.Address;
+
+    public override IReadOnlyList<HurtService> Hurt => [service];
+}

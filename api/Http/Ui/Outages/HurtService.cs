@@ -1,0 +1,52 @@
+using Praetor.Api.Http.Ui.Live;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Catalog.Rows;
+
+namespace Praetor.Api.Http.Ui.Outages;
+
+/// <summary>The kinds of harm, the worst first (ui 4.1).</summary>
+internal enum Harm
+{
+    Down,
+    Partly,
+    Warning,
+    Maintenance,
+}
+
+/// <summary>A service with an instance that does not pass.</summary>
+/// <param name="variants">All of its instances that the reader may see; at least one.</param>
+/// <param name="worst">The check of the first instance that does not pass.</param>
+internal sealed class HurtService(List<ServiceVariant> variants, CheckRecord worst)
+{
+    public List<ServiceVariant> Variants => variants;
+
+    public string Name => variants[0].Name;
+
+    public int Instances { get; } = variants.Sum(static variant => variant.Count);
+
+    public int Warning { get; private set; }
+
+    public int Critical { get; private set; }
+
+    public int Maintenance { get; private set; }
+
+    /// <summary>The check that says why.</summary>
+    public CheckRecord Worst { get; private set; } = worst;
+
+    public Harm Harm => Critical > 0 ? Critical + Maintenance == Instances ? Harm.Down : Harm.Partly
+        : Warning > 0 ? Harm.Warning
+        : Harm.Maintenance;
+
+    public double LostShare => (double)Critical / Instances;
+
+    /// <summary>Counts an instance by the check that decides for it.</summary>
+    public void Add(CheckRecord deciding)
+    {
+        int severity = InstanceStatus.SeverityOf(deciding);
+        Warning += severity == InstanceStatus.Warning ? 1 : 0;
+        Maintenance += severity == InstanceStatus.Maintenance ? 1 : 0;
+        Critical += severity == InstanceStatus.Critical ? 1 : 0;
+        if (severity > InstanceStatus.SeverityOf(Worst))
+            Worst = deciding;
+    }
+}
