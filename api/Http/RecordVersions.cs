@@ -7,7 +7,10 @@ namespace Praetor.Api.Http;
 /// <summary>The <c>cas</c> parameter of ACL records and prepared queries (acl 5.9). Stateless.</summary>
 internal static class RecordVersions
 {
-    /// <summary>Returns a handler that runs at the leader if the request has <c>cas</c>, because only the leader can check it.</summary>
+    /// <summary>
+    /// Returns a handler that runs at the leader if the request has <c>cas</c>, because only the leader can check it. The request may be
+    /// sent twice, so this does not suit a write that makes a new ID.
+    /// </summary>
     public static ApiHandler AtLeaderWithCas(ApiHandler write) => request =>
         !WriteCondition.TryRead(request.Query, out long? expected, out Refusal refusal) ? request.RespondErrorAsync(400, refusal.Text)
         : expected is null ? write(request)

@@ -194,6 +194,25 @@ public sealed class ConflictTests(Chromium chromium, AccessTests.Staff agent) : 
         Assert.Equal("host=db2\n\npool=9\n", await agent.GetAsync("kv/drafted?raw"));
     });
 
+    [Fact]
+    public Task A_draft_keeps_large_flags_and_the_long_value_for_its_undo() => WalkAsync(async person =>
+    {
+        string longValue = new('x', 200_000);
+        await agent.PutAsync("kv/long?flags=3304740253564472344", longValue);
+        await person.GoAsync("dc1/key?k=long");
+        await person.ClickAsync("Edit");
+        await person.FillAsync("Value of long", "short");
+        await person.OpenAsync("dc1/key?k=long");
+        await person.ClickAsync("Continue with it");
+        await person.ClickAsync("Save");
+        await person.SeeAsync("Save these changes?");
+        await person.ClickAsync("Save");
+        await person.ClickAsync("Undo");
+        await person.SeeAsync("The previous value is restored");
+        Assert.Equal(longValue, await agent.GetAsync("kv/long?raw"));
+        Assert.Contains("3304740253564472344", await agent.GetAsync("kv/long"), StringComparison.Ordinal);
+    });
+
     [Theory]
     [InlineData("History", "Restore this version")]
     [InlineData("Delete", "Delete")]
@@ -228,7 +247,7 @@ public sealed class ConflictTests(Chromium chromium, AccessTests.Staff agent) : 
     });
 
     [Fact]
-    public Task A_folder_that_has_grown_during_the_question_is_not_deleted() => WalkAsync(async person =>
+    public Task A_folder_that_has_grown_during_the_question_is_deleted_only_after_its_difference() => WalkAsync(async person =>
     {
         await agent.PutAsync("kv/grown/old");
         await person.GoAsync("dc1/kv/grown/");
@@ -237,7 +256,7 @@ public sealed class ConflictTests(Chromium chromium, AccessTests.Staff agent) : 
         await person.FillAsync("Type", "grown/");
         await agent.PutAsync("kv/grown/new", "fresh");
         await person.ClickAsync("Delete 1 key");
-        await person.SeeAsync("Nothing was written");
+        await CancelAtDifferenceAsync(person, "grown/new");
         Assert.Equal("fresh", await agent.GetAsync("kv/grown/new?raw"));
     });
 

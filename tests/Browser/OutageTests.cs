@@ -131,7 +131,7 @@ public sealed class OutageTests(Chromium chromium)
         for (int node = 0; node < 50; node++)
         {
             estate.AddNode(node, isDown: node < 5, node < 5 ? Estate.Markup : "good");
-            estate.Add(node, Estate.Markup, node % 8 == 7 ? Estate.Markup : null);
+            estate.Add(node, Estate.Markup, node % 8 == 7 ? $"10.9.9.9:1 says {Estate.Markup}" : null);
         }
 
         await estate.WriteAsync();

@@ -14,9 +14,9 @@ check() {
   echo "ok      $text"
 }
 
-# eventually COMMAND...: repeats a read until it succeeds, for 90 seconds at most.
+# eventually COMMAND...: repeats a read until it succeeds, for 90 seconds at most, or as many as $patience says.
 eventually() {
-  local end=$((SECONDS + 90))
+  local end=$((SECONDS + ${patience:-90}))
   until "$@" >eventually.out 2>&1; do
     [ "$SECONDS" -lt "$end" ] || { echo "still fails: $*"; cat eventually.out; return 1; }
     sleep 0.5

@@ -162,7 +162,8 @@ restore() {
   follow production Keep
   check "the store has a snapshot" eventually praetor snapshot inspect s3://backups/consul-snapshot/
   check "all servers of dc1 are lost" lose "${servers[@]}"
-  check "dc2 notices that" eventually has_lost_dc1
+  # Its one server probes the three in turn, more slowly after each miss, and then suspects each for 30 s.
+  patience=240 check "dc2 notices that" eventually has_lost_dc1
   check "their folders get certificates" praetor tls cert renew
   follow runbooks/restore New Restore Check
 }

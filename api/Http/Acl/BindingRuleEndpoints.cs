@@ -27,8 +27,8 @@ internal sealed partial class BindingRuleEndpoints(Func<Guid> newId, LoginMethod
         // PUT /v1/acl/binding-rule/: Replaces a binding rule.
         routes.Map("PUT", "/v1/acl/binding-rule/", RecordVersions.AtLeaderWithCas(SetAsync), write);
         // DELETE /v1/acl/binding-rule/: Deletes a binding rule.
-        routes.Map("DELETE", "/v1/acl/binding-rule/", RecordVersions.AtLeaderWithCas(AclRequests.ById("binding rule ID", Kind, DeleteAsync)),
-            AclRequests.Deleting(write, Kind));
+        routes.Map("DELETE", "/v1/acl/binding-rule/",
+            RecordVersions.AtLeaderWithCas(AclRequests.ById("binding rule ID", Kind, DeleteAsync)), AclRequests.Deleting(write, Kind));
     }
 
     private static ValueTask DeleteAsync(ApiRequest request, string id) =>
@@ -69,7 +69,8 @@ internal sealed partial class BindingRuleEndpoints(Func<Guid> newId, LoginMethod
             return;
         }
 
-        CommandBuffer command = WriteOf(request, wanted.Id, new SetBindingRule(wanted, isNew ? AclWrite.Create : AclWrite.Update));
+        CommandBuffer command = isNew ? request.Authorized(new SetBindingRule(wanted, AclWrite.Create))
+            : WriteOf(request, id, new SetBindingRule(wanted, AclWrite.Update));
         await AclRequests.SetAsync<BindingRule>(request, command, AclJson.Rule).ConfigureAwait(false);
     }
 

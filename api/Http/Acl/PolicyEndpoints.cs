@@ -69,7 +69,8 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
             return;
         }
 
-        CommandBuffer command = WriteOf(request, wanted.Id, new SetPolicy(wanted, isNew ? AclWrite.Create : AclWrite.Update));
+        CommandBuffer command = isNew ? request.Authorized(new SetPolicy(wanted, AclWrite.Create))
+            : WriteOf(request, id, new SetPolicy(wanted, AclWrite.Update));
         await AclRequests.SetAsync<AclPolicyRecord>(request, command, AclJson.Policy).ConfigureAwait(false);
     }
 

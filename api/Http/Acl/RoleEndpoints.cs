@@ -72,7 +72,8 @@ internal sealed partial class RoleEndpoints(Func<Guid> newId)
             return;
         }
 
-        CommandBuffer command = WriteOf(request, wanted.Id, new SetRole(wanted, isNew ? AclWrite.Create : AclWrite.Update));
+        CommandBuffer command = isNew ? request.Authorized(new SetRole(wanted, AclWrite.Create))
+            : WriteOf(request, id, new SetRole(wanted, AclWrite.Update));
         await AclRequests.SetAsync<AclRole>(request, command, (json, role) => AclJson.Role(json, role, tables)).ConfigureAwait(false);
     }
 

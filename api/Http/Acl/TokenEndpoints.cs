@@ -39,7 +39,7 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
         // PUT /v1/acl/token: Creates a token.
         routes.Map("PUT", "/v1/acl/token", CreateAsync, write);
         // PUT /v1/acl/token/: Replaces a token, or copies it (ID/clone).
-        routes.Map("PUT", "/v1/acl/token/", RecordVersions.AtLeaderWithCas(PutAsync), write);
+        routes.Map("PUT", "/v1/acl/token/", PutAsync, write);
         // DELETE /v1/acl/token/: Deletes a token.
         routes.Map("DELETE", "/v1/acl/token/", RecordVersions.AtLeaderWithCas(PathName.Required("Missing token AccessorID", DeleteAsync)),
             AclRequests.Deleting(write, Kind));
@@ -113,7 +113,7 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
     private ValueTask PutAsync(ApiRequest request) =>
         request.Tail.Length == 0 ? CreateAsync(request)
         : request.Tail.EndsWith(CloneTail, StringComparison.Ordinal) ? CloneAsync(request, request.Tail[..^CloneTail.Length])
-        : UpdateAsync(request, request.Tail);
+        : RecordVersions.AtLeaderWithCas(at => UpdateAsync(at, at.Tail))(request);
 
     private async ValueTask CreateAsync(ApiRequest request)
     {
@@ -187,7 +187,7 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
             RoleIds = [.. original.RoleIds.Where(role => tables.FindRole(role) is not null)],
             CreateTime = now,
         };
-        await RespondStoredAsync(request, WriteOf(request, id, new SetToken(clone, AclWrite.Create)), tables).ConfigureAwait(false);
+        await RespondStoredAsync(request, request.Authorized(new SetToken(clone, AclWrite.Create)), tables).ConfigureAwait(false);
     }
 
     private async ValueTask DeleteAsync(ApiRequest request)
@@ -218,7 +218,7 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
             return true;
         }
 
-        await CopiedCondition.AddAsync(request, root => VersionOf(root, request.Tail.Split('/')[0])).ConfigureAwait(false);
+        await CopiedCondition.AddAsync(request, root => VersionOf(root, request.Tail)).ConfigureAwait(false);
         await request.Services.Datacenters!.ForwardReadAsync(request, request.Options.PrimaryDatacenter).ConfigureAwait(false);
         return true;
     }
@@ -232,9 +232,10 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
         else if (write == AclWrite.Update && tables.FindToken(given.AccessorId) is null && tables.FindSecret(given.AccessorId) is not null)
             await request.RespondErrorAsync(500, SecretAsAccessor).ConfigureAwait(false);
+        else if (write == AclWrite.Update)
+            await RespondStoredAsync(request, WriteOf(request, request.Tail, new SetToken(wanted, write)), tables).ConfigureAwait(false);
         else
-            await RespondStoredAsync(request, WriteOf(request, wanted.AccessorId, new SetToken(wanted, write)), tables)
-                .ConfigureAwait(false);
+            await RespondStoredAsync(request, request.Authorized(new SetToken(wanted, write)), tables).ConfigureAwait(false);
     }
 
     private static ValueTask RespondStoredAsync(ApiRequest request, CommandBuffer command, AclTables tables) =>

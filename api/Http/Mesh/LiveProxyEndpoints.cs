@@ -46,7 +46,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         routes.Map("GET", "/v1/internal/mesh/pinned", request => RequestForwarder.AtLeaderAsync(request, PinnedAsync), RouteRules.State);
         // GET /v1/internal/mesh/traffic/: Lists the rates of calls to a service and from it.
         routes.Map("GET", "/v1/internal/mesh/traffic/", request => RequestForwarder.AtLeaderAsync(request, TrafficAsync), RouteRules.State);
-        // GET /v1/internal/mesh/calls: Lists the rates of all calls.
+        // GET /v1/internal/mesh/calls: Lists the rates of all calls within the datacenter.
         routes.Map("GET", "/v1/internal/mesh/calls", request => RequestForwarder.AtLeaderAsync(request, at => CallsAsync(at, null)),
             RouteRules.State);
     }

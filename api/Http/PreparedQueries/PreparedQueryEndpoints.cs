@@ -24,6 +24,9 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
     private const string Explain = "/explain";
     private const string LookupFailed = "failed prepared query lookup: index error: UUID must be 36 characters";
 
+    private static readonly ApiHandler s_update = RecordVersions.AtLeaderWithCas(static request => UpdateAsync(request, request.Tail));
+    private static readonly ApiHandler s_delete = RecordVersions.AtLeaderWithCas(static request => DeleteAsync(request, request.Tail));
+
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
     {
@@ -52,9 +55,9 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
             case "GET":
                 return tail.Length == UuidChars ? new DefinitionsQuery(tail).AnswerAsync(request) : request.RespondErrorAsync(500, LookupFailed);
             case "PUT" when !isRun:
-                return RecordVersions.AtLeaderWithCas(static request => UpdateAsync(request, request.Tail))(request);
+                return s_update(request);
             case "DELETE" when !isRun:
-                return RecordVersions.AtLeaderWithCas(static request => DeleteAsync(request, request.Tail))(request);
+                return s_delete(request);
             default:
                 request.SetHeader("Allow", isRun ? "GET" : "GET,PUT,DELETE");
                 return request.RespondErrorAsync(405, $"method {request.Method} not allowed");
@@ -152,11 +155,12 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
         return false;
     }
 
-    /// <summary>Writes one query, with the request's <c>cas</c>. False after an answer with the refusal.</summary>
+    /// <summary>Writes one query; an existing one with the request's <c>cas</c>. False after an answer with the refusal.</summary>
     private static async ValueTask<bool> ApplyAsync<T>(ApiRequest request, string id, T command) where T : IClientCommand<T>
     {
-        CommandBuffer write = request.Authorized(command)
-            .WithCas(request, "prepared query", root => root.Queries.Find(id) is { } query ? new StoredVersion(query.ModifyIndex) : null);
+        CommandBuffer write = request.Authorized(command);
+        if (command is not SetQuery { MustExist: false })
+            write.WithCas(request, "prepared query", root => root.Queries.Find(id) is { } old ? new StoredVersion(old.ModifyIndex) : null);
         return await request.ApplyWithCasAsync(write, WriteFailed).ConfigureAwait(false) is not null;
     }
 

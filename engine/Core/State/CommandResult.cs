@@ -12,7 +12,7 @@ public enum CommandOutcome : byte
     /// <summary>Refused, with a text for the client.</summary>
     Refused,
 
-    /// <summary>Not applied, because its fence or its <see cref="CommandBuffer.Condition"/> no longer holds; with a text for the client.</summary>
+    /// <summary>Not applied, because its fence or its condition no longer holds; with a text for the client.</summary>
     FencedOff,
 }
 

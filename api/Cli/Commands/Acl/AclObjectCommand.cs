@@ -2,6 +2,7 @@ using System.Text.Json;
 using Praetor.Api.Cli.Commands.Acl.Objects;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands.Acl;
@@ -12,6 +13,8 @@ internal abstract class AclObjectCommand : AclCommand
     private const string Json = "json";
     private const string JsonIndent = "    ";
     private const int MaxUpdateAttempts = 50;
+
+    private static readonly TimeSpan s_pauseStep = TimeSpan.FromMilliseconds(20);
 
     private readonly StringFlag _format;
     private readonly BoolFlag? _meta;
@@ -49,6 +52,9 @@ internal abstract class AclObjectCommand : AclCommand
                 if (attempt == MaxUpdateAttempts)
                     throw new CliFailure(outdated.Message);
             }
+
+            // The pause lets a stale read catch up, and parts commands that began together.
+            await call.Io.Time.Delay(s_pauseStep * attempt * Random.Shared.NextDouble(), call.Cancellation).ConfigureAwait(false);
         }
     }
 

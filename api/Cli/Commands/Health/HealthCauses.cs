@@ -13,14 +13,17 @@ internal static class HealthCauses
     {
         List<string[]> rows = [.. overview.Field("causes").Elements()
             .Select(cause => new[] { cause.Text("text"), text.Age(cause.Number("since")), DetailsOf(cause) })];
-        if (rows.Count == 0)
+        bool lacksMemory = overview.IsSet("lacksMemory");
+        if (rows.Count == 0 && !lacksMemory)
             return;
         text.Line();
         text.Line("Causes");
-        foreach (string line in HealthText.Align(rows))
+        foreach (string line in rows.Count == 0 ? [] : HealthText.Align(rows))
             text.Line($"  {line}");
         if (overview.Number("moreCauses") is > 0 and long more)
             text.Line($"  and {more} more");
+        if (lacksMemory)
+            text.Line("  The server has too little memory to group the failing instances.");
     }
 
     /// <summary>Returns the words about the callers of each local service that is down and has some.</summary>

@@ -56,10 +56,11 @@ internal sealed class HealthCommand : ClientCommand
             ? [$"{(peer.Length > 0 ? $"peer:{peer}:" : "")}{kind}:{name}"]
             : [Troubled, Failing, Overview];
         ApiAnswer answer = await AskAsync(client, names, Client.IsStale(call.Flags), cancellation).ConfigureAwait(false);
-        if (Says(answer, $"Unknown topic: {Troubled}") || Says(answer, $"Unknown topic: {Overview}"))
+        bool lacksTroubled = Says(answer, $"Unknown topic: {Troubled}");
+        if (lacksTroubled || Says(answer, $"Unknown topic: {Overview}"))
         {
             // Servers of older releases know no causes, and the oldest only the topic of all services.
-            names = [Says(answer, $"Unknown topic: {Troubled}") ? "services" : Troubled, Failing];
+            names = [lacksTroubled ? "services" : Troubled, Failing];
             answer = await AskAsync(client, names, Client.IsStale(call.Flags), cancellation).ConfigureAwait(false);
         }
 

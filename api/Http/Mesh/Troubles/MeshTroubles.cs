@@ -31,24 +31,28 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         json.EndObject();
     }
 
-    /// <summary>Writes the calls to a service and from it; for null, all calls.</summary>
+    /// <summary>Writes the calls to a service and from it; for null, all calls between the services of this datacenter.</summary>
     public void WriteTraffic(GoJsonWriter json, string? service)
     {
         bool IsIt(string name) => service is null || name.Equals(service, StringComparison.OrdinalIgnoreCase);
         List<string> sources = reports.ServicesWith(
             all => all.Any(report => IsIt(report.Service) || report.Facts.Upstreams.Any(each => IsIt(each.Service))));
         sources.Sort(StringComparer.Ordinal);
-        List<Trouble> troubles = Find();
+        List<Trouble> troubles = Find().FindAll(static each => each.Harm > Harm.Risk);
+        ILookup<string, Trouble> ofProxies = troubles.ToLookup(static each => each.Proxy.Service), ofTargets = troubles.ToLookup(Target);
         json.BeginArray();
         foreach (string source in sources)
         {
             // The clusters of exposed paths and of other datacenters' gateways have the proxy's own service, and are no edges.
             IEnumerable<IGrouping<string, ReportedUpstream>> edges = reports.Of(source).SelectMany(static report => report.Facts.Upstreams)
-                .Where(each => reports.Rights.ServiceRead(each.Service))
+                .Where(each => reports.Rights.ServiceRead(each.Service) && (service is not null || IsHere(each.Name)))
                 .GroupBy(static each => MeshPorts.IsApplication(each.Name) ? "" : each.Service)
                 .Where(edge => edge.Key != source && (IsIt(source) || IsIt(edge.Key)));
             foreach (IGrouping<string, ReportedUpstream> edge in edges.OrderBy(static edge => edge.Key, StringComparer.Ordinal))
-                WriteEdge(json, edge.Key.Length > 0 ? source : "", edge.Key.Length > 0 ? edge.Key : source, [.. edge], troubles);
+            {
+                (string from, string to) = edge.Key.Length > 0 ? (source, edge.Key) : ("", source);
+                WriteEdge(json, from, to, [.. edge], [.. ofProxies[from], .. ofTargets[to]]);
+            }
         }
 
         json.EndArray();
@@ -58,7 +62,8 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         GoJsonWriter json, string source, string destination, List<ReportedUpstream> upstreams, List<Trouble> troubles)
     {
         (double calls, double failures) = (upstreams.Sum(static each => each.Calls), upstreams.Sum(static each => each.Failures));
-        Trouble? cause = troubles.Find(each => each.Harm > Harm.Risk && Hits(each, source, destination));
+        troubles.Sort(Trouble.Compare);
+        Trouble? cause = troubles.Find(each => Hits(each, source, destination));
         // The far sidecar answers a denied request with 403, which the caller cannot tell from the service's own.
         if (cause is { Fault.Cause: TroubleCause.Intention })
             failures = calls;

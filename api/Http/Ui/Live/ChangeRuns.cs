@@ -12,7 +12,7 @@ internal static class ChangeRuns
     /// <summary>No person makes so many changes so quickly.</summary>
     private static readonly (int Least, TimeSpan Gap) s_ofOthers = (10, TimeSpan.FromSeconds(5));
 
-    /// <summary>Returns lines of one change or of a run, in the order of their first changes. Changes come the newest first.</summary>
+    /// <summary>Returns lines of one change or of a run, each at the place of its newest change. Changes come the newest first.</summary>
     public static IEnumerable<List<RecentChange>> Of(IEnumerable<RecentChange> changes)
     {
         var open = new Dictionary<(ChangedThing Thing, string Verb, string By), List<RecentChange>>();
@@ -38,7 +38,7 @@ internal static class ChangeRuns
     /// <summary>What all changes of a run did. An import creates some things, and replaces others.</summary>
     public static string VerbOf(StateChange change) => change.To is "created" or "changed" ? "written" : change.To;
 
-    /// <summary>The writer of a run. Only keys are told apart by it, because each agent writes its checks with a token of its own.</summary>
+    /// <summary>The writer of a run. It counts only for keys, because each agent writes its checks with its own token.</summary>
     public static string WriterOf(StateChange change) => change.Thing == ChangedThing.Key ? change.By : "";
 
     private static (int Least, TimeSpan Gap) RuleOf(RecentChange change) =>

@@ -24,7 +24,7 @@ internal sealed class LiveCache : ReadCache
     private static readonly TimeSpan s_sweep = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
-    private readonly Lock _renderingWhole = new();
+    private readonly Lock[] _renderingWhole = [.. Enumerable.Range(0, MaxEntries).Select(static _ => new Lock())];
     private volatile Dictionary<(string Topic, Authorizer Rights), Entry> _entries = [];
     private long _uses;
     private bool _isSweeping;
@@ -46,8 +46,8 @@ internal sealed class LiveCache : ReadCache
     {
         if (!topic.IsRenderedWhole)
             return FindOrRender(topic, root, rights, changes, time);
-        // A reader who comes during the work takes its result.
-        lock (_renderingWhole)
+        // A reader of the same rows who comes during the work takes its result.
+        lock (_renderingWhole[(uint)HashCode.Combine(topic.Name, rights) % MaxEntries])
             return FindOrRender(topic, root, rights, changes, time);
     }
 

@@ -20,7 +20,7 @@ internal sealed class LiveEndpoint(IntentionDecision otherwise)
 {
     private const int MaxTopics = 64;
 
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(250), s_longestPause = TimeSpan.FromSeconds(3);
 
     /// <summary>A page takes ten seconds of silence for a lost agent.</summary>
     private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(4);
@@ -84,7 +84,7 @@ internal sealed class LiveEndpoint(IntentionDecision otherwise)
                 if (request.Services.Callers is { } callers)
                     request.Caller = await callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
                 string leader = server.Status.LeaderAddress;
-                bool isBehind = false;
+                (bool isBehind, long begun) = (false, request.Services.Time.GetTimestamp());
                 foreach (Reader reader in readers)
                 {
                     // The readers hold a state that must go before the next one is loaded. The page connects again.
@@ -99,7 +99,8 @@ internal sealed class LiveEndpoint(IntentionDecision otherwise)
 
                 if (request.Query.Has("once"))
                     return;
-                await request.Services.Time.Delay(s_pause, request.Aborted).ConfigureAwait(false);
+                TimeSpan pause = PauseAfter(readers, request.Services.Time.GetElapsedTime(begun));
+                await request.Services.Time.Delay(pause, request.Aborted).ConfigureAwait(false);
                 if (!isBehind && !await HasNewsAsync(first!, leader, server, request).ConfigureAwait(false))
                     await events.SendCommentAsync().ConfigureAwait(false);
             }
@@ -114,6 +115,11 @@ internal sealed class LiveEndpoint(IntentionDecision otherwise)
             first?.Dispose();
         }
     }
+
+    /// <summary>A stream whose rows are rendered whole rests four times as long as it has worked, to leave room for others.</summary>
+    private static TimeSpan PauseAfter(List<Reader> readers, TimeSpan work) => readers.Exists(static each => each.Topic.IsRenderedWhole)
+        ? TimeSpan.FromTicks(Math.Clamp(4 * work.Ticks, s_pause.Ticks, s_longestPause.Ticks))
+        : s_pause;
 
     /// <summary>Waits for a change of the state or of the leader. False if it is time for a sign of life.</summary>
     private static async Task<bool> HasNewsAsync(WatchTicket ticket, string leader, ServerRuntime server, ApiRequest request)

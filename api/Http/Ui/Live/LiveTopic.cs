@@ -23,7 +23,7 @@ internal abstract class LiveTopic
     public abstract string[] Columns { get; }
 
     /// <summary>
-    /// True if <see cref="Render"/> costs as much for one change as for all. It then runs only for a new index, and for one reader at a time.
+    /// True if <see cref="Render"/> costs as much for one change as for all. It then runs only for a new index, and once for all readers.
     /// </summary>
     public virtual bool IsRenderedWhole => false;
 

@@ -11,7 +11,10 @@ internal sealed record Cause(string Text, IReadOnlyList<Failure> Members)
     /// <summary>The time of a large cause is that of so many members.</summary>
     private const int SampledMembers = 101;
 
-    /// <summary>The filter that finds its nodes in the list of nodes. Optional.</summary>
+    /// <summary>The share of its rack, zone or tag that fails.</summary>
+    public double Share { get; init; } = 1;
+
+    /// <summary>The pair of node meta that its nodes have. Optional.</summary>
     public (string Key, string Value)? Meta { get; init; }
 
     /// <summary>The services that it hurts: first those that are down, then by their lost share.</summary>

@@ -8,8 +8,11 @@ namespace Praetor.Api.Http.Ui.Outages;
 /// <summary>Groups failures by what they have in common (ui 4.1). All counts are of what the reader may see. Pure.</summary>
 internal sealed class CauseFinder(Failures failures)
 {
-    /// <summary>Fewer failures with one output are no group.</summary>
+    /// <summary>Fewer instances with one output are no group.</summary>
     private const int LeastAlike = 3;
+
+    /// <summary>Fewer nodes that only share an output keep a line each, since all failed agents have the same one.</summary>
+    private const int LeastAlikeNodes = 10;
 
     /// <summary>The line of a service says enough about fewer of its instances.</summary>
     private const int LeastAlikeOfOneService = 5;
@@ -17,7 +20,6 @@ internal sealed class CauseFinder(Failures failures)
     /// <summary>A rack or a tag says more than an output, so it wins over a somewhat larger group by output.</summary>
     private const double WeightOfPlace = 1.25;
 
-    private readonly List<Cause> _causes = [];
     private int? _allNodes, _allInstances;
 
     private int AllNodes => _allNodes ??= failures.Catalog.CountNodes();
@@ -27,27 +29,51 @@ internal sealed class CauseFinder(Failures failures)
     /// <summary>Returns the causes: first those that take the most services down, then the larger ones.</summary>
     public List<Cause> Find()
     {
+        var explained = new HashSet<Failure>();
         List<NodeFailure> down = failures.Nodes.FindAll(static node => node.Harm == Harm.Down);
-        Take(ByMeta(down, static nodes => $"{nodes} are down").OrderByDescending(static cause => cause.Members.Count));
-        Take(NodesAlike(down.Where(static node => !node.IsExplained)));
-        Take(down.Where(static node => node.Hurt.Count > 1).Select(static node => new Cause($"Node {node.Node.Name} is down", [node])));
+        List<Cause> causes = Apart(BestFirst(ByMeta(down, static nodes => $"{nodes} are down")), explained);
+        causes.AddRange(Apart(NodesAlike(down.FindAll(node => !explained.Contains(node))), explained));
+        causes.AddRange(down.Where(node => node.Hurt.Count > 1 && !explained.Contains(node))
+            .Select(static node => new Cause($"Node {node.Node.Name} is down", [node])));
 
         List<InstanceFailure> instances = failures.Instances;
         IEnumerable<Cause> places = instances.GroupBy(static each => each.Service).SelectMany(ByTag)
             .Concat(ByMeta(instances, static nodes => $"Instances fail on {nodes}").Where(static cause => cause.Services.Count > 1));
-        Take(places.Select(static cause => (Cause: cause, Weight: cause.Members.Count * WeightOfPlace))
+        IEnumerable<Cause> bySize = Apart(BestFirst(places), [])
+            .Select(static cause => (Cause: cause, Weight: cause.Members.Count * WeightOfPlace))
             .Concat(BySpecificOutput(instances).Select(static cause => (Cause: cause, Weight: (double)cause.Members.Count)))
-            .OrderByDescending(static each => each.Weight).Select(static each => each.Cause));
-        Take(ByPattern(instances.Where(static each => !each.IsExplained)));
-        return [.. _causes.OrderBy(static cause => (-cause.DownServices, -cause.Instances, -cause.Members.Count))];
+            .OrderByDescending(static each => each.Weight).Select(static each => each.Cause);
+        causes.AddRange(Apart(bySize, explained));
+        causes.AddRange(ByPattern(instances.Where(each => !explained.Contains(each))));
+        return [.. causes.OrderBy(static cause => (-cause.DownServices, -cause.Instances, -cause.Members.Count))];
+    }
+
+    /// <summary>A rack that has failed whole comes before its zone if half of that has failed, and after it if all has.</summary>
+    private static IEnumerable<Cause> BestFirst(IEnumerable<Cause> places) =>
+        places.OrderByDescending(static cause => cause.Members.Count * Math.Pow(cause.Share, 3));
+
+    /// <summary>Returns each cause of which most members are not explained yet, and adds its members to those.</summary>
+    private static List<Cause> Apart(IEnumerable<Cause> candidates, HashSet<Failure> explained)
+    {
+        var kept = new List<Cause>();
+        foreach (Cause cause in candidates.Where(cause => 2 * cause.Members.Count(explained.Contains) < cause.Members.Count))
+        {
+            kept.Add(cause);
+            explained.UnionWith(cause.Members);
+        }
+
+        return kept;
     }
 
     private static string Number(int value) => value.ToString("N0", CultureInfo.InvariantCulture);
 
     private static IEnumerable<KeyValuePair<string, string>> MetaOf(NodeRecord node) => node.Meta?.AsEnumerable() ?? [];
 
+    /// <summary>Unrelated services often share a text without an address. So that counts only if it is most of an outage.</summary>
     private static IEnumerable<Cause> BySpecificOutput(List<InstanceFailure> instances) =>
-        instances.GroupBy(static each => each.Pattern.Specific).Where(static same => same.Key is not null).Select(Alike).OfType<Cause>();
+        instances.GroupBy(static each => each.Pattern.Specific).Where(static same => same.Key is not null).Select(Alike).OfType<Cause>()
+            .Where(cause => cause.Members[0].Pattern.OtherAddress is not null
+                || (2 * cause.Members.Count > instances.Count && 2 * cause.DownServices > cause.Services.Count));
 
     /// <summary>Returns the cause of instances with one output; null if they are too few.</summary>
     private static Cause? Alike(IEnumerable<InstanceFailure> same)
@@ -61,23 +87,10 @@ internal sealed class CauseFinder(Failures failures)
             : new Cause($"{Number(members.Count)} of {Number(first.Instances)} instances of {first.Name} fail alike", members);
     }
 
-    /// <summary>Keeps each cause of which most members have none yet.</summary>
-    private void Take(IEnumerable<Cause> candidates)
-    {
-        foreach (Cause cause in candidates)
-        {
-            if (2 * cause.Members.Count(static member => member.IsExplained) >= cause.Members.Count)
-                continue;
-            _causes.Add(cause);
-            foreach (Failure member in cause.Members)
-                member.IsExplained = true;
-        }
-    }
-
     private IEnumerable<Cause> NodesAlike(IEnumerable<NodeFailure> nodes) =>
         from same in nodes.GroupBy(static node => (node.Check.Name, node.Pattern.Specific ?? node.Pattern.General))
-        where same.Count() >= LeastAlike
-        select new Cause($"{Number(same.Count())} of {Number(AllNodes)} nodes are down", [.. same]);
+        where same.Count() >= LeastAlikeNodes
+        select new Cause($"{Number(same.Count())} of {Number(AllNodes)} nodes are down, in no pattern of their meta", [.. same]);
 
     /// <summary>Returns the pairs of node meta whose nodes stand out. The failures of one node come together.</summary>
     private IEnumerable<Cause> ByMeta(IReadOnlyList<Failure> all, Func<string, string> sentenceAbout)
@@ -103,11 +116,10 @@ internal sealed class CauseFinder(Failures failures)
                 marked.GetValueOrDefault((key, value))?.Members.Add(failure);
         }
 
-        // Of two groups with the same failures, the narrower one says more.
         return from pair in marked
-               orderby pair.Value.All
                let text = $"{Number(pair.Value.Failing)} of {Number(pair.Value.All)} nodes with {pair.Key.Key}={pair.Key.Value}"
-               select new Cause(sentenceAbout(text), pair.Value.Members) { Meta = pair.Key };
+               let share = (double)pair.Value.Failing / pair.Value.All
+               select new Cause(sentenceAbout(text), pair.Value.Members) { Meta = pair.Key, Share = share };
     }
 
     /// <summary>Returns the tags of a service whose instances stand out, while those without the tag are mostly well.</summary>
@@ -124,11 +136,11 @@ internal sealed class CauseFinder(Failures failures)
                let size = sizes.GetValueOrDefault(same.Key)
                where size < service.Instances && 4.0 * (allFailing - count) / (service.Instances - size) <= (double)count / size
                where Coincidence.StandsOut(count, size, failures.Instances.Count, AllInstances)
-               orderby size
-               select new Cause($"{Number(count)} of {Number(size)} instances of {service.Name} with tag {same.Key} fail", [.. same]);
+               let text = $"{Number(count)} of {Number(size)} instances of {service.Name} with tag {same.Key} fail"
+               select new Cause(text, [.. same]) { Share = (double)count / size };
     }
 
-    /// <summary>Returns the patterns that take whole services. Single instances of many services say "connection refused" any day.</summary>
+    /// <summary>Returns the patterns that take whole services. Single instances say "connection refused" any day.</summary>
     private IEnumerable<Cause> ByPattern(IEnumerable<InstanceFailure> instances)
     {
         foreach (Cause cause in instances.GroupBy(static each => each.Pattern.General).Select(Alike).OfType<Cause>())
@@ -136,7 +148,8 @@ internal sealed class CauseFinder(Failures failures)
             // Each of these services has one member by definition, so only the further ones are evidence.
             (int first, int size) = (cause.Services.Count, cause.Services.Sum(static service => service.Instances));
             int further = cause.Members.Count - first;
-            if (2 * further >= first && Coincidence.StandsOut(further, size - first, failures.Instances.Count - first, AllInstances - first))
+            int allFailing = failures.Instances.Count - first;
+            if (2 * further >= first && Coincidence.StandsOut(further, size - first, allFailing, AllInstances - first))
                 yield return cause;
         }
     }

@@ -6,7 +6,7 @@ internal static class Coincidence
     /// <summary>How often unrelated failures may give a group of one size that stands out.</summary>
     private const double MaxChance = 0.01;
 
-    /// <summary>True if at least two and at least half of a group fail, and the share that fails outside it does not explain that.</summary>
+    /// <summary>True if at least two and at least half of a group fail, and the share that fails outside does not explain that.</summary>
     /// <param name="failing">Its members that fail.</param>
     /// <param name="size">All of its members.</param>
     /// <param name="allFailing">All that fail, also outside it.</param>

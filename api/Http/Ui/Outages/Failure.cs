@@ -8,13 +8,10 @@ internal abstract class Failure(NodeRecord node, CheckRecord check)
 {
     public NodeRecord Node => node;
 
-    /// <summary>The check that decides. Its output may be cut.</summary>
+    /// <summary>The check that says why. Its output may be cut.</summary>
     public CheckRecord Check => check;
 
     public OutputPattern Pattern => field ??= OutputPattern.Of(check.Output, node, Address);
-
-    /// <summary>True once it belongs to a cause.</summary>
-    public bool IsExplained { get; set; }
 
     /// <summary>The address that its checks call.</summary>
     public virtual string Address => node.Address;

@@ -43,7 +43,10 @@ internal sealed class Failures
 
     public List<NodeFailure> Nodes { get; } = [];
 
-    /// <summary>Empty if they do not fit into memory: a part of them would give wrong counts.</summary>
+    /// <summary>True if the failing instances do not fit into memory.</summary>
+    public bool LacksInstances => _instancesLeft < 0;
+
+    /// <summary>Empty with <see cref="LacksInstances"/>: a part of them would give wrong counts.</summary>
     public List<InstanceFailure> Instances { get; } = [];
 
     private static bool IsCritical(CheckRecord check) => InstanceStatus.SeverityOf(check) == InstanceStatus.Critical;

@@ -39,6 +39,7 @@ internal sealed class OverviewWriter(StateRoot root, MeshCalls mesh, RecentChang
                 addressed[owner] = addressed.GetValueOrDefault(owner) + cause.Services.Count;
         });
         json.Member("moreCauses"u8, causes.Count - listed.Count);
+        json.MemberIfTrue("lacksMemory"u8, _local.LacksInstances);
         WriteServices(json, addressed);
         WriteNodes(json, [.. listed.SelectMany(static cause => cause.Members).OfType<NodeFailure>()]);
         json.EndObject();

@@ -1,5 +1,5 @@
 // No form overwrites a write that its user has not seen (ui 3.6).
-import { confirm } from './dialog.js';
+import { confirm, overtaken } from './dialog.js';
 import { difference, merge } from './diff.js';
 import { html } from './html.js';
 
@@ -7,7 +7,6 @@ import { html } from './html.js';
 
 /** A write can lose against one that changes nothing of this form, and is then tried again. */
 const mostAttempts = 5;
-const overtaken = 'Somebody else has changed it meanwhile. Nothing was written.';
 
 /** @param {unknown} value */
 const isObject = value => typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -86,6 +86,8 @@ export function say(text, { isError = false, isKept = isError, undo, request } =
   return { update: next => { message.text = next; draw(); }, end: () => drop(message) };
 }
 
+export const overtaken = 'Somebody else has changed it meanwhile. Nothing was written.';
+
 /** Runs a write and says what came of it. Returns undefined if it failed. */
 export async function attempt(action, done, options) {
   const button = document.activeElement?.closest('button');
@@ -94,7 +96,7 @@ export async function attempt(action, done, options) {
     writes.last = null;
     const result = await action();
     // The answer to a write with cas that lost.
-    if (done && result === false) throw new Error('Somebody else has changed it meanwhile. Nothing was written.');
+    if (done && result === false) throw new Error(overtaken);
     if (done) say(done, { request: writes.last, ...options });
     return result ?? true;
   } catch (failure) {

@@ -8,7 +8,7 @@ import { hasTopic } from './store.js';
  * @typedef {{ dc: string, text: string, output: string, addressOf?: string, meta?: string, since: number, nodes: string[],
  *   nodeCount: number, services: string[], serviceCount: number, downCount: number }} Cause
  * @typedef {{ dc: string, isNode: boolean, harm: string, status: string, count: number }} Tally How many there are of one kind.
- * @typedef {{ listed: Row[], causes: Cause[], moreCauses: number, tallies: Tally[] }} Outage
+ * @typedef {{ listed: Row[], causes: Cause[], moreCauses: number, lacksMemory: boolean, tallies: Tally[] }} Outage
  */
 
 /** The topics behind the overview. Servers of an older release know no causes, and send all that fails. */
@@ -62,6 +62,7 @@ export function outageOf(place) {
     listed,
     causes: allOf('causes').sort((a, b) => b.downCount - a.downCount),
     moreCauses: overviews.reduce((sum, each) => sum + each.moreCauses, 0),
+    lacksMemory: overviews.some(each => each.lacksMemory),
     tallies: [...counted.map(({ dc, isNode = false, harm, status }) => ({ dc, isNode, harm, status, count: 1 })), ...more],
   };
 }

@@ -34,13 +34,13 @@ export const topic = name => datacenter.isAll ? { ...topicIn(datacenter.name, na
 /** Servers of an older release refuse a whole stream for one topic that they lack. The page then asks without it. */
 const refused = new Set();
 
-/** False once a server has said that it does not know a topic. */
-export const hasTopic = name => !refused.has(name);
+/** False once a server of a shown datacenter has said that it does not know a topic. */
+export const hasTopic = name => shownDatacenters().every(dc => !refused.has(`${dc}/${name}`));
 
 function receive({ data }) {
   const [, lacking] = /Unknown topic: ([\w-]+)/.exec(data.state && data.error) ?? [];
-  if (lacking && hasTopic(lacking)) {
-    refused.add(lacking);
+  if (lacking && !refused.has(`${data.dc}/${lacking}`)) {
+    refused.add(`${data.dc}/${lacking}`);
     return onRefusal();
   }
   if (data.token !== undefined) return token.use(data.token, settings.keepsToken);

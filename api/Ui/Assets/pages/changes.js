@@ -11,7 +11,7 @@ const links = { key: toKey, service: toService, node: toNode, session: toNode, c
 
 const nouns = { service: ['instance'], node: ['node'], key: ['key'], config: ['config entry', 'config entries'], acl: ['ACL record'] };
 
-/** Many similar changes, which the server has folded. The link leads to each. What was written has several verbs there. */
+/** Many similar changes, which the server has folded. The link lists each of them; "written" stands for created and changed, too. */
 function many({ kind, to, count: changes, distinct, names }) {
   const isOfChecks = /^(service|node)$/.test(kind) && !/^(registered|removed)$/.test(to);
   const [one, several] = isOfChecks ? ['check'] : nouns[kind] ?? ['change'];
@@ -26,7 +26,8 @@ const one = ({ kind, name, from, to, place, times }) => html`${links[kind]?.(nam
 
 /** One line of what changed. It is marked if it lies in the ten minutes before `mark`. */
 export const changeLine = (change, mark) => html`<li class=${change.time <= mark + 1000 && mark - change.time < 600_000 ? 'marked' : ''}>
-  ${at(change.time)} <span class="why">${(change.count > 1 ? many : one)(change)}</span><span class="time">${writer(change.by)}</span></li>`;
+  ${at(change.time)} <span class="why">${(change.count > 1 ? many : one)(change)}</span>
+  <span class="time">${writer(change.by)}</span></li>`;
 
 const kinds = { '': 'All', service: 'Services', node: 'Nodes', key: 'Keys', config: 'Config', acl: 'Access' };
 
@@ -41,7 +42,8 @@ let older = {};
 /** A busy cluster changes all the time, so reads are a second apart. */
 function readChanges(kind, isFolded, { signal, redraw }) {
   const path = `internal/ui/changes?kind=${encodeURIComponent(kind)}${isFolded ? '&fold' : ''}`;
-  const list = new Reading(() => get(path, { signal }).finally(() => { list.pause = new Promise(done => setTimeout(done, 1000)); }), redraw);
+  const list = new Reading(() => get(path, { signal })
+    .finally(() => { list.pause = new Promise(done => setTimeout(done, 1000)); }), redraw);
   return list;
 }
 

@@ -102,7 +102,10 @@ export const page = {
     return html`<div class="title"><h1><a href=${link('config')}>Config entries</a> / ${kind} / ${name}</h1><span class="gap"></span>${state.entry && !state.editor && !isReadOnly(kind) ? html`<button type="button" class="main" @click=${() => edit(place)}>Edit</button>
         <button type="button" class="danger" @click=${() => remove(place)}>Delete</button>` : ''}</div>
       ${state.failure ? failed(state.failure, () => load(place)) : !state.isRead ? waiting('the entry')
-        : state.editor ? html`${state.editor}${conflict(place)}<div class="title">${state.problems.map(problem => linked(`Line ${problem.line}: ${problem.text}`))}<span class="gap"></span><button type="button" @click=${() => load(place)}>Cancel</button><button type="button" class="main" @click=${() => save(place)}>Write</button></div>`
+        : state.editor ? html`${state.editor}${conflict(place)}
+          <div class="title">${state.problems.map(problem => linked(`Line ${problem.line}: ${problem.text}`))}<span class="gap"></span>
+          <button type="button" @click=${() => load(place)}>Cancel</button>
+          <button type="button" class="main" @click=${() => save(place)}>Write</button></div>`
           : state.entry ? html`${state.refusal && linked(state.refusal)}${conditions(state.entry)}${code(written(state.entry))}` : html`<div class="empty"><p>There is no such entry.</p><a class="button" href="?new=1" @click=${event => { event.preventDefault(); place.query.set('new', '1'); load(place); }}>Create it</a></div>`}`;
   },
 };

@@ -1,5 +1,6 @@
 // What is done with a whole folder of keys: save, import, copy, move, delete.
 import { asCurl, datacenter, del, flagsOf, get, inPath, parse, put, quote, read } from '../core/api.js';
+import { confirmOutdated } from '../core/conflict.js';
 import { attempt, commandLine, confirm, download as saveFile, say, show } from '../core/dialog.js';
 import { count, someOf } from '../core/format.js';
 import { html } from '../core/html.js';
@@ -53,9 +54,10 @@ export async function remove(folder) {
   if (!keys) return false;
   const path = `kv/${inPath(folder)}?recurse`;
   if (!await confirm({ title: `Delete ${folder}?`, action: `Delete ${count(keys, 'key')}`, typed: folder, request: ['DELETE', path], text: html`<p>${count(keys, 'key')} below this folder. A copy is saved to a file first.</p>` })) return false;
-  // The deletion of a prefix has no cas, so the index of the folder is compared just before.
-  const removeIfUnchanged = async () => (await list()).index === seen.index && del(path);
-  return !!(await attempt(() => download(folder)) && await attempt(removeIfUnchanged, `${folder} is deleted.`));
+  // The deletion of a prefix has no cas, so the index of the folder is compared before the copy is made.
+  const now = await attempt(list), text = ({ value, index }) => [`last changed at index ${index}`, ...value].join('\n');
+  if (!now || now.index !== seen.index && !await confirmOutdated(folder, 'Delete', text(seen), text(now))) return false;
+  return !!(await attempt(() => download(folder)) && await attempt(() => del(path), `${folder} is deleted.`));
 }
 
 /** Sends writes in transactions that are small enough. Each happens whole or not at all. */

@@ -34,7 +34,7 @@ async function readStored(place, own) {
   const { list } = place.values, isCopied = list === 'policies' || list === 'roles' || list === 'tokens' && !own.value.Local;
   if (place.isNew && (list !== 'auth-methods' || !own.object.Name)) return versionOf(null);
   const where = place.isNew ? `${path(place)}/${encodeURIComponent(own.object.Name)}` : path(place);
-  // With the header given here, a token that is deleted does not count as the end of the one in use.
+  // A deleted token is answered like an unknown secret. Passing the header by hand keeps that from signing the user out.
   return versionOf(await orMissing(get(isCopied ? ofPrimary(where) : where, { headers: { 'X-Consul-Token': token.secret } })));
 }
 
@@ -153,7 +153,9 @@ export const page = {
       ${command('PUT', target(place, state.edit.seen.index), written())}
       ${state.edit.view(written, fill, place.redraw)}
       <p><button type="button" class="main" @click=${() => save(place)}>Save</button>
-      ${place.isNew ? '' : [token.secret, 'anonymous'].includes(state.value.SecretID) ? html`<span class="dim">Your own token and the anonymous one cannot be deleted.</span>` : html`<button type="button" class="danger" @click=${() => remove(place)}>Delete</button>`}</p>
+      ${place.isNew ? '' : [token.secret, 'anonymous'].includes(state.value.SecretID)
+        ? html`<span class="dim">Your own token and the anonymous one cannot be deleted.</span>`
+        : html`<button type="button" class="danger" @click=${() => remove(place)}>Delete</button>`}</p>
       ${state.logins?.view() ?? ''}`;
   },
 };

@@ -54,7 +54,7 @@ function nodesOf({ dc, meta, nodes, nodeCount }) {
   const [key, ...value] = meta?.split(':') ?? [];
   const query = new URLSearchParams({ filter: `meta.${key}:"${value.join(':')}"` });
   return meta ? html`<a href=${`${linkIn({ dc, peer: '' }, 'nodes')}?${query}`}>Show the nodes</a>`
-    : html`On ${inLine(nodes.slice(0, 3).map(name => toNode(name, { dc })), nodeCount)}.`;
+    : html`On ${inLine(nodes.slice(0, mostNames).map(name => toNode(name, { dc })), nodeCount)}.`;
 }
 
 /** @param {Cause} cause */
@@ -65,9 +65,10 @@ const causeRow = cause => keyed(`${cause.dc} ${cause.text} ${cause.output} ${cau
     hurtBy(cause)}${nodesOf(cause)}</span></li>`);
 
 /** @param {Outage} outage */
-const causesOf = ({ causes, moreCauses }) => causes.length > 0 && html`<h3>Causes</h3>
+const causesOf = ({ causes, moreCauses, lacksMemory }) => (causes.length > 0 || lacksMemory) && html`<h3>Causes</h3>
   <ul class="list troubles causes">${causes.map(causeRow)}</ul>
-  ${moreCauses > 0 && html`<p class="dim">${count(moreCauses, 'smaller cause is', 'smaller causes are')} not shown.</p>`}`;
+  ${moreCauses > 0 && html`<p class="dim">${count(moreCauses, 'smaller cause is', 'smaller causes are')} not shown.</p>`}
+  ${lacksMemory && html`<p class="dim">The server has too little memory to group the failing instances.</p>`}`;
 
 /** @param {Outage} outage */
 function down({ listed, tallies }) {

@@ -94,7 +94,14 @@ async function save(place) {
   const isDenial = state.action === 'deny' && !state.isByRequest && !peer;
   const callers = (isDenial && await get(`internal/ui/service-topology/${encodeURIComponent(destination)}?kind=`).catch(() => false)).Downstreams?.filter(each => each.Intention.Allowed || each.Intention.HasPermissions) ?? [];
   const losing = callers.filter(each => source === '*' ? !each.Intention.HasExact : each.Name === source).map(each => each.Name);
-  if (!losing.length || await confirm({ title: 'Deny these calls?', action: 'Deny', text: `${losing.length} of ${callers.length} current callers lose access: ${losing.join(', ')}` })) await write(place, true, 'The intention is saved.');
+  const text = `${losing.length} of ${callers.length} current callers lose access: ${losing.join(', ')}`;
+  if (losing.length && !await confirm({ title: 'Deny these calls?', action: 'Deny', text })) return;
+  await write(place, true, 'The intention is saved.');
+}
+
+async function remove(place) {
+  const text = 'The next one that matches, or the default, then decides.';
+  if (await confirm({ title: 'Delete this intention?', text, action: 'Delete' })) await write(place, false, 'The intention is deleted.');
 }
 
 export const page = {
@@ -115,6 +122,6 @@ export const page = {
       ${state.isByRequest || state.entry?.Name !== names.destination ? '' : command('PUT', `config?cas=${state.entry?.ModifyIndex ?? 0}`, changed(sourceOf()))}
       ${conflict(place)}
       <p><button type="button" class="main" @click=${() => save(place)}>Save</button>
-        ${state.isKnown ? html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: 'Delete this intention?', text: 'The next one that matches, or the default, then decides.', action: 'Delete' })) write(place, false, 'The intention is deleted.'); }}>Delete</button>` : ''}</p>`;
+        ${state.isKnown ? html`<button type="button" class="danger" @click=${() => remove(place)}>Delete</button>` : ''}</p>`;
   },
 };

@@ -1,5 +1,5 @@
 // One key: reading first, editing as a step of its own, never over a newer version.
-import { ask, datacenter, del, facts, flagsOf, get, inPath, put } from '../core/api.js';
+import { ask, datacenter, del, facts, flagsOf, get, inPath, parse, put } from '../core/api.js';
 import { code, editor, hex, languageOf } from '../core/code.js';
 import { confirmOutdated, conflictBanner } from '../core/conflict.js';
 import { attempt, command, confirm, copyButton, download as saveFile, say, show } from '../core/dialog.js';
@@ -65,6 +65,12 @@ function keepDraft(place) {
   sessionStorage.setItem(draftKey, JSON.stringify({ dc: datacenter.name, key: keyOf(place), text: state.text, base }));
 }
 
+function resume(place) {
+  const { draft: { text, base }, entry } = state;
+  state.draft = null;
+  begin(place, { text, base: base?.ModifyIndex === entry?.ModifyIndex ? entry : base });
+}
+
 const end = place => { state.editor = null; sessionStorage.removeItem(draftKey); place.redraw(); };
 
 /** A write without the lease would make the key permanent. */
@@ -92,7 +98,10 @@ async function replace(place, value, seen) {
 }
 
 /** True if an entry has this text or file as its value. */
-const hasValue = async (entry, value) => String(bytesOf(entry?.Value)) === String(new Uint8Array(await new Blob([value]).arrayBuffer()));
+async function hasValue(entry, value) {
+  const stored = bytesOf(entry?.Value), given = new Uint8Array(await new Blob([value]).arrayBuffer());
+  return stored.length === given.length && stored.every((byte, i) => byte === given[i]);
+}
 
 async function write(place, text) {
   const request = ['PUT', target(place), text];
@@ -216,7 +225,7 @@ export const page = {
     state = {};
     if (!keyOf(place)) return;
     await load(place);
-    const draft = JSON.parse(sessionStorage.getItem(draftKey) ?? 'null');
+    const draft = parse(sessionStorage.getItem(draftKey) ?? 'null');
     if (draft?.key === keyOf(place) && draft.dc === datacenter.name) state.draft = draft;
     if (place.query.get('edit') && !state.entry) begin(place);
     state.isReadOnly = !await can('key', 'write', keyOf(place));
@@ -236,10 +245,12 @@ export const page = {
         ${state.entry && !state.editor ? html`<button type="button" class="main" title="e" @click=${() => begin(place)}>Edit</button><button type="button" @click=${() => history(place)}>History</button>
           ${copyButton(textOf(state.entry.Value) ?? state.entry.Value, 'Copy value', '')}<button type="button" @click=${() => download(place)}>Save to a file</button>
           <label class="button">Upload<input type="file" class="hidden" @click=${() => { state.beforeUpload = state.entry; }}
-            @change=${event => upload(place, event.target)}></label><button type="button" class="danger" @click=${() => remove(place)}>Delete</button>` : ''}</div>
+            @change=${event => upload(place, event.target)}></label>
+          <button type="button" class="danger" @click=${() => remove(place)}>Delete</button>` : ''}</div>
       ${lock()}
       ${state.isReadOnly && state.entry ? html`<p class="dim">Your token may read this key, but not write it. <a href=${linkWith({ resource: 'key', access: 'write', segment: key }, 'acls', 'explain')}>Why?</a></p>` : ''}
-      ${state.draft && !state.editor ? html`<p class="banner">An edit of this key was not saved. <button type="button" class="small" @click=${() => { const { draft } = state; state.draft = null; begin(place, draft); }}>Continue with it</button>
+      ${state.draft && !state.editor ? html`<p class="banner">An edit of this key was not saved.
+        <button type="button" class="small" @click=${() => resume(place)}>Continue with it</button>
         <button type="button" class="small" @click=${() => { state.draft = null; sessionStorage.removeItem(draftKey); place.redraw(); }}>Forget it</button></p>` : ''}
       ${!state.isRead && !state.editor ? waiting(key) : state.failure ? failed(state.failure, () => load(place))
         : state.editor ? editing(place)

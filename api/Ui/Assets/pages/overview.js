@@ -53,7 +53,8 @@ const allWell = (cluster, found) => facts.aclsEnabled && !cluster?.seesAll
   : isTroubled() || found.some(isCritical) ? html`<p class="dim">No failing check is known.</p>`
   : html`<p class="banner ok">${status('passing')} ${found.length ? 'All checks pass.' : 'Everything passes.'}</p>`;
 
-const recent = ({ topic, query }) => html`<section class="card"><div class="title"><h2>Recent changes</h2><span class="gap"></span>${kindChips('')}</div>${shown(topic(changesTopic()), 'changes', ({ rows }) => rows.length
+const recent = ({ topic, query }) => html`<section class="card"><div class="title"><h2>Recent changes</h2>
+  <span class="gap"></span>${kindChips('')}</div>${shown(topic(changesTopic()), 'changes', ({ rows }) => rows.length
   ? html`<ul class="list changes">${rows.toSorted((a, b) => b.id - a.id).slice(0, 30)
     .map(change => changeLine(change, Number(query.get('near'))))}</ul><p><a href=${link('changes')}>More</a></p>`
   : html`<p class="dim">No change is known.</p>`)}</section>`;

@@ -54,6 +54,13 @@ public sealed class RecordVersionTests(Secondary sites) : IClassFixture<Secondar
     }
 
     [Fact]
+    public async Task With_0_a_token_is_created_at_every_agent()
+    {
+        foreach (HostedAgent agent in sites.Agents)
+            Assert.Equal(200, (await agent.SendAsync("PUT", "/v1/acl/token?cas=0", """{"Local": true}""", Secondary.AsRoot)).Status);
+    }
+
+    [Fact]
     public async Task An_index_that_is_no_number_is_refused()
     {
         (string path, string fields) = await CreateAsync("acl/role");

@@ -13,9 +13,10 @@ public sealed class CauseTests
     [InlineData(70, 8, "8 of 10 nodes with rack=r7 are down")]
     [InlineData(50, 50, "50 of 50 nodes with zone=z1 are down")]
     [InlineData(70, 20, "10 of 10 nodes with rack=r7 are down", "10 of 10 nodes with rack=r8 are down")]
-    [InlineData(0, 200, "200 of 200 nodes are down")]
-    [InlineData(8, 4, "4 of 200 nodes are down")]
-    [InlineData(8, 2)]
+    [InlineData(60, 31, "10 of 10 nodes with rack=r6 are down", "10 of 10 nodes with rack=r7 are down",
+        "10 of 10 nodes with rack=r8 are down")]
+    [InlineData(0, 200, "200 of 200 nodes are down, in no pattern of their meta")]
+    [InlineData(8, 4)]
     public async Task Nodes_are_grouped_by_the_widest_meta_that_has_failed(int first, int count, params string[] expected)
     {
         await using Fleet fleet = await Fleet.StartAsync(200);
@@ -79,10 +80,21 @@ public sealed class CauseTests
         Assert.Equal("db", overview.GetProperty("services")[0].GetProperty("name").GetString());
     }
 
+    [Fact]
+    public async Task A_text_without_an_address_is_a_cause_if_it_takes_most_of_what_is_down()
+    {
+        await using Fleet fleet = await Fleet.StartAsync(100);
+        for (int node = 0; node < 23; node++)
+            fleet.Add(node * 4, $"svc{node}", node < 20 ? "no database" : "out of memory");
+
+        Assert.Equal(["20 instances of 20 services fail alike: no database"], await fleet.CausesAsync());
+    }
+
     [Theory]
     [InlineData("dial tcp {0}:8080: connect: connection refused")]
     [InlineData("Get \"http://127.0.0.1:8080/health\": context deadline exceeded")]
     [InlineData("TTL expired")]
+    [InlineData("Service Unavailable")]
     [InlineData("error {1}")]
     [InlineData("")]
     public async Task Unrelated_failures_have_no_cause_even_if_they_sound_alike(string output)

@@ -74,7 +74,7 @@ public sealed class OverviewTests
 
         var failures = new Failures((await fleet.RootAsync()).Catalog, roomBytes: 5000);
 
-        Assert.Equal((10, 0), (failures.Services.Single().Critical, new CauseFinder(failures).Find().Count));
+        Assert.Equal((10, true), (failures.Services.Single().Critical, failures.LacksInstances));
     }
 
     [Theory]

@@ -33,6 +33,7 @@ internal sealed class RoleCreateCommand : RoleWriteCommand
                 "Cannot create a role without specifying -policy-name, -policy-id, -service-identity, -node-identity, -templated-policy, or -templated-policy-file at least once");
         }
 
-        await SendAsync(call, stored: default, name, DescriptionFlag.Get(call.Flags), grants, "Failed to create new role").ConfigureAwait(false);
+        await SendAsync(call, stored: default, name, DescriptionFlag.Get(call.Flags), grants, "Failed to create new role")
+            .ConfigureAwait(false);
     }
 }
