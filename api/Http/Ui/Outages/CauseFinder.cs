@@ -1,12 +1,14 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
+using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Api.Http.Ui.Outages;
 
 /// <summary>Groups failures by what they have in common (ui 4.1). All counts are of what the reader may see. Pure.</summary>
-internal sealed class CauseFinder(Failures failures)
+/// <param name="root">The state, as the reader may see it.</param>
+/// <param name="failures">What fails in its local catalog.</param>
+internal sealed class CauseFinder(StateRoot root, Failures failures)
 {
     /// <summary>Fewer instances with one output are no group.</summary>
     private const int LeastAlike = 3;
@@ -20,11 +22,11 @@ internal sealed class CauseFinder(Failures failures)
     /// <summary>A rack or a tag says more than an output, so it wins over a somewhat larger group by output.</summary>
     private const double WeightOfPlace = 1.25;
 
-    private int? _allNodes, _allInstances;
+    private int? _allInstances;
 
-    private int AllNodes => _allNodes ??= failures.Catalog.CountNodes();
+    private MetaGroups Groups => field ??= MetaGroups.Of(root);
 
-    private int AllInstances => _allInstances ??= failures.Catalog.CountInstances(static each => each.Kind != ServiceKinds.ConnectProxy);
+    private int AllInstances => _allInstances ??= root.Catalog.CountInstances(static each => each.Kind != ServiceKinds.ConnectProxy);
 
     /// <summary>Returns the causes: first those that take the most services down, then the larger ones.</summary>
     public List<Cause> Find()
@@ -67,8 +69,6 @@ internal sealed class CauseFinder(Failures failures)
 
     private static string Number(int value) => value.ToString("N0", CultureInfo.InvariantCulture);
 
-    private static IEnumerable<KeyValuePair<string, string>> MetaOf(NodeRecord node) => node.Meta?.AsEnumerable() ?? [];
-
     /// <summary>Unrelated services often share a text without an address. So that counts only if it is most of an outage.</summary>
     private static IEnumerable<Cause> BySpecificOutput(List<InstanceFailure> instances) =>
         instances.GroupBy(static each => each.Pattern.Specific).Where(static same => same.Key is not null).Select(Alike).OfType<Cause>()
@@ -90,43 +90,47 @@ internal sealed class CauseFinder(Failures failures)
     private IEnumerable<Cause> NodesAlike(IEnumerable<NodeFailure> nodes) =>
         from same in nodes.GroupBy(static node => (node.Check.Name, node.Pattern.Specific ?? node.Pattern.General))
         where same.Count() >= LeastAlikeNodes
-        select new Cause($"{Number(same.Count())} of {Number(AllNodes)} nodes are down, in no pattern of their meta", [.. same]);
+        select new Cause($"{Number(same.Count())} of {Number(Groups.NodeCount)} nodes are down, in no pattern of their meta",
+            [.. same]);
 
     /// <summary>Returns the pairs of node meta whose nodes stand out. The failures of one node come together.</summary>
     private IEnumerable<Cause> ByMeta(IReadOnlyList<Failure> all, Func<string, string> sentenceAbout)
     {
-        var pairs = new Dictionary<(string Key, string Value), MetaCounts>();
-        List<NodeRecord> nodes = [.. all.Where((each, at) => at == 0 || !ReferenceEquals(each.Node, all[at - 1].Node))
-            .Select(static each => each.Node)];
-        foreach ((string key, string value) in nodes.SelectMany(MetaOf))
-            (CollectionsMarshal.GetValueRefOrAddDefault(pairs, (key, value), out _) ??= new MetaCounts()).Failing++;
-        if (!pairs.Values.Any(static counts => counts.Failing > 1))
+        if (all.Count < 2)
             return [];
-        foreach (NodeRecord node in failures.Catalog.Nodes())
+        (int[] failingNodes, int allFailingNodes) = (new int[Groups.All.Length], 0);
+        for (int at = 0; at < all.Count; at++)
         {
-            foreach ((string key, string value) in MetaOf(node))
-                pairs.GetValueOrDefault((key, value))?.All += 1;
+            if (at > 0 && ReferenceEquals(all[at].Node, all[at - 1].Node))
+                continue;
+            allFailingNodes++;
+            foreach (MetaGroup group in Groups.OfNode(all[at].Node))
+                failingNodes[group.Number]++;
         }
 
-        Dictionary<(string Key, string Value), MetaCounts> marked =
-            pairs.Where(pair => Coincidence.StandsOut(pair.Value.Failing, pair.Value.All, nodes.Count, AllNodes)).ToDictionary();
-        foreach (Failure failure in marked.Count == 0 ? [] : all)
+        Dictionary<int, List<Failure>> members = Groups.All
+            .Where(group => Coincidence.StandsOut(failingNodes[group.Number], group.Size, allFailingNodes, Groups.NodeCount))
+            .ToDictionary(static group => group.Number, static _ => new List<Failure>());
+        foreach (Failure failure in members.Count == 0 ? [] : all)
         {
-            foreach ((string key, string value) in MetaOf(failure.Node))
-                marked.GetValueOrDefault((key, value))?.Members.Add(failure);
+            foreach (MetaGroup group in Groups.OfNode(failure.Node))
+                members.GetValueOrDefault(group.Number)?.Add(failure);
         }
 
-        return from pair in marked
-               let text = $"{Number(pair.Value.Failing)} of {Number(pair.Value.All)} nodes with {pair.Key.Key}={pair.Key.Value}"
-               let share = (double)pair.Value.Failing / pair.Value.All
-               select new Cause(sentenceAbout(text), pair.Value.Members) { Meta = pair.Key, Share = share };
+        return members.Select(pair =>
+        {
+            (MetaGroup group, int failing) = (Groups.All[pair.Key], failingNodes[pair.Key]);
+            string nodes = $"{Number(failing)} of {Number(group.Size)} nodes with {group.Key}={group.Value}";
+            return new Cause(sentenceAbout(nodes), pair.Value) { Meta = (group.Key, group.Value), Share = (double)failing / group.Size };
+        });
     }
 
     /// <summary>Returns the tags of a service whose instances stand out, while those without the tag are mostly well.</summary>
     private IEnumerable<Cause> ByTag(IGrouping<HurtService, InstanceFailure> failing)
     {
         (HurtService service, int allFailing) = (failing.Key, failing.Count());
-        if (allFailing < 2 || service.Variants.Count < 2)
+        // A tag has at least the instances of the smallest variant, and half of them must fail.
+        if (allFailing < 2 || service.Variants.Count < 2 || 2 * allFailing < service.Variants.Min(static each => each.Count))
             return [];
         Dictionary<string, int> sizes = service.Variants.SelectMany(static each => each.Tags.Distinct().Select(tag => (tag, each.Count)))
             .AggregateBy(static each => each.tag, 0, static (sum, each) => sum + each.Count).ToDictionary();
@@ -152,14 +156,5 @@ internal sealed class CauseFinder(Failures failures)
             if (2 * further >= first && Coincidence.StandsOut(further, size - first, allFailing, AllInstances - first))
                 yield return cause;
         }
-    }
-
-    private sealed class MetaCounts
-    {
-        public int Failing { get; set; }
-
-        public int All { get; set; }
-
-        public List<Failure> Members => field ??= [];
     }
 }

@@ -14,13 +14,14 @@ internal sealed class Failures
     private const int MaxOutput = 300;
 
     private readonly Dictionary<string, HurtService> _services = new(StringComparer.OrdinalIgnoreCase);
+    private readonly CatalogTables _catalog;
     private long _instancesLeft;
 
     /// <param name="catalog">The catalog, as the reader may see it.</param>
     /// <param name="roomBytes">Memory for <see cref="Instances"/>.</param>
     public Failures(CatalogTables catalog, long roomBytes)
     {
-        (Catalog, _instancesLeft) = (catalog, roomBytes / InstanceBytes);
+        (_catalog, _instancesLeft) = (catalog, roomBytes / InstanceBytes);
         var ofOneNode = new List<CheckRecord>();
         foreach (CheckRecord check in catalog.FailingChecks())
         {
@@ -36,8 +37,6 @@ internal sealed class Failures
         if (ofOneNode.Count > 0)
             AddNode(ofOneNode);
     }
-
-    public CatalogTables Catalog { get; }
 
     public IReadOnlyCollection<HurtService> Services => _services.Values;
 
@@ -57,7 +56,7 @@ internal sealed class Failures
 
     private void AddNode(List<CheckRecord> checks)
     {
-        if (Catalog.FindNode(checks[0].Node) is not { } node)
+        if (_catalog.FindNode(checks[0].Node) is not { } node)
             return;
         CheckRecord? ofNode = null, ofGossip = null;
         var instances = new Dictionary<string, Decided>(StringComparer.OrdinalIgnoreCase);
@@ -81,7 +80,7 @@ internal sealed class Failures
         var hurt = new List<HurtService>();
         var failure = new NodeFailure(node, ofGossip ?? ofNode, hurt);
         Nodes.Add(failure);
-        foreach (ServiceRecord instance in Catalog.ServicesOfNode(node.Name).Where(static each => each.Kind != ServiceKinds.ConnectProxy))
+        foreach (ServiceRecord instance in _catalog.ServicesOfNode(node.Name).Where(static each => each.Kind != ServiceKinds.ConnectProxy))
         {
             CheckRecord deciding = instances.TryGetValue(instance.Id, out Decided? own) ? WorseOf(ofNode, own.Check) : ofNode;
             AddInstance(node, new Decided(instance, deciding), failure.Harm == Harm.Down ? hurt : null);
@@ -91,10 +90,10 @@ internal sealed class Failures
     /// <summary>Returns the instance for which a check counts. That of a sidecar counts for its service.</summary>
     private ServiceRecord? InstanceOf(CheckRecord check)
     {
-        ServiceRecord? owner = Catalog.FindService(check.Node, check.ServiceId);
+        ServiceRecord? owner = _catalog.FindService(check.Node, check.ServiceId);
         if (owner is not { Kind: ServiceKinds.ConnectProxy })
             return owner;
-        return owner.Proxy is { } proxy && Catalog.FindService(check.Node, proxy.DestinationServiceId) is { } served
+        return owner.Proxy is { } proxy && _catalog.FindService(check.Node, proxy.DestinationServiceId) is { } served
             && served.Kind != ServiceKinds.ConnectProxy
             && served.Name.Equals(proxy.DestinationServiceName, StringComparison.OrdinalIgnoreCase) ? served : null;
     }
@@ -103,7 +102,7 @@ internal sealed class Failures
     {
         (ServiceRecord instance, CheckRecord check) = decided;
         if (!_services.TryGetValue(instance.Name, out HurtService? service))
-            _services[instance.Name] = service = new HurtService([.. Catalog.Variants(instance.Name)], check);
+            _services[instance.Name] = service = new HurtService([.. _catalog.Variants(instance.Name)], check);
         service.Add(check);
         if (!IsCritical(check))
             return;

@@ -29,7 +29,7 @@ internal sealed class OverviewWriter(StateRoot root, MeshCalls mesh, RecentChang
 
     public void Write(GoJsonWriter json)
     {
-        List<Cause> causes = new CauseFinder(_local).Find(), listed = [.. causes.Take(MaxListed)];
+        List<Cause> causes = new CauseFinder(root, _local).Find(), listed = [.. causes.Take(MaxListed)];
         var addressed = new Dictionary<HurtService, int>();
         json.BeginObject();
         json.Name("causes"u8);
