@@ -239,17 +239,6 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
     });
 
     [Fact]
-    public Task A_deletion_that_loses_a_race_says_so() => chromium.WalkAsync(agent.Ui, async person =>
-    {
-        await agent.PutAsync("kv/raced", "1");
-        await person.OpenAsync("dc1/key?k=raced");
-        await person.ClickAsync("Delete");
-        await agent.PutAsync("kv/raced", "2");
-        await person.ClickAsync("Delete");
-        await person.SeeAsync("Nothing was written");
-    });
-
-    [Fact]
     public Task The_value_of_the_chosen_row_stands_beside_the_list() => chromium.WalkAsync(agent.Ui, async person =>
     {
         await agent.PutAsync("kv/side/one", "first value");

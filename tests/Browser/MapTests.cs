@@ -14,7 +14,7 @@ public sealed class MapTests(Chromium chromium)
         {
             await person.OpenAsync("dc1/map");
             await person.SeeAsync("11 services, 13 calls.");
-            await person.SeeRowAsync("stock -> db failing db has no healthy instance");
+            await person.SeeRowAsync("payments, stock -> db failing db has no healthy instance");
             await person.SeeRowAsync("mail -> users denied");
             Assert.Equal((3, 1), (await ArrowsAsync(person, "failing"), await ArrowsAsync(person, "denied")));
             await person.AssertAccessibleAsync();
@@ -38,6 +38,7 @@ public sealed class MapTests(Chromium chromium)
             await person.OpenAsync("dc1/map");
             await person.SeeAsync("services folded");
             Assert.Contains("svc-417", await person.ReadAsync(".map li.critical"), StringComparison.Ordinal);
+            Assert.InRange(await person.Page.EvaluateExpressionAsync<int>($"{Boxes}.length"), 20, 80);
             Assert.True(await person.Page.EvaluateExpressionAsync<bool>($$"""
                 {{Boxes}}.map(box => box.getBoundingClientRect()).every((box, _, all) =>
                   box.bottom <= innerHeight && box.right <= innerWidth
@@ -47,7 +48,7 @@ public sealed class MapTests(Chromium chromium)
             await person.FillAsync("Start at a service", "svc-3");
             await person.PressAsync("Enter");
             await person.SeeAsync("Around svc-3.");
-            await person.ReadAsync(".map [href$='svc-3/topology']");
+            Assert.Contains("svc-3", await person.ReadAsync(".map li[aria-current]"), StringComparison.Ordinal);
         });
     }
 

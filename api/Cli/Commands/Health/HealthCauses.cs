@@ -26,13 +26,15 @@ internal static class HealthCauses
             text.Line("  The server has too little memory to group the failing instances.");
     }
 
-    /// <summary>Returns the words about the callers of each local service that is down and has some.</summary>
-    public static Dictionary<string, string> CallersOf(JsonElement overview) => overview.Field("services").Elements()
-        .Where(static service => service.Number("callerCount") > 0)
-        .ToDictionary(
+    /// <summary>Returns for each service that is down how many others depend on it, and the words about its callers.</summary>
+    public static Dictionary<string, (long Count, string Callers)> DependentsOf(JsonElement overview) =>
+        overview.Field("services").Elements().Where(static service => service.Number("dependents") > 0).ToDictionary(
             static service => service.Text("name"),
-            static service => $"called by {SomeOf(service.Strings("callers"), service.Number("callerCount"))}",
+            static service => (service.Number("dependents"), CallersOf(service)),
             StringComparer.OrdinalIgnoreCase);
+
+    private static string CallersOf(JsonElement service) =>
+        service.Number("callerCount") is > 0 and long count ? $"called by {SomeOf(service.Strings("callers"), count)}" : "";
 
     private static string DetailsOf(JsonElement cause)
     {

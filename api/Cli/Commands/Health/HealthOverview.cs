@@ -18,10 +18,13 @@ internal static class HealthOverview
     public static async Task<Severity> PrintAsync(HealthText text, List<TopicRow> services, List<TopicRow> failing,
         List<ProxyTrouble> troubles, JsonElement overview, Func<Task<string>> allWell)
     {
-        Dictionary<string, string> callers = HealthCauses.CallersOf(overview);
-        Entry WithCallers(Entry each) => each with { Why = HealthText.Join(" | ", each.Why, callers.GetValueOrDefault(each.Name, "")) };
-        List<Entry> all = [.. OfServices(services, troubles).Select(WithCallers), .. OfNodes(failing)];
-        all.Sort(static (a, b) => b.Share != a.Share ? b.Share.CompareTo(a.Share)
+        Dictionary<string, (long Count, string Callers)> dependents = HealthCauses.DependentsOf(overview);
+        Entry WithDependents(Entry each) => dependents.TryGetValue(each.Name, out (long Count, string Callers) found)
+            ? each with { Why = HealthText.Join(" | ", each.Why, found.Callers), Dependents = found.Count }
+            : each;
+        List<Entry> all = [.. OfServices(services, troubles).Select(WithDependents), .. OfNodes(failing)];
+        all.Sort(static (a, b) => b.Dependents != a.Dependents ? b.Dependents.CompareTo(a.Dependents)
+            : b.Share != a.Share ? b.Share.CompareTo(a.Share)
             : Math.Abs(b.Since) != Math.Abs(a.Since) ? Math.Abs(b.Since).CompareTo(Math.Abs(a.Since))
             : string.CompareOrdinal(a.Name, b.Name));
         List<Entry> urgent = all.FindAll(static each => each.Harm != Paused);
@@ -114,5 +117,8 @@ internal static class HealthOverview
         return new Entry(harm, severity, check.Text("node"), "node", why, check.Number("since"), NodeShare);
     }
 
-    private sealed record Entry(string Harm, Severity Severity, string Name, string Places, string Why, long Since, double Share);
+    private sealed record Entry(string Harm, Severity Severity, string Name, string Places, string Why, long Since, double Share)
+    {
+        public long Dependents { get; init; }
+    }
 }

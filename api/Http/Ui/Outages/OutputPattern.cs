@@ -73,6 +73,7 @@ internal sealed record OutputPattern(string General, string? Specific, string? O
         if (digit < 0)
             return (-1, 0);
         int start = text[..digit].LastIndexOfAnyExcept(s_ofWords) + 1;
+        start += text[start..].IndexOfAnyExcept(".:-");
         int length = text[start..].IndexOfAnyExcept(s_ofWords) is >= 0 and int end ? end : text.Length - start;
         return (start, text.Slice(start, length).TrimEnd(".:-").Length);
     }

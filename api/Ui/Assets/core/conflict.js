@@ -39,13 +39,14 @@ function mergeValues(base, mine, theirs) {
 
 /**
  * Shows what somebody else has changed, and the ways to go on. A way without a function is not offered.
- * @param {{ title: unknown, before: string, theirs: string, take?: () => void, merge?: () => void, keep: () => void }} conflict
+ * @param {{ title: unknown, before: string, theirs: string, take?: () => void, merge?: () => void, keep?: () => void }} conflict
  */
 export const conflictBanner = ({ title, before, theirs, take, merge: both, keep }) => html`<section class="banner stack" role="alert">
   <p>${title}</p>${difference(before, theirs)}
   <p>${take && html`<button type="button" @click=${take}>Take theirs</button>`}
   ${both ? html`<button type="button" @click=${both}>Merge</button>` : take && html`<span class="dim">The edits overlap.</span>`}
-  <button type="button" class="danger" @click=${keep}>Keep mine</button></p></section>`;
+  ${keep ? html`<button type="button" class="danger" @click=${keep}>Keep mine</button>` : 'To keep your edit, copy it into a new one.'}
+  </p></section>`;
 
 /**
  * Asks before something is deleted or replaced that has changed since the user saw it.
@@ -60,8 +61,10 @@ export class Edit {
    * @param {string} name What is edited.
    * @param {Version} seen
    * @param {() => Promise<Version>} read Reads what is stored now, where it is written.
+   * @param {boolean} hasId True if the server gives it an ID, so that no write brings it back after a deletion.
    */
-  constructor(name, seen, read) {
+  constructor(name, seen, read, hasId = false) {
+    this.hasId = hasId;
     this.name = name;
     this.seen = seen;
     this.read = read;
@@ -133,7 +136,7 @@ export class Edit {
       theirs: shownText(newer.value),
       take: newer.value && resolving(() => use(newer.value)),
       merge: newer.value && merged() && resolving(() => use((merged() ?? [mine()])[0])),
-      keep: resolving(redraw),
+      keep: newer.value === null && this.hasId ? undefined : resolving(redraw),
     });
   }
 }

@@ -100,7 +100,8 @@ export async function attempt(action, done, options) {
     if (done) say(done, { request: writes.last, ...options });
     return result ?? true;
   } catch (failure) {
-    say(failure.message, { isError: true });
+    // A conflict stays in its form, so its message need not.
+    say(failure.message, { isError: true, isKept: failure.message !== overtaken });
     return undefined;
   } finally {
     button?.classList.remove('busy');

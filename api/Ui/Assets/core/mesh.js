@@ -10,7 +10,8 @@ import { layOut } from './layout.js';
  * @typedef {{ name: string, kind: string, instances: number, status: string, health?: Row, calls: Call[] }} Service With calls to it, too.
  */
 
-const mostBoxes = 40, leastBoxes = 8;
+/** So many services are tried for a place on the map. */
+const mostTried = 80;
 /** Of a service with more neighbours, the others wait until all hurt services have their place. */
 const firstNeighbours = 6;
 
@@ -60,7 +61,7 @@ export function graphOf(rows, troubled, reports) {
 export const otherEnd = (call, name) => call.source === name ? call.destination : call.source;
 
 /** @param {Service} service */
-export const isHurt = service => rank(service.status) <= rank('warning') || service.calls.some(call => call.state !== 'usual');
+const isHurt = service => rank(service.status) <= rank('warning') || service.calls.some(call => call.state !== 'usual');
 
 /**
  * Returns the services in the order in which they get a place: the start or else the worst, each followed by its neighbours.
@@ -78,18 +79,18 @@ function byInterest(services, start) {
     .sort((a, b) => (places.get(a) ?? 0) - (places.get(b) ?? 0));
 
   const order = new Set(start ? [start.name] : []);
-  for (const { name } of start ? [] : worstFirst.filter(isHurt).slice(0, mostBoxes)) {
+  for (const { name } of start ? [] : worstFirst.filter(isHurt).slice(0, mostTried)) {
     // Those that came as neighbours bring no further ones yet, or the callers of one database would fill the map.
     if (!order.has(name)) [name, ...neighboursOf(name).slice(0, firstNeighbours)].forEach(each => order.add(each));
   }
   if (!order.size && worstFirst.length) order.add(worstFirst[0].name);
   // A set also visits what is added during the loop.
-  for (const name of order) if (order.size < mostBoxes) neighboursOf(name).forEach(each => order.add(each));
-  return [...new Set([...order, ...start ? [] : places.keys()])].slice(0, mostBoxes);
+  for (const name of order) if (order.size < mostTried) neighboursOf(name).forEach(each => order.add(each));
+  return [...new Set([...order, ...start ? [] : places.keys()])].slice(0, mostTried);
 }
 
 /**
- * Lays out as many services as fit.
+ * Lays out as many services as fit. One that would make the map too wide or too high is left out, and the next is tried.
  * @param {ReturnType<typeof graphOf>} graph
  * @param {{ width: number, height: number }} room
  * @param {Service} [start] The service around which the map is drawn.
@@ -97,9 +98,12 @@ function byInterest(services, start) {
 export function mapOf({ services, calls }, room, start) {
   const order = byInterest(services, start).filter(name => services.get(name)?.calls.length), candidates = new Set(order);
   const near = calls.filter(call => candidates.has(call.source) && candidates.has(call.destination));
-  for (let size = order.length; ; size--) {
-    const shown = new Set(order.slice(0, size));
-    const map = layOut([...shown], near.filter(call => shown.has(call.source) && shown.has(call.destination)));
-    if (size <= leastBoxes || map.width <= room.width && map.height <= room.height) return { ...map, shown };
+  /** @param {Set<string>} names */
+  const drawingOf = names => layOut([...names], near.filter(call => names.has(call.source) && names.has(call.destination)));
+  const shown = new Set(order.slice(0, 1));
+  for (const name of order.slice(1)) {
+    const { width, height } = drawingOf(shown.add(name));
+    if (width > room.width || height > room.height) shown.delete(name);
   }
+  return { ...drawingOf(shown), shown };
 }

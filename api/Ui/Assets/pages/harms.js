@@ -74,7 +74,7 @@ const causesOf = ({ causes, moreCauses, lacksMemory }) => (causes.length > 0 || 
 function down({ listed, tallies }) {
   /** @param {{ isNode?: boolean, harm?: string }} each */
   const isIt = each => !each.isNode && each.harm === 'down';
-  const found = listed.filter(isIt), others = found.slice(mostRowsOfDown);
+  const found = listed.filter(isIt), others = found.slice(mostRowsOfDown).sort((a, b) => a.name < b.name ? -1 : 1);
   const links = others.map((/** @type {any} */ each) => html`${toService(each.name, each)}${origin(each)}`);
   return found.length > 0 && html`<h3>Down</h3><ul class="list troubles">${found.slice(0, mostRowsOfDown).map(row)}</ul>
     ${others.length > 0 && html`<p><b class="bad">Also down:</b> ${inLine(links, sumOf(tallies, isIt) - mostRowsOfDown)}</p>`}`;

@@ -2,7 +2,7 @@
 import { ask, datacenter, del, facts, flagsOf, get, inPath, parse, put } from '../core/api.js';
 import { code, editor, hex, languageOf } from '../core/code.js';
 import { confirmOutdated, conflictBanner } from '../core/conflict.js';
-import { attempt, command, confirm, copyButton, download as saveFile, say, show } from '../core/dialog.js';
+import { attempt, command, confirm, copyButton, download as saveFile, overtaken, say, show } from '../core/dialog.js';
 import { difference, merge } from '../core/diff.js';
 import { bytes, bytesOf, textOf } from '../core/format.js';
 import { html } from '../core/html.js';
@@ -108,7 +108,7 @@ async function write(place, text) {
   const isWritten = await attempt(() => put(request[1], text));
   if (isWritten === undefined) return;
   if (!isWritten) {
-    say('Somebody else was faster. Nothing was written.', { isError: true });
+    say(overtaken, { isError: true, isKept: false });
     return load(place);
   }
   const before = state.base;

@@ -5,7 +5,7 @@ import { okOf, troubledTopic, withReports } from '../core/health.js';
 import { html, keyed } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
 import { box } from '../core/layout.js';
-import { graphOf, isHurt, mapOf, otherEnd } from '../core/mesh.js';
+import { graphOf, mapOf, otherEnd } from '../core/mesh.js';
 import { empty, firstOf, hiddenRows, Reading, shown } from '../core/parts.js';
 import { go, link, linkWith } from '../core/router.js';
 import { hasTopic } from '../core/store.js';
@@ -17,7 +17,7 @@ import { hasTopic } from '../core/store.js';
  * @typedef {ReturnType<typeof mapOf>} Drawing
  */
 
-const period = 5000, mostNames = 30;
+const period = 5000, mostNames = 30, mostSources = 5;
 /** What the menu and the text around the map take. A narrow screen scrolls the map. */
 const around = { width: 210, height: 150 }, leastRoom = { width: 900, height: 480 };
 
@@ -29,6 +29,12 @@ let pointedAt = '';
 /** @param {string} name */
 const toMap = name => html`<a href=${linkWith({ around: name }, 'map')}>${name}</a>`;
 
+/**
+ * Names often differ only at their ends, so a long one loses its middle.
+ * @param {string} name
+ */
+const shortened = name => name.length > 19 ? `${name.slice(0, 8)}...${name.slice(-9)}` : name;
+
 /** @type {(title: string, services: Service[]) => unknown} */
 const namesOf = (title, services) => services.length > 0 && html`<p>${title}: ${services.slice(0, mostNames).map((each, i) =>
   html`${i ? ', ' : ''}${status(each.status)} ${toMap(each.name)}`)}${
@@ -38,15 +44,15 @@ const namesOf = (title, services) => services.length > 0 && html`<p>${title}: ${
 const sizeOf = ({ health, instances }) => health?.bad ? okOf(health) : instances ? count(instances, 'instance') : 'no instance';
 
 /** @type {(place: Place, service: Service, at: { left: number, top: number }, map: Drawing) => unknown} */
-function boxOf({ redraw }, service, { left, top }, map) {
+function boxOf({ redraw, query }, service, { left, top }, map) {
   const { name, calls } = service, folded = new Set(calls.map(call => otherEnd(call, name)).filter(other => !map.shown.has(other))).size;
   const called = calls.filter(call => call.source === name && map.shown.has(call.destination)).map(call => call.destination);
   /** @param {string} next */
   const point = next => () => { pointedAt = next; redraw(); };
   const frame = `left: ${left}px; top: ${top}px; width: ${box.width}px; height: ${box.height}px`;
-  return keyed(name, html`<li class=${service.status} .style=${frame}
+  return keyed(name, html`<li class=${service.status} aria-current=${name === query.get('around') && 'true'} .style=${frame}
     @pointerenter=${point(name)} @pointerleave=${point('')} @focusin=${point(name)} @focusout=${point('')}>
-    <p>${status(service.status)} <a href=${link('services', name, 'topology')} title=${name}>${name}</a></p>
+    <p>${status(service.status)} <a href=${link('services', name, 'topology')} title=${name}>${shortened(name)}</a></p>
     <p class="dim">${sizeOf(service)} ${folded > 0 && html`<a href=${linkWith({ around: name }, 'map')}
       aria-label=${`${count(folded, 'more neighbour')} of ${name}`}>+${number(folded)} more</a>`}</p>
     ${called.length > 0 && html`<span class="hidden">calls ${called.join(', ')}</span>`}</li>`);
@@ -62,10 +68,18 @@ function arrowsOf(map, kind, isIt) {
     d=${some.map(each => each.line).join('')}/><path d=${some.map(each => each.head).join('')}/></svg>`;
 }
 
-/** @param {Call} call */
-const wrongCall = ({ source, destination, state, why }) => html`<li><span>${toMap(source)} -> ${toMap(destination)}</span>
-  <b class="bad">${state}</b><span class="why" title=${why}>${why}</span>
-  ${state === 'denied' && html`<a class="button" href=${linkWith({ source, destination }, 'intentions', 'create')}>Allow</a>`}</li>`;
+/**
+ * One line for the calls that fail for one reason. Each denied call has its own, with a way to allow it.
+ * @param {Call[]} calls
+ */
+const wrongLines = calls => [...Map.groupBy(calls, call => `${call.destination}\n${call.state === 'denied' ? call.source : call.why}`)]
+  .map(([, same]) => {
+    const [{ source, destination, state, why }] = same;
+    const sources = same.slice(0, mostSources).map((call, i) => html`${i ? ', ' : ''}${toMap(call.source)}`);
+    return html`<li><span>${sources}${same.length > mostSources && ` and ${number(same.length - mostSources)} more`} ->
+      ${toMap(destination)}</span><b class="bad">${state}</b><span class="why" title=${why}>${why}</span>
+      ${state === 'denied' && html`<a class="button" href=${linkWith({ source, destination }, 'intentions', 'create')}>Allow</a>`}</li>`;
+  });
 
 /** @type {(place: Place, graph: ReturnType<typeof graphOf>) => unknown} */
 function picture(place, graph) {
@@ -84,9 +98,10 @@ function picture(place, graph) {
       ${arrowsOf(map, 'pointed', call => call.source === pointedAt || call.destination === pointedAt)}
       <ul aria-label="Services">${map.boxes.map(at => boxOf(place, /** @type {Service} */ (graph.services.get(at.name)), at, map))}</ul>
     </div></div>`}
-    ${namesOf('Hurt, and folded', folded.filter(isHurt))}${namesOf('Without a known call', left.filter(each => !each.calls.length))}
-    ${wrong.length > 0 && html`<section class="card"><h2>Calls that fail or are denied</h2>
-      ${firstOf(wrong, 20, (/** @type {Call[]} */ some) => html`<ul class="list calls">${some.map(wrongCall)}</ul>`)}</section>`}`;
+    ${namesOf('Hurt, and folded', folded.filter(each => rank(each.status) <= rank('warning')))}
+    ${namesOf('Without a known call', left.filter(each => !each.calls.length))}
+    ${wrong.length > 0 && html`<section class="card"><h2>Calls ${start && `to and from ${wanted} `}that fail or are denied</h2>
+      ${firstOf(wrongLines(wrong), 20, (/** @type {unknown[]} */ lines) => html`<ul class="list calls">${lines}</ul>`)}</section>`}`;
 }
 
 /** @param {Place} place */
@@ -94,7 +109,8 @@ function content(place) {
   const troubled = place.topic(troubledTopic());
   return shown(place.topic('calls'), 'calls', (/** @type {any} */ { rows }) => shown(troubled, 'services', () => {
     const graph = graphOf(rows, withReports(place, troubled.rows, true), !traffic.failure && traffic.value || []);
-    return graph.services.size ? picture(place, graph) : empty('No service is in the mesh.');
+    return graph.services.size ? picture(place, graph)
+      : empty(hiddenRows('service') ? 'Your token sees no sidecar, gateway or native service.' : 'No service is in the mesh.');
   }));
 }
 

@@ -21,13 +21,17 @@ const versionOf = ({ ID, CreateIndex, ModifyIndex: index, ...query }) =>
 const editOf = query => new Edit('This query', versionOf(query), async () => {
   const [stored] = await orMissing(get(`query/${query.ID}`)) ?? [];
   return stored ? versionOf(stored) : { index: 0, value: null };
-});
+}, true);
 
 function edit(query) {
   const { ID: id } = query, version = editOf(query), asText = value => JSON.stringify(value, null, 2);
   let text = asText(version.seen.value);
   const field = editor({ text, language: 'json', label: 'Definition', changed: next => { text = next; } });
-  const write = () => id ? version.save(index => put(`query/${id}?cas=${index}`, text)) : post('query', text);
+  const write = async () => {
+    await (id ? version.save(index => put(`query/${id}?cas=${index}`, text)) : post('query', text));
+    // The next action begins with the row, which must have this version.
+    await list.start();
+  };
   return show(id ? 'Change the query' : 'New query', (close, draw) => html`
     ${query.Token === '<hidden>' && html`<p class="banner">It has a token that you may not read.
       Saving removes it, unless you enter it again.</p>`}${field}

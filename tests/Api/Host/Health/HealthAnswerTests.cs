@@ -97,7 +97,7 @@ public sealed class HealthAnswerTests
         const string Row = """
             {"causes":[{"text":"3 of 3 nodes with rack=r7 are down","output":"gone",
             "services":["db","web"],"serviceCount":5,"downCount":1}],
-            "services":[{"name":"db","callers":["web"],"callerCount":1}],"moreCauses":2}
+            "services":[{"name":"db","callers":["web"],"callerCount":1,"dependents":1}],"moreCauses":2}
             """;
         await using FakeAgent agent = new FakeAgent().Answer(Troubles, "{}").Answer(Live, Cluster + NoChecks + $$"""
             event: overview
