@@ -17,9 +17,8 @@ internal sealed record Cause(string Text, IReadOnlyList<Failure> Members)
     /// <summary>The pair of node meta that its nodes have. Optional.</summary>
     public (string Key, string Value)? Meta { get; init; }
 
-    /// <summary>The services that it hurts: first those that are down, then by their lost share.</summary>
-    public List<HurtService> Services => field ??=
-        [.. Members.SelectMany(static member => member.Hurt).Distinct().OrderBy(static each => (each.Harm, -each.LostShare))];
+    /// <summary>The services that it hurts.</summary>
+    public HashSet<HurtService> Services => field ??= [.. Members.SelectMany(static member => member.Hurt)];
 
     public int DownServices => Services.Count(static service => service.Harm == Harm.Down);
 

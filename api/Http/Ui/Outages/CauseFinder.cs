@@ -71,7 +71,8 @@ internal sealed class CauseFinder(StateRoot root, Failures failures)
 
     /// <summary>Unrelated services often share a text without an address. So that counts only if it is most of an outage.</summary>
     private static IEnumerable<Cause> BySpecificOutput(List<InstanceFailure> instances) =>
-        instances.GroupBy(static each => each.Pattern.Specific).Where(static same => same.Key is not null).Select(Alike).OfType<Cause>()
+        instances.Where(static each => each.Pattern.Specific is not null).GroupBy(static each => each.Pattern.Specific)
+            .Select(Alike).OfType<Cause>()
             .Where(cause => cause.Members[0].Pattern.OtherAddress is not null
                 || (2 * cause.Members.Count > instances.Count && 2 * cause.DownServices > cause.Services.Count));
 

@@ -4,24 +4,22 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Api.Http.Ui.Outages;
 
 /// <summary>A node or an instance that does not pass, by a check of its own.</summary>
-internal abstract class Failure(NodeRecord node, CheckRecord check)
+internal abstract class Failure(NodeRecord node, CheckRecord check, OutputPattern pattern)
 {
     public NodeRecord Node => node;
 
     /// <summary>The check that says why. Its output may be cut.</summary>
     public CheckRecord Check => check;
 
-    public OutputPattern Pattern => field ??= OutputPattern.Of(check.Output, node, Address);
-
-    /// <summary>The address that its checks call.</summary>
-    public virtual string Address => node.Address;
+    public OutputPattern Pattern => pattern;
 
     /// <summary>The service of each instance that it makes critical.</summary>
     public abstract IReadOnlyList<HurtService> Hurt { get; }
 }
 
 /// <summary>A node with a check of its own that does not pass.</summary>
-internal sealed class NodeFailure(NodeRecord node, CheckRecord check, List<HurtService> hurt) : Failure(node, check)
+internal sealed class NodeFailure(NodeRecord node, CheckRecord check, OutputPattern pattern, List<HurtService> hurt)
+    : Failure(node, check, pattern)
 {
     public Harm Harm => InstanceStatus.SeverityOf(Check) switch
     {
@@ -34,8 +32,8 @@ internal sealed class NodeFailure(NodeRecord node, CheckRecord check, List<HurtS
 }
 
 /// <summary>A critical instance on a node that is not down.</summary>
-internal sealed class InstanceFailure(NodeRecord node, CheckRecord check, ServiceRecord instance, HurtService service)
-    : Failure(node, check)
+internal sealed class InstanceFailure(NodeRecord node, CheckRecord check, OutputPattern pattern, ServiceRecord instance, HurtService service)
+    : Failure(node, check, pattern)
 {
     public HurtService Service => service;
 
@@ -43,7 +41,7 @@ internal sealed class InstanceFailure(NodeRecord node, CheckRecord check, Servic
 
     public int Port { get; } = instance.Port;
 
-    public override string Address { get; } = instance.Address.Length > 0 ? instance.Address : node.Address;
+    public string Address { get; } = instance.Address.Length > 0 ? instance.Address : node.Address;
 
-    public override IReadOnlyList<HurtService> Hurt => [service];
+    public override IReadOnlyList<HurtService> Hurt => service.Alone;
 }

@@ -14,7 +14,11 @@ internal sealed class Failures
     private const int MaxOutput = 300;
 
     private readonly Dictionary<string, HurtService> _services = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>The instances of the node that is being read, by their ids.</summary>
+    private readonly Dictionary<string, Decided> _ofNode = new(StringComparer.OrdinalIgnoreCase);
     private readonly CatalogTables _catalog;
+    private readonly OutputPatterns _patterns = new();
     private long _instancesLeft;
 
     /// <param name="catalog">The catalog, as the reader may see it.</param>
@@ -59,30 +63,31 @@ internal sealed class Failures
         if (_catalog.FindNode(checks[0].Node) is not { } node)
             return;
         CheckRecord? ofNode = null, ofGossip = null;
-        var instances = new Dictionary<string, Decided>(StringComparer.OrdinalIgnoreCase);
+        _ofNode.Clear();
         foreach (CheckRecord check in checks)
         {
             if (check.ServiceId.Length == 0)
                 ofNode = WorseOf(ofNode, check);
             else if (InstanceOf(check) is { } instance)
-                instances[instance.Id] = new Decided(instance, WorseOf(instances.GetValueOrDefault(instance.Id)?.Check, check));
+                _ofNode[instance.Id] = new Decided(instance, WorseOf(_ofNode.GetValueOrDefault(instance.Id)?.Check, check));
             if (check is { CheckId: MemberReconciliation.SerfCheckId, Status: CheckStatus.Critical })
                 ofGossip = check;
         }
 
         if (ofNode is null)
         {
-            foreach (Decided each in instances.Values)
+            foreach (Decided each in _ofNode.Values)
                 AddInstance(node, each, ofDownNode: null);
             return;
         }
 
         var hurt = new List<HurtService>();
-        var failure = new NodeFailure(node, ofGossip ?? ofNode, hurt);
+        CheckRecord reason = ofGossip ?? ofNode;
+        var failure = new NodeFailure(node, reason, _patterns.Of(reason.Output, node, node.Address), hurt);
         Nodes.Add(failure);
         foreach (ServiceRecord instance in _catalog.ServicesOfNode(node.Name).Where(static each => each.Kind != ServiceKinds.ConnectProxy))
         {
-            CheckRecord deciding = instances.TryGetValue(instance.Id, out Decided? own) ? WorseOf(ofNode, own.Check) : ofNode;
+            CheckRecord deciding = _ofNode.TryGetValue(instance.Id, out Decided? own) ? WorseOf(ofNode, own.Check) : ofNode;
             AddInstance(node, new Decided(instance, deciding), failure.Harm == Harm.Down ? hurt : null);
         }
     }
@@ -109,7 +114,7 @@ internal sealed class Failures
         if (ofDownNode is not null)
             ofDownNode.Add(service);
         else if (_instancesLeft-- > 0)
-            Instances.Add(new InstanceFailure(node, check, instance, service));
+            Instances.Add(new InstanceFailure(node, check, _patterns.Of(check.Output, node, instance.Address), instance, service));
         else
             Instances.Clear();
     }

@@ -20,6 +20,9 @@ internal sealed class HurtService(List<ServiceVariant> variants, CheckRecord wor
 {
     public List<ServiceVariant> Variants => variants;
 
+    /// <summary>A list of only this service, which all of its failures share.</summary>
+    public HurtService[] Alone => field ??= [this];
+
     public string Name => variants[0].Name;
 
     public int Instances { get; } = variants.Sum(static variant => variant.Count);

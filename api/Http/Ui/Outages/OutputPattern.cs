@@ -1,17 +1,19 @@
 using System.Buffers;
-using System.Text;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Http.Ui.Outages;
 
-/// <summary>What the outputs of checks can have in common (ui 4.1). Pure.</summary>
+/// <summary>What the outputs of checks can have in common (ui 4.1).</summary>
 /// <param name="General">The output with a star for each address and number.</param>
 /// <param name="Specific">
 /// A text that points away from the instance, so that those who share it share a cause: the pattern with the addresses of other hosts, or
 /// an output without any address. Null if there is none.
 /// </param>
 /// <param name="OtherAddress">The first address of another host that it names. Optional.</param>
-internal sealed record OutputPattern(string General, string? Specific, string? OtherAddress)
+internal sealed record OutputPattern(string General, string? Specific, string? OtherAddress);
+
+/// <summary>Makes the patterns of outputs. Thousands of failures have the same one, so equal patterns are one object.</summary>
+internal sealed class OutputPatterns
 {
     /// <summary>An HTTP check puts this between its own words and the answer of the service.</summary>
     private const string BeforeAnswer = " Output: ";
@@ -22,39 +24,51 @@ internal sealed record OutputPattern(string General, string? Specific, string? O
     /// <summary>The agent's own words, which are equal for unrelated failures.</summary>
     private static readonly string[] s_saysNothing = ["TTL expired", "Timed out", "context deadline exceeded", "exit status"];
 
+    /// <summary>By the specific text if there is one, and otherwise by the general one.</summary>
+    private readonly Dictionary<string, OutputPattern> _ofSpecific = new(StringComparer.Ordinal), _ofGeneral = new(StringComparer.Ordinal);
+    private readonly ArrayBufferWriter<char> _general = new(), _specific = new();
+
     /// <summary>Returns the pattern of an output.</summary>
     /// <param name="output">The output.</param>
     /// <param name="node">The node of its check.</param>
     /// <param name="ownAddress">The address of its instance.</param>
-    public static OutputPattern Of(string output, NodeRecord node, string ownAddress)
+    public OutputPattern Of(string output, NodeRecord node, string ownAddress)
     {
-        ReadOnlySpan<char> text = TellingPartOf(output), rest = text;
-        var general = new StringBuilder(text.Length);
-        StringBuilder? specific = null;
-        (string? other, bool hasAddress) = (null, false);
+        ReadOnlySpan<char> text = TellingPartOf(output), rest = text, other = [];
+        _general.ResetWrittenCount();
+        _specific.ResetWrittenCount();
+        bool hasAddress = false;
         while (NextVariable(rest) is ( >= 0 and int start, int length))
         {
             ReadOnlySpan<char> word = rest.Slice(start, length), host = HostOf(word);
-            general.Append(rest[..start]);
-            specific?.Append(rest[..start]);
+            bool isOther = !host.IsEmpty && !IsOwn(host, node, ownAddress);
             hasAddress |= !host.IsEmpty;
-            if (host.IsEmpty || IsOwn(host, node, ownAddress))
-            {
-                specific?.Append('*');
-            }
-            else
-            {
-                other ??= word.ToString();
-                (specific ??= new StringBuilder().Append(general)).Append(word);
-            }
-
-            general.Append('*');
+            other = isOther && other.IsEmpty ? word : other;
+            Append(rest[..start], rest[..start]);
+            Append("*", isOther ? word : "*");
             rest = rest[(start + length)..];
         }
 
-        string? whole = hasAddress || SaysNothing(text) ? null : text.ToString();
-        return new OutputPattern(general.Append(rest).ToString(), specific?.Append(rest).ToString() ?? whole, other);
+        Append(rest, rest);
+        return Find(!other.IsEmpty ? _specific.WrittenSpan : hasAddress || SaysNothing(text) ? [] : text, other);
     }
+
+    private void Append(ReadOnlySpan<char> general, ReadOnlySpan<char> specific)
+    {
+        _general.Write(general);
+        _specific.Write(specific);
+    }
+
+    private OutputPattern Find(ReadOnlySpan<char> specific, ReadOnlySpan<char> otherAddress)
+    {
+        var known = (specific.IsEmpty ? _ofGeneral : _ofSpecific).GetAlternateLookup<ReadOnlySpan<char>>();
+        ReadOnlySpan<char> key = specific.IsEmpty ? _general.WrittenSpan : specific;
+        if (!known.TryGetValue(key, out OutputPattern? pattern))
+            known[key] = pattern = new OutputPattern(_general.WrittenSpan.ToString(), TextOrNull(specific), TextOrNull(otherAddress));
+        return pattern;
+    }
+
+    private static string? TextOrNull(ReadOnlySpan<char> text) => text.IsEmpty ? null : text.ToString();
 
     /// <summary>Returns the first line of what the service has answered, or else of the output.</summary>
     private static ReadOnlySpan<char> TellingPartOf(ReadOnlySpan<char> output)

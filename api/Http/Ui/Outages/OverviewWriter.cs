@@ -81,7 +81,7 @@ internal sealed class OverviewWriter(StateRoot root, MeshCalls mesh, RecentChang
         WriteNames(json, "nodes", nodes);
         json.Member("serviceCount"u8, cause.Services.Count);
         json.Member("downCount"u8, cause.DownServices);
-        WriteNames(json, "services", cause.Services.Select(static service => service.Name));
+        WriteNames(json, "services", cause.Services.OrderBy(static each => (each.Harm, -each.LostShare)).Select(static each => each.Name));
         return owner;
     }
 

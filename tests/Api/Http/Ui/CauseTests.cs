@@ -149,5 +149,5 @@ public sealed class CauseTests
     [InlineData("HTTP GET http://10.0.0.9/health: 503 Service Unavailable Output: ", null)]
     [InlineData("1:", "1:")]
     public void Only_what_points_away_from_the_instance_is_specific(string output, string? expected) =>
-        Assert.Equal(expected, OutputPattern.Of(output, new NodeRecord { Name = "n", Address = "10.0.0.9" }, "10.0.0.9").Specific);
+        Assert.Equal(expected, new OutputPatterns().Of(output, new NodeRecord { Name = "n", Address = "10.0.0.9" }, "10.0.0.9").Specific);
 }
