@@ -12,7 +12,7 @@ internal static class RecordVersions
     /// sent twice, so this does not suit a write that makes a new ID.
     /// </summary>
     public static ApiHandler AtLeaderWithCas(ApiHandler write) => request =>
-        !WriteCondition.TryRead(request.Query, out long? expected, out _) ? request.RespondErrorAsync(400, "Invalid cas: it must be an index")
+        !WriteCondition.TryRead(request.Query, out long? expected, out _) ? request.RespondErrorAsync(400, "cas must be an index")
         : expected is null ? write(request)
         : RequestForwarder.AtLeaderAsync(request, write.Invoke);
 

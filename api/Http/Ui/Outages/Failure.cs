@@ -32,8 +32,8 @@ internal sealed class NodeFailure(NodeRecord node, CheckRecord check, OutputPatt
 }
 
 /// <summary>A critical instance on a node that is not down.</summary>
-internal sealed class InstanceFailure(NodeRecord node, CheckRecord check, OutputPattern pattern, ServiceRecord instance, HurtService service)
-    : Failure(node, check, pattern)
+internal sealed class InstanceFailure(
+    NodeRecord node, CheckRecord check, OutputPattern pattern, ServiceRecord instance, HurtService service) : Failure(node, check, pattern)
 {
     public HurtService Service => service;
 

@@ -14,9 +14,6 @@ internal sealed class Failures
     private const int MaxOutput = 300;
 
     private readonly Dictionary<string, HurtService> _services = new(StringComparer.OrdinalIgnoreCase);
-
-    /// <summary>The instances of the node that is being read, by their ids.</summary>
-    private readonly Dictionary<string, Decided> _ofNode = new(StringComparer.OrdinalIgnoreCase);
     private readonly CatalogTables _catalog;
     private readonly OutputPatterns _patterns = new();
     private long _instancesLeft;
@@ -63,20 +60,20 @@ internal sealed class Failures
         if (_catalog.FindNode(checks[0].Node) is not { } node)
             return;
         CheckRecord? ofNode = null, ofGossip = null;
-        _ofNode.Clear();
+        var instances = new Dictionary<string, Decided>(StringComparer.OrdinalIgnoreCase);
         foreach (CheckRecord check in checks)
         {
             if (check.ServiceId.Length == 0)
                 ofNode = WorseOf(ofNode, check);
             else if (InstanceOf(check) is { } instance)
-                _ofNode[instance.Id] = new Decided(instance, WorseOf(_ofNode.GetValueOrDefault(instance.Id)?.Check, check));
+                instances[instance.Id] = new Decided(instance, WorseOf(instances.GetValueOrDefault(instance.Id)?.Check, check));
             if (check is { CheckId: MemberReconciliation.SerfCheckId, Status: CheckStatus.Critical })
                 ofGossip = check;
         }
 
         if (ofNode is null)
         {
-            foreach (Decided each in _ofNode.Values)
+            foreach (Decided each in instances.Values)
                 AddInstance(node, each, ofDownNode: null);
             return;
         }
@@ -87,7 +84,7 @@ internal sealed class Failures
         Nodes.Add(failure);
         foreach (ServiceRecord instance in _catalog.ServicesOfNode(node.Name).Where(static each => each.Kind != ServiceKinds.ConnectProxy))
         {
-            CheckRecord deciding = _ofNode.TryGetValue(instance.Id, out Decided? own) ? WorseOf(ofNode, own.Check) : ofNode;
+            CheckRecord deciding = instances.TryGetValue(instance.Id, out Decided? own) ? WorseOf(ofNode, own.Check) : ofNode;
             AddInstance(node, new Decided(instance, deciding), failure.Harm == Harm.Down ? hurt : null);
         }
     }

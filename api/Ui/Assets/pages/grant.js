@@ -54,7 +54,8 @@ async function load(place) {
     own.value = isNew ? fresh[list] : await get(path(place), { signal });
     const { Rules: rules, ...rest } = versionOf(own.value).value;
     own.object = structuredClone(rest);
-    own.edit = new Edit(`This ${singles[list]}`, versionOf(isNew ? null : own.value), () => readStored(place, own), list !== 'auth-methods');
+    const seen = versionOf(isNew ? null : own.value), hasId = list !== 'auth-methods';
+    own.edit = new Edit(`This ${singles[list]}`, seen, () => readStored(place, own), hasId);
     if (datacenter.name !== facts.primaryDatacenter) own.edit.check().then(redraw, () => {});
     if (isNew && query.has('method')) own.object.AuthMethod = query.get('method');
     if (list === 'auth-methods' && !isNew) own.logins = new Logins(place, own.value);
