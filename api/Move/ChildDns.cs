@@ -39,6 +39,8 @@ internal sealed class ChildDns(IPEndPoint child, DnsZone zone, TimeProvider time
     /// <summary>Compares replies with those of the copy. Optional.</summary>
     public Sampler? Sampler { get; set; }
 
+    private bool MayAskCopy => IsSwitched || IsHolding();
+
     public async ValueTask<(byte[]? Frame, int Length)> FrameAsync(
         ReadOnlyMemory<byte> packet, DnsTransport transport, IPAddress? client, CancellationToken cancellation)
     {
@@ -60,7 +62,7 @@ internal sealed class ChildDns(IPEndPoint child, DnsZone zone, TimeProvider time
         ReadOnlyMemory<byte> packet, DnsTransport transport, IPAddress? client, CancellationToken cancellation) => Praetor switch
         {
             { } praetor when IsSwitched => praetor.QueryAsync(packet, transport, client, null, cancellation),
-            { } praetor when IsHolding() => AskEitherAsync(praetor, packet, transport, client, cancellation),
+            { } praetor => AskEitherAsync(praetor, packet, transport, client, cancellation),
             _ => AskConsulAsync(packet, transport, client, cancellation),
         };
 
@@ -70,8 +72,11 @@ internal sealed class ChildDns(IPEndPoint child, DnsZone zone, TimeProvider time
         // The slower of the two outlives the caller's packet.
         packet = packet.ToArray();
         Task<byte[]?> consul = AskConsulAsync(packet, transport, client, cancellation).AsTask();
-        await ((Task)consul).WithinAsync(s_holdPatience, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (consul.IsCompleted && await consul.ConfigureAwait(false) is var current && !HasFailed(current))
+        // A hold can begin while Consul has the query, and end the server that would answer it.
+        do
+            await ((Task)consul).WithinAsync(s_holdPatience, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (!consul.IsCompleted && !MayAskCopy && !cancellation.IsCancellationRequested);
+        if (consul.IsCompleted && await consul.ConfigureAwait(false) is var current && (!HasFailed(current) || !MayAskCopy))
             return current;
         Task<byte[]?> copy = praetor.QueryAsync(packet, transport, client, null, cancellation).AsTask();
         Task<byte[]?> first = await Task.WhenAny(consul, copy).ConfigureAwait(false);

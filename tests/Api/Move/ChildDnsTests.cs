@@ -140,13 +140,29 @@ public sealed class ChildDnsTests
         using (ChildDns front = Front(consul.Address, copy, isHolding, time))
         {
             asked = AskAsync(front, new DnsQuery("web.service.consul"));
-            Assert.Equal(isHolding ? [TimeSpan.FromMilliseconds(25)] : [], time.TimesLeft);
+            Assert.Equal([TimeSpan.FromMilliseconds(25)], time.TimesLeft);
             time.Advance(TimeSpan.FromMilliseconds(25));
             // Without a hold, only the end of the front ends the query.
             await (isHolding ? asked : Task.CompletedTask);
         }
 
         Assert.Equal(fromCopy, (await asked).Answers.Count);
+    }
+
+    [Fact]
+    public async Task The_copy_answers_a_query_that_Consul_got_just_before_the_hold()
+    {
+        await using var consul = Upstream.Silent();
+        await using var copy = new Copy(0);
+        (var time, bool isHolding) = (new ManualTime(), false);
+        var zone = new DnsZone("consul", null, "dc1");
+        using var front = new ChildDns(IPEndPoint.Parse(consul.Address), zone, time) { Praetor = copy, IsHolding = () => isHolding };
+        Task<DnsMessage> asked = AskAsync(front, new DnsQuery("web.service.consul"));
+
+        isHolding = true;
+        time.Advance(TimeSpan.FromMilliseconds(25));
+
+        Assert.Single((await asked.WaitAsync(TimeSpan.FromMinutes(1))).Answers);
     }
 
     [Fact]
