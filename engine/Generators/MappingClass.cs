@@ -67,6 +67,7 @@ internal sealed class MappingClass(string owner, Mapping[] declared, MappingPars
         Form.Body => new BodyCode(this, mapping).Read(),
         Form.FileWrite => new FileCode(this, mapping).Write(),
         Form.Selectors => new SelectorCode(this, mapping).Build(),
+        Form.Added => new AddedCode(this, mapping).List(),
         _ => new LookupCode(this, mapping).Read(),
     };
 }

@@ -48,10 +48,7 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
     {
         IParameterSymbol? stream = method.Parameters.FirstOrDefault(static each => s_forms.ContainsKey(each.Type.Name));
         IParameterSymbol? value = method.Parameters.FirstOrDefault(each => method.ReturnsVoid && each.Ordinal == stream?.Ordinal + 1);
-        ITypeSymbol? type = !method.IsStatic ? method.ContainingType
-            : stream is not null ? value?.Type ?? method.ReturnType
-            : method.ReturnType is INamedTypeSymbol { Name: "SelectorSchema" } schema ? schema.TypeArguments[0] : null;
-        Form form = stream is not null ? s_forms[stream.Type.Name] : method.IsStatic ? Form.Selectors : Form.StoredWrite;
+        (Form form, ITypeSymbol? type) = FormOf(method, stream, value);
         bool encodes = stream is null && !method.IsStatic;
         Mapping? mapping = type is not null && RecordParser.IsRecord(type)
             ? new Mapping(form, records.Parse(type), RecordParser.NameOf(method.ContainingType), method.Name)
@@ -78,6 +75,7 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
         mapping.TakesNull = value?.NullableAnnotation == NullableAnnotation.Annotated;
         mapping.Extras =
             [.. method.Parameters.Select(static each => each.Name).Except([stream?.Name, value?.Name, mapping.Given]).OfType<string>()];
+        mapping.AddedAs = RecordParser.Option(options, "AddedAs") as string;
         mapping.GoType = RecordParser.Option(options, "GoType") as string ?? mapping.GoType;
         Dictionary<string, string> hooks = HooksOf(method, !mapping.IsMessage ? (stream?.Type ?? type!).Name
             : encodes ? "FieldWriter" : "FieldReader");
@@ -86,6 +84,21 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
         foreach (string unused in hooks.Keys)
             problems.UnknownName(mapping, unused);
         return mapping;
+    }
+
+    /// <summary>Returns the form that a signature tells, and the type of its record; null if it has none.</summary>
+    private static (Form, ITypeSymbol?) FormOf(IMethodSymbol method, IParameterSymbol? stream, IParameterSymbol? value)
+    {
+        if (!method.IsStatic)
+            return (stream is null ? Form.StoredWrite : s_forms[stream.Type.Name], method.ContainingType);
+        if (stream is not null)
+            return (s_forms[stream.Type.Name], value?.Type ?? method.ReturnType);
+        return method.ReturnType switch
+        {
+            INamedTypeSymbol { Name: "SelectorSchema" } schema => (Form.Selectors, schema.TypeArguments[0]),
+            IArrayTypeSymbol { ElementType: INamedTypeSymbol { Name: "AddedField" } field } => (Form.Added, field.TypeArguments[0]),
+            _ => (Form.Selectors, null),
+        };
     }
 
     private static string Ref(IParameterSymbol parameter) => parameter.RefKind == RefKind.Ref ? "ref " : "";
@@ -114,6 +127,7 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
 
     private static IEnumerable<Field> FieldsOf(Mapping mapping) => mapping.Form switch
     {
+        _ when mapping.Form == Form.Added || mapping.AddedAs is not null => mapping.Record.Added,
         Form.StoredWrite or Form.StoredRead => mapping.Record.Stored,
         Form.Answer or Form.Body or Form.Import => mapping.Record.Fields,
         Form.Selectors => mapping.Record.Fields.Where(static field => field.Type.Kind is not (Kind.Index or Kind.Opaque)),
@@ -147,7 +161,7 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
 
     private List<Member> Grouped(Mapping mapping, Dictionary<string, string> hooks)
     {
-        bool isStored = mapping.Form is Form.StoredWrite or Form.StoredRead;
+        bool isStored = mapping.Form is Form.StoredWrite or Form.StoredRead or Form.Added;
         if (isStored)
             problems.CheckPositions(mapping.Record);
         else
@@ -156,7 +170,7 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
         foreach (Field field in FieldsOf(mapping))
         {
             string? hook = Take(hooks, field.Property);
-            string[] path = field.Name.Split('.');
+            string[] path = $"{mapping.AddedAs}{field.Name}".Split('.');
             bool isGrouped = path.Length > 1 && hook is null && !isStored;
             if (isGrouped && !members.Exists(each => each.Name == path[0]))
                 members.Add(new Member(path[0], null) { Group = [] });

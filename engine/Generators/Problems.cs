@@ -15,6 +15,7 @@ internal sealed class Problems
     private static readonly DiagnosticDescriptor s_unknownName = Rule(7, "{0} names {1}, which is no member of {2}");
     private static readonly DiagnosticDescriptor s_noForm = Rule(8, "{0} must be a partial method with a record and a known form");
     private static readonly DiagnosticDescriptor s_noVersion = Rule(9, "{0} is stored since version {1}, which its record must have");
+    private static readonly DiagnosticDescriptor s_noLevels = Rule(10, "{0} has a level, but its record stores no added fields");
 
     private readonly HashSet<Record> _checked = [];
 
@@ -50,22 +51,25 @@ internal sealed class Problems
             Add(s_noPosition, field.Location, $"{record.Name}.{field.Property}");
         foreach (Field field in record.Stored.Where(each => each.Since > record.Version))
             Add(s_noVersion, field.Location, $"{record.Name}.{field.Property}", field.Since);
+        foreach (Field field in record.Added.Where(_ => !record.HasAddedFields))
+            Add(s_noLevels, field.Location, $"{record.Name}.{field.Property}");
         Field? previous = null;
-        foreach (Field field in record.Stored)
+        foreach (Field field in record.Numbered)
         {
             int expected = (previous?.Position ?? 0) + 1;
+            bool isOriginal = field.Since <= 1 && field.Level == 0;
             if (field.Position < expected)
                 Add(s_samePosition, field.Location, $"{record.Name}.{field.Property}", field.Position, previous!.Property);
             else if (field.Position > expected)
                 Add(s_gap, field.Location, record.Name, expected);
-            else if (previous?.Type.Kind == Kind.Index && field.Type.Kind != Kind.Index)
+            else if (isOriginal && previous?.Type.Kind == Kind.Index && field.Type.Kind != Kind.Index)
                 Add(s_behindIndex, field.Location, $"{record.Name}.{field.Property}");
             previous = field;
         }
     }
 
     private static DiagnosticDescriptor Rule(int number, string text) =>
-        new($"FIELD00{number}", "A declaration is wrong", text, "Fields", DiagnosticSeverity.Error, isEnabledByDefault: true);
+        new($"FIELD{number:000}", "A declaration is wrong", text, "Fields", DiagnosticSeverity.Error, isEnabledByDefault: true);
 
     private void Add(DiagnosticDescriptor rule, Location? location, params object[] arguments) =>
         Found.Add(Diagnostic.Create(rule, location, arguments));

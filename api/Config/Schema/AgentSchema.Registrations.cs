@@ -1,3 +1,4 @@
+using Praetor.Core.State.Catalog;
 using static Praetor.Api.Config.Schema.ConfigKeys;
 
 namespace Praetor.Api.Config.Schema;
@@ -36,7 +37,18 @@ internal static partial class AgentSchema
         Block("check", check),
         Blocks("checks", check),
         Block("proxy", Proxy()),
-        Block("locality", Strings("region", "zone")));
+        Block("locality", Strings("region", "zone")),
+        ServiceRecord.AddedFields.Select(static field => new ConfigField(field.Key, TypeOf(field.Type))));
+
+    private static ConfigType TypeOf(Type property) => property switch
+    {
+        _ when property == typeof(string) => ConfigType.String,
+        _ when property == typeof(bool) => ConfigType.Bool,
+        _ when property == typeof(int) => ConfigType.Int,
+        _ when property == typeof(string[]) => ConfigType.StringList,
+        _ when property == typeof(IReadOnlyDictionary<string, string>) => ConfigType.StringMap,
+        _ => throw new NotSupportedException($"An added field of a service cannot have the type {property}."),
+    };
 
     private static ConfigBlock NamedPort() => new(Strings("name"), Ints("port"), Bools("default"));
 

@@ -163,13 +163,13 @@ public static class TxnEndpoints
         return refused;
     }
 
-    /// <summary>The error of the first operation that stores named ports while an older server remains.</summary>
+    /// <summary>The error of the first operation that stores a service which an older server would not understand.</summary>
     private static async ValueTask<IReadOnlyList<(int OpIndex, string What)>> TooEarlyAsync(ApiRequest request, IReadOnlyList<TxnOp> ops)
     {
         for (int i = 0; i < ops.Count; i++)
         {
-            if (ops[i] is { IsCatalogSet: true, Service.UsesNamedPorts: true }
-                && await request.Services.Runtime.LevelRefusalAsync(FeatureLevel.Consul2).ConfigureAwait(false) is { } refusal)
+            if (ops[i] is { IsCatalogSet: true, Service.Level: > 0 and var level }
+                && await request.Services.Runtime.LevelRefusalAsync(level).ConfigureAwait(false) is { } refusal)
             {
                 return [(i, refusal)];
             }

@@ -23,7 +23,7 @@ public sealed class FieldAttribute(string? name = null, FieldStyle style = defau
     {
     }
 
-    /// <summary>The place in the stored form, from 1. It never changes.</summary>
+    /// <summary>The number of the field in the stored form, from 1. It never changes: a new field takes the next one.</summary>
     public int Position { get; }
 
     /// <summary>The name in JSON. In a mapping, <c>Expose.Checks</c> is the member <c>Checks</c> of an object <c>Expose</c>.</summary>
@@ -33,6 +33,9 @@ public sealed class FieldAttribute(string? name = null, FieldStyle style = defau
 
     /// <summary>The first version of the stored form that has it. A record that leaves it empty is stored in an older version.</summary>
     public byte Since { get; set; }
+
+    /// <summary>The feature level that a value needs. It makes the field an <see cref="AddedField{T}"/>.</summary>
+    public int Level { get; set; }
 
     /// <summary>A member of <c>FieldTypes</c>, if the type of the property does not tell it.</summary>
     public string? Type { get; set; }

@@ -72,7 +72,7 @@ public sealed record NodeRecord
 }
 
 /// <summary>A service instance on a node. Immutable.</summary>
-[Record(Version = 1, GoType = "NodeService"), Field(FieldStyle.OneWord)]
+[Record(Version = 1, GoType = "NodeService", HasAddedFields = true), Field(FieldStyle.OneWord)]
 public sealed record ServiceRecord
 {
     /// <summary>Name and id of the service that the servers themselves are. It is never a part of the mesh.</summary>
@@ -145,6 +145,12 @@ public sealed record ServiceRecord
 
     /// <summary>True if it has named ports or calls one. To store it needs <see cref="FeatureLevel.Consul2"/>.</summary>
     public bool UsesNamedPorts => Ports is not null || Proxy is { LocalServicePorts: not null } or { NamesUpstreamPorts: true };
+
+    /// <summary>The feature level that all servers must support before it is stored; 0 if it needs none.</summary>
+    public int Level => Math.Max(UsesNamedPorts ? FeatureLevel.Consul2 : 0, AddedServiceFields.Declared.LevelOf(this));
+
+    /// <summary>The fields that are declared with a level.</summary>
+    public static IReadOnlyList<AddedField<ServiceRecord>> AddedFields => AddedServiceFields.Declared.All;
 
     /// <summary>Adds the ports to a stored service, which has its default port in <see cref="Port"/> for older releases.</summary>
     public ServiceRecord WithPorts(ServicePort[]? ports) =>

@@ -37,13 +37,9 @@ public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> cal
     /// <inheritdoc/>
     public async ValueTask<RequestFailure?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
     {
-        // An older server would store the record, and plan its proxies without the ports.
-        if (request.Service is { UsesNamedPorts: true }
-            && Directory?.All.FirstOrDefault(
-                static server => server is { Status: not MemberStatus.Left, FeatureLevel: < FeatureLevel.Consul2 }) is { } older)
-        {
-            return new(FeatureLevel.Refusal(FeatureLevel.Consul2, older.FeatureLevel));
-        }
+        // An older server would store the record, and then ignore its newer fields, such as named ports.
+        if (request.Service is { Level: > 0 and var level } && ServerBelow(level) is { } older)
+            return new(FeatureLevel.Refusal(level, older));
 
         using CommandBuffer command = request.Encode();
         return await WriteAsync(command, token, cancellation).ConfigureAwait(false);
@@ -55,6 +51,10 @@ public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> cal
         using CommandBuffer command = request.Encode();
         return await WriteAsync(command, token, cancellation).ConfigureAwait(false);
     }
+
+    /// <summary>Returns the level of a server that does not support this one; null if all do.</summary>
+    private int? ServerBelow(int level) =>
+        Directory?.All.FirstOrDefault(server => server.Status != MemberStatus.Left && server.FeatureLevel < level)?.FeatureLevel;
 
     private async ValueTask<NodeReading> ReadAsync(byte[] request, TimeSpan limit, string token, CancellationToken cancellation) =>
         NodeReadingCodec.Decode((await AskAsync(ServerMethod.ReadNode, request, limit, token, cancellation).ConfigureAwait(false)).Span);

@@ -95,11 +95,14 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         where T : IClientCommand<T>
     {
         caller.RefuseIfMissing(command.MissingRight(caller.Authorizer, root));
-        if (command is RegisterRequest { Service.UsesNamedPorts: true } or RegisterLeased { Request.Service.UsesNamedPorts: true }
-            && await server.Writes.LevelRefusalAsync(FeatureLevel.Consul2).ConfigureAwait(false) is { } tooEarly)
+        ServiceRecord? service = command switch
         {
+            RegisterRequest request => request.Service,
+            RegisterLeased leased => leased.Request.Service,
+            _ => null,
+        };
+        if (service is { Level: > 0 and var level } && await server.Writes.LevelRefusalAsync(level).ConfigureAwait(false) is { } tooEarly)
             return tooEarly;
-        }
 
         return isUnchanged(root.Catalog) ? null : (await server.ProposeAsync(root.Encode(command, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal;
     }
