@@ -7,7 +7,7 @@ namespace Praetor.Api.Config;
 /// <summary>Cluster formation and gossip (config 5.3).</summary>
 public sealed class ClusterSettings(ConfigReader keys)
 {
-    [Setting("Members to join at the start: addresses, names, templates or [cloud queries](../Reference/clouds.md).")]
+    [Setting("Members to join at the start: addresses, names, templates or [cloud queries](clouds.md).")]
     public IReadOnlyList<string> RetryJoin { get; } = Addresses(keys, "retry_join");
     /// <summary>Entries of retry_join that ask a cloud for addresses.</summary>
     public IReadOnlyList<CloudJoinLine> RetryJoinCloud { get; } = Clouds(keys, "retry_join");

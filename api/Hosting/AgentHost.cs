@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Fairness;
+using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Background;
 using Praetor.Runtime.Telemetry;
 
@@ -42,6 +43,9 @@ public sealed class AgentHost : IAsyncDisposable
 
     /// <summary>The limits that all HTTP requests share.</summary>
     internal HttpBudgets Budgets => _http.Budgets;
+
+    /// <summary>The routes of the HTTP API.</summary>
+    internal RouteTable Routes => _http.Routes;
 
     /// <summary>Starts all parts. If one fails, the running ones are stopped.</summary>
     /// <exception cref="AgentStartException">A part could not be started.</exception>

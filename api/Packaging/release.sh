@@ -117,6 +117,7 @@ copy_documents() {
 copy_manual() {
   mkdir -p "$1"
   cp -r --no-preserve=mode "$top"/api/{Guides,Manual,Reference} "$1/"
+  rm -r "$1/Manual/Generator"
   find "$1"/{Guides,Manual,Reference} -name '*.md' -exec perl -0pi -e \
     'my $folder = $ARGV =~ s,[^/]+\z,,r; s{\[([^][]+)\]\((\.\./[^)#]*)[^)]*\)}{-e "$folder$2" ? $& : $1}ge' {} +
 }

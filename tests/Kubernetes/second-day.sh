@@ -146,7 +146,7 @@ replace_ca() {
 # The steps of the guide, with the rights of the reference.
 install_sync_alone() {
   local rules
-  rules=$(sed -n '/^    node "k8s-east"/,/^$/p' "$chart/../../Reference/kubernetes.md")
+  rules=$(sed -n '/^    node "k8s-east"/,/^$/p' "$chart/../../Manual/kubernetes.md")
   inside praetor acl policy create -name=east "-rules=$rules"
   inside praetor acl token create -policy-name=east -format=json | jq -r .SecretID >sync.token
   kubectl create namespace consul

@@ -20,8 +20,8 @@ assert.equal(registered.response.status, 200, registered.error ?? "");
 /** Waits with blocking queries until the service has this many passing instances. */
 async function passing(count: number, index = 0) {
     while (true) {
-        const { data, error, response } = await agent.GET("/v1/health/service/{rest}", {
-            params: { path: { rest: "web" }, query: { passing: true, index, wait: "60s" } },
+        const { data, error, response } = await agent.GET("/v1/health/service/{service}", {
+            params: { path: { service: "web" }, query: { passing: true, index, wait: "60s" } },
         });
         assert.ok(data, error ?? "");
         const next = Number(response.headers.get("X-Consul-Index"));
@@ -42,17 +42,19 @@ web.close();
 web.closeAllConnections();
 await failed;
 
-const path = { rest: "app/color" };
-const written = await agent.PUT("/v1/kv/{rest}", { params: { path }, body: "blue", bodySerializer: value => value });
+const path = { key: "app/color" };
+const written = await agent.PUT("/v1/kv/{key}", { params: { path }, body: "blue", bodySerializer: value => value });
 assert.equal(written.data, true);
-const entry = (await agent.GET("/v1/kv/{rest}", { params: { path } })).data?.[0];
-assert.ok(typeof entry === "object" && "Value" in entry);
+const entry = (await agent.GET("/v1/kv/{key}", { params: { path } })).data?.[0];
+assert.ok(entry);
 assert.deepEqual([entry.Key, atob(entry.Value ?? "")], ["app/color", "blue"]);
 
 /** Never called: the compiler must refuse each of these requests. */
 export function mistakes() {
     // @ts-expect-error A port is a number.
     agent.PUT("/v1/agent/service/register", { body: { Name: "web", Port: "9000" } });
+    // @ts-expect-error The agent would take false for yes, and delete the whole prefix.
+    agent.DELETE("/v1/kv/{key}", { params: { path, query: { recurse: false } } });
     // @ts-expect-error This route is no blocking query.
     agent.GET("/v1/agent/self", { params: { query: { index: 1 } } });
 }

@@ -30,7 +30,10 @@ public partial class TreeTests
     [InlineData("engine/Runtime/Praetor.Runtime.csproj", "Praetor.Core Praetor.Generators")]
     [InlineData("transport/Praetor.Transport.csproj", "Praetor.Core Praetor.Generators")]
     [InlineData("api/Praetor.Api.csproj", "Praetor.Core Praetor.Generators Praetor.Runtime Praetor.Storage Praetor.Transport")]
-    [InlineData("tests/Engine/Praetor.Engine.Tests.csproj", "Praetor.Generators Praetor.Runtime Praetor.Storage Praetor.Transport")]
+    [InlineData("tests/Engine/Praetor.Engine.Tests.csproj",
+        "Praetor.Core Praetor.Generators Praetor.Runtime Praetor.Storage Praetor.Transport")]
+    [InlineData("tests/Api/Praetor.Api.Tests.csproj", "Praetor.Load Praetor.Manual")]
+    [InlineData("tests/Executable/Praetor.Executable.Tests.csproj", "Praetor.Load")]
     public void Project_references_point_one_way(string project, string expected) =>
         Assert.Equal(expected, string.Join(' ', ProjectReferences(project)));
 
@@ -174,7 +177,7 @@ public partial class TreeTests
                 string inside = Path.GetRelativePath(Repository.PathOf(folder), Path.GetDirectoryName(path)!).Replace('/', '.');
                 string expected = inside == "." ? root : $"{root}.{inside}";
                 // The tests of a room have one namespace, in whichever project they are.
-                expected = Regex.Replace(expected, @"^Praetor\.Tests\.(Engine|Api)\b", "Praetor.Tests");
+                expected = Regex.Replace(expected, @"^Praetor\.Tests\.(Engine|Api|Shared)\b", "Praetor.Tests");
                 Match stated = Namespace().Match(File.ReadAllText(path));
                 if (stated.Success && stated.Groups[1].Value != expected)
                     wrong.Add($"{path}: {stated.Groups[1].Value}, not {expected}");

@@ -38,7 +38,7 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
         routes.Map("GET", "/v1/acl/token/", AclRequests.ById("token AccessorID", Kind, GetAsync), read);
         // PUT /v1/acl/token: Creates a token.
         routes.Map("PUT", "/v1/acl/token", CreateAsync, write);
-        // PUT /v1/acl/token/: Replaces a token, or copies it (ID/clone).
+        // PUT /v1/acl/token/: Replaces a token.
         routes.Map("PUT", "/v1/acl/token/", PutAsync, write);
         // DELETE /v1/acl/token/: Deletes a token.
         routes.Map("DELETE", "/v1/acl/token/", RecordVersions.AtLeaderWithCas(PathName.Required("Missing token AccessorID", DeleteAsync)),

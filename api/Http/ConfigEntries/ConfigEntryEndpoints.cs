@@ -28,7 +28,7 @@ public static class ConfigEntryEndpoints
         RouteRules write = RouteRules.State with { HasDatacenter = false, WrittenTable = ReplicatedTable.ConfigEntries };
         // PUT /v1/config: Creates or replaces a config entry.
         routes.Map("PUT", "/v1/config", SetAsync, write);
-        // GET /v1/config/: Reads a config entry (KIND/NAME), or lists those of a kind (KIND).
+        // GET /v1/config/: Reads a config entry.
         routes.Map("GET", "/v1/config/", GetAsync, RouteRules.Read);
         // DELETE /v1/config/: Deletes a config entry.
         routes.Map("DELETE", "/v1/config/", DeleteAtOwnerAsync, write);

@@ -12,9 +12,6 @@ internal sealed class OpenApi(RouteTable routes)
     /// <summary>GET /v1/openapi.json: Returns the OpenAPI document of the routes that this agent serves.</summary>
     public static void Map(RouteTable routes) => routes.Map("GET", "/v1/openapi.json", new OpenApi(routes).AnswerAsync, RouteRules.Public);
 
-    /// <summary>Returns the path of a route as the document spells it.</summary>
-    public static string PathOf(Route route) => route.Path.EndsWith('/') ? route.Path + "{rest}" : route.Path;
-
     private ValueTask AnswerAsync(ApiRequest request) => request.RespondJsonAsync(json => json.Raw(_document ??= Read()));
 
     /// <summary>Leaves out the paths of features that are turned off.</summary>
@@ -26,7 +23,9 @@ internal sealed class OpenApi(RouteTable routes)
         var document = (SortedList<string, object?>)new GoJsonReader(text).ReadAny()!;
         ((SortedList<string, object?>)document["info"]!)["version"] = ProductVersion.Own;
         var paths = (SortedList<string, object?>)document["paths"]!;
-        foreach (string absent in paths.Keys.Except(routes.All.Select(static path => PathOf(path.All[0]))).ToArray())
+        HashSet<string> served = [.. routes.All.Select(static path => path.All[0].Path)];
+        // The path of a route ends before the first parameter.
+        foreach (string absent in paths.Keys.Where(path => !served.Contains(path.Split('{')[0])).ToArray())
             paths.Remove(absent);
         return CompactJson.BytesOf(json => json.Any(document));
     }

@@ -35,7 +35,7 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
         routes.Map("GET", "/v1/query", static request => new DefinitionsQuery(null).AnswerAsync(request), rules);
         // POST /v1/query: Creates a prepared query.
         routes.Map("POST", "/v1/query", CreateAsync, rules);
-        // GET /v1/query/: Reads a prepared query by its ID, runs it (NAME/execute), or shows it filled in (NAME/explain).
+        // GET /v1/query/: Reads a prepared query by its ID.
         // PUT /v1/query/: Replaces a prepared query.
         // DELETE /v1/query/: Deletes a prepared query.
         // Everything below looks at its methods itself (http-core 1.3).

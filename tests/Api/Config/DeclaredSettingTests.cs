@@ -1,7 +1,7 @@
 using Praetor.Api.Config;
 using Praetor.Api.Config.Schema;
+using Praetor.Api.Manual.Generator;
 using Praetor.Core.State.Limits;
-using Praetor.Tests.Manual;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Config;

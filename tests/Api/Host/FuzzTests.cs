@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Praetor.Tests.Manual;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Host;
@@ -31,9 +32,8 @@ public sealed class FuzzTests(SharedCluster cluster) : IClassFixture<SharedClust
     public async Task Random_requests_are_answered_and_the_agent_keeps_working(int seed)
     {
         var random = new Random(seed);
-        (string Method, string Path)[] operations = [.. (await cluster.Client.JsonAsync("/v1/openapi.json")).GetProperty("paths").EnumerateObject()
-            .SelectMany(static path => path.Value.EnumerateObject().Where(static operation => operation.Name != "parameters").Select(operation => (operation.Name.ToUpperInvariant(), path.Name)))
-            .Where(static operation => !s_left.Any(left => operation.Name.StartsWith(left, StringComparison.Ordinal) && (left != "/v1/kv/" || operation.Item1 == "DELETE")))];
+        (string Method, string Path)[] operations = [.. ApiContract.RoutesOf(await cluster.Client.JsonAsync("/v1/openapi.json"))
+            .Where(static operation => !s_left.Any(left => operation.Path.StartsWith(left, StringComparison.Ordinal) && (left != "/v1/kv/" || operation.Method == "DELETE")))];
 
         for (int i = 0; i < 600; i++)
         {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Praetor.Tests.Manual;
 
 namespace Praetor.Tests.Host;
 
@@ -17,16 +18,11 @@ public sealed class OpenApiTests(SharedCluster cluster) : IClassFixture<SharedCl
         JsonElement description = await cluster.Client.JsonAsync("/v1/openapi.json");
 
         Assert.Equal("3.1.0", description.GetProperty("openapi").GetString());
-        foreach (JsonProperty path in description.GetProperty("paths").EnumerateObject())
+        foreach (IGrouping<string, string> route in ApiContract.RoutesOf(description).GroupBy(each => each.Path, each => each.Method))
         {
-            string[] methods = [.. path.Value.EnumerateObject().Select(static operation => operation.Name.ToUpperInvariant()).Where(static name => name != "PARAMETERS")];
-            Assert.NotEmpty(methods);
-            string target = path.Name.Replace("{rest}", "x", StringComparison.Ordinal);
-            foreach (string method in (string[])["GET", "PUT", "POST", "DELETE"])
-            {
-                if (!methods.Contains(method))
-                    Assert.Equal(405, (await cluster.Client.SendAsync(method, target, "")).Status);
-            }
+            string target = route.Key.Replace(ApiContract.Rest, "x", StringComparison.Ordinal);
+            foreach (string method in ((string[])["GET", "PUT", "POST", "DELETE"]).Except(route))
+                Assert.Equal(405, (await cluster.Client.SendAsync(method, target, "")).Status);
         }
     }
 

@@ -18,7 +18,12 @@ public sealed class ApiContractTests
     [InlineData("GET /v1/session/create", 405, "", null)]
     [InlineData("GET /v1/catalog/services", 200, """{"web":["a",null]}""", "body.*[] is null, not string")]
     [InlineData("PUT /v1/agent/service/register", 200, "", null)]
-    [InlineData("GET /v1/config/mesh/mesh", 200, """{"Kind":"mesh","Port":1}""", "body.Port is not described, or  is object, not array")]
+    [InlineData("GET /v1/config/mesh/mesh", 200, """{"Kind":"mesh","Port":1}""", "body.Port is not described")]
+    [InlineData("GET /v1/config/mesh", 200, """{"Kind":"mesh"}""", "body is object, not array")]
+    [InlineData("GET /v1/kv/a?keys", 200, """["a"]""", null)]
+    [InlineData("GET /v1/kv/a/?recurse", 200, """["a"]""", "body[] is string, not object")]
+    [InlineData("GET /v1/operator/raft/configuration", 200, """{"Servers":[],"Index":9223372036854775808}""",
+        "body.Index is 9223372036854775808, which its format cannot hold")]
     public void An_answer_is_compared_with_its_description(string request, int status, string body, string? expected)
     {
         var reply = new Reply(status, [new("Content-Type", "application/json")], Encoding.UTF8.GetBytes(body));

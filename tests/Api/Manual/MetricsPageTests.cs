@@ -1,42 +1,17 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.IO.Enumeration;
-using System.Text.RegularExpressions;
+using Praetor.Api.Manual.Generator;
 using Praetor.Tests.Host;
-using Praetor.Tests.Support;
+using static Praetor.Api.Manual.Generator.MetricsPage;
 
 namespace Praetor.Tests.Manual;
 
-/// <summary>
-/// Makes the manual's page of metrics from a comment at each instrument, behind its line or above it:
-/// <c>Counter [label, label]: What it counts.</c> The kinds are Counter, Gauge, Timer and Sample. Where the code computes the name, the
-/// comment gives it after the kind, with <c>{a,b}</c> for choices and <c>*</c> for any text.
-/// </summary>
-public partial class MetricsPageTests
+/// <summary>The comments from which the page of metrics is made.</summary>
+public class MetricsPageTests
 {
-    private static readonly (string Kind, string Note)[] s_kinds =
-    [
-        ("Gauge", "A gauge is a current value. Unless `telemetry.disable_hostname` is set, the host's name follows the prefix: "
-            + "Prometheus gets `server.isLeader` as `consul_HOST_server_isLeader`."),
-        ("Counter", "A counter adds up events. The built-in proxies add further ones under Envoy's names."),
-        ("Timer", "A timer measures milliseconds. Prometheus gets a summary with the quantiles 0.5, 0.9 and 0.99."),
-        ("Sample", "A sample is reported as a timer is, in another unit."),
-    ];
-
-    private static readonly (string Path, string[] Lines)[] s_sources =
-    [
-        .. Repository.Files("*.cs", ["api", "engine", "transport"]).Select(static path => (Path: path, Text: File.ReadAllText(path)))
-            .Where(static file => file.Text.Contains("Meter", StringComparison.Ordinal))
-            .Select(static file => (file.Path, file.Text.Split('\n'))),
-    ];
-
     [Fact]
-    public void Every_instrument_that_is_created_by_name_has_a_sentence() => Assert.Empty(
-        from file in s_sources
-        from line in file.Lines.Index()
-        where Created().IsMatch(line.Item) && !Comment().IsMatch(line.Item)
-            && !(Comment().IsMatch(file.Lines[line.Index - 1]) && IsComment(file.Lines[line.Index - 1]))
-        select $"{file.Path}:{line.Index + 1}");
+    public void Every_instrument_that_is_created_by_name_has_a_sentence() => Assert.Empty(Undescribed());
 
     [Fact]
     public async Task Every_instrument_of_running_agents_is_declared_with_its_kind()
@@ -57,42 +32,6 @@ public partial class MetricsPageTests
             .Select(static each => $"{KindOf(each)} {each.Name}"));
     }
 
-    [Fact]
-    public void The_page_is_current()
-    {
-        var page = new Markdown();
-        page.Block("# Metrics");
-        page.Paragraph("""
-            `GET /v1/agent/metrics` answers with these metrics, and the `telemetry` [settings](settings.md#telemetry) send them to statsd.
-            Each name gets the prefix `consul.`. For Prometheus, dots and dashes become `_`: `raft.apply` is `consul_raft_apply`.
-            Prometheus gets an empty answer unless `telemetry.prometheus_retention_time` is set.
-            Below, `{a,b}` stands for each of the choices, and `*` for any text.
-            [Monitor a cluster](../Guides/monitoring.md) has alert rules and a dashboard.
-            """);
-        foreach ((string kind, string note) in s_kinds)
-        {
-            page.Block($"## {kind}s");
-            page.Paragraph(note);
-            page.Table("name | labels | meaning", Declared().Where(metric => metric.Kind == kind)
-                .OrderBy(static metric => metric.Name.TrimStart('{'), StringComparer.Ordinal)
-                .Select(static metric => $"`{metric.Name}` | {metric.Labels} | {metric.Help}"));
-        }
-
-        GeneratedText.Check("api/Manual/metrics.md", page.ToString());
-    }
-
-    private static IEnumerable<Metric> Declared() =>
-        from file in s_sources
-        from line in file.Lines.Index()
-        let comment = Comment().Match(line.Item)
-        where comment.Success
-        let name = comment.Groups["name"].Success ? comment : Name().Match(file.Lines[line.Index + (IsComment(line.Item) ? 1 : 0)])
-        select new Metric(comment.Groups["kind"].Value,
-            name.Success ? name.Groups["name"].Value : throw new FormatException($"{file.Path}:{line.Index + 1} names no metric"),
-            comment.Groups["labels"].Value, comment.Groups["help"].Value);
-
-    private static bool IsComment(string line) => line.TrimStart().StartsWith("//", StringComparison.Ordinal);
-
     private static string KindOf(Instrument instrument) => instrument switch
     {
         Counter<long> => "Counter",
@@ -100,15 +39,4 @@ public partial class MetricsPageTests
         { Unit: "ms" } => "Timer",
         _ => "Sample",
     };
-
-    [GeneratedRegex(@"// (?<kind>Counter|Gauge|Timer|Sample)(?: (?<name>[^ \[]+))?(?: \[(?<labels>.+?)\])?: (?<help>.+\.)$")]
-    private static partial Regex Comment();
-
-    [GeneratedRegex(@"\.Create(Counter|Histogram|ObservableGauge)(<\w+>)?\(""")]
-    private static partial Regex Created();
-
-    [GeneratedRegex(@"""(?<name>[\w.-]+)""")]
-    private static partial Regex Name();
-
-    private sealed record Metric(string Kind, string Name, string Labels, string Help);
 }

@@ -138,7 +138,7 @@ public sealed class MoveStatusTests
     {
         var status = new MoveStatus(MoveUnderWay.First, [], [new("c1", "payroll would be lost", "Do") { IsObjection = true }]);
 
-        string text = status.AnswerFor(Acl.AuthorizerTests.Of(rules, allowsByDefault: false)).Text;
+        string text = status.AnswerFor(Acl.TestRights.Of(rules, allowsByDefault: false)).Text;
 
         Assert.Equal(sees, text.Contains("payroll", StringComparison.Ordinal));
     }
@@ -176,7 +176,7 @@ public sealed class MoveStatusTests
     [Fact]
     public void The_answer_has_no_token_and_only_the_nodes_that_the_caller_may_read()
     {
-        Authorizer rights = Acl.AuthorizerTests.Of("""node "c1" { policy = "read" }""", allowsByDefault: false);
+        Authorizer rights = Acl.TestRights.Of("""node "c1" { policy = "read" }""", allowsByDefault: false);
         var status = new MoveStatus(MoveUnderWay.First.Next(MovePhase.Fencing),
             [new("c1", "10.0.0.1", false, "front"), new("c2", "10.0.0.2", false, "consul")],
             [new("c2", "old", "Do") { IsOfNode = true }, new("east", "peered", "Do")]);

@@ -1,6 +1,6 @@
 using Praetor.Core.State.Catalog;
 using Praetor.Tests.Simulation;
-using static Praetor.Tests.Simulation.ClusterSimulationTests;
+using static Praetor.Tests.TestRun;
 
 namespace Praetor.Tests.ReadModel;
 

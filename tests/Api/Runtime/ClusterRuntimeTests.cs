@@ -282,7 +282,7 @@ public sealed class ClusterRuntimeTests : IAsyncDisposable
         await StartThreeAsync();
         ServerRuntime leader = await LeaderAsync(), sender = _servers.Values.First(server => server != leader);
         await sender.ProposeAsync(new SetFeatureLevel(FeatureLevel.Leases).Encode(), CancellationToken.None);
-        byte[] value = Storage.RecordHeapConformance.Bytes(400_000, 1);
+        byte[] value = Storage.RandomBytes.Of(400_000, 1);
         var body = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
         Task<CommandResult> write = sender.ProposeWithValueAsync(new SetKey("k"u8, 0, 0).Encode(), body.Reader.AsStream(), value.Length, CancellationToken.None).AsTask();
         await body.Writer.WriteAsync(value.AsMemory(0, 200_000), CancellationToken.None);

@@ -59,7 +59,7 @@ public sealed class ConditionalRestoreTests
         _source.Register(StateHarness.Node("n"));
         for (int i = 0; i < 300; i++)
             _source.Put($"{i}", "first");
-        RestoreTests.Restore(_target, _source);
+        RestoreSteps.Restore(_target, _source);
         for (int round = 0; round < 40; round++)
         {
             for (int i = 0; i < 12; i++)

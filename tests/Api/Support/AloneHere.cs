@@ -1,5 +1,5 @@
 namespace Praetor.Tests.Support;
 
-/// <summary>Defines <see cref="Alone"/> again, because xunit ignores the definitions of other projects.</summary>
+/// <summary>Defines the collection <see cref="Alone"/>. Each project has to, because xunit ignores the definitions of others.</summary>
 [CollectionDefinition(Alone.Name, DisableParallelization = true)]
 public sealed class AloneHere;

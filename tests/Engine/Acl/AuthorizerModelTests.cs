@@ -20,7 +20,7 @@ public class AuthorizerModelTests
         {
             bool allowsByDefault = random.Next(2) == 0;
             string[] policies = [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => string.Join('\n', Enumerable.Range(0, random.Next(5)).Select(_ => Rule(random))))];
-            Authorizer authorizer = AuthorizerTests.Of(string.Join('|', policies), allowsByDefault);
+            Authorizer authorizer = TestRights.Of(string.Join('|', policies), allowsByDefault);
             AclRule[] rules = [.. policies.SelectMany(text => AclRules.Known(text).Items)];
             for (int question = 0; question < 40; question++)
             {

@@ -49,7 +49,7 @@ public class AuthorizerTests
         "agent:write n +, agent:read m -, event:read e +, event:write e -, query:write q1 +, query:read r -, session:write n +, session:read m -, keyring:read  +, keyring:write  -")]
     public void Rules_decide(string policies, string defaultPolicy, string questions)
     {
-        Authorizer authorizer = Of(policies, defaultPolicy == "allow");
+        Authorizer authorizer = TestRights.Of(policies, defaultPolicy == "allow");
         foreach (string question in questions.Split(", "))
         {
             AclRight right = Right(question[..^2]);
@@ -61,7 +61,7 @@ public class AuthorizerTests
     [Fact]
     public void Named_methods_ask_for_what_they_say()
     {
-        Authorizer authorizer = Of("""
+        Authorizer authorizer = TestRights.Of("""
             acl = "read" key "k" { policy = "list" } key_prefix "t/" { policy = "write" }
             node_prefix "" { policy = "read" } service "s" { policy = "read" } session "n" { policy = "read" } event "e" { policy = "read" } query "q" { policy = "read" }
             """, allowsByDefault: false);
@@ -84,7 +84,7 @@ public class AuthorizerTests
     [InlineData("key_prefix \"a\" { policy = \"write\" }", "key_prefix \"a\" { policy = \"write\" } key \"a/b\" { policy = \"read\" }", "key:write a/c +, key:write a/b -, key:tree a -, key:tree a/c +")]
     public void Two_tokens_together_allow_what_each_allows(string one, string other, string questions)
     {
-        (Authorizer first, Authorizer second) = (Of(one, allowsByDefault: false), Of(other, allowsByDefault: false));
+        (Authorizer first, Authorizer second) = (TestRights.Of(one, allowsByDefault: false), TestRights.Of(other, allowsByDefault: false));
         foreach (string question in questions.Split(", "))
         {
             Assert.True(first.And(second).Allows(Right(question[..^2])) == question.EndsWith('+'), question);
@@ -105,7 +105,7 @@ public class AuthorizerTests
     public void Names_of_any_length_are_compared_as_bytes()
     {
         string name = "\u00e9" + new string('x', 400);
-        Authorizer authorizer = Of($"service \"{name}\" {{ policy = \"write\" }} service_prefix \"\u00e9\" {{ policy = \"read\" }}", allowsByDefault: false);
+        Authorizer authorizer = TestRights.Of($"service \"{name}\" {{ policy = \"write\" }} service_prefix \"\u00e9\" {{ policy = \"read\" }}", allowsByDefault: false);
         Assert.True(authorizer.Allows(Right($"service:write {name}")) && authorizer.ServiceRead(name + "y") && !authorizer.ServiceRead("e"));
         Assert.Equal(Right($"service:write {name}y"), authorizer.Missing(Right($"service:write {name}y")));
     }
@@ -113,7 +113,7 @@ public class AuthorizerTests
     [Fact]
     public void A_decision_allocates_nothing()
     {
-        Authorizer authorizer = Of("key_prefix \"app/\" { policy = \"write\" } service_prefix \"w\" { policy = \"read\" }", allowsByDefault: false);
+        Authorizer authorizer = TestRights.Of("key_prefix \"app/\" { policy = \"write\" } service_prefix \"w\" { policy = \"read\" }", allowsByDefault: false);
         bool all = true;
         Assert.Equal(0, AllocatedBytes.InSteadyState(() =>
         {
@@ -138,16 +138,13 @@ public class AuthorizerTests
     [InlineData("service:any:write ", "'service:write' on \"any service\" is allowed by service \"api\" = write in policy p0", "")]
     public void The_deciding_rule_is_named(string question, string expected, string others)
     {
-        AclExplanation explanation = Of("""
+        AclExplanation explanation = TestRights.Of("""
             key_prefix "app/" { policy = "read" } key "shared" { policy = "write" } operator = "read" service "web" { policy = "write" } service "api" { policy = "write" }
             |key_prefix "" { policy = "write" } key "shared" { policy = "deny" } service "web" { policy = "read" intentions = "write" }
             """, allowsByDefault: false).Explain(Right(question));
         Assert.Equal(expected, explanation.ToString());
         Assert.Equal(others, string.Join("; ", explanation.Others));
     }
-
-    internal static Authorizer Of(string policies, bool allowsByDefault) =>
-        new(policies.Split('|').Select(static (text, index) => new AclPolicy($"{index}", $"p{index}", "", AclRules.Known(text), [])), allowsByDefault);
 
     /// <summary>Reads <c>key:write NAME</c>, <c>key:tree PREFIX</c>, <c>node:all:read</c>.</summary>
     internal static AclRight Right(string question)

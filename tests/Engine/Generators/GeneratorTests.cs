@@ -12,6 +12,9 @@ namespace Praetor.Tests.Generators;
 public class GeneratorTests
 {
     private const string Stores = "[Mapping] private static partial void Write(FieldWriter to, Item item);";
+    private const string HasAddedFields = "[Record(HasAddedFields = true)]";
+    private const string WithAddedField =
+        "[Field(1)] int A, [Field(2, FieldStyle.Index)] long Index, [Field(3, Level = 10)] string TeamName";
 
     private static readonly MetadataReference[] s_references =
     [
@@ -26,6 +29,7 @@ public class GeneratorTests
     [InlineData("[Field(1, FieldStyle.Index)] long A, [Field(2)] int B", Stores,
         "Item.B is stored behind an index, but the indexes end a record")]
     [InlineData("[Field(1, Since = 2)] int A", Stores, "Item.A is stored since version 2, which its record must have")]
+    [InlineData("[Field(1, Level = 10)] int A", Stores, "Item.A has a level, but its record stores no added fields")]
     [InlineData("[Field(1)] System.Guid A", Stores, "The type of Item.A is not supported in the form StoredWrite")]
     [InlineData("[Field(1)] double[] A", Stores, "The type of Item.A is not supported in the form StoredWrite")]
     [InlineData("int A, [Field(\"a\")] int B", "[Mapping] private static partial void Show(GoJsonWriter json, Item item);",
@@ -55,6 +59,42 @@ public class GeneratorTests
         Stores + """
         public static string Run() => System.Convert.ToHexString(FieldWriter.ToBytes(to => Write(to, new(new(2, true), 9, "x"))));
         """));
+
+    [Theory]
+    [InlineData("", "01020E")]
+    [InlineData("x", "020201780E")]
+    public void A_field_of_a_later_version_takes_the_next_number_and_is_stored_before_the_indexes(string value, string expected) =>
+        Assert.Equal(expected, Run("[Field(1)] int A, [Field(2, FieldStyle.Index)] long Index, [Field(3, Since = 2)] string B", $$"""
+            {{Stores}}
+            public static string Run() => System.Convert.ToHexString(FieldWriter.ToBytes(to => Write(to, new(1, 7, "{{value}}"))));
+            """, "[Record(Version = 2)]"));
+
+    [Fact]
+    public void A_field_with_a_level_leaves_the_stored_form_as_it_was() => Assert.Equal("020E", Run(WithAddedField, $$"""
+        {{Stores}}
+        public static string Run() => System.Convert.ToHexString(FieldWriter.ToBytes(to => Write(to, new(1, 7, "x"))));
+        """, HasAddedFields));
+
+    [Fact]
+    public void A_field_with_a_level_is_listed_with_its_own_reader_and_writer() => Assert.Equal(
+        "3 10 team_name False Item { A = 0, Index = 0, TeamName = x }",
+        Run(WithAddedField, """
+            [Mapping] private static partial AddedField<Item>[] Added();
+            public static string Run()
+            {
+                (AddedField<Item> field, Item empty) = (Added()[0], new Item(0, 0, ""));
+                var from = new FieldReader(FieldWriter.ToBytes(to => field.Write(to, new(1, 7, "x"))));
+                return $"{field.Position} {field.Level} {field.Key} {field.IsSet(empty)} {field.Read(ref from, empty)}";
+            }
+            """, HasAddedFields));
+
+    [Fact]
+    public void An_answer_can_take_the_added_fields_alone_under_a_prefix() => Assert.Equal(
+        """{"ItemTeamName":"x"}""",
+        Run(WithAddedField, """
+            [Mapping(AddedAs = "Item")] private static partial void Show(GoJsonWriter json, Item item);
+            public static string Run() => CompactJson.Of(json => json.Object(new Item(1, 7, "x"), Show));
+            """, HasAddedFields));
 
     [Fact]
     public void An_answer_follows_the_order_groups_and_hooks_of_its_mapping() => Assert.Equal(
@@ -98,7 +138,7 @@ public class GeneratorTests
             }
             """"));
 
-    private static Diagnostic[] Generate(string fields, string methods, out Compilation completed)
+    private static Diagnostic[] Generate(string fields, string methods, out Compilation completed, string attributes = "")
     {
         SyntaxTree source = CSharpSyntaxTree.ParseText($$"""
             #nullable enable
@@ -106,7 +146,7 @@ public class GeneratorTests
             using Praetor.Core.Json;
             namespace Example;
             public sealed record Inner([Field(1)] int Number, [Field(2)] bool Flag);
-            public sealed record Item({{fields}});
+            {{attributes}} public sealed record Item({{fields}});
             public static partial class Owner { {{methods}} }
             """, path: "Example.cs");
         CSharpGeneratorDriver.Create(new Generators::Praetor.Generators.FieldsGenerator()).RunGeneratorsAndUpdateCompilation(
@@ -115,9 +155,9 @@ public class GeneratorTests
         return [.. found];
     }
 
-    private static object? Run(string fields, string methods)
+    private static object? Run(string fields, string methods, string attributes = "")
     {
-        Assert.Empty(Generate(fields, methods, out Compilation completed));
+        Assert.Empty(Generate(fields, methods, out Compilation completed, attributes));
         using var image = new MemoryStream();
         EmitResult result = completed.Emit(image);
         Assert.True(result.Success, string.Join('\n', result.Diagnostics));

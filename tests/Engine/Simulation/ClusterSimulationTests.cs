@@ -1,4 +1,4 @@
-using System.Globalization;
+using static Praetor.Tests.TestRun;
 
 namespace Praetor.Tests.Simulation;
 
@@ -97,7 +97,4 @@ public sealed class ClusterSimulationTests
 
     /// <summary>First the seed that is known to find a fault. If the simulation has changed, the search goes on.</summary>
     internal static IEnumerable<int> SeedsOfSabotage(int knownSeed) => Enumerable.Range(1, MaxSeedsOfSabotage).Prepend(knownSeed);
-
-    internal static int Setting(string name, int otherwise) =>
-        int.TryParse(Environment.GetEnvironmentVariable(name), NumberStyles.None, CultureInfo.InvariantCulture, out int value) ? value : otherwise;
 }

@@ -5,7 +5,7 @@ public sealed class RestoreSimulationTests
 {
     [Fact]
     public void A_conditional_restore_undoes_no_write() =>
-        Assert.True(Run(ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", 10), isCheckedOnArrival: false) > 3);
+        Assert.True(Run(TestRun.Setting("PRAETOR_SIM_FROM", 1), TestRun.Setting("PRAETOR_SIM_SEEDS", 10), isCheckedOnArrival: false) > 3);
 
     [Fact]
     public void A_stamp_that_is_compared_outside_the_log_is_found() =>

@@ -477,6 +477,3 @@ internal sealed partial class SimulatedCluster
 
 /// <summary>Totals of a run.</summary>
 internal readonly record struct SimulationTally(long Committed, long Operations, long Elections, long Locks, long Allowed, long Denied);
-
-/// <summary>The simulation found a violation.</summary>
-public sealed class SimulationException(string message, Exception cause) : Exception(message, cause);

@@ -1,4 +1,5 @@
 using static Praetor.Tests.Simulation.ClusterSimulationTests;
+using static Praetor.Tests.TestRun;
 
 namespace Praetor.Tests.Simulation;
 

@@ -6,8 +6,8 @@ public sealed class UploadSimulationTests
     [Fact]
     public async Task Writes_in_pieces_are_applied_whole_and_once_and_leave_nothing_behind()
     {
-        int count = ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", 10);
-        Assert.InRange(await RunAsync(ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), count, UploadSabotage.None), count * 3, int.MaxValue);
+        int count = TestRun.Setting("PRAETOR_SIM_SEEDS", 10);
+        Assert.InRange(await RunAsync(TestRun.Setting("PRAETOR_SIM_FROM", 1), count, UploadSabotage.None), count * 3, int.MaxValue);
     }
 
     [Theory]

@@ -4,6 +4,7 @@ using Praetor.Core.State.Restore;
 using Praetor.Core.State.Uploads;
 using Praetor.Storage.Heap;
 using Praetor.Tests.Support;
+using static Praetor.Tests.State.RestoreSteps;
 
 namespace Praetor.Tests.State;
 
@@ -289,32 +290,6 @@ public sealed class RestoreTests
     }
 
     private static StateHarness Again(StateHarness state) => StateHarness.Restored(new MemoryStream(Save(state)), new MemoryRecordHeap());
-
-    private static long HighestIndex(StateHarness state) => state.Root.ClientIndex;
-
-    private static List<byte[]> Pieces(StateHarness state)
-    {
-        var stream = new MemoryStream();
-        StateMachine.WriteSnapshot(state.Root.ForArchive(), state.Heap, stream);
-        stream.Position = 0;
-        using var cut = new SnapshotPieces(stream, 1000);
-        Assert.Equal(HighestIndex(state), cut.HighestIndex);
-        var pieces = new List<byte[]>();
-        for (ReadOnlyMemory<byte> piece; !(piece = cut.Next()).IsEmpty;)
-            pieces.Add(piece.ToArray());
-        return pieces;
-    }
-
-    private static CommandBuffer Piece(string id, int number, byte[] piece) => new RestorePiece(id, number, piece).Encode();
-
-    internal static void Restore(StateHarness state, StateHarness from)
-    {
-        List<byte[]> pieces = Pieces(from);
-        state.Apply(new BeginRestore("x", HighestIndex(from)).Encode());
-        foreach ((int i, byte[] piece) in pieces.Index())
-            state.Apply(Piece("x", i, piece));
-        Assert.True(state.Apply(new CommitRestore("x", pieces.Count).Encode()).IsApplied);
-    }
 
     /// <summary>What the apply loop does once nobody can hold the old roots.</summary>
     private void Free()

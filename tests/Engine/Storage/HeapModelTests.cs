@@ -10,7 +10,7 @@ namespace Praetor.Tests.Storage;
 /// </summary>
 public sealed class HeapModelTests
 {
-    private static readonly byte[] s_noise = RecordHeapConformance.Bytes(64 << 10, seed: 1);
+    private static readonly byte[] s_noise = RandomBytes.Of(64 << 10, seed: 1);
 
     [Theory]
     [ClassData(typeof(EveryMemory))]

@@ -15,13 +15,6 @@ public abstract class RecordHeapConformance : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    internal static byte[] Bytes(int length, int seed)
-    {
-        byte[] bytes = new byte[length];
-        new Random(seed).NextBytes(bytes);
-        return bytes;
-    }
-
     /// <summary>As the server reads: in place if it can, from the disk if it must.</summary>
     internal static async Task<byte[]?> ReadAsync(IRecordHeap heap, long version)
     {
@@ -44,7 +37,7 @@ public abstract class RecordHeapConformance : IDisposable
     [Fact]
     public async Task An_appended_record_is_read_whole_or_in_parts_and_freed_completely()
     {
-        byte[] bytes = Bytes(3_000_000, 1);
+        byte[] bytes = RandomBytes.Of(3_000_000, 1);
         foreach (byte[] part in bytes.Chunk(70_000))
             Heap.Append(1, part);
         Heap.Put(2, bytes);
@@ -68,7 +61,7 @@ public abstract class RecordHeapConformance : IDisposable
     [InlineData(3_000_001)]
     public async Task Records_of_any_size_are_read_back(int length)
     {
-        byte[] record = Bytes(length, length);
+        byte[] record = RandomBytes.Of(length, length);
         Heap.Put(7, record);
         Assert.Equal(record, await ReadAsync(Heap, 7));
         Assert.Equal(record, await Heap.ReadAsync(7, CancellationToken.None));
@@ -90,12 +83,12 @@ public abstract class RecordHeapConformance : IDisposable
     [InlineData(200_000)]
     public async Task A_freed_record_is_missing_and_no_longer_counted(int length)
     {
-        Heap.Put(1, Bytes(length, 1));
-        Heap.Put(2, Bytes(length, 2));
+        Heap.Put(1, RandomBytes.Of(length, 1));
+        Heap.Put(2, RandomBytes.Of(length, 2));
         Heap.Free(1);
         Heap.Free(1);
         Assert.Null(await ReadAsync(Heap, 1));
-        Assert.Equal(Bytes(length, 2), await ReadAsync(Heap, 2));
+        Assert.Equal(RandomBytes.Of(length, 2), await ReadAsync(Heap, 2));
         Assert.Equal((1, length), (Heap.Count, Heap.LiveBytes));
     }
 
@@ -104,24 +97,24 @@ public abstract class RecordHeapConformance : IDisposable
     {
         const int Records = 4000;
         for (int i = 1; i <= Records; i++)
-            Heap.Put(i, Bytes(2000 + (i % 50), i));
+            Heap.Put(i, RandomBytes.Of(2000 + (i % 50), i));
         for (int i = 1; i <= Records; i += 7)
-            Assert.Equal(Bytes(2000 + (i % 50), i), await ReadAsync(Heap, i));
+            Assert.Equal(RandomBytes.Of(2000 + (i % 50), i), await ReadAsync(Heap, i));
     }
 
     [Fact]
     public void Comparing_a_record_compares_its_bytes()
     {
         for (int i = 1; i <= 3000; i++)
-            Heap.Put(i, Bytes(1000, i));
-        Assert.True(Heap.Holds(3, Bytes(1000, 3)));
-        Assert.True(Heap.Holds(3000, Bytes(1000, 3000)));
-        Assert.False(Heap.Holds(3, Bytes(1000, 4)));
-        Assert.False(Heap.Holds(3000, Bytes(999, 3000)));
+            Heap.Put(i, RandomBytes.Of(1000, i));
+        Assert.True(Heap.Holds(3, RandomBytes.Of(1000, 3)));
+        Assert.True(Heap.Holds(3000, RandomBytes.Of(1000, 3000)));
+        Assert.False(Heap.Holds(3, RandomBytes.Of(1000, 4)));
+        Assert.False(Heap.Holds(3000, RandomBytes.Of(999, 3000)));
     }
 
     [Fact]
-    public void Comparing_a_missing_record_is_an_error() => Assert.Throws<InvalidDataException>(() => Heap.Holds(9999, Bytes(1, 1)));
+    public void Comparing_a_missing_record_is_an_error() => Assert.Throws<InvalidDataException>(() => Heap.Holds(9999, RandomBytes.Of(1, 1)));
 
     [Fact]
     public async Task Readers_see_complete_records_while_another_thread_writes_and_frees()
@@ -136,12 +129,12 @@ public abstract class RecordHeapConformance : IDisposable
             {
                 long version = Math.Max(1, Volatile.Read(ref newest) - random.Next(3000));
                 byte[]? read = ReadAsync(Heap, version).GetAwaiter().GetResult();
-                Assert.True(read is null || read.AsSpan().SequenceEqual(Bytes(500, (int)version)));
+                Assert.True(read is null || read.AsSpan().SequenceEqual(RandomBytes.Of(500, (int)version)));
             }
         }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))];
         for (int i = 1; i <= 10_000; i++)
         {
-            Heap.Put(i, Bytes(500, i));
+            Heap.Put(i, RandomBytes.Of(500, i));
             Volatile.Write(ref newest, i);
             if (i > 2000)
                 Heap.Free(i - 2000);
@@ -179,10 +172,10 @@ public sealed class FasterRecordHeapTests : RecordHeapConformance
     public async Task Records_beyond_the_memory_limit_are_on_disk()
     {
         for (int i = 1; i <= 3000; i++)
-            Heap.Put(i, Bytes(1000, i));
+            Heap.Put(i, RandomBytes.Of(1000, i));
         var reader = default(Copy);
         Assert.Equal(RecordRead.OnDisk, Heap.TryRead(1, ref reader));
-        Assert.Equal(Bytes(1000, 1), await Heap.ReadAsync(1, CancellationToken.None));
+        Assert.Equal(RandomBytes.Of(1000, 1), await Heap.ReadAsync(1, CancellationToken.None));
     }
 
     [Fact]
@@ -192,7 +185,7 @@ public sealed class FasterRecordHeapTests : RecordHeapConformance
         using FasterRecordHeap heap = FasterRecordHeap.Open(Path.Combine(directory.Path, "heap"), new RecordHeapOptions(LeastMemoryBytes: 1 << 20, MostMemoryBytes: 64 << 20, PageBytes: 64 << 10));
         const int Records = 20_000;
         for (int i = 1; i <= Records; i++)
-            heap.Put(i, Bytes(1000, i));
+            heap.Put(i, RandomBytes.Of(1000, i));
         var reader = default(Copy);
         Assert.Equal(RecordRead.Found, heap.TryRead(1, ref reader));
         Assert.True(heap.MemoryBytes > Records * 1000);
@@ -200,7 +193,7 @@ public sealed class FasterRecordHeapTests : RecordHeapConformance
         // What is written anew again and again pushes out nothing that lives, as long as compaction follows.
         for (int i = Records + 1; i <= 6 * Records; i++)
         {
-            heap.Put(i, Bytes(1000, i));
+            heap.Put(i, RandomBytes.Of(1000, i));
             heap.Free(i);
             // Of these live bytes compaction is due from 32.0 MB of log on, and 33.0 MB of it stay in memory.
             for (int wait = 0; i % 250 == 0 && heap.LogBytes > 32_300_000; wait++)
@@ -213,7 +206,7 @@ public sealed class FasterRecordHeapTests : RecordHeapConformance
         for (int i = 1; i <= Records; i += 500)
         {
             byte[]? live = heap.TryRead(i, ref reader) == RecordRead.Found ? reader.Bytes : null;
-            Assert.Equal(Bytes(1000, i), live);
+            Assert.Equal(RandomBytes.Of(1000, i), live);
         }
 
         for (int i = 2; i <= Records; i++)
@@ -224,7 +217,7 @@ public sealed class FasterRecordHeapTests : RecordHeapConformance
             await Task.Delay(10);
         }
 
-        Assert.Equal(Bytes(1000, 1), await ReadAsync(heap, 1));
+        Assert.Equal(RandomBytes.Of(1000, 1), await ReadAsync(heap, 1));
     }
 
     [Theory]
@@ -241,7 +234,7 @@ public sealed class FasterRecordHeapTests : RecordHeapConformance
     {
         var heap = (FasterRecordHeap)Heap;
         const int Records = 2000;
-        byte[] record = Bytes(60_000, 1);
+        byte[] record = RandomBytes.Of(60_000, 1);
         for (int i = 1; i <= Records; i++)
         {
             heap.Put(i, record);

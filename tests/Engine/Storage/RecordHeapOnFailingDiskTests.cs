@@ -43,7 +43,7 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
 
         Assert.True(_log.Contains("written again"));
         for (int i = 1; i <= 3000; i++)
-            Assert.Equal(RecordHeapConformance.Bytes(RecordBytes, i), await RecordHeapConformance.ReadAsync(_heap, i));
+            Assert.Equal(RandomBytes.Of(RecordBytes, i), await RecordHeapConformance.ReadAsync(_heap, i));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
     {
         Put(3000);
         _disk.IsUnreadable = true;
-        Task<bool> holds = Task.Run(() => ((IRecordHeap)_heap).Holds(1, RecordHeapConformance.Bytes(RecordBytes, 1)));
+        Task<bool> holds = Task.Run(() => ((IRecordHeap)_heap).Holds(1, RandomBytes.Of(RecordBytes, 1)));
         await _log.UntilAsync($"cannot be read, trying again: path={_disk.FileName}.0");
         _disk.IsUnreadable = false;
         await PassTimeUntilAsync(() => holds.IsCompleted);
@@ -94,7 +94,7 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
 
         Assert.Contains(_disk.FileName, (await Assert.ThrowsAsync<IOException>(() => read)).Message, StringComparison.Ordinal);
         Assert.Contains(_disk.FileName, (await _stuck.Task).Message, StringComparison.Ordinal);
-        Assert.Throws<IOException>(() => ((IRecordHeap)_heap).Holds(2, RecordHeapConformance.Bytes(RecordBytes, 2)));
+        Assert.Throws<IOException>(() => ((IRecordHeap)_heap).Holds(2, RandomBytes.Of(RecordBytes, 2)));
         await Assert.ThrowsAsync<IOException>(async () => await _heap.ReadPartAsync(3, 0, CancellationToken.None));
     }
 
@@ -115,7 +115,7 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
     [InlineData(400, RecordBytes, "does not match its checksum")]
     public async Task A_record_that_the_disk_has_erased_or_changed_is_an_error_and_is_reported(int intactBytes, int length, string reason)
     {
-        _heap.Put(1, RecordHeapConformance.Bytes(length, 1));
+        _heap.Put(1, RandomBytes.Of(length, 1));
         Put(3000, first: 2);
         _disk.IntactBytes = intactBytes;
 
@@ -145,7 +145,7 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
         await PassTimeUntilAsync(() => _heap.LogBytes < CompactedBytes);
 
         for (int i = 1; i <= 10; i++)
-            Assert.Equal(RecordHeapConformance.Bytes(RecordBytes, i), await RecordHeapConformance.ReadAsync(_heap, i));
+            Assert.Equal(RandomBytes.Of(RecordBytes, i), await RecordHeapConformance.ReadAsync(_heap, i));
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
         await PassTimeUntilAsync(() => _heap.LogBytes < CompactedBytes, step: TimeSpan.Zero);
         await PassTimeUntilAsync(() => read.IsCompleted);
 
-        Assert.Equal(RecordHeapConformance.Bytes(RecordBytes, 1), await read);
+        Assert.Equal(RandomBytes.Of(RecordBytes, 1), await read);
     }
 
     private void Free(int first, int last)
@@ -183,7 +183,7 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
     private void Put(int last, int first = 1)
     {
         for (int i = first; i <= last; i++)
-            _heap.Put(i, RecordHeapConformance.Bytes(RecordBytes, i));
+            _heap.Put(i, RandomBytes.Of(RecordBytes, i));
     }
 
     private async Task PassTimeUntilAsync(Func<bool> isDone, TimeSpan? step = null)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Praetor.Tests.Executable.Transparent;
 using Praetor.Tests.Grpc.Proxyless;
 using Praetor.Tests.Support;
 
@@ -10,13 +11,16 @@ namespace Praetor.Tests.Executable.Guides;
 /// </summary>
 public static class GuideTests
 {
-    /// <summary>Some pages have no commands to type. Others need root or Windows: tests/Neighbours and tests/Release run those.</summary>
+    /// <summary>
+    /// Some pages have no commands to type. Others need root or Windows: tests/Neighbours and tests/Release run those.
+    /// .ci/programs runs the program of programs.md.
+    /// </summary>
     public static TheoryData<string> Pages(int part) =>
     [
         .. Directory.EnumerateFiles(Path.Combine(Repository.Top(), "api", "Guides"), "*.md").Order(StringComparer.Ordinal)
             .Where(static path => Path.GetFileName(path)
                 is not ("concepts.md" or "operating.md" or "nomad.md" or "production.md" or "containers.md" or "windows.md"
-                    or "moving.md" or "ansible.md" or "kubernetes.md" or "kubernetes-mesh.md"))
+                    or "moving.md" or "ansible.md" or "kubernetes.md" or "kubernetes-mesh.md" or "programs.md"))
             .Select(Relative).Append("README.md").Where((_, number) => number % 3 == part),
     ];
 
@@ -47,6 +51,8 @@ public static class GuideTests
         string[] missing = [.. GuideShell.Tools.Where(tool => !GuideShell.IsInstalled(tool))];
         Assert.SkipWhen(missing.Length > 0, "needs " + string.Join(' ', missing));
         Assert.SkipWhen(Path.GetFileName(page) == "grpc.md" && !RealClient.HasPython, "needs python3-grpcio");
+        if (Path.GetFileName(page) == "transparent.md")
+            TwoMachines.OrSkip(await NetworkNamespace.TryMakeAsync()).Dispose();
         List<GuideStep> steps = GuideStep.Parse(await File.ReadAllLinesAsync(Path.Combine(Repository.Top(), page)));
         Assert.NotEmpty(steps);
 

@@ -25,23 +25,44 @@ const endpoints = ({ paths }) => Object.entries(paths).flatMap(([path, methods])
 
 const decoded = text => { try { return decodeURIComponent(text); } catch { return text; } };
 
+const PATH_PARAMETER = /\{\w+\}/g;
+
+/** The described path that a typed one fits most exactly, and the values of its parameters. */
+function match(paths, typed) {
+  const valuesIn = name => new RegExp(`^${name.replace(PATH_PARAMETER, '(.*?)')}$`, 's').exec(`/v1/${typed}`)?.slice(1);
+  const fixedLength = name => name.replace(PATH_PARAMETER, '').length;
+  // The path of a folder of keys is left out: that of a key has all its parameters, and more.
+  const fitting = Object.keys(paths).filter(name => !name.endsWith('/') && valuesIn(name));
+  const [name] = fitting.sort((a, b) => fixedLength(b) - fixedLength(a) || a.length - b.length);
+  return { name, values: name && valuesIn(name) };
+}
+
 /** The parameters of the endpoint that the path leads to. The path is the only place of their values, so it can still be typed. */
 function parameters({ paths, components }, redraw) {
-  const [, path, search] = /^([^?]*)\??(.*)$/s.exec(state.path), query = new URLSearchParams(search), startOf = name => name.replace(/^\/v1\/|\{rest\}$/g, '');
-  const name = paths[`/v1/${path}`] ? `/v1/${path}` : Object.keys(paths).filter(each => each.endsWith('}') && path.startsWith(startOf(each))).sort((a, b) => b.length - a.length)[0];
+  const [, path, search] = /^([^?]*)\??(.*)$/s.exec(state.path), query = new URLSearchParams(search);
+  const { name, values } = match(paths, path);
   const operation = paths[name]?.[state.method.toLowerCase()];
   if (!operation) return '';
   const write = next => { state.path = query.size ? `${next}?${query}` : next; redraw(); };
   const set = (key, value) => { if (value) query.set(key, value === true ? '' : value); else query.delete(key); write(path); };
-  function field({ name: key, in: where, description: meaning, schema }) {
+  function setInPath(at, text) {
+    const parts = values.with(at, inPath(text));
+    write(name.replace('/v1/', '').replace(PATH_PARAMETER, () => parts.shift()));
+  }
+  function field({ name: key, in: where, description: meaning, schema }, at) {
     const help = html` <span class="dim">${meaning}</span>`;
-    if (where === 'path') return html`<label>Name in the path<input .value=${decoded(path.slice(startOf(name).length))} @input=${event => write(startOf(name) + inPath(event.target.value))}>${help}</label>`;
-    const toggle = event => set(key, event.target.checked && (schema.const ?? 'true'));
-    return schema.type === 'boolean'
+    if (where === 'path') {
+      const input = html`<input .value=${decoded(values[at])} @input=${event => setInPath(at, event.target.value)}>`;
+      return html`<label>${key === 'kind' ? 'Kind' : 'Name'} in the path${input}${help}</label>`;
+    }
+    const isFlag = schema.enum?.[0] === 'true';
+    const toggle = event => set(key, event.target.checked && (isFlag || 'true'));
+    return isFlag || schema.type === 'boolean'
       ? html`<label><input type="checkbox" .checked=${query.has(key)} @change=${toggle}>${key}${help}</label>`
       : html`<label>${key}<input .value=${query.get(key) ?? ''} @input=${event => set(key, event.target.value)}>${help}</label>`;
   }
-  return html`<div class="fields">${[...paths[name].parameters ?? [], ...operation.parameters ?? []].map(each => field(each.$ref ? components.parameters[each.$ref.split('/').at(-1)] : each))}</div>`;
+  const resolved = each => each.$ref ? components.parameters[each.$ref.split('/').at(-1)] : each;
+  return html`<div class="fields">${[...paths[name].parameters ?? [], ...operation.parameters ?? []].map(resolved).map(field)}</div>`;
 }
 
 export const page = {
@@ -57,6 +78,6 @@ export const page = {
         ${answer ? html`<p>Status <b class=${answer.status < 400 && answer.status ? 'ok' : 'bad'}>${answer.status}</b> after ${answer.time.toFixed(0)} ms${answer.index ? `, index ${answer.index}` : ''}${answer.isFiltered ? ', some entries are hidden from your token' : ''}</p><pre class="output" tabindex="0">${answer.text}</pre>` : ''}</section>
       <section class="card"><div class="title"><h2>Endpoints</h2><input type="search" aria-label="Find an endpoint" placeholder="Find an endpoint" @input=${event => { state.filter = event.target.value.toLowerCase(); place.redraw(); }}></div>
         ${description.view('the description', found => [...Map.groupBy(endpoints(found).filter(each => `${each.method} ${each.path} ${each.text}`.toLowerCase().includes(state.filter)), each => each.room)].map(([room, all]) => html`<h3>${room}</h3><ul class="list">${all.map(each => html`<li><span class="tag method">${each.method}</span>
-          <a href="#" @click=${event => { event.preventDefault(); Object.assign(state, { method: each.method, path: each.path.replace('{rest}', ''), answer: null }); place.redraw(); document.getElementById('main').scrollTop = 0; }}>${each.path}</a> <span class="why">${each.text}</span></li>`)}</ul>`))}</section>`;
+          <a href="#" @click=${event => { event.preventDefault(); Object.assign(state, { method: each.method, path: each.path.replace(PATH_PARAMETER, ''), answer: null }); place.redraw(); document.getElementById('main').scrollTop = 0; }}>${each.path}</a> <span class="why">${each.text}</span></li>`)}</ul>`))}</section>`;
   },
 };

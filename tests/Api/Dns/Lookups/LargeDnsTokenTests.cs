@@ -10,7 +10,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Runtime.Acl;
-using Praetor.Tests.Runtime.Acl;
+using Praetor.Tests.Acl;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Dns.Lookups;
@@ -29,7 +29,7 @@ public sealed class LargeDnsTokenTests
     {
         _callers = new StateCallers(_world.Root, "dc1", allowsByDefault: false, _world.Time);
         SetToken("small", Reads);
-        SetToken("large", Reads + LargeTokenTests.Rules("dns", 1000));
+        SetToken("large", Reads + TestRights.ManyRules("dns", 1000));
     }
 
     [Theory]

@@ -19,9 +19,9 @@ public sealed class RightsSimulationTests
     public void A_denied_call_never_passes_an_allowed_one_arrives_and_a_deny_holds_on_every_connection(Faults startsWith)
     {
         Dictionary<string, int> counts = [];
-        int seeds = ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
+        int seeds = TestRun.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
 
-        foreach (int seed in Enumerable.Range(ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), seeds))
+        foreach (int seed in Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), seeds))
             new RightsScenario(seed, Faults.None, counts) { StartsWith = startsWith }.Run();
 
         TestContext.Current.TestOutputHelper?.WriteLine(string.Join(", ", counts));

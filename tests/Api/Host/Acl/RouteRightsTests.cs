@@ -238,8 +238,8 @@ public sealed class RouteRightsTests
                 wrong.Add($"{route}: has no row in this test");
             else if (await FaultAsync(agent, row, ids) is { } fault)
                 wrong.Add($"{route}: {fault}");
-            else if (!IsDescribed(route, row[3]))
-                wrong.Add($"{route}: tests/Api/Manual/operations.txt states other rights than {row[3]}");
+            else if (!IsDescribed(route.Replace(ApiContract.Rest, row[1], StringComparison.Ordinal), row[3]))
+                wrong.Add($"{route}: api/Manual/Generator/operations.txt states other rights than {row[3]}");
         }
 
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
@@ -274,8 +274,7 @@ public sealed class RouteRightsTests
     }
 
     private static async Task<string[]> RoutesAsync(GuardedAgent agent) =>
-        [.. (await agent.Server.JsonAsync("/v1/openapi.json")).GetProperty("paths").EnumerateObject().SelectMany(static path =>
-            path.Value.EnumerateObject().Where(static operation => operation.Name != "parameters").Select(operation => $"{operation.Name.ToUpperInvariant()} {path.Name}"))];
+        [.. ApiContract.RoutesOf(await agent.Server.JsonAsync("/v1/openapi.json")).Select(static route => $"{route.Method} {route.Path}")];
 
     /// <summary>What is wrong with an answer; null if nothing is.</summary>
     private static async Task<string?> FaultAsync(GuardedAgent agent, string[] row, Dictionary<string, string> ids)
@@ -295,7 +294,7 @@ public sealed class RouteRightsTests
     /// <summary>The OpenAPI document must name the right that a refusal names, and none for a route that answers without a token.</summary>
     private static bool IsDescribed(string route, string answer)
     {
-        JsonElement operation = ApiContract.Find(route.Split(' ')[0], route.Split(' ')[1])!.Value.Operation;
+        JsonElement operation = ApiContract.Find(route.Split(' ')[0], route.Split(' ')[1])!.Description;
         string[] rights = [.. ApiContract.Values(operation, "security").SelectMany(static each => ApiContract.Values(each, "token"))
             .Select(static right => right.GetString()!)];
         return answer.Split(' ')[0] switch

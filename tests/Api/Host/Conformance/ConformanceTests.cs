@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Praetor.Tests.Manual;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Host.Conformance;
@@ -73,20 +74,18 @@ public sealed partial class ConformanceTests
     public async Task No_endpoint_is_missing_from_the_table()
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
-        JsonElement paths = (await cluster.Agents[0].JsonAsync("/v1/openapi.json")).GetProperty("paths");
+        JsonElement document = await cluster.Agents[0].JsonAsync("/v1/openapi.json");
         var tabled = Rows.Where(static row => row.Status is 200 or 404 or 401 or 409 or 503 or 500)
             .Select(static row => (row.Method, Path: row.Target.Split('?')[0])).ToList();
 
         var missing = new List<string>();
-        foreach (JsonProperty path in paths.EnumerateObject())
+        foreach ((string method, string path) in ApiContract.RoutesOf(document))
         {
-            string prefix = path.Name.Replace("{rest}", "", StringComparison.Ordinal);
-            foreach (string method in path.Value.EnumerateObject().Select(static operation => operation.Name.ToUpperInvariant()).Where(static name => name != "PARAMETERS"))
-            {
-                bool isThere = tabled.Any(row => row.Method == method && (prefix.EndsWith('/') ? row.Path.StartsWith(prefix, StringComparison.Ordinal) : row.Path == prefix));
-                if (!isThere && !s_elsewhere.Contains($"{method} {prefix}"))
-                    missing.Add($"{method} {path.Name}");
-            }
+            string prefix = path.Replace(ApiContract.Rest, "", StringComparison.Ordinal);
+            bool isThere = tabled.Any(row => row.Method == method
+                && (prefix.EndsWith('/') ? row.Path.StartsWith(prefix, StringComparison.Ordinal) : row.Path == prefix));
+            if (!isThere && !s_elsewhere.Contains($"{method} {prefix}"))
+                missing.Add($"{method} {path}");
         }
 
         Assert.Empty(missing);

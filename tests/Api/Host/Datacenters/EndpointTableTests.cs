@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Praetor.Tests.Manual;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Host.Datacenters;
@@ -26,8 +27,8 @@ public sealed class EndpointTableTests
         await using (await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc3", server.Address)))
             await server.UntilAsync(async () => (await server.GetAsync("/v1/status/leader?dc=dc3")).Status == 200, "dc3");
         await server.UntilAsync(async () => (await server.GetAsync("/v1/agent/members?wan=1")).Body.Contains("\"Status\":4", StringComparison.Ordinal), "failure of dc3");
-        string[] routes = [.. (await server.JsonAsync("/v1/openapi.json")).GetProperty("paths").EnumerateObject()
-            .SelectMany(static path => path.Value.EnumerateObject().Select(method => $"{method.Name.ToUpperInvariant()} {path.Name}")).Where(static route => !Regex.IsMatch(route, $"^PARAMETERS|{NotAsked}"))];
+        string[] routes = [.. ApiContract.RoutesOf(await server.JsonAsync("/v1/openapi.json"))
+            .Select(static route => $"{route.Method} {route.Path}").Where(static route => !Regex.IsMatch(route, NotAsked))];
         var wrong = new List<string>();
 
         foreach ((HostedAgent agent, string route) in near.Agents.SelectMany(agent => routes.Select(route => (agent, route))))

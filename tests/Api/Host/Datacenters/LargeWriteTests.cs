@@ -9,7 +9,7 @@ namespace Praetor.Tests.Host.Datacenters;
 public sealed class LargeWriteTests(LargeWriteTests.Agents agents) : IClassFixture<LargeWriteTests.Agents>
 {
     /// <summary>Longer than a log entry may be.</summary>
-    private static readonly byte[] s_value = RecordHeapConformance.Bytes(8_500_000, 1);
+    private static readonly byte[] s_value = RandomBytes.Of(8_500_000, 1);
 
     [Theory]
     [InlineData(0, "dc1")]

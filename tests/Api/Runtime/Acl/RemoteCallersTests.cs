@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Acl;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Acl;
+using Praetor.Tests.Acl;
 using Praetor.Tests.Agent;
 using Praetor.Tests.Support;
 
@@ -211,7 +212,7 @@ public class RemoteCallersTests
         var callers = new RemoteCallers(AskAsync, options, _time, NullLogger.Instance) { MaxBytes = 300_000 };
         for (int i = 0; i < 20; i++)
         {
-            var policy = new AclPolicyRecord { Rules = LargeTokenTests.Rules(isShared ? "all" : $"own{i}") };
+            var policy = new AclPolicyRecord { Rules = TestRights.ManyRules(isShared ? "all" : $"own{i}") };
             _answer = new TokenAnswer(new ResolvedToken("accessor", null, [policy]));
             await ResolveAsync(callers, $"secret{i}");
             _time.Advance(TimeSpan.FromMilliseconds(1));

@@ -5,6 +5,7 @@ using Praetor.Core.State.Acl;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Views;
+using Praetor.Tests.Acl;
 using Praetor.Tests.State;
 
 namespace Praetor.Tests.Runtime.Acl;
@@ -14,14 +15,11 @@ public class LargeTokenTests
 {
     private readonly StateHarness _state = new();
 
-    internal static string Rules(string prefix, int count = 200) =>
-        string.Concat(Enumerable.Range(0, count).Select(number => $$"""key_prefix "{{prefix}}/{{number}}/" { policy = "read" } """));
-
     [Fact]
     public async Task A_large_token_is_not_compiled_on_the_thread_that_asks()
     {
         StateCallers callers = Callers();
-        SetPolicy("large", Rules("thread", 2000));
+        SetPolicy("large", TestRights.ManyRules("thread", 2000));
         SetToken("s", "large");
 
         long before = GC.GetAllocatedBytesForCurrentThread();
@@ -37,7 +35,7 @@ public class LargeTokenTests
     public void Tokens_with_identities_of_their_own_share_the_rules_and_the_table_of_a_policy()
     {
         StateCallers callers = Callers();
-        SetPolicy("large", Rules("shared", 2000));
+        SetPolicy("large", TestRights.ManyRules("shared", 2000));
         SetToken("web", "large");
         SetToken("db", "large");
         Authorizer web = callers.CallerOf("web")!.Authorizer, db = callers.CallerOf("db")!.Authorizer;
@@ -53,7 +51,7 @@ public class LargeTokenTests
     public void A_table_is_not_shared_between_other_policies_or_defaults()
     {
         AclPolicy Policy(string rules) => new AclPolicyRecord { Rules = rules }.Compile();
-        AclPolicy large = Policy(Rules("table")), deny = Policy("""key_prefix "table/7/" { policy = "deny" }""");
+        AclPolicy large = Policy(TestRights.ManyRules("table")), deny = Policy("""key_prefix "table/7/" { policy = "deny" }""");
         Authorizer[] all = [new([large], false), new([large, deny], false), new([large], true)];
 
         Assert.Equal([true, false, true], all.Select(static rights => rights.KeyRead("table/7/a"u8)));
@@ -64,10 +62,10 @@ public class LargeTokenTests
     public async Task A_large_token_has_the_new_rules_of_its_policy_at_once()
     {
         StateCallers callers = Callers();
-        SetPolicy("large", Rules("before"));
+        SetPolicy("large", TestRights.ManyRules("before"));
         SetToken("s", "large");
         await callers.ResolveAsync("s", TestContext.Current.CancellationToken);
-        SetPolicy("large", Rules("after"), AclWrite.Update);
+        SetPolicy("large", TestRights.ManyRules("after"), AclWrite.Update);
 
         Authorizer rights = (await callers.ResolveAsync("s", TestContext.Current.CancellationToken)).Authorizer;
 
@@ -83,7 +81,7 @@ public class LargeTokenTests
         string[] names = ["a", "b", "c", "d", "e"];
         foreach (string name in names)
         {
-            SetPolicy(name, Rules(name));
+            SetPolicy(name, TestRights.ManyRules(name));
             SetToken(name, name);
         }
 
@@ -97,7 +95,7 @@ public class LargeTokenTests
     [InlineData(7000, false)]
     public void A_very_large_token_gets_no_views(int rules, bool hasViews)
     {
-        SetPolicy("large", Rules("views", rules));
+        SetPolicy("large", TestRights.ManyRules("views", rules));
         SetToken("s", "large");
 
         Assert.Equal(hasViews, new TokenRights(Callers(), allowsByDefault: false, needsListRight: false).Of("s") is not null);
@@ -107,7 +105,7 @@ public class LargeTokenTests
     public async Task Requests_share_the_compiling_of_equal_policies_and_others_are_refused_while_the_queue_is_full()
     {
         var callers = new StateCallers(() => _state.Root, "dc1", allowsByDefault: false, TimeProvider.System) { MaxWaitingBytes = 0 };
-        AclPolicyRecord[] one = [new() { Id = "a", Rules = Rules("a") }], other = [new() { Id = "b", Rules = Rules("b") }];
+        AclPolicyRecord[] one = [new() { Id = "a", Rules = TestRights.ManyRules("a") }], other = [new() { Id = "b", Rules = TestRights.ManyRules("b") }];
         Task first, second, refused;
 
         // No compiling can end while the gate is held.

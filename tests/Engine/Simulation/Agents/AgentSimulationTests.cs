@@ -12,9 +12,9 @@ public sealed class AgentSimulationTests
     [Fact]
     public async Task The_catalog_follows_the_checks_or_the_doctor_names_the_difference()
     {
-        int first = ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), count = ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", 40);
+        int first = TestRun.Setting("PRAETOR_SIM_FROM", 1), count = TestRun.Setting("PRAETOR_SIM_SEEDS", 40);
         ITestOutputHelper? output = TestContext.Current.TestOutputHelper;
-        Action<string>? trace = ClusterSimulationTests.Setting("PRAETOR_SIM_TRACE", 0) == 1 ? line => output?.WriteLine(line) : null;
+        Action<string>? trace = TestRun.Setting("PRAETOR_SIM_TRACE", 0) == 1 ? line => output?.WriteLine(line) : null;
 
         AgentTally total = await RunAsync(first, count, trace: trace);
 

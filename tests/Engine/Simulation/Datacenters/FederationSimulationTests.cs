@@ -6,7 +6,7 @@ public sealed class FederationSimulationTests
     [Fact]
     public void Datacenters_lose_no_write_delete_nothing_that_the_primary_has_and_converge()
     {
-        FederationTally[] runs = [.. Enumerable.Range(ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", 30))
+        FederationTally[] runs = [.. Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), TestRun.Setting("PRAETOR_SIM_SEEDS", 30))
             .Select(static seed => new SimulatedFederation(seed).Run())];
 
         var total = new FederationTally(runs.Sum(static run => run.Writes), runs.Sum(static run => run.Copies), runs.Sum(static run => run.Cuts), runs.Sum(static run => run.Leaders));

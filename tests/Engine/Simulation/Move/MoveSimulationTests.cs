@@ -9,13 +9,13 @@ public sealed class MoveSimulationTests
     [Fact]
     public void A_switch_loses_no_write_has_one_outcome_and_ends_its_hold()
     {
-        int seeds = ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
+        int seeds = TestRun.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
         string[] steps = ["Copying", "Saving", "Holding", "Fencing", "Confirm", "Copy", "Ready", "Switched"];
         HashSet<string> missing = [.. Enum.GetNames<MoveFault>().SelectMany(fault => steps.Select(step => $"{fault} at {step}"))];
         missing.UnionWith(["Consul elects", "Consul removes a voter", "Consul changes a non-voter"]);
         missing.UnionWith(["the survivor renews", "the survivor confirms a session", "a holder gives up"]);
 
-        foreach (int seed in Enumerable.Range(ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), seeds))
+        foreach (int seed in Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), seeds))
             missing.ExceptWith(new MoveScenario(seed).Run().Events);
 
         Assert.True(seeds < UsualSeeds || missing.Count == 0, $"never happened: {string.Join(", ", missing)}");

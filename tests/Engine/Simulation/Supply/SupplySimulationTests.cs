@@ -8,7 +8,7 @@ public sealed class SupplySimulationTests
     private const int UsualSeeds = 120;
 
     private static IEnumerable<int> Seeds => Enumerable.Range(
-        ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", UsualSeeds));
+        TestRun.Setting("PRAETOR_SIM_FROM", 1), TestRun.Setting("PRAETOR_SIM_SEEDS", UsualSeeds));
 
     [Fact]
     public void A_deny_always_arrives_and_no_failure_takes_endpoints_away() => Run(Seeds, SupplySabotage.None, isFar: false);

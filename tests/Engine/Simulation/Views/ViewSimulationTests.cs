@@ -10,10 +10,10 @@ public sealed class ViewSimulationTests
     [Fact]
     public void Views_of_every_kind_equal_the_state_of_their_server()
     {
-        int seeds = ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
+        int seeds = TestRun.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
         Dictionary<string, int> counts = [];
 
-        foreach (int seed in Enumerable.Range(ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), seeds))
+        foreach (int seed in Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), seeds))
             new ViewScenario(seed, ViewSabotage.None, counts).Run();
 
         TestContext.Current.TestOutputHelper?.WriteLine(string.Join(", ", counts));

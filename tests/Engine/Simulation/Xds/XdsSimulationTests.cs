@@ -10,7 +10,7 @@ public sealed class XdsSimulationTests
     private static readonly int[] s_seeds =
     [
         .. Enumerable.Range(
-            ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", UsualSeeds)),
+            TestRun.Setting("PRAETOR_SIM_FROM", 1), TestRun.Setting("PRAETOR_SIM_SEEDS", UsualSeeds)),
     ];
 
     [Theory]

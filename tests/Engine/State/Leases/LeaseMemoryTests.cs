@@ -11,7 +11,7 @@ namespace Praetor.Tests.State.Leases;
 /// <summary>The memory of leases. PRAETOR_LEASES sets their number.</summary>
 public sealed class LeaseMemoryTests
 {
-    private readonly int _count = ClusterSimulationTests.Setting("PRAETOR_LEASES", 3000);
+    private readonly int _count = TestRun.Setting("PRAETOR_LEASES", 3000);
 
     [Theory]
     [InlineData(false)]

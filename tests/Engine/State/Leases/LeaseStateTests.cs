@@ -147,7 +147,7 @@ public sealed class LeaseStateTests
         pieces.Check();
 
         StateHarness saved = _state;
-        RestoreTests.Restore(_state = new StateHarness(), saved);
+        RestoreSteps.Restore(_state = new StateHarness(), saved);
 
         Assert.Equal((FeatureLevel.Leases, 203), (pieces.Level, _state.Root.Leases.Count));
         Assert.Equal("", LeftAfter(0, TtlMs));
@@ -160,7 +160,7 @@ public sealed class LeaseStateTests
         Look(0);
         ExpireLeases decided = Look(TtlMs)!;
 
-        RestoreTests.Restore(_state, Restored(new MemoryStream(_state.Snapshot()), new MemoryRecordHeap()));
+        RestoreSteps.Restore(_state, Restored(new MemoryStream(_state.Snapshot()), new MemoryRecordHeap()));
         _state.Apply(decided.Encode());
 
         Assert.Equal("key host made web", LeftAfter(TtlMs, (2 * TtlMs) - 1));

@@ -14,7 +14,7 @@ public class CatalogModelTests
 {
     private const int Steps = 500;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", 3))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestRun.Setting("PRAETOR_SIM_SEEDS", 3))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

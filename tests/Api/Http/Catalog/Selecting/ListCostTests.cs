@@ -46,7 +46,7 @@ public class ListCostTests
     public void Only_the_rows_of_the_answer_are_decoded(string list, string parameters, string rules, int rows)
     {
         Fill(Nodes);
-        Ask(list, parameters, rules.Length == 0 ? Authorizer.Everything : AuthorizerTests.Of(rules, allowsByDefault: false));
+        Ask(list, parameters, rules.Length == 0 ? Authorizer.Everything : TestRights.Of(rules, allowsByDefault: false));
         Assert.Equal(rows, _decoded);
     }
 
@@ -74,7 +74,7 @@ public class ListCostTests
     public void A_limited_token_from_which_nothing_is_hidden_also_uses_the_index()
     {
         const string Rules = """node_prefix "" { policy = "read" } service "absent" { policy = "deny" }""";
-        Authorizer rights = AuthorizerTests.Of(Rules, allowsByDefault: true);
+        Authorizer rights = TestRights.Of(Rules, allowsByDefault: true);
         Fill(Nodes);
         Assert.InRange(ReadsOf(() => Ask("any", "filter=ServiceName==s7", rights)), 1, 10);
     }
@@ -83,7 +83,7 @@ public class ListCostTests
     public void A_hidden_row_that_the_index_skips_is_reported_and_searched_for_only_once()
     {
         Fill(Nodes);
-        Authorizer rights = AuthorizerTests.Of("""service "s99" { policy = "deny" }""", allowsByDefault: true);
+        Authorizer rights = TestRights.Of("""service "s99" { policy = "deny" }""", allowsByDefault: true);
         Assert.True(Ask("any", "filter=ServiceName==s7", rights).Viewer!.HasHidden);
         Assert.InRange(ReadsOf(() => Assert.True(Ask("any", "filter=ServiceName==s8", rights).Viewer!.HasHidden)), 1, 3);
     }
@@ -93,7 +93,7 @@ public class ListCostTests
     {
         Fill(Nodes / 10);
         _state.Register(Node("bare") with { Service = Service("web") });
-        Authorizer rights = AuthorizerTests.Of("""node "bare" { policy = "deny" }""", allowsByDefault: true);
+        Authorizer rights = TestRights.Of("""node "bare" { policy = "deny" }""", allowsByDefault: true);
         Assert.True(Ask("checks", "filter=Node==n7", rights).Viewer!.HasHidden);
     }
 

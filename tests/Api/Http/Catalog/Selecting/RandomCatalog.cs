@@ -36,7 +36,7 @@ internal sealed class RandomCatalog(Random random)
         IEnumerable<string> rules = Enumerable.Range(0, random.Next(1, 4)).Select(_ =>
             $"{random.Of("node", "service")}{random.Of("", "_prefix")} \"{random.Of("", "a", "A", "b", "B", "\u03c3", "none")}\" "
             + $"{{ policy = \"{random.Of("read", "deny")}\" }}");
-        return AuthorizerTests.Of(string.Join('|', rules), allowsByDefault: random.Next(5) > 0);
+        return TestRights.Of(string.Join('|', rules), allowsByDefault: random.Next(5) > 0);
     }
 
     public void Change()

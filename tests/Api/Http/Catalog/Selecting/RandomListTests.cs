@@ -20,8 +20,8 @@ public class RandomListTests
     [Fact]
     public void Selected_lists_equal_those_of_the_plain_way()
     {
-        int first = ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1);
-        foreach (int seed in Enumerable.Range(first, ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", 5)))
+        int first = TestRun.Setting("PRAETOR_SIM_FROM", 1);
+        foreach (int seed in Enumerable.Range(first, TestRun.Setting("PRAETOR_SIM_SEEDS", 5)))
         {
             var random = new Random(seed);
             var catalog = new RandomCatalog(random);

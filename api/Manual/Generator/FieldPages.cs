@@ -1,0 +1,109 @@
+using System.Text.Json.Nodes;
+using Praetor.Api.Config.Schema;
+using Praetor.Core.Mesh.Entries;
+
+namespace Praetor.Api.Manual.Generator;
+
+/// <summary>Makes the pages with the fields of a service, of a check, and of each kind of config entry, and their index.</summary>
+internal static class FieldPages
+{
+    public const string Folder = "api/Manual/fields";
+
+    /// <summary>The folder with an example for each page. A test sends each of them to an agent.</summary>
+    public const string Examples = $"{Checkout.OwnFolder}/Examples";
+
+    private const string Registering = """
+        Put it into a file of the agent's configuration directory, or give the file to `praetor services register`. The column "field"
+        has the names for the HTTP API, and "in a file" those for HCL and JSON files.
+        """;
+
+    /// <summary>Returns the text of each page, by the name of its file.</summary>
+    public static Dictionary<string, string> Of(JsonObject schemas)
+    {
+        var summaries = new Summaries();
+        Dictionary<string, string> purposes = EntryKinds.All
+            .ToDictionary(static kind => kind.Name, kind => summaries.Of(RecordSchemas.TypeOf(kind))!);
+        Dictionary<string, string> pages = new()
+        {
+            ["README.md"] = Index(purposes),
+            ["service.md"] = Service(schemas["ServiceDefinition"]!.AsObject()),
+            ["check.md"] = Check(schemas["CheckDefinition"]!.AsObject()),
+        };
+        foreach (EntryKind kind in EntryKinds.All)
+            pages[$"{kind.Name}.md"] = Entry(kind.Name, purposes[kind.Name], schemas[RecordSchemas.TypeOf(kind).Name]!.AsObject());
+        return pages;
+    }
+
+    private static string Index(Dictionary<string, string> purposes)
+    {
+        var page = new Markdown();
+        page.Block("# Fields");
+        page.Paragraph("These pages list every field with its type, its default and its meaning, and begin with an example.");
+        page.List(["[A service](service.md), with its sidecar and upstreams", "[A health check](check.md)"]);
+        page.Block("## Config entries");
+        page.Paragraph("""
+            Config entries are the settings of the service mesh. The servers store them, and every proxy follows them. Write one with
+            `praetor config write FILE`, in HCL or JSON, or with `PUT /v1/config`. In a file, a name may also be spelled in lower case
+            with underscores: `ConnectTimeout` or `connect_timeout`.
+            """);
+        page.Table("kind | purpose", purposes.OrderBy(static each => each.Key, StringComparer.Ordinal)
+            .Select(static each => $"[{each.Key}]({each.Key}.md) | {each.Value.Split(". ")[0].TrimEnd('.')}."));
+        page.Block("## Types");
+        page.Table("type | how to write it",
+        [
+            "duration | a text such as `\"500ms\"`, `\"10s\"` or `\"1h30m\"`. Some answers show a number of nanoseconds instead",
+            "time | a text such as `\"2030-01-31T12:00:00Z\"`",
+            "block | in HCL `Name { ... }`, and in JSON an object",
+            "list | in HCL `Name = [...]`, and in JSON an array",
+            "map | a block whose keys you choose",
+        ]);
+        page.Paragraph("A field without a default is empty, zero or false unless you set it.");
+        return page.ToString();
+    }
+
+    private static string Service(JsonObject schema)
+    {
+        Markdown page = Begin("Fields of a service", """
+            A service definition tells the agent on a host about one instance of a service there. `PUT /v1/agent/service/register` takes
+            these fields, and [the guide](../../Guides/services.md) shows how to use them.
+            """, "service", Registering);
+        new FieldTables(page).Add(schema, AgentSchema.Root.Find("service")!.Block);
+        return page.ToString();
+    }
+
+    private static string Check(JsonObject schema)
+    {
+        Markdown page = Begin("Fields of a health check", """
+            A check tells the agent how to find out whether a service or its node works. It stands inside a [service](service.md), or by
+            itself. `PUT /v1/agent/check/register` takes these fields, and [the guide](../../Guides/checks.md) shows each kind of check.
+            """, "check", Registering);
+        new FieldTables(page).Add(schema, AgentSchema.Root.Find("check")!.Block);
+        return page.ToString();
+    }
+
+    private static string Entry(string kind, string purpose, JsonObject schema)
+    {
+        Markdown page = Begin(kind, purpose, kind, "Write it with `praetor config write FILE`.");
+        new FieldTables(page).Add(schema, inFiles: null);
+        return page.ToString();
+    }
+
+    /// <summary>Begins a page with its example. A kind that only the servers write has none.</summary>
+    private static Markdown Begin(string title, string purpose, string example, string use)
+    {
+        var page = new Markdown();
+        page.Block($"# {title}");
+        page.Paragraph(purpose);
+        string file = Checkout.PathOf($"{Examples}/{example}.hcl");
+        if (File.Exists(file))
+        {
+            page.Block("## Example");
+            page.Block($"```hcl\n{File.ReadAllText(file).TrimEnd()}\n```");
+            page.Paragraph(use);
+        }
+
+        page.Block("## Fields");
+        page.Paragraph("[The index](README.md#types) explains the types.");
+        return page;
+    }
+}

@@ -1,0 +1,31 @@
+namespace Praetor.Api.Manual.Generator;
+
+/// <summary>Renews the generated files of the manual in the checkout that it was built from.</summary>
+internal static class Program
+{
+    private static async Task<int> Main()
+    {
+        try
+        {
+            foreach ((string path, string text) in await GeneratedFiles.AllAsync())
+                Renew(path, text);
+            return 0;
+        }
+        catch (FormatException mistakes)
+        {
+            await Console.Error.WriteLineAsync(mistakes.Message);
+            return 1;
+        }
+    }
+
+    /// <summary>Writes a file unless it is current: a new time of openapi.json would have the program compiled again.</summary>
+    private static void Renew(string pathFromTop, string text)
+    {
+        string path = Checkout.PathOf(pathFromTop);
+        if (File.Exists(path) && File.ReadAllText(path) == text)
+            return;
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, text);
+        Console.WriteLine($"renewed {pathFromTop}");
+    }
+}
