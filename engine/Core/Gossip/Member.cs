@@ -22,19 +22,26 @@ public enum MemberStatus
 /// <summary>One member of a gossip pool. Immutable. Tags are sorted by key (ordinal).</summary>
 public sealed record Member
 {
-    /// <summary>Node name; <c>node.dc</c> in the WAN pool.</summary>
+    /// <summary>The name of the member's node. In the WAN pool, a dot and the name of its datacenter follow.</summary>
     public required string Name { get; init; }
 
-    /// <summary>IP address.</summary>
+    /// <summary>The IP address at which other members reach it.</summary>
     public required string Addr { get; init; }
 
-    /// <summary>Gossip port.</summary>
+    /// <summary>The port at which it takes part in gossip.</summary>
     public int Port { get; init; }
 
-    /// <summary>Role, datacenter, versions and ports (gossip-raft 3.1).</summary>
+    /// <summary>
+    /// What the member announces about itself, such as its datacenter in <c>dc</c>, its node ID in <c>id</c>, and its versions and ports.
+    /// The tag <c>role</c> is <c>consul</c> for a server and <c>node</c> for a client agent.
+    /// </summary>
+    /// <remarks>See (gossip-raft 3.1).</remarks>
     public IReadOnlyDictionary<string, string> Tags { get; init; } = new SortedList<string, string>(StringComparer.Ordinal);
 
-    /// <summary>Current status.</summary>
+    /// <summary>
+    /// The state of the member: <c>1</c> is alive, <c>2</c> leaving, <c>3</c> left, <c>4</c> failed and <c>0</c> unknown. Members that have
+    /// left or failed stay in the list for a while.
+    /// </summary>
     public MemberStatus Status { get; init; }
 
     /// <summary>True unless the member has failed or left.</summary>
@@ -43,21 +50,21 @@ public sealed record Member
     /// <summary>The node id; empty if missing.</summary>
     public string Id => Tags.GetValueOrDefault("id", "");
 
-    /// <summary>Lowest supported version of the gossip protocol.</summary>
+    /// <summary>The lowest version of the gossip protocol that the member supports.</summary>
     public int ProtocolMin { get; init; } = 1;
 
-    /// <summary>Highest supported version of the gossip protocol.</summary>
+    /// <summary>The highest version of the gossip protocol that the member supports.</summary>
     public int ProtocolMax { get; init; } = 5;
 
-    /// <summary>Gossip protocol version in use.</summary>
+    /// <summary>The version of the gossip protocol that the member uses.</summary>
     public int ProtocolCur { get; init; } = 2;
 
-    /// <summary>Lowest supported version of the membership protocol.</summary>
+    /// <summary>The lowest version of the membership protocol, which runs on top of gossip, that the member supports.</summary>
     public int DelegateMin { get; init; } = 2;
 
-    /// <summary>Highest supported version of the membership protocol.</summary>
+    /// <summary>The highest version of the membership protocol that the member supports.</summary>
     public int DelegateMax { get; init; } = 5;
 
-    /// <summary>Membership protocol version in use.</summary>
+    /// <summary>The version of the membership protocol that the member uses.</summary>
     public int DelegateCur { get; init; } = 4;
 }

@@ -17,34 +17,39 @@ public sealed class DiscoveryChain : IEquatable<DiscoveryChain>
     /// <summary>The only namespace and the only partition.</summary>
     internal const string Default = "default";
 
-    /// <summary>The service that is called.</summary>
+    /// <summary>The service whose calls the chain describes.</summary>
     public required string Service { get; init; }
 
-    /// <summary>Datacenter of the caller.</summary>
+    /// <summary>The datacenter of the callers that the chain was compiled for.</summary>
     public required string Datacenter { get; init; }
 
-    /// <summary>Identifies the overrides that had an effect; empty if none had.</summary>
+    /// <summary>Identifies the overrides of the request that changed the chain. It is left out if none did.</summary>
     public string CustomizationHash { get; init; } = "";
 
-    /// <summary>True if no entry changes the way to the service: one target, its own instances.</summary>
+    /// <summary>
+    /// True if no router, splitter or resolver changes the way to the service, so that calls go straight to its own instances.
+    /// </summary>
     public bool IsDefault { get; init; }
 
-    /// <summary>tcp, http, http2 or grpc.</summary>
+    /// <summary>The protocol of all services in the chain: <c>tcp</c>, <c>http</c>, <c>http2</c> or <c>grpc</c>.</summary>
     public required string Protocol { get; init; }
 
-    /// <summary>Pairs of the service-defaults entry; null if there are none.</summary>
+    /// <summary>The <c>Meta</c> of the service's <c>service-defaults</c> entry.</summary>
+    /// <remarks>Null if there is none.</remarks>
     public IReadOnlyDictionary<string, string>? ServiceMeta { get; init; }
 
-    /// <summary>Extensions of Envoy for the service, those of all services first.</summary>
+    /// <summary>
+    /// The Envoy extensions of the service: first those of <c>proxy-defaults</c>, then those of its <c>service-defaults</c>.
+    /// </summary>
     public IReadOnlyList<EnvoyExtensionSettings> EnvoyExtensions { get; init; } = [];
 
-    /// <summary>Key of the first node.</summary>
+    /// <summary>The key in <c>Nodes</c> of the step at which every call begins.</summary>
     public required string StartNode { get; init; }
 
-    /// <summary>All nodes by key.</summary>
+    /// <summary>The steps of the chain by key. Each is a router, a splitter or a resolver, and not a node of the catalog.</summary>
     public required IReadOnlyDictionary<string, ChainNode> Nodes { get; init; }
 
-    /// <summary>All targets by id.</summary>
+    /// <summary>The groups of instances at which calls can end, by ID.</summary>
     public required IReadOnlyDictionary<string, ChainTarget> Targets { get; init; }
 
     /// <summary>The first node.</summary>
@@ -82,26 +87,35 @@ public sealed class DiscoveryChain : IEquatable<DiscoveryChain>
 }
 
 /// <summary>A node of a chain. Exactly one of <see cref="Routes"/>, <see cref="Splits"/> and <see cref="Resolver"/> is set.</summary>
-/// <param name="Name">The service, or the id of the target of a resolver.</param>
+/// <param name="Name">
+/// For a router or splitter, the name of its service followed by <c>.default.default</c>. For a resolver, the ID of its target.
+/// </param>
 public sealed record ChainNode(string Name)
 {
     private const string RouterType = "router";
     private const string SplitterType = "splitter";
     private const string ResolverType = "resolver";
 
-    /// <summary>Routes in the order in which they are tried. The last one takes all requests.</summary>
+    /// <summary>The routes of a router, in the order in which they are tried. The last one matches all requests.</summary>
     public IReadOnlyList<ChainRoute>? Routes { get; init; }
 
-    /// <summary>Parts of the requests.</summary>
+    /// <summary>The shares into which a splitter divides the requests. Nested splitters are flattened into this one list.</summary>
     public IReadOnlyList<ChainSplit>? Splits { get; init; }
 
-    /// <summary>Leads to targets.</summary>
+    /// <summary>The target that a resolver leads to, with its time limits and its failover.</summary>
     public ChainResolver? Resolver { get; init; }
 
-    /// <summary>How requests are divided among instances. Optional.</summary>
+    /// <summary>
+    /// How requests are divided among the instances, as set in a <c>service-resolver</c>. A splitter shows that of its first resolver that
+    /// hashes requests.
+    /// </summary>
+    /// <remarks>Optional.</remarks>
     public LoadBalancer? LoadBalancer { get; init; }
 
-    /// <summary>router, splitter or resolver.</summary>
+    /// <summary>
+    /// The kind of step: <c>router</c>, <c>splitter</c> or <c>resolver</c>. It tells which one of <c>Routes</c>, <c>Splits</c> and
+    /// <c>Resolver</c> is set.
+    /// </summary>
     public string Type => Routes is not null ? RouterType : Splits is not null ? SplitterType : ResolverType;
 
     /// <summary>Key of the node in its chain.</summary>
@@ -109,64 +123,82 @@ public sealed record ChainNode(string Name)
 }
 
 /// <summary>A route.</summary>
-/// <param name="Definition">Conditions and settings from the entry.</param>
-/// <param name="NextNode">Key of the next node.</param>
+/// <param name="Definition">The conditions and settings of the route, as in the <c>service-router</c> entry.</param>
+/// <param name="NextNode">The key in <c>Nodes</c> of the step that matching requests go to.</param>
 public sealed record ChainRoute(ServiceRoute Definition, string NextNode);
 
 /// <summary>A part of the requests.</summary>
-/// <param name="Definition">Settings from the entry. The headers are those of all splitters on the way.</param>
-/// <param name="Weight">Per cent of the requests, in steps of 0.01.</param>
-/// <param name="NextNode">Key of the next node, which is a resolver.</param>
+/// <param name="Definition">
+/// The settings of the split, as in the <c>service-splitter</c> entry. Its header changes include those of all splitters on the way.
+/// </param>
+/// <param name="Weight">The percentage of the requests that take this split, in steps of 0.01.</param>
+/// <param name="NextNode">The key in <c>Nodes</c> of the resolver that these requests go to.</param>
 public sealed record ChainSplit(ServiceSplit Definition, double Weight, string NextNode);
 
 /// <summary>Leads to a target, and to others when it has no healthy instance.</summary>
-/// <param name="Target">Id of the target.</param>
-/// <param name="IsDefault">True if there is no entry, or one without effect.</param>
-/// <param name="ConnectTimeoutNs">Time to connect to an instance, in nanoseconds.</param>
-/// <param name="RequestTimeoutNs">Time for a request in nanoseconds; 0 for the default, negative for no limit.</param>
+/// <param name="Target">The ID in <c>Targets</c> of the instances that get the calls.</param>
+/// <param name="IsDefault">True if the service has no <c>service-resolver</c> entry, or one that changes nothing.</param>
+/// <param name="ConnectTimeoutNs">How long a proxy may take to connect to an instance. Default: <c>5s</c>.</param>
+/// <param name="RequestTimeoutNs">
+/// How long a request may take; a negative value means no limit. It is left out if the resolver sets none.
+/// </param>
+/// <remarks>Both times are in nanoseconds. A time for requests of 0 stands for the default.</remarks>
 public sealed record ChainResolver(string Target, bool IsDefault, long ConnectTimeoutNs, long RequestTimeoutNs)
 {
-    /// <summary>Ids of the other targets in order; null if there are none.</summary>
+    /// <summary>The IDs of the targets that get the calls, in this order, when <c>Target</c> has no healthy instance.</summary>
+    /// <remarks>Null if there are none.</remarks>
     public IReadOnlyList<string>? Failover { get; init; }
 
-    /// <summary>Order of failover. Optional.</summary>
+    /// <summary>
+    /// The failover policy of the <c>service-resolver</c>, or else of <c>proxy-defaults</c>. It is shown, but does not change the order of
+    /// the targets.
+    /// </summary>
+    /// <remarks>Optional.</remarks>
     public FailoverPolicy? FailoverPolicy { get; init; }
 }
 
 /// <summary>A group of instances that a chain leads to.</summary>
-/// <param name="Name">What identifies it.</param>
+/// <param name="Name">The service, subset, and datacenter or peer that identify the target.</param>
 public sealed record ChainTarget(TargetName Name)
 {
-    /// <summary>Its id in the chain.</summary>
+    /// <summary>The key of the target in <c>Targets</c>, such as <c>v1.web.default.default.dc1</c>.</summary>
     public string Id { get; } = Name.Id;
 
-    /// <summary>Time to connect to an instance, in nanoseconds.</summary>
+    /// <summary>How long a proxy may take to connect to an instance of the target.</summary>
+    /// <value>5s</value>
+    /// <remarks>In nanoseconds.</remarks>
     public long ConnectTimeoutNs { get; init; }
 
-    /// <summary>Which instances of the service; null for all.</summary>
+    /// <summary>
+    /// The definition of the subset, which selects among the instances of the service. It is empty if the target has all of them.
+    /// </summary>
+    /// <remarks>Null for all.</remarks>
     public ResolverSubset? Subset { get; init; }
 
-    /// <summary>Gateways on the way to other datacenters: empty, none, local or remote.</summary>
+    /// <summary>
+    /// How the target is reached if it is in another datacenter: directly with <c>none</c> or no value, through a mesh gateway of the
+    /// caller's datacenter with <c>local</c>, or through one of its own datacenter with <c>remote</c>.
+    /// </summary>
     public string MeshGatewayMode { get; init; } = "";
 
-    /// <summary>True if callers may also use the addresses of single instances.</summary>
+    /// <summary>True if callers in transparent mode may also connect to single instances at their own IP addresses.</summary>
     public bool DialedDirectly { get; init; }
 
-    /// <summary>True for a service outside the mesh, which has an SNI of its own.</summary>
+    /// <summary>True for a service outside the mesh, whose <c>service-defaults</c> entry sets an <c>ExternalSNI</c>.</summary>
     public bool IsExternal { get; init; }
 
-    /// <summary>Server name for TLS; empty for the service of a peer.</summary>
+    /// <summary>The server name that callers send in the TLS handshake. It is left out for the service of a peer.</summary>
     public string Sni { get; init; } = "";
 
-    /// <summary>Name of the cluster; empty for the service of a peer.</summary>
+    /// <summary>The name of the target's cluster in the configuration of proxies. It is left out for the service of a peer.</summary>
     public string ClusterName { get; init; } = "";
 }
 
 /// <summary>Identifies a group of instances.</summary>
-/// <param name="Service">The service.</param>
-/// <param name="Subset">A subset of it. Optional.</param>
-/// <param name="Datacenter">Its datacenter; empty for the service of a peer.</param>
-/// <param name="Peer">The peer that it belongs to. Optional.</param>
+/// <param name="Service">The service whose instances the target has.</param>
+/// <param name="Subset">The name of the subset of the service. It is empty if the target has all instances.</param>
+/// <param name="Datacenter">The datacenter of the instances. It is empty for the service of a peer.</param>
+/// <param name="Peer">The cluster peer that the service is imported from. It is empty for a service of this cluster.</param>
 public readonly record struct TargetName(string Service, string Subset, string Datacenter, string Peer)
 {
     /// <summary>The id in chains, such as <c>v1.web.default.default.dc1</c>.</summary>

@@ -8,28 +8,38 @@ namespace Praetor.Core.State.Acl;
 [Record(Version = 1, GoType = "ACLPolicy"), Field(FieldStyle.OneWord)]
 public sealed partial record AclPolicyRecord : IAclRecord<AclPolicyRecord>
 {
-    /// <summary>UUID.</summary>
+    /// <summary>The UUID of the policy. The servers choose it when the policy is created.</summary>
     [Field(1, "ID", FieldStyle.Shown)] public string Id { get; init; } = "";
 
-    /// <summary>Unique name; case is ignored.</summary>
+    /// <summary>
+    /// The name of the policy, which is required and must be unique, ignoring case. It has up to 128 letters, digits, <c>-</c> and
+    /// <c>_</c>, and may contain one <c>/</c>, but cannot begin with <c>/</c> or <c>builtin/</c>.
+    /// </summary>
     [Field(2, FieldStyle.Shown)] public string Name { get; init; } = "";
 
-    /// <summary>Free text.</summary>
+    /// <summary>Free text for people, such as what the policy is for.</summary>
     [Field(3, FieldStyle.Shown)] public string Description { get; init; } = "";
 
-    /// <summary>The original text of the rules.</summary>
+    /// <summary>
+    /// What the policy allows and denies, in HCL or JSON, such as <c>key_prefix "app/" { policy = "read" }</c>. The rules of a built-in
+    /// policy cannot be changed.
+    /// </summary>
+    /// <remarks>The original text.</remarks>
     [Field(4, FieldStyle.Shown)] public string Rules { get; init; } = "";
 
-    /// <summary>Datacenters where it applies; empty for all.</summary>
+    /// <summary>The datacenters in which the policy applies; without any, it applies in all.</summary>
     [Field(5, FieldStyle.ShownAsNull)] public IReadOnlyList<string> Datacenters { get; init; } = [];
 
-    /// <summary>Hash of the fields that clients can change (acl 2). The state sets it.</summary>
+    /// <summary>A hash of the content, which changes with it. The servers set it, and ignore it in a request.</summary>
     [Field(FieldStyle.Shown | FieldStyle.Status | FieldStyle.Unstored)] public string Hash { get; init; } = "";
 
-    /// <summary>Log index of creation.</summary>
+    /// <summary>The index of the write that created the policy. The servers set it.</summary>
     [Field(6, FieldStyle.Index | FieldStyle.Status)] public long CreateIndex { get; init; }
 
-    /// <summary>Log index of the last change.</summary>
+    /// <summary>
+    /// The index of the write that last changed the policy. The servers set it. Pass it as <c>cas</c> to write only if nothing has changed
+    /// since.
+    /// </summary>
     [Field(7, FieldStyle.Index | FieldStyle.Status)] public long ModifyIndex { get; init; }
 
     /// <summary>Converts a built-in or generated policy.</summary>

@@ -8,10 +8,12 @@ namespace Praetor.Core.State.Acl;
 [Record(Version = 1, GoType = "ACLRole"), Field(FieldStyle.Shown | FieldStyle.OneWord)]
 public sealed partial record AclRole : AclGrants, IAclRecord<AclRole>
 {
-    /// <summary>UUID.</summary>
+    /// <summary>The UUID of the role. The servers choose it when the role is created.</summary>
     [Field(1, "ID")] public string Id { get; init; } = "";
 
-    /// <summary>Unique name; case is ignored.</summary>
+    /// <summary>
+    /// The name of the role, which is required and must be unique, ignoring case. It has up to 256 letters, digits, <c>-</c> and <c>_</c>.
+    /// </summary>
     [Field(2)] public string Name { get; init; } = "";
 
     static WatchTable IAclRecord<AclRole>.Table => WatchTable.AclRoles;

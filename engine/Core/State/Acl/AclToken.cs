@@ -9,28 +9,50 @@ namespace Praetor.Core.State.Acl;
 [Record(Version = 2, GoType = "ACLToken"), Field(FieldStyle.OneWord)]
 public sealed partial record AclToken : AclGrants, IAclRecord<AclToken>
 {
-    /// <summary>Public id, a UUID.</summary>
+    /// <summary>
+    /// The public ID of the token, by which it is read, updated and deleted; it grants no rights. When you create a token, you may choose
+    /// an unused UUID, or leave that to the servers.
+    /// </summary>
     [Field(2, "AccessorID", FieldStyle.Shown)] public string AccessorId { get; init; } = "";
 
-    /// <summary>The secret that requests contain.</summary>
+    /// <summary>
+    /// The secret that a client sends with its requests, for example in the header <c>X-Consul-Token</c>. When you create a token, you may
+    /// choose an unused UUID, or leave that to the servers; it cannot be changed later. Callers without <c>acl:write</c> see only the
+    /// secret of their own token, at <c>/v1/acl/token/self</c>.
+    /// </summary>
     [Field(3, "SecretID", FieldStyle.Shown)] public string SecretId { get; init; } = "";
 
-    /// <summary>A display name; usually empty. It needs <see cref="FeatureLevel.Consul2"/>.</summary>
+    /// <summary>
+    /// An optional name for people to read. An update without it keeps the current name. The token of a login gets it from the
+    /// <c>TokenNameFormat</c> of its auth method.
+    /// </summary>
+    /// <remarks>It needs <see cref="FeatureLevel.Consul2"/>.</remarks>
     [Field(1, Since = 2)] public string Name { get; init; } = "";
 
-    /// <summary>Linked roles. Links to deleted roles have no effect.</summary>
+    /// <summary>
+    /// The roles whose rights the token has. A request names each by its <c>ID</c> or its <c>Name</c>. The link to a role disappears when
+    /// the role is deleted.
+    /// </summary>
+    /// <remarks>The ids of deleted roles stay in this list, and have no effect.</remarks>
     [Field(4, "Roles")] public IReadOnlyList<string> RoleIds { get; init; } = [];
 
-    /// <summary>True if the token is valid in this datacenter only.</summary>
+    /// <summary>
+    /// Makes the token valid only in the datacenter that created it, and not in all. It cannot be changed, so an update of a local token
+    /// must repeat it.
+    /// </summary>
     [Field(5, "Local", FieldStyle.Shown)] public bool IsLocal { get; init; }
 
-    /// <summary>Auth method of the login that created the token; empty for other tokens.</summary>
+    /// <summary>The auth method of the login that created the token. Only a login sets it, and it cannot be changed.</summary>
     [Field(6)] public string AuthMethod { get; init; } = "";
 
-    /// <summary>Time from which the token is refused; null if it does not expire.</summary>
+    /// <summary>
+    /// The time from which the token is refused; without it, the token does not expire. It can be set only when the token is created, must
+    /// be at least a minute ahead, and cannot be combined with <c>ExpirationTTL</c>.
+    /// </summary>
+    /// <remarks>Null if the token does not expire.</remarks>
     [Field(7)] public DateTimeOffset? ExpirationTime { get; init; }
 
-    /// <summary>Time of creation.</summary>
+    /// <summary>When the token was created. The servers set it.</summary>
     [Field(8, FieldStyle.Shown | FieldStyle.Status)] public DateTimeOffset CreateTime { get; init; }
 
     /// <summary>True if the token has expired.</summary>

@@ -7,31 +7,47 @@ namespace Praetor.Core.State.Acl;
 [Record(Version = 1, GoType = "ACLBindingRule"), Field(FieldStyle.Shown | FieldStyle.OneWord)]
 public sealed partial record BindingRule : IAclRecord<BindingRule>
 {
-    /// <summary>UUID.</summary>
+    /// <summary>The UUID of the rule. The servers choose it when the rule is created.</summary>
     [Field(1, "ID")] public string Id { get; init; } = "";
 
-    /// <summary>What it is for.</summary>
+    /// <summary>Free text for people, such as what the rule is for.</summary>
     [Field(2)] public string Description { get; init; } = "";
 
-    /// <summary>Name of the auth method that it belongs to.</summary>
+    /// <summary>The name of the auth method whose logins the rule applies to. It is required, and cannot be changed.</summary>
     [Field(3)] public string AuthMethod { get; init; } = "";
 
-    /// <summary>Filter for the fields of a login; empty: it applies to all.</summary>
+    /// <summary>
+    /// A filter expression over the verified fields of a login, such as <c>serviceaccount.namespace == "shop"</c> or
+    /// <c>"admins" in list.groups</c>. The rule applies only to the logins that match. Without it, the rule applies to all.
+    /// </summary>
     [Field(4)] public string Selector { get; init; } = "";
 
-    /// <summary><c>service</c>, <c>node</c>, <c>role</c>, <c>policy</c> or <c>templated-policy</c>.</summary>
+    /// <summary>
+    /// What the token of a login gets: a <c>service</c> or <c>node</c> identity, a link to a <c>role</c> or <c>policy</c>, or a
+    /// <c>templated-policy</c>. It is required.
+    /// </summary>
     [Field(5)] public string BindType { get; init; } = "";
 
-    /// <summary>Name of what is bound, with variables.</summary>
+    /// <summary>
+    /// The name of the service, node, role, policy or template, which is required. Except for a template, it may contain variables of the
+    /// login, such as <c>${serviceaccount.name}</c>, whose values are put into lower case. A role or policy that does not exist is skipped.
+    /// </summary>
     [Field(6)] public string BindName { get; init; } = "";
 
-    /// <summary>BindVars.name: value for the variable of a template, with variables itself; null if not set.</summary>
+    /// <summary>
+    /// The variable <c>name</c> of the template, allowed only if <c>BindType</c> is <c>templated-policy</c>. Its value may contain
+    /// variables of the login, such as <c>${serviceaccount.name}</c>.
+    /// </summary>
+    /// <remarks>It is BindVars.name in JSON; null if not set.</remarks>
     [Field(7, "BindVars")] public string? BindVariable { get; init; }
 
-    /// <summary>Log index of creation.</summary>
+    /// <summary>The index of the write that created the rule. The servers set it.</summary>
     [Field(8, FieldStyle.Index | FieldStyle.Status)] public long CreateIndex { get; init; }
 
-    /// <summary>Log index of the last change.</summary>
+    /// <summary>
+    /// The index of the write that last changed the rule. The servers set it. Pass it as <c>cas</c> to write only if nothing has changed
+    /// since.
+    /// </summary>
     [Field(9, FieldStyle.Index | FieldStyle.Status)] public long ModifyIndex { get; init; }
 
     static WatchTable IAclRecord<BindingRule>.Table => WatchTable.BindingRules;

@@ -6,34 +6,47 @@ namespace Praetor.Core.State.Autopilot;
 [Record(Version = 1, GoType = ""), Field(FieldStyle.Shown | FieldStyle.OneWord | FieldStyle.AsText)]
 public sealed partial record AutopilotConfig
 {
-    /// <summary>Remove failed servers.</summary>
+    /// <summary>
+    /// Makes the leader remove failed servers from the cluster, so that they no longer count for the quorum. It removes fewer than half of
+    /// the voters at a time, and keeps at least <c>MinQuorum</c>.
+    /// </summary>
+    /// <value>true</value>
     [Field(1)] public bool CleanupDeadServers { get; init; } = true;
 
-    /// <summary>A server without contact to the leader for longer than this is unhealthy.</summary>
+    /// <summary>How long a server may be without contact to the leader before it counts as unhealthy.</summary>
+    /// <value>200ms</value>
     [Field(2)] public long LastContactThresholdNs { get; init; } = 200_000_000;
 
-    /// <summary>A server more than this many log entries behind is unhealthy.</summary>
+    /// <summary>How many entries of the Raft log a server may be behind the leader before it counts as unhealthy.</summary>
+    /// <value>250</value>
     [Field(3)] public ulong MaxTrailingLogs { get; init; } = 250;
 
-    /// <summary>Cleanup keeps at least this many voters.</summary>
+    /// <summary>
+    /// The number of voters below which the leader removes no failed or stopped server. Set it to the number of servers that you intend to
+    /// run, and lower it before you scale down.
+    /// </summary>
     [Field(4)] public ulong MinQuorum { get; init; }
 
-    /// <summary>Time for which a new server must be healthy before it becomes a voter.</summary>
+    /// <summary>How long a new server must be healthy before it becomes a voter.</summary>
+    /// <value>10s</value>
     [Field(5)] public long ServerStabilizationTimeNs { get; init; } = 10_000_000_000;
 
-    /// <summary>Stored without effect.</summary>
+    /// <summary>A field of Consul Enterprise. A value is stored and shown, but has no effect.</summary>
     [Field(6)] public string RedundancyZoneTag { get; init; } = "";
 
-    /// <summary>Stored without effect.</summary>
+    /// <summary>A field of Consul Enterprise. A value is stored and shown, but has no effect.</summary>
     [Field(7)] public bool DisableUpgradeMigration { get; init; }
 
-    /// <summary>Stored without effect.</summary>
+    /// <summary>A field of Consul Enterprise. A value is stored and shown, but has no effect.</summary>
     [Field(8)] public string UpgradeVersionTag { get; init; } = "";
 
-    /// <summary>Log index of the first write.</summary>
+    /// <summary>The index of the write that first stored the configuration. The servers set it.</summary>
     [Field(9, FieldStyle.Index | FieldStyle.Status)] public long CreateIndex { get; init; }
 
-    /// <summary>Log index of the last change.</summary>
+    /// <summary>
+    /// The index of the write that last changed the configuration. The servers set it. Pass it as <c>cas</c> to write only if nothing has
+    /// changed since.
+    /// </summary>
     [Field(10, FieldStyle.Index | FieldStyle.Status)] public long ModifyIndex { get; init; }
 
     [Mapping]

@@ -3,14 +3,24 @@ using Praetor.Core.Codec;
 namespace Praetor.Core.State.Catalog;
 
 /// <summary>Region and zone of a node or service. In all records, null means "not given".</summary>
+/// <param name="Region">The region, such as <c>us-east-1</c>. It is required if <c>Zone</c> is set.</param>
+/// <param name="Zone">The zone within the region, such as <c>us-east-1a</c>.</param>
 [Field(FieldStyle.Shown)]
 public sealed record Locality([Field(1)] string Region, [Field(2)] string Zone);
 
 /// <summary>An address with a port, used in tagged addresses of services.</summary>
+/// <param name="Address">The IP address or host name.</param>
+/// <param name="Port">The port at that address.</param>
 [Field(FieldStyle.Shown)]
 public sealed record ServiceAddress([Field(1)] string Address, [Field(2)] int Port);
 
 /// <summary>One of the named ports of a service. A list of them is never empty, and has one default.</summary>
+/// <param name="Name">
+/// The name by which DNS queries and upstreams select the port, such as <c>metrics</c>. It is required, and must be unique in the list. To
+/// be usable in the mesh, it must have 1 to 63 letters, digits and dashes.
+/// </param>
+/// <param name="Port">The port number, from 1 to 65535. It is required. Two names may have the same number.</param>
+/// <param name="IsDefault">Marks the port that callers get if they name none. Exactly one port of the list must be marked.</param>
 [Record(GoList = "ServicePorts"), Field(FieldStyle.Shown)]
 public sealed record ServicePort(string Name, int Port, [Field("Default")] bool IsDefault)
 {
@@ -34,6 +44,14 @@ public sealed record ServicePort(string Name, int Port, [Field("Default")] bool 
 }
 
 /// <summary>DNS weights of a service; 1/1 by default.</summary>
+/// <param name="Passing">
+/// The weight while all checks of the instance pass, from 1 to 65535. A request to the HTTP API that has <c>Weights</c> must set it.
+/// Default: <c>1</c>.
+/// </param>
+/// <param name="Warning">
+/// The weight while a check of the instance has the status <c>warning</c>, from 0 to 65535. It is 0 if a request to the HTTP API has
+/// <c>Weights</c> without it. Default: <c>1</c>.
+/// </param>
 [Record(GoType = "Weights"), Field(FieldStyle.Shown)]
 public sealed record ServiceWeights([Field(1)] int Passing, [Field(2)] int Warning)
 {
@@ -47,27 +65,51 @@ public sealed record ServiceWeights([Field(1)] int Passing, [Field(2)] int Warni
 [Record(Version = 1, GoType = "Node"), Field(FieldStyle.OneWord)]
 public sealed record NodeRecord
 {
-    /// <summary>UUID or empty.</summary>
+    /// <summary>
+    /// The UUID of the node, which stays the same when the node is renamed. A node that is registered through the catalog API may have
+    /// none.
+    /// </summary>
     [Field(1, "ID", FieldStyle.Shown)] public string Id { get; init; } = "";
-    /// <summary>Name as registered; lookups ignore case.</summary>
+
+    /// <summary>The name of the node, which is required and unique in its datacenter. Lookups ignore its case.</summary>
     [Field(2, "Node", FieldStyle.Shown)] public required string Name { get; init; }
-    /// <summary>IP or host name.</summary>
+
+    /// <summary>The IP address or host name of the node. Services without an address of their own are reached at it.</summary>
     [Field(3, FieldStyle.Shown)] public string Address { get; init; } = "";
-    /// <summary>Datacenter the node belongs to.</summary>
+
+    /// <summary>The datacenter that the node belongs to.</summary>
     [Field(4, FieldStyle.Shown)] public string Datacenter { get; init; } = "";
-    /// <summary>The peer that it is imported from; empty in the local catalog.</summary>
+
+    /// <summary>
+    /// The cluster peer that the node is imported from. The servers set it, and it is empty for the nodes of this cluster.
+    /// </summary>
     [Field(FieldStyle.Unstored)] public string PeerName { get; init; } = "";
-    /// <summary>lan, wan, lan_ipv4, ... to address.</summary>
+
+    /// <summary>
+    /// Further addresses of the node by name, such as <c>lan</c>, <c>wan</c>, <c>lan_ipv4</c> or <c>wan_ipv6</c>. With
+    /// <c>translate_wan_addrs</c>, callers in other datacenters get the WAN address.
+    /// </summary>
     [Field(5, FieldStyle.Shown)] public IReadOnlyDictionary<string, string>? TaggedAddresses { get; init; }
-    /// <summary>User metadata.</summary>
+
+    /// <summary>
+    /// Your own keys and values that describe the node, such as its rack. Queries select nodes by them with <c>node-meta</c> or a filter.
+    /// </summary>
     [Field(6, FieldStyle.Shown)] public IReadOnlyDictionary<string, string>? Meta { get; init; }
-    /// <summary>Region and zone.</summary>
+
+    /// <summary>The region and zone in which the node runs. They are stored and shown, and do not affect routing.</summary>
     [Field(7)] public Locality? Locality { get; init; }
-    /// <summary>Time to live, 0 without a lease, or <see cref="Leases.Lease.WithServices"/>.</summary>
+
+    /// <summary>
+    /// How long the node stays in the catalog if its registration is not repeated, from <c>1s</c> to <c>168h</c>. A node without a lease
+    /// does not have this field.
+    /// </summary>
+    /// <remarks>In milliseconds: 0 without a lease, or <see cref="Leases.Lease.WithServices"/>.</remarks>
     [Field(FieldStyle.ByHand)] public int LeaseMs { get; init; }
-    /// <summary>Raft index of creation.</summary>
+
+    /// <summary>The index of the write that created the node. The servers set it.</summary>
     [Field(8, FieldStyle.Index | FieldStyle.FromServers)] public long CreateIndex { get; init; }
-    /// <summary>Raft index of the last change.</summary>
+
+    /// <summary>The index of the write that last changed the node. The servers set it.</summary>
     [Field(9, FieldStyle.Index)] public long ModifyIndex { get; init; }
 }
 
@@ -81,30 +123,79 @@ public sealed record ServiceRecord
     /// <summary>Null, a locality alone, or <see cref="RareFields"/>.</summary>
     private readonly object? _rare;
 
-    /// <summary>Node name as registered with the node.</summary>
+    /// <summary>The name of the node that the instance runs on.</summary>
+    /// <remarks>Spelled as it was registered with the node.</remarks>
     [Field(1)] public string Node { get; init; } = "";
-    /// <summary>"", connect-proxy, mesh-gateway, ...</summary>
+
+    /// <summary>
+    /// Leave it empty for an ordinary service. A sidecar proxy has the kind <c>connect-proxy</c>, and a gateway <c>mesh-gateway</c>,
+    /// <c>terminating-gateway</c>, <c>ingress-gateway</c> or <c>api-gateway</c>.
+    /// </summary>
     [Field(2)] public string Kind { get; init; } = "";
-    /// <summary>Instance id, unique on the node (case-insensitive).</summary>
+
+    /// <summary>
+    /// Identifies this instance on its node, so each instance of a service on the same node needs its own. Registering an ID again replaces
+    /// that instance. A <c>SidecarService</c> cannot set it: it gets the ID of its service with <c>-sidecar-proxy</c> appended.
+    /// </summary>
+    /// <value>the service's name</value>
+    /// <remarks>The catalog ignores its case; an agent does not.</remarks>
     [Field(3, "ID", FieldStyle.Shown)] public string Id { get; init; } = "";
-    /// <summary>Service name.</summary>
+
+    /// <summary>
+    /// The name of the service, which all its instances share and by which callers look it up. It is required. Use at most 63 letters,
+    /// digits and dashes, so that it is valid in DNS.
+    /// </summary>
     [Field(4, "Service", FieldStyle.Shown)] public string Name { get; init; } = "";
-    /// <summary>Tags in the given order; null if not given.</summary>
+
+    /// <summary>
+    /// Labels of your choice, such as <c>primary</c> or <c>v2</c>. Callers can select instances by tag, in DNS as
+    /// <c>TAG.NAME.service.consul</c>.
+    /// </summary>
+    /// <remarks>In the given order; null if not given.</remarks>
     [Field(5, FieldStyle.Shown)] public string[]? Tags { get; init; }
-    /// <summary>Address of the instance; empty means the node's.</summary>
+
+    /// <summary>
+    /// The IP address or host name at which callers reach the instance. <c>0.0.0.0</c> and <c>::</c> are refused, because callers cannot
+    /// connect to them.
+    /// </summary>
+    /// <value>the node's address</value>
     [Field(6, FieldStyle.Shown)] public string Address { get; init; } = "";
-    /// <summary>lan, wan, ... to address and port.</summary>
+
+    /// <summary>
+    /// Further addresses of the instance by name, such as <c>wan</c> for callers in other datacenters. If <c>Address</c> is an IP address,
+    /// the agent fills in <c>lan_ipv4</c> and <c>wan_ipv4</c>, or <c>lan_ipv6</c> and <c>wan_ipv6</c>. The servers add
+    /// <c>consul-virtual</c>, the virtual address of a service in the mesh.
+    /// </summary>
     [Field(7)] public IReadOnlyDictionary<string, ServiceAddress>? TaggedAddresses { get; init; }
-    /// <summary>User metadata.</summary>
+
+    /// <summary>
+    /// Your own keys and values that describe the instance, such as its version; filters can select by them. There may be 64 pairs, with
+    /// values of up to 512 characters. A key has up to 128 letters, digits, <c>-</c> and <c>_</c>, and must not begin with <c>consul-</c>.
+    /// </summary>
     [Field(8, FieldStyle.Shown)] public IReadOnlyDictionary<string, string>? Meta { get; init; }
-    /// <summary>Its port, or the default one of <see cref="Ports"/>; 0 if it has none.</summary>
+
+    /// <summary>
+    /// The port at which callers reach the instance. It cannot be combined with <c>Ports</c>. A proxy or a mesh or terminating gateway
+    /// needs one, but a <c>SidecarService</c> without it gets a free port, by default from 21000 to 21255.
+    /// </summary>
+    /// <remarks>Reads as the default one of <see cref="Ports"/> if there are any; 0 if it has no port.</remarks>
     [Field(9)] public int Port { get => GivenPort != 0 ? GivenPort : ServicePort.DefaultOf(Ports); init => GivenPort = value; }
+
     /// <summary>The port as it was set: 0 for a valid service with <see cref="Ports"/>.</summary>
     [Field(FieldStyle.ByHand)] public int GivenPort { get; private init; }
-    /// <summary>Named ports in the given order; null if it has none.</summary>
+
+    /// <summary>
+    /// Named ports, for an instance that listens on several; exactly one must be the default. They replace <c>Port</c>, and proxies and
+    /// gateways cannot have them. DNS finds one as <c>NAME.service.PORT.port.consul</c>, and an upstream with <c>DestinationPort</c>.
+    /// </summary>
+    /// <remarks>In the given order; null if it has none.</remarks>
     [Field(FieldStyle.Unstored)]
     public ServicePort[]? Ports { get => (_rare as RareFields)?.Ports; init => _rare = RareFields.Of(SocketPath, Locality, value); }
-    /// <summary>Unix socket path or empty.</summary>
+
+    /// <summary>
+    /// The path of the Unix socket on which the instance listens, instead of an address and a port. Its sidecar passes calls on to this
+    /// socket. A configuration file cannot combine it with <c>Address</c> or <c>Port</c>.
+    /// </summary>
     [Field(10)]
     public string SocketPath
     {
@@ -112,11 +203,19 @@ public sealed record ServiceRecord
         init => _rare = RareFields.Of(value, Locality, Ports);
     }
 
-    /// <summary>DNS weights.</summary>
+    /// <summary>
+    /// The share of traffic that the instance should get, relative to the other instances of the service. DNS puts the weight into SRV
+    /// records, and lists an instance with a higher weight first more often. The proxies of the mesh use it too.
+    /// </summary>
     [Field(11, FieldStyle.Shown)] public ServiceWeights Weights { get; init; } = ServiceWeights.Default;
-    /// <summary>True if anti-entropy keeps tags that were edited in the catalog.</summary>
+
+    /// <summary>
+    /// Lets another program change the tags of the instance through the catalog API: the agent then adopts them. Otherwise the agent
+    /// restores its own tags at its next synchronization with the catalog.
+    /// </summary>
     [Field(12, FieldStyle.Shown)] public bool EnableTagOverride { get; init; }
-    /// <summary>Region and zone.</summary>
+
+    /// <summary>The region and zone in which the instance runs. They are stored and shown, and do not affect routing.</summary>
     [Field(13)]
     public Locality? Locality
     {
@@ -124,17 +223,33 @@ public sealed record ServiceRecord
         init => _rare = RareFields.Of(SocketPath, value, Ports);
     }
 
-    /// <summary>Mesh proxy settings; null if none were given.</summary>
+    /// <summary>
+    /// The settings of a sidecar proxy or gateway, such as the service that it stands for and its upstreams. What is left out here is taken
+    /// from the config entries <c>service-defaults</c> and <c>proxy-defaults</c>.
+    /// </summary>
+    /// <remarks>Null if none were given.</remarks>
     [Field(14, FieldStyle.Shown)] public ServiceProxy? Proxy { get; init; }
-    /// <summary>Connect.Native.</summary>
+
+    /// <summary>
+    /// Declares that the application itself speaks the mutual TLS of the mesh, so that it needs no sidecar. It requires <c>Port</c> or
+    /// <c>SocketPath</c>, and a proxy cannot set it.
+    /// </summary>
     [Field(15, "Connect.Native")] public bool ConnectNative { get; init; }
-    /// <summary>Time to live; 0 without a lease.</summary>
+
+    /// <summary>
+    /// How long the instance stays in the catalog if its registration is not repeated, from <c>1s</c> to <c>168h</c>. Only a registration
+    /// through the catalog API can have a lease.
+    /// </summary>
+    /// <remarks>In milliseconds; 0 without a lease.</remarks>
     [Field(FieldStyle.ByHand)] public int LeaseMs { get; init; }
-    /// <summary>The peer that it is imported from; empty in the local catalog.</summary>
+
+    /// <summary>The cluster peer that the instance is imported from. The servers set it, and refuse a registration that has one.</summary>
     [Field(FieldStyle.Unstored | FieldStyle.Shown)] public string PeerName { get; init; } = "";
-    /// <summary>Raft index of creation.</summary>
+
+    /// <summary>The index of the write that created the instance. The servers set it.</summary>
     [Field(16, FieldStyle.Index | FieldStyle.FromServers)] public long CreateIndex { get; init; }
-    /// <summary>Raft index of the last change.</summary>
+
+    /// <summary>The index of the write that last changed the instance. The servers set it.</summary>
     [Field(17, FieldStyle.Index)] public long ModifyIndex { get; init; }
 
     /// <summary>The service that this instance is a mesh endpoint of, or null.</summary>
@@ -162,235 +277,4 @@ public sealed record ServiceRecord
         public static object? Of(string socketPath, Locality? locality, ServicePort[]? ports) =>
             socketPath.Length == 0 && ports is null ? locality : new RareFields(socketPath, locality, ports);
     }
-}
-
-/// <summary>The Proxy block of a service. Opaque JSON values are kept as compact UTF-8 JSON text; null = not given.</summary>
-[Record(GoType = "ConnectProxyConfig")]
-public sealed record ServiceProxy
-{
-    /// <summary>TransparentProxy block.</summary>
-    [Field(12)] public TransparentProxy? TransparentProxy { get; init; }
-    /// <summary>AccessLogs block.</summary>
-    [Field(13)] public AccessLogs? AccessLogs { get; init; }
-    /// <summary>EnvoyExtensions.</summary>
-    [Field(14, FieldStyle.OneWord)] public EnvoyExtension[]? EnvoyExtensions { get; init; }
-    /// <summary>The service that this proxy represents.</summary>
-    [Field(1)] public string DestinationServiceName { get; init; } = "";
-    /// <summary>The instance that this proxy represents.</summary>
-    [Field(2, "DestinationServiceID")] public string DestinationServiceId { get; init; } = "";
-    /// <summary>Local application address.</summary>
-    [Field(3)] public string LocalServiceAddress { get; init; } = "";
-    /// <summary>Local application port. Unless it is set, the default one of <see cref="LocalServicePorts"/>.</summary>
-    [Field(4)] public int LocalServicePort { get => field != 0 ? field : ServicePort.DefaultOf(LocalServicePorts); init; }
-    /// <summary>The ports of the application that callers may name; null if there are none.</summary>
-    [Field(FieldStyle.Unstored)] public ServicePort[]? LocalServicePorts { get; init; }
-    /// <summary>Local application socket.</summary>
-    [Field(5)] public string LocalServiceSocketPath { get; init; } = "";
-    /// <summary>"", transparent or direct.</summary>
-    [Field(6, FieldStyle.Shown)] public string Mode { get; init; } = "";
-    /// <summary>Opaque Config object as compact JSON.</summary>
-    [Field(7, "Config", FieldStyle.Opaque)] public string? ConfigJson { get; init; }
-    /// <summary>Upstreams.</summary>
-    [Field(8)] public ServiceUpstream[]? Upstreams { get; init; }
-    /// <summary>MeshGateway.Mode.</summary>
-    [Field(9, "MeshGateway.Mode")] public string MeshGatewayMode { get; init; } = "";
-    /// <summary>Expose.Checks.</summary>
-    [Field(10, "Expose.Checks")] public bool ExposeChecks { get; init; }
-    /// <summary>Expose.Paths.</summary>
-    [Field(11, "Expose.Paths")] public ExposePath[]? ExposePaths { get; init; }
-    /// <summary>Connect.PeerMeta, which only proxies of peers have.</summary>
-    [Field(FieldStyle.ByHand)] public PeerMeta? PeerMeta { get; init; }
-
-    internal bool NamesUpstreamPorts => Array.Exists(Upstreams ?? [], static upstream => upstream.DestinationPort.Length > 0);
-}
-
-/// <summary>How a service of a peer is called through that peer's mesh gateways (mesh 10).</summary>
-/// <param name="Sni">The name in the TLS hello.</param>
-/// <param name="SpiffeIds">The identities that may answer.</param>
-/// <param name="Protocol">tcp, http, http2 or grpc.</param>
-public sealed record PeerMeta(string Sni, IReadOnlyList<string> SpiffeIds, string Protocol)
-{
-    /// <summary>Compares the content.</summary>
-    public bool Equals(PeerMeta? other) => other is not null && Sni == other.Sni && Protocol == other.Protocol && SpiffeIds.SequenceEqual(other.SpiffeIds);
-
-    /// <inheritdoc/>
-    public override int GetHashCode() => Sni.GetHashCode(StringComparison.Ordinal);
-}
-
-/// <summary>One upstream of a proxy.</summary>
-[Record(GoType = "Upstream", GoList = "Upstreams")]
-public sealed record ServiceUpstream
-{
-    /// <summary>service or prepared_query; empty = service.</summary>
-    [Field(1, FieldStyle.Shown)] public string DestinationType { get; init; } = "";
-    /// <summary>Namespace.</summary>
-    [Field(2)] public string DestinationNamespace { get; init; } = "";
-    /// <summary>Partition.</summary>
-    [Field(3)] public string DestinationPartition { get; init; } = "";
-    /// <summary>Peer.</summary>
-    [Field(4)] public string DestinationPeer { get; init; } = "";
-    /// <summary>Name of the destination.</summary>
-    [Field(5, FieldStyle.Shown)] public string DestinationName { get; init; } = "";
-    /// <summary>Name of the destination's port; empty for its default.</summary>
-    [Field(FieldStyle.Unstored)] public string DestinationPort { get; init; } = "";
-    /// <summary>Datacenter.</summary>
-    [Field(6, FieldStyle.Shown)] public string Datacenter { get; init; } = "";
-    /// <summary>Local bind address.</summary>
-    [Field(7)] public string LocalBindAddress { get; init; } = "";
-    /// <summary>Local bind port.</summary>
-    [Field(8)] public int LocalBindPort { get; init; }
-    /// <summary>Local bind socket.</summary>
-    [Field(9)] public string LocalBindSocketPath { get; init; } = "";
-    /// <summary>Mode of that socket.</summary>
-    [Field(10)] public string LocalBindSocketMode { get; init; } = "";
-    /// <summary>Opaque Config object as compact JSON.</summary>
-    [Field(11, "Config", FieldStyle.Opaque)] public string? ConfigJson { get; init; }
-    /// <summary>MeshGateway.Mode.</summary>
-    [Field(12, "MeshGateway.Mode")] public string MeshGatewayMode { get; init; } = "";
-    /// <summary>True if only config entries name it.</summary>
-    [Field(FieldStyle.ByHand)] public bool IsCentral { get; init; }
-}
-
-/// <summary>One exposed path of a proxy.</summary>
-public sealed record ExposePath(
-    [Field(1)] int ListenerPort, [Field(2)] string Path, [Field(3)] int LocalPathPort, [Field(4)] string Protocol,
-    [Field(5, FieldStyle.OneWord)] bool ParsedFromCheck);
-
-/// <summary>TransparentProxy block.</summary>
-[Record(GoType = "TransparentProxyConfig"), Field(FieldStyle.OneWord)]
-public sealed record TransparentProxy([Field(1)] int OutboundListenerPort, [Field(2)] bool DialedDirectly);
-
-/// <summary>AccessLogs block.</summary>
-[Record(GoType = "AccessLogsConfig"), Field(FieldStyle.OneWord)]
-public sealed record AccessLogs(
-    [Field(1)] bool Enabled, [Field(2)] bool DisableListenerLogs, [Field(3)] string Type, [Field(4)] string Path,
-    [Field(5, "JSONFormat")] string JsonFormat, [Field(6)] string TextFormat);
-
-/// <summary>One Envoy extension.</summary>
-[Field(FieldStyle.Shown | FieldStyle.OneWord)]
-public sealed record EnvoyExtension(
-    [Field(1)] string Name, [Field(2)] bool Required, [Field(3, "Arguments", FieldStyle.Opaque)] string? ArgumentsJson,
-    [Field(4)] string ConsulVersion, [Field(5)] string EnvoyVersion);
-
-/// <summary>Check states with a meaning. Stored checks may have any other text.</summary>
-public static class CheckStatus
-{
-    /// <summary>passing</summary>
-    public const string Passing = "passing";
-    /// <summary>warning</summary>
-    public const string Warning = "warning";
-    /// <summary>critical</summary>
-    public const string Critical = "critical";
-    /// <summary>maintenance (aggregated only)</summary>
-    public const string Maintenance = "maintenance";
-
-    /// <summary>True if a status is worse than another one.</summary>
-    public static bool IsWorse(string status, string than) => status == Critical ? than != Critical : status == Warning && than == Passing;
-}
-
-/// <summary>A health check of a node or of a service instance. Immutable.</summary>
-[Record(Version = 1, GoType = "HealthCheck"), Field(FieldStyle.OneWord)]
-public sealed record CheckRecord
-{
-    /// <summary>Id of the check that means maintenance of the node.</summary>
-    public const string NodeMaintenance = "_node_maintenance";
-
-    /// <summary>Begins the ids of the checks that mean maintenance of a service.</summary>
-    public const string ServiceMaintenance = "_service_maintenance:";
-
-    /// <summary>Node name.</summary>
-    [Field(1, FieldStyle.Shown)] public string Node { get; init; } = "";
-    /// <summary>Check id, unique on the node (case-insensitive).</summary>
-    [Field(2, "CheckID", FieldStyle.Shown)] public string CheckId { get; init; } = "";
-    /// <summary>Display name.</summary>
-    [Field(3, FieldStyle.Shown)] public string Name { get; init; } = "";
-    /// <summary>See <see cref="CheckStatus"/>.</summary>
-    [Field(4, FieldStyle.Shown)] public string Status { get; init; } = "";
-    /// <summary>Notes.</summary>
-    [Field(5, FieldStyle.Shown)] public string Notes { get; init; } = "";
-    /// <summary>Last output.</summary>
-    [Field(6, FieldStyle.Shown)] public string Output { get; init; } = "";
-    /// <summary>Instance the check belongs to; empty for a node check.</summary>
-    [Field(7, "ServiceID", FieldStyle.Shown)] public string ServiceId { get; init; } = "";
-    /// <summary>Copied from the service when the check is written.</summary>
-    [Field(8, FieldStyle.Shown)] public string ServiceName { get; init; } = "";
-    /// <summary>Copied from the service when the check is written.</summary>
-    [Field(9, FieldStyle.Shown)] public string[]? ServiceTags { get; init; }
-    /// <summary>http, ttl, tcp, ...</summary>
-    [Field(10, FieldStyle.Shown)] public string Type { get; init; } = "";
-    /// <summary>Interval as text ("10s") or empty.</summary>
-    [Field(11, FieldStyle.Shown)] public string Interval { get; init; } = "";
-    /// <summary>Timeout as text or empty.</summary>
-    [Field(12, FieldStyle.Shown)] public string Timeout { get; init; } = "";
-    /// <summary>Port a proxy exposes the check on.</summary>
-    [Field(13, FieldStyle.Shown)] public int ExposedPort { get; init; }
-    /// <summary>The peer that it is imported from; empty in the local catalog.</summary>
-    [Field(FieldStyle.Unstored)] public string PeerName { get; init; } = "";
-    /// <summary>Definition given to catalog register; null = {}.</summary>
-    [Field(14, FieldStyle.Shown)] public CheckDefinitionRecord? Definition { get; init; }
-    /// <summary>Raft index of creation.</summary>
-    [Field(15, FieldStyle.Index | FieldStyle.FromServers)] public long CreateIndex { get; init; }
-    /// <summary>Raft index of the last change.</summary>
-    [Field(16, FieldStyle.Index)] public long ModifyIndex { get; init; }
-
-    /// <summary>True for the check that puts a node or service into maintenance.</summary>
-    public bool IsMaintenance => CheckId == NodeMaintenance || CheckId.StartsWith(ServiceMaintenance, StringComparison.Ordinal);
-}
-
-/// <summary>The Definition object of a catalog check. Durations are in nanoseconds.</summary>
-[Record(GoType = "HealthCheckDefinition"), Field(FieldStyle.OneWord)]
-public sealed record CheckDefinitionRecord
-{
-    /// <summary>Nanoseconds.</summary>
-    [Field(1, FieldStyle.AsText)] public long IntervalNs { get; init; }
-    /// <summary>Bytes.</summary>
-    [Field(2)] public int OutputMaxSize { get; init; }
-    /// <summary>Nanoseconds.</summary>
-    [Field(3, FieldStyle.AsText)] public long TimeoutNs { get; init; }
-    /// <summary>Nanoseconds.</summary>
-    [Field(4, FieldStyle.AsText)] public long DeregisterCriticalServiceAfterNs { get; init; }
-    /// <summary>URL.</summary>
-    [Field(5, "HTTP")] public string Http { get; init; } = "";
-    /// <summary>Name to verify.</summary>
-    [Field(6, "TLSServerName")] public string TlsServerName { get; init; } = "";
-    /// <summary>Skip verification.</summary>
-    [Field(7, "TLSSkipVerify")] public bool TlsSkipVerify { get; init; }
-    /// <summary>HTTP headers.</summary>
-    [Field(8)] public IReadOnlyDictionary<string, string[]>? Header { get; init; }
-    /// <summary>HTTP method.</summary>
-    [Field(9)] public string Method { get; init; } = "";
-    /// <summary>HTTP body.</summary>
-    [Field(10)] public string Body { get; init; } = "";
-    /// <summary>No redirects.</summary>
-    [Field(11)] public bool DisableRedirects { get; init; }
-    /// <summary>host:port.</summary>
-    [Field(12, "TCP")] public string Tcp { get; init; } = "";
-    /// <summary>TLS over TCP.</summary>
-    [Field(13, "TCPUseTLS")] public bool TcpUseTls { get; init; }
-    /// <summary>host:port.</summary>
-    [Field(14, "UDP")] public string Udp { get; init; } = "";
-    /// <summary>host:port.</summary>
-    [Field(15, "H2PING")] public string H2Ping { get; init; } = "";
-    /// <summary>Windows service.</summary>
-    [Field(16, "OSService")] public string OsService { get; init; } = "";
-    /// <summary>TLS for H2PING.</summary>
-    [Field(17, "H2PingUseTLS")] public bool H2PingUseTls { get; init; }
-    /// <summary>Command line.</summary>
-    [Field(18)] public string[]? ScriptArgs { get; init; }
-    /// <summary>Container.</summary>
-    [Field(19, "DockerContainerID")] public string DockerContainerId { get; init; } = "";
-    /// <summary>Shell in the container.</summary>
-    [Field(20)] public string Shell { get; init; } = "";
-    /// <summary>host:port[/service].</summary>
-    [Field(21, "GRPC")] public string Grpc { get; init; } = "";
-    /// <summary>TLS for gRPC.</summary>
-    [Field(22, "GRPCUseTLS")] public bool GrpcUseTls { get; init; }
-    /// <summary>Node aliased.</summary>
-    [Field(23)] public string AliasNode { get; init; } = "";
-    /// <summary>Service aliased.</summary>
-    [Field(24)] public string AliasService { get; init; } = "";
-    /// <summary>Session name bound to a check of type session.</summary>
-    [Field(25)] public string SessionName { get; init; } = "";
-    /// <summary>Nanoseconds.</summary>
-    [Field(26, "TTL")] public long TtlNs { get; init; }
 }

@@ -6,37 +6,54 @@ namespace Praetor.Core.State.PreparedQueries;
 [Record(Version = 1, GoType = "", GoGroup = "Query*Options"), Field(FieldStyle.Shown | FieldStyle.OneWord)]
 public sealed partial record PreparedQuery
 {
-    /// <summary>UUID.</summary>
+    /// <summary>The UUID of the query. The servers choose it, so it must be empty when a query is created.</summary>
     [Field(1, "ID")] public string Id { get; init; } = "";
 
-    /// <summary>Unique name, ignoring case. Optional. A template answers for all names with this prefix.</summary>
+    /// <summary>
+    /// The name by which the query is executed, in DNS as <c>NAME.query.consul</c>; it must be unique, ignoring case. A template answers
+    /// for all names that begin with its name. A query that has no name and is no template needs a <c>Session</c>.
+    /// </summary>
     [Field(2)] public string Name { get; init; } = "";
 
-    /// <summary>Session whose end deletes the query. Optional.</summary>
+    /// <summary>The ID of a session whose end deletes the query. It is required if the query has no name and is no template.</summary>
     [Field(3)] public string Session { get; init; } = "";
 
-    /// <summary>Token to execute the query with; empty uses the caller's. Secret.</summary>
+    /// <summary>
+    /// An ACL token whose rights are used to find instances, instead of the caller's. Every caller that executes the query then sees what
+    /// this token may read. Answers hide it from callers without <c>acl:write</c>.
+    /// </summary>
     [Field(4)] public string Token { get; init; } = "";
 
-    /// <summary>The type of the template; empty if the query is no template.</summary>
+    /// <summary>
+    /// Set it to <c>name_prefix_match</c>, the only type, to make the query a template for all names that begin with <c>Name</c>. The texts
+    /// in <c>Service</c> may then contain <c>${name.full}</c>, <c>${name.prefix}</c>, <c>${name.suffix}</c> and <c>${match(N)}</c>.
+    /// </summary>
     [Field(5, "Template.Type")] public string TemplateType { get; init; } = "";
 
-    /// <summary>The expression that a template applies to the requested name.</summary>
+    /// <summary>
+    /// A regular expression that a template applies to the whole requested name. <c>${match(1)}</c> stands for its first group, and is
+    /// empty if the name does not match.
+    /// </summary>
     [Field(6, "Template.Regexp")] public string TemplateRegexp { get; init; } = "";
 
-    /// <summary>True if a template drops the tags that it renders as empty.</summary>
+    /// <summary>
+    /// Makes a template drop the tags that are empty once their variables are filled in. Otherwise such a tag matches no instance.
+    /// </summary>
     [Field(7, "Template.RemoveEmptyTags")] public bool RemoveEmptyTags { get; init; }
 
-    /// <summary>The service to find.</summary>
+    /// <summary>Which instances the query finds, and where it looks if this datacenter has none.</summary>
     [Field(8)] public QueriedService Service { get; init; } = new();
 
-    /// <summary>TTL of DNS answers as text; empty uses that of the service.</summary>
+    /// <summary>
+    /// How long resolvers may cache the DNS answers of the query, such as <c>10s</c>. Without it, the agent's TTL for the service applies.
+    /// </summary>
+    /// <remarks>As text.</remarks>
     [Field(9, "DNS.TTL")] public string DnsTtl { get; init; } = "";
 
-    /// <summary>Log index of creation.</summary>
+    /// <summary>The index of the write that created the query. The servers set it.</summary>
     [Field(10, FieldStyle.Index | FieldStyle.FromServers)] public long CreateIndex { get; init; }
 
-    /// <summary>Log index of the last change.</summary>
+    /// <summary>The index of the write that last changed the query. The servers set it.</summary>
     [Field(11, FieldStyle.Index | FieldStyle.FromServers)] public long ModifyIndex { get; init; }
 
     /// <summary>True if the query is a template, which is rendered for the requested name.</summary>
@@ -56,8 +73,8 @@ public sealed partial record PreparedQuery
 }
 
 /// <summary>A place to query if the datacenter has no instance. Exactly one of the two is set.</summary>
-/// <param name="Peer">Name of a cluster peer, or empty.</param>
-/// <param name="Datacenter">Name of a datacenter, or empty.</param>
+/// <param name="Peer">The name of a cluster peer whose imported instances are tried. Set either this or <c>Datacenter</c>.</param>
+/// <param name="Datacenter">The name of a datacenter to try. Set either this or <c>Peer</c>.</param>
 [Record(GoType = "QueryFailoverTarget"), Field(FieldStyle.Shown)]
 public sealed record FailoverTarget(string Peer, string Datacenter);
 
@@ -65,43 +82,59 @@ public sealed record FailoverTarget(string Peer, string Datacenter);
 [Record(GoType = "ServiceQuery", GoGroup = "Query*Options"), Field(FieldStyle.Shown | FieldStyle.OneWord)]
 public sealed partial record QueriedService
 {
-    /// <summary>Name of the service.</summary>
+    /// <summary>The name of the service to find. It is required.</summary>
     [Field(1, "Service")] public string Name { get; init; } = "";
 
-    /// <summary>An Enterprise field; refused unless empty.</summary>
+    /// <summary>A field of Consul Enterprise. A query with a value here is refused.</summary>
     [Field(2)] public string SamenessGroup { get; init; } = "";
 
-    /// <summary>Number of other datacenters to try, by round-trip time.</summary>
+    /// <summary>
+    /// How many other datacenters to try, the nearest by round-trip time first, if this one has no healthy instance that matches. It cannot
+    /// be combined with <c>Targets</c>.
+    /// </summary>
     [Field(3, "Failover.NearestN")] public int NearestN { get; init; }
 
-    /// <summary>Other datacenters to try, in order.</summary>
+    /// <summary>
+    /// The datacenters to try in this order, after those of <c>NearestN</c>, until one has an instance. It cannot be combined with
+    /// <c>Targets</c>.
+    /// </summary>
     [Field(4, "Failover.Datacenters")] public IReadOnlyList<string>? FailoverDatacenters { get; init; }
 
-    /// <summary>Other places to try, in order.</summary>
+    /// <summary>
+    /// The datacenters and cluster peers to try in this order, until one has an instance. It cannot be combined with <c>NearestN</c> or
+    /// <c>Datacenters</c>.
+    /// </summary>
     [Field(5, "Failover.Targets")] public IReadOnlyList<FailoverTarget>? FailoverTargets { get; init; }
 
-    /// <summary>True to exclude instances with warnings.</summary>
+    /// <summary>
+    /// Also leaves out instances that have a check with the status <c>warning</c>. Those with a critical check are always left out.
+    /// </summary>
     [Field(6)] public bool OnlyPassing { get; init; }
 
-    /// <summary>Ids of checks to ignore.</summary>
+    /// <summary>The IDs of checks that do not count for the health of an instance.</summary>
     [Field(7, "IgnoreCheckIDs")] public IReadOnlyList<string>? IgnoreCheckIds { get; init; }
 
-    /// <summary>Node from which to sort by round-trip time; <c>_agent</c> and <c>_ip</c> stand for the client.</summary>
+    /// <summary>
+    /// Sorts the instances by their estimated round-trip time from this node; without it they are shuffled. <c>_agent</c> stands for the
+    /// agent that is asked, and <c>_ip</c> for the node with the caller's IP address. The parameter <c>near</c> of a request overrides it.
+    /// </summary>
     [Field(8)] public string Near { get; init; } = "";
 
-    /// <summary>Tags that an instance must have; with a leading '!' it must not have them.</summary>
+    /// <summary>
+    /// The tags that an instance must all have, ignoring case. A tag with a leading <c>!</c> is one that it must not have.
+    /// </summary>
     [Field(9)] public IReadOnlyList<string>? Tags { get; init; }
 
-    /// <summary>Metadata that the node must have.</summary>
+    /// <summary>The keys and values that the <c>Meta</c> of an instance's node must all have.</summary>
     [Field(10)] public IReadOnlyDictionary<string, string>? NodeMeta { get; init; }
 
-    /// <summary>Metadata that the instance must have.</summary>
+    /// <summary>The keys and values that the <c>Meta</c> of an instance must all have.</summary>
     [Field(11)] public IReadOnlyDictionary<string, string>? ServiceMeta { get; init; }
 
-    /// <summary>True to return the mesh endpoints of the service.</summary>
+    /// <summary>Returns the endpoints of the service in the mesh, such as its sidecars, instead of its own instances.</summary>
     [Field(12)] public bool Connect { get; init; }
 
-    /// <summary>Cluster peer that the service is imported from. Optional.</summary>
+    /// <summary>The cluster peer that the service is imported from. Without it, the query finds instances of this cluster.</summary>
     [Field(13)] public string Peer { get; init; } = "";
 
     [Mapping]

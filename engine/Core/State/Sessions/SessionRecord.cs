@@ -13,6 +13,8 @@ public enum SessionBehavior : byte
 }
 
 /// <summary>A check of a service that a session depends on.</summary>
+/// <param name="Id">The ID of a check on the session's node.</param>
+/// <param name="Namespace">A field of Consul Enterprise. A value is stored and shown, but has no effect.</param>
 [Record(GoType = "ServiceCheck"), Field(FieldStyle.Shown)]
 public sealed record BoundServiceCheck([Field("ID")] string Id, string Namespace);
 
@@ -29,40 +31,62 @@ public sealed partial record SessionRecord
     /// <summary>The feature level that each version of the stored form needs, from version 1 on.</summary>
     private static ReadOnlySpan<int> Levels => [0];
 
-    /// <summary>UUID.</summary>
+    /// <summary>The UUID of the session, with which it is renewed or destroyed and acquires locks. The servers choose it.</summary>
     [Field(1, "ID", FieldStyle.Shown)] public required string Id { get; init; }
 
-    /// <summary>Name of the session; not unique.</summary>
+    /// <summary>A name for people to read. It need not be unique.</summary>
     [Field(2, FieldStyle.Shown)] public string Name { get; init; } = "";
 
-    /// <summary>The node that the session depends on.</summary>
+    /// <summary>
+    /// The node that the session belongs to, which must be in the catalog. The session ends when that node is deregistered.
+    /// </summary>
+    /// <value>the agent's node</value>
     [Field(3, FieldStyle.Shown)] public required string Node { get; init; }
 
-    /// <summary>Lock-delay of its keys, in nanoseconds, as given.</summary>
+    /// <summary>
+    /// How long no session can acquire the keys that this session held when it ended, so that their former holder has time to notice the
+    /// loss. <c>0s</c> turns the delay off, and at most <c>60s</c> take effect. In a request, a number below 1000 means seconds.
+    /// </summary>
+    /// <value>15s</value>
+    /// <remarks>In nanoseconds, as given.</remarks>
     [Field(4, FieldStyle.Shown)] public long LockDelayNs { get; init; }
 
-    /// <summary>What happens to its keys when it ends.</summary>
+    /// <summary>
+    /// What happens to the keys that the session holds when it ends: <c>release</c> unlocks them, and <c>delete</c> deletes them.
+    /// </summary>
+    /// <value>release</value>
     [Field(5, FieldStyle.Shown)] public SessionBehavior Behavior { get; init; }
 
-    /// <summary>TTL as text; empty without one.</summary>
+    /// <summary>
+    /// Makes the session end unless it is renewed within this time; the servers may wait up to twice as long. It must be between
+    /// <c>session_ttl_min</c>, by default <c>10s</c>, and <c>24h</c>. Without it, the session needs no renewal.
+    /// </summary>
+    /// <remarks>As text; empty without one.</remarks>
     [Field(6, "TTL", FieldStyle.Shown)] public string Ttl { get; init; } = "";
 
     /// <summary>TTL in nanoseconds; 0 without one.</summary>
     [Field(7, "TTLNs")] public long TtlNs { get; init; }
 
-    /// <summary>Node checks that it depends on.</summary>
+    /// <summary>
+    /// The IDs of checks on the node that end the session when they become critical or are removed. Each must exist and not be critical
+    /// when the session is created. The default ends the session when the node's agent fails; an empty list turns that off.
+    /// </summary>
+    /// <value>["serfHealth"]</value>
     [Field(8, FieldStyle.Shown)] public IReadOnlyList<string> NodeChecks { get; init; } = [];
 
-    /// <summary>Service checks that it depends on.</summary>
+    /// <summary>Checks of services on the node that end the session in the same way as <c>NodeChecks</c>.</summary>
     [Field(9, FieldStyle.Shown | FieldStyle.ShownAsNull)] public IReadOnlyList<BoundServiceCheck> ServiceChecks { get; init; } = [];
 
-    /// <summary>Checks from the deprecated field.</summary>
+    /// <summary>
+    /// Deprecated: use <c>NodeChecks</c> and <c>ServiceChecks</c>. These check IDs count in addition to <c>NodeChecks</c>. If either of the
+    /// two lists is given as empty, both are emptied.
+    /// </summary>
     [Field(10)] public IReadOnlyList<string> Checks { get; init; } = [];
 
-    /// <summary>Log index of creation.</summary>
+    /// <summary>The index of the write that created the session. The servers set it.</summary>
     [Field(11, FieldStyle.Index | FieldStyle.Status)] public long CreateIndex { get; init; }
 
-    /// <summary>Log index of the last change, which is that of creation.</summary>
+    /// <summary>The same as <c>CreateIndex</c>, because a session never changes. The servers set it.</summary>
     [Field(12, FieldStyle.Index | FieldStyle.Status)] public long ModifyIndex { get; init; }
 
     /// <summary>Ids of all checks that it depends on.</summary>
