@@ -11,13 +11,22 @@ namespace Praetor.Core.Mesh.Entries;
 /// </summary>
 public abstract class ConfigEntry(EntryKind kind)
 {
-    /// <summary>Its kind.</summary>
+    /// <summary>
+    /// The kind of the entry, such as <c>service-defaults</c>. It is required, and decides which other fields the entry has.
+    /// </summary>
     public EntryKind Kind => kind;
 
-    /// <summary>Its name, unique within the kind.</summary>
+    /// <summary>
+    /// The name of the entry, unique within its kind; for most kinds it is the name of the service or gateway that the entry configures. It
+    /// is required, except that <c>proxy-defaults</c> is always <c>global</c>, and the <c>mesh</c> entry must have no name.
+    /// </summary>
     public string Name { get; internal set; } = "";
 
-    /// <summary>The client's own pairs, sorted by key; null if there are none.</summary>
+    /// <summary>
+    /// Your own keys and values, which are stored with the entry and do not affect traffic. There may be 64 pairs, with keys of up to 128
+    /// characters and values of up to 512.
+    /// </summary>
+    /// <remarks>Sorted by key; null if there are none.</remarks>
     public IReadOnlyDictionary<string, string>? Meta { get; internal set; }
 
     /// <summary>The names of services of this cluster that it refers to, besides its own name. Writing it needs the right to read them (mesh 3.2).</summary>

@@ -2,7 +2,10 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Core.Mesh.Entries;
 
-/// <summary>The services that peers may use (mesh 4.10). The only entry is <c>default</c>.</summary>
+/// <summary>
+/// Makes services of this cluster available to the clusters that it is peered with. A peer can discover only what is exported to it, and
+/// intentions still decide which of its services may call. There is one such entry, and its name must be <c>default</c> (mesh 4.10).
+/// </summary>
 public sealed partial class ExportedServices() : ConfigEntry(Description), IDocument
 {
     /// <summary>The name of the entry.</summary>
@@ -11,7 +14,10 @@ public sealed partial class ExportedServices() : ConfigEntry(Description), IDocu
     /// <summary>The kind.</summary>
     public static readonly EntryKind<ExportedServices> Description = new("exported-services", EntryRights.Mesh, Fields);
 
-    /// <summary>The services; null if there are none.</summary>
+    /// <summary>
+    /// The services to export, each with the peers that may use it. A service whose resolver redirects to another datacenter or peer, or
+    /// fails over to another datacenter, cannot be exported.
+    /// </summary>
     public IReadOnlyList<ExportedService>? Services { get; internal set; }
 
     /// <summary>The consumers by the name of their service in lower case, or by <c>*</c>.</summary>
@@ -33,13 +39,13 @@ public sealed partial class ExportedServices() : ConfigEntry(Description), IDocu
 /// <summary>A service and who may use it.</summary>
 public sealed partial class ExportedService : IDocument
 {
-    /// <summary>The service, or <c>*</c> for all.</summary>
+    /// <summary>The service to export, or <c>*</c> for all services. It is required. The service <c>consul</c> is never exported.</summary>
     [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
 
-    /// <summary>Only for compatibility.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is accepted and has no effect.</summary>
     public string Namespace { get; internal set; } = "";
 
-    /// <summary>Who may use it; null if there are none, which is refused.</summary>
+    /// <summary>The peers that may use the service. At least one is required.</summary>
     public IReadOnlyList<ServiceConsumer>? Consumers { get; internal set; }
 
     internal void Validate(string path, EntryProblems problems)
@@ -54,13 +60,13 @@ public sealed partial class ExportedService : IDocument
 /// <summary>A peer that may use a service.</summary>
 public sealed partial class ServiceConsumer : IDocument
 {
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     public string Partition { get; internal set; } = "";
 
-    /// <summary>The peer, which may be unknown yet.</summary>
+    /// <summary>The name of the peering, as this cluster knows it. The peering need not exist yet. <c>*</c> is refused.</summary>
     [Field(Alias = "peer_name")] public string Peer { get; internal set; } = "";
 
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     public string SamenessGroup { get; internal set; } = "";
 
     internal void Validate(string prefix, EntryProblems problems)

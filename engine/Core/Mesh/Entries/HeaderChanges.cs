@@ -5,13 +5,18 @@ namespace Praetor.Core.Mesh.Entries;
 /// <summary>Changes of the headers of requests or responses (mesh 4.3).</summary>
 public sealed partial class HeaderChanges : IDocument
 {
-    /// <summary>Values to add; null if there are none.</summary>
+    /// <summary>
+    /// Headers to add, as a map from name to value. A header that the message already has keeps its values and gets one more.
+    /// </summary>
     public IReadOnlyDictionary<string, string>? Add { get; internal set; }
 
-    /// <summary>Values that replace all others of their name; null if there are none.</summary>
+    /// <summary>
+    /// Headers to set, as a map from name to value; each replaces all values of its name. Values here and in <c>Add</c> must be one line,
+    /// and may contain variables such as <c>%DOWNSTREAM_REMOTE_ADDRESS%</c>. Write <c>%%</c> for a percent sign.
+    /// </summary>
     public IReadOnlyDictionary<string, string>? Set { get; internal set; }
 
-    /// <summary>Names to remove; null if there are none.</summary>
+    /// <summary>The names of headers to remove. They are removed before <c>Add</c> and <c>Set</c> apply.</summary>
     public IReadOnlyList<string>? Remove { get; internal set; }
 
     /// <summary>Number of headers that change.</summary>

@@ -56,16 +56,29 @@ internal static class HttpRules
 /// <summary>The conditions for requests that routes and intentions both have. All of them must hold.</summary>
 public abstract class HttpConditions : IDocument
 {
-    /// <summary>The whole path. Optional.</summary>
+    /// <summary>
+    /// Matches if the path, without the query, is exactly this. It must begin with <c>/</c>. Only one of <c>PathExact</c>,
+    /// <c>PathPrefix</c> and <c>PathRegex</c> may be set.
+    /// </summary>
     public string PathExact { get; internal set; } = "";
 
-    /// <summary>Beginning of the path. Optional.</summary>
+    /// <summary>
+    /// Matches if the path begins with this text, so <c>/api</c> also matches <c>/apiary</c>. It must begin with <c>/</c>, and cannot be
+    /// combined with <c>PathExact</c> or <c>PathRegex</c>.
+    /// </summary>
     public string PathPrefix { get; internal set; } = "";
 
-    /// <summary>Regular expression for the whole path. Optional.</summary>
+    /// <summary>
+    /// Matches if this regular expression (RE2 syntax) matches the whole path, without the query. It cannot be combined with
+    /// <c>PathExact</c> or <c>PathPrefix</c>.
+    /// </summary>
     public string PathRegex { get; internal set; } = "";
 
-    /// <summary>Methods in upper case; null for all.</summary>
+    /// <summary>
+    /// Matches if the request has one of these methods: <c>GET</c>, <c>HEAD</c>, <c>POST</c>, <c>PUT</c>, <c>PATCH</c>, <c>DELETE</c>,
+    /// <c>CONNECT</c>, <c>OPTIONS</c> or <c>TRACE</c>. Without the list, every method matches.
+    /// </summary>
+    /// <remarks>Stored in upper case.</remarks>
     [Field(FieldStyle.Last)] public IReadOnlyList<string>? Methods { get; internal set; }
 
     internal void Normalize() => Methods = Methods?.Select(static method => method.ToUpperInvariant()).ToArray();
@@ -74,15 +87,18 @@ public abstract class HttpConditions : IDocument
 /// <summary>A condition for a header or a query parameter.</summary>
 public abstract class NamedValueMatch : IDocument
 {
-    /// <summary>Name of the header or parameter.</summary>
+    /// <summary>
+    /// The name of the header or query parameter. It is required, together with exactly one test such as <c>Present</c> or <c>Exact</c>.
+    /// Case is ignored in the name of a header, but not in that of a parameter.
+    /// </summary>
     [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
 
-    /// <summary>True if any value will do.</summary>
+    /// <summary>Matches if the request has the header or parameter, with any value.</summary>
     public bool Present { get; internal set; }
 
-    /// <summary>The whole value. Optional.</summary>
+    /// <summary>Matches if the value is exactly this text.</summary>
     public string Exact { get; internal set; } = "";
 
-    /// <summary>Regular expression for the whole value. Optional.</summary>
+    /// <summary>Matches if this regular expression (RE2 syntax) matches the whole value.</summary>
     [Field(FieldStyle.Last)] public string Regex { get; internal set; } = "";
 }

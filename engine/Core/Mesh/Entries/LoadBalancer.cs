@@ -9,16 +9,25 @@ public sealed partial class LoadBalancer : IDocument
     private const string Maglev = "maglev";
     private const string LeastRequest = "least_request";
 
-    /// <summary>Empty, random, round_robin, least_request, ring_hash or maglev.</summary>
+    /// <summary>
+    /// How an instance is chosen: <c>round_robin</c> takes turns by weight, <c>random</c> ignores weights, and <c>least_request</c> prefers
+    /// instances with few active requests. <c>ring_hash</c> and <c>maglev</c> send requests with the same hash to the same instance, and
+    /// need <c>HashPolicies</c> for that.
+    /// </summary>
     [Field(Default = "round_robin")] public string Policy { get; private set; } = "";
 
-    /// <summary>Settings for ring_hash. Optional.</summary>
+    /// <summary>
+    /// The size of the hash ring. It is allowed only with the policy <c>ring_hash</c>. The built-in proxy has no ring, and ignores it.
+    /// </summary>
     public RingHashSettings? RingHashConfig { get; private set; }
 
-    /// <summary>Settings for least_request. Optional.</summary>
+    /// <summary>Tunes the policy <c>least_request</c>, and is refused with any other.</summary>
     public LeastRequestSettings? LeastRequestConfig { get; private set; }
 
-    /// <summary>What is hashed, in order; null if nothing is.</summary>
+    /// <summary>
+    /// The parts of a request that make up its hash, evaluated in order. They are allowed only with <c>ring_hash</c> and <c>maglev</c>. A
+    /// request that has none of these parts, and every TCP connection, goes to a random instance.
+    /// </summary>
     public IReadOnlyList<HashPolicy>? HashPolicies { get; private set; }
 
     /// <summary>True if equal requests go to the same instance.</summary>
@@ -40,17 +49,19 @@ public sealed partial class LoadBalancer : IDocument
 /// <summary>Sizes of the hash ring.</summary>
 public sealed partial class RingHashSettings : IDocument
 {
-    /// <summary>Minimum; 0 for the default.</summary>
+    /// <summary>The fewest entries in the ring. A larger ring spreads requests more evenly, and needs more memory.</summary>
+    /// <value>1024</value>
     public long MinimumRingSize { get; private set; }
 
-    /// <summary>Maximum; 0 for the default.</summary>
+    /// <summary>The most entries in the ring. gRPC clients without a proxy use at most 4096.</summary>
+    /// <value>8388608</value>
     public long MaximumRingSize { get; private set; }
 }
 
 /// <summary>Settings for least_request.</summary>
 public sealed partial class LeastRequestSettings : IDocument
 {
-    /// <summary>Number of random instances of which the least busy is taken; 0 for the default.</summary>
+    /// <summary>How many instances are drawn at random for each request. The one with the fewest active requests gets it.</summary>
     [Field(Default = "2")] public long ChoiceCount { get; private set; }
 }
 
@@ -59,19 +70,28 @@ public sealed partial class HashPolicy : IDocument
 {
     private const string Cookie = "cookie";
 
-    /// <summary>header, cookie or query_parameter; empty with <see cref="SourceIp"/>.</summary>
+    /// <summary>
+    /// What is hashed: a <c>header</c>, a <c>cookie</c> or a <c>query_parameter</c>. It requires <c>FieldValue</c>, and cannot be combined
+    /// with <c>SourceIP</c>.
+    /// </summary>
     public string Field { get; private set; } = "";
 
-    /// <summary>Name of the header, cookie or parameter.</summary>
+    /// <summary>The name of the header, cookie or query parameter. It requires <c>Field</c>.</summary>
     public string FieldValue { get; private set; } = "";
 
-    /// <summary>A cookie that the proxy sets if there is none. Optional.</summary>
+    /// <summary>
+    /// Makes the proxy create the cookie if a request lacks it, provided that <c>TTL</c> or <c>Session</c> is set. It is allowed only if
+    /// <c>Field</c> is <c>cookie</c>.
+    /// </summary>
     public CookieSettings? CookieConfig { get; private set; }
 
-    /// <summary>True for the address of the client.</summary>
+    /// <summary>
+    /// Hashes the client's IP address. This is useful at gateways only, because a sidecar's client is usually <c>127.0.0.1</c>. It cannot
+    /// be combined with <c>Field</c> or <c>FieldValue</c>.
+    /// </summary>
     [Field("SourceIP")] public bool SourceIp { get; private set; }
 
-    /// <summary>True if later policies do not count once this one has found something.</summary>
+    /// <summary>Skips the later hash policies once a value has been found.</summary>
     public bool Terminal { get; private set; }
 
     internal void Validate(string prefix, EntryProblems problems)
@@ -89,12 +109,13 @@ public sealed partial class HashPolicy : IDocument
 /// <summary>A cookie that a proxy sets.</summary>
 public sealed partial class CookieSettings : IDocument
 {
-    /// <summary>True if it ends with the browser.</summary>
+    /// <summary>Creates a session cookie, which lasts until the browser closes. It cannot be combined with <c>TTL</c>.</summary>
     public bool Session { get; private set; }
 
-    /// <summary>Lifetime in nanoseconds; 0 if it was not given.</summary>
+    /// <summary>How long the created cookie lasts, such as <c>"1h"</c>.</summary>
+    /// <remarks>In nanoseconds; 0 if it was not given.</remarks>
     [Field("TTL")] public long TtlNs { get; private set; }
 
-    /// <summary>Path. Optional.</summary>
+    /// <summary>The <c>Path</c> attribute of the created cookie, which limits the URLs that the browser sends it to.</summary>
     public string Path { get; private set; } = "";
 }

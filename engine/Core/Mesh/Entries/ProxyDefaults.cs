@@ -7,7 +7,11 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Entries;
 
-/// <summary>Settings of all proxies (mesh 4.2). The only entry is <c>global</c>.</summary>
+/// <summary>
+/// Sets defaults for all proxies and gateways of the mesh, such as the protocol of services and access logs. A service's
+/// <c>service-defaults</c> override them, and a proxy's own registration overrides both. There is one such entry, and its name is
+/// <c>global</c> (mesh 4.2).
+/// </summary>
 public sealed partial class ProxyDefaults() : ConfigEntry(Description), IDocument
 {
     /// <summary>The name of the entry.</summary>
@@ -24,7 +28,11 @@ public sealed partial class ProxyDefaults() : ConfigEntry(Description), IDocumen
     /// <inheritdoc/>
     public override IEnumerable<ProxyPatch> Patches => ProxyPatch.In(Config, CentralConfig.ExtensionsOf(EnvoyExtensions));
 
-    /// <summary>Settings of proxies, as compact JSON; null if there are none.</summary>
+    /// <summary>
+    /// Free-form settings that are merged, key by key, into the <c>Config</c> of every proxy. The most common key is <c>protocol</c>, the
+    /// protocol of all services without a <c>service-defaults</c> entry. The page [proxy settings](../proxy-config.md) lists all keys.
+    /// </summary>
+    /// <remarks>As compact JSON; null if there are none.</remarks>
     [Field(FieldStyle.Shown, Type = nameof(FieldTypes.Json))] public string? Config { get; private set; }
 
     /// <summary>The members of <see cref="Config"/>. Proxies share them.</summary>
@@ -33,31 +41,46 @@ public sealed partial class ProxyDefaults() : ConfigEntry(Description), IDocumen
     /// <summary>The protocol of services without service-defaults; empty if it was not given.</summary>
     public string Protocol => field ??= TextOf("protocol").ToLowerInvariant();
 
-    /// <summary>Empty, direct or transparent.</summary>
+    /// <summary>
+    /// With <c>direct</c>, a service calls its upstreams at the local ports of its sidecar. With <c>transparent</c>, it calls their virtual
+    /// addresses, and the rules of <c>praetor connect redirect-traffic</c> lead its connections through the sidecar.
+    /// </summary>
     [Field(Default = "direct")] public string Mode { get; private set; } = "";
 
-    /// <summary>Transparent proxying. Optional.</summary>
+    /// <summary>Settings for sidecars whose <c>Mode</c> is <c>transparent</c>.</summary>
     [Field(FieldStyle.Shown)] public TransparentProxySettings? TransparentProxy { get; private set; }
 
-    /// <summary>Empty, strict or permissive.</summary>
+    /// <summary>
+    /// With <c>strict</c>, a sidecar accepts only mutual TLS from the mesh. With <c>permissive</c>, a sidecar in transparent mode also
+    /// passes plain connections to the service's port, without checking intentions. A change to <c>permissive</c> is refused unless the
+    /// <c>mesh</c> entry sets <c>AllowEnablingPermissiveMutualTLS</c>.
+    /// </summary>
     [Field("MutualTLSMode", Default = "strict")] public string MutualTlsMode { get; private set; } = "";
 
-    /// <summary>Gateways. Optional.</summary>
+    /// <summary>Whether calls to other datacenters and peers pass through mesh gateways.</summary>
     [Field(FieldStyle.Shown)] public MeshGatewaySettings? MeshGateway { get; private set; }
 
-    /// <summary>Exposed paths. Optional.</summary>
+    /// <summary>
+    /// HTTP paths that every sidecar opens to callers outside the mesh, without TLS and intentions, as for health checks and metrics.
+    /// </summary>
     [Field(FieldStyle.Shown)] public ExposeSettings? Expose { get; private set; }
 
-    /// <summary>Access logs. Optional.</summary>
+    /// <summary>Makes proxies log each request or TCP connection.</summary>
     [Field(FieldStyle.Shown)] public AccessLogSettings? AccessLogs { get; private set; }
 
-    /// <summary>Extensions of Envoy; null if there are none.</summary>
+    /// <summary>
+    /// Extensions that change the configuration of every Envoy, applied in order and before those of <c>service-defaults</c>. The built-in
+    /// proxy applies none of them.
+    /// </summary>
     public IReadOnlyList<EnvoyExtensionSettings>? EnvoyExtensions { get; private set; }
 
-    /// <summary>Order of failover. Optional.</summary>
+    /// <summary>
+    /// Only Consul Enterprise orders failover targets by a policy. It is stored and shown in discovery chains, but targets are always tried
+    /// as listed.
+    /// </summary>
     public FailoverPolicy? FailoverPolicy { get; private set; }
 
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise can prefer nearby instances; a <c>Mode</c> in it is refused.</summary>
     public LocalityPriority? PrioritizeByLocality { get; private set; }
 
     internal override void Validate(EntryProblems problems)
@@ -80,22 +103,33 @@ public sealed partial class ProxyDefaults() : ConfigEntry(Description), IDocumen
 /// <summary>Access logs of proxies.</summary>
 public sealed partial class AccessLogSettings : IDocument
 {
-    /// <summary>True if requests are logged.</summary>
+    /// <summary>Turns the access log on. It gets one line for each HTTP request or TCP connection.</summary>
     public bool Enabled { get; private set; }
 
-    /// <summary>True if connections that reached no service are not logged.</summary>
+    /// <summary>Leaves out the lines for connections that a listener closes because they match no service.</summary>
     public bool DisableListenerLogs { get; private set; }
 
-    /// <summary>Empty or stdout, stderr, file.</summary>
+    /// <summary>Where the lines go: <c>stdout</c>, <c>stderr</c> or <c>file</c>. <c>file</c> requires <c>Path</c>.</summary>
+    /// <value>stdout</value>
     public string Type { get; private set; } = "";
 
-    /// <summary>The file. Optional.</summary>
+    /// <summary>
+    /// The log file on each proxy's machine, allowed only if <c>Type</c> is <c>file</c>. For a proxy that runs inside the agent, it must be
+    /// below a directory of <c>connect.proxy_paths</c>.
+    /// </summary>
     public string Path { get; private set; } = "";
 
-    /// <summary>Format of a line as JSON. Optional.</summary>
+    /// <summary>
+    /// The format of a line, as a string with a JSON object whose values contain Envoy's variables, such as
+    /// <c>{"status":"%RESPONSE_CODE%"}</c>. It cannot be combined with <c>TextFormat</c>. The page [proxy settings](../proxy-config.md)
+    /// describes the line that is written without either.
+    /// </summary>
     [Field("JSONFormat")] public string JsonFormat { get; private set; } = "";
 
-    /// <summary>Format of a line as text. Optional.</summary>
+    /// <summary>
+    /// The format of a line, as text with Envoy's variables, such as <c>%START_TIME% %RESPONSE_CODE%</c>. It cannot be combined with
+    /// <c>JSONFormat</c>.
+    /// </summary>
     public string TextFormat { get; private set; } = "";
 
     internal void Validate(EntryProblems problems)
@@ -121,16 +155,19 @@ public sealed partial class AccessLogSettings : IDocument
 /// <summary>Order in which failover tries its targets.</summary>
 public sealed partial class FailoverPolicy : IDocument
 {
-    /// <summary>Empty, sequential or order-by-locality.</summary>
+    /// <summary>
+    /// In <c>proxy-defaults</c>, <c>sequential</c> and <c>order-by-locality</c> are accepted, and neither changes the order of targets. In
+    /// a <c>service-resolver</c>, a value is refused.
+    /// </summary>
     public string Mode { get; private set; } = "";
 
-    /// <summary>Regions in order; null if none were given.</summary>
+    /// <summary>The regions that Consul Enterprise would fail over to. The list is stored and has no effect.</summary>
     public IReadOnlyList<string>? Regions { get; private set; }
 }
 
 /// <summary>Preference for near instances, which only Consul Enterprise has.</summary>
 public sealed partial class LocalityPriority : IDocument
 {
-    /// <summary>Empty, none or failover.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     public string Mode { get; private set; } = "";
 }

@@ -5,7 +5,10 @@ namespace Praetor.Core.Mesh.Entries;
 /// <summary>How many requests a service takes (dataplane 12.10).</summary>
 public sealed partial class RateLimits : IDocument
 {
-    /// <summary>The limits of each instance. Optional.</summary>
+    /// <summary>
+    /// The limits that each sidecar applies to the requests for its own instance. The service as a whole accepts that rate times the number
+    /// of its instances.
+    /// </summary>
     [Field(FieldStyle.Shown)] public InstanceRate? InstanceLevel { get; private set; }
 }
 
@@ -13,10 +16,14 @@ public sealed partial class RateLimits : IDocument
 [Field(FieldStyle.Shown | FieldStyle.Last)]
 public abstract class RequestRate : IDocument
 {
-    /// <summary>0 for no limit.</summary>
+    /// <summary>
+    /// The sustained number of requests a second that an instance accepts. It must be above 0 in a route, and wherever
+    /// <c>RequestsMaxBurst</c> is set. Otherwise <c>0</c> means no limit.
+    /// </summary>
     public long RequestsPerSecond { get; internal set; }
 
-    /// <summary>Requests that pass at once after a pause; 0 for as many as in one second.</summary>
+    /// <summary>How many requests may pass at once after a quiet period; this is the size of the token bucket.</summary>
+    /// <value>RequestsPerSecond</value>
     public long RequestsMaxBurst { get; internal set; }
 
     internal void ValidateRate(string prefix, bool isRequired, EntryProblems problems)
@@ -29,7 +36,11 @@ public abstract class RequestRate : IDocument
 /// <summary>The rate of the requests to one instance that no route limits.</summary>
 public sealed partial class InstanceRate : RequestRate
 {
-    /// <summary>Paths with rates of their own; null if there are none.</summary>
+    /// <summary>
+    /// Paths with limits of their own, which apply in place of the instance's limit; each needs exactly one of <c>PathExact</c>,
+    /// <c>PathPrefix</c> and <c>PathRegex</c>. If several match, an exact path wins, then the first regular expression, then the longest
+    /// prefix.
+    /// </summary>
     [Field(FieldStyle.Shown | FieldStyle.Last)] public IReadOnlyList<RouteRate>? Routes { get; private set; }
 
     internal void Validate(EntryProblems problems)
@@ -50,13 +61,13 @@ public sealed partial class InstanceRate : RequestRate
 /// <summary>The rate of the requests for some paths. Exactly one of the conditions is given.</summary>
 public sealed partial class RouteRate : RequestRate
 {
-    /// <summary>The whole path.</summary>
+    /// <summary>Limits the requests with exactly this path, which must begin with <c>/</c>.</summary>
     public string PathExact { get; private set; } = "";
 
-    /// <summary>Its beginning.</summary>
+    /// <summary>Limits the requests whose path begins with this text, which must begin with <c>/</c>.</summary>
     public string PathPrefix { get; private set; } = "";
 
-    /// <summary>A regular expression for the whole path.</summary>
+    /// <summary>Limits the requests whose whole path matches this regular expression (RE2 syntax).</summary>
     public string PathRegex { get; private set; } = "";
 
     /// <summary>The condition in the form that routers use.</summary>

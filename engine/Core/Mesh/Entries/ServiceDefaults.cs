@@ -6,7 +6,10 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Entries;
 
-/// <summary>Settings of all instances of a service (mesh 4.1).</summary>
+/// <summary>
+/// Configures one service in the mesh: its protocol, the limits of its sidecars, and how it calls other services. The entry has the name of
+/// the service, which cannot be <c>*</c>. It overrides <c>proxy-defaults</c>, and a proxy's own registration overrides it (mesh 4.1).
+/// </summary>
 public sealed partial class ServiceDefaults() : ConfigEntry(Description), IDocument
 {
     /// <summary>The kind.</summary>
@@ -30,52 +33,98 @@ public sealed partial class ServiceDefaults() : ConfigEntry(Description), IDocum
         .. ProxyPatch.In(null, CentralConfig.ExtensionsOf(EnvoyExtensions)),
     ];
 
-    /// <summary>Protocol in lower case; empty for tcp.</summary>
+    /// <summary>
+    /// The protocol that the service speaks: <c>tcp</c>, <c>http</c>, <c>http2</c> or <c>grpc</c>. Routers, splitters and intentions with
+    /// <c>Permissions</c> need one of the last three. Set it even if <c>proxy-defaults</c> has a protocol, because for routing an entry
+    /// without it means <c>tcp</c>.
+    /// </summary>
+    /// <remarks>Stored in lower case.</remarks>
     [Field(FieldStyle.Shown, Default = "tcp")] public string Protocol { get; private set; } = "";
 
-    /// <summary>Empty, direct or transparent.</summary>
+    /// <summary>
+    /// With <c>direct</c>, a service calls its upstreams at the local ports of its sidecar. With <c>transparent</c>, it calls their virtual
+    /// addresses, and the rules of <c>praetor connect redirect-traffic</c> lead its connections through the sidecar.
+    /// </summary>
     [Field(Default = "direct")] public string Mode { get; private set; } = "";
 
-    /// <summary>Transparent proxying. Optional.</summary>
+    /// <summary>Settings for transparent mode: the port of the service's sidecars, and whether callers may dial single instances.</summary>
     [Field(FieldStyle.Shown)] public TransparentProxySettings? TransparentProxy { get; private set; }
 
-    /// <summary>Empty, strict or permissive.</summary>
+    /// <summary>
+    /// With <c>strict</c>, a sidecar accepts only mutual TLS from the mesh. With <c>permissive</c>, a sidecar in transparent mode also
+    /// passes plain connections to the service's port, without checking intentions. A change to <c>permissive</c> is refused unless the
+    /// <c>mesh</c> entry sets <c>AllowEnablingPermissiveMutualTLS</c>.
+    /// </summary>
     [Field("MutualTLSMode", Default = "strict")] public string MutualTlsMode { get; private set; } = "";
 
-    /// <summary>Gateways. Optional.</summary>
+    /// <summary>
+    /// Whether calls that cross to another datacenter or peer pass through mesh gateways. It applies to the calls that the service makes,
+    /// and to calls to it from proxies that have no mode set.
+    /// </summary>
     [Field(FieldStyle.Shown)] public MeshGatewaySettings? MeshGateway { get; private set; }
 
-    /// <summary>Exposed paths. Optional.</summary>
+    /// <summary>
+    /// HTTP paths that the service's sidecars open to callers outside the mesh, without TLS and intentions, as for health checks and
+    /// metrics.
+    /// </summary>
     [Field(FieldStyle.Shown)] public ExposeSettings? Expose { get; private set; }
 
-    /// <summary>Name for TLS towards a service outside the mesh. Optional.</summary>
+    /// <summary>
+    /// The TLS server name (SNI) that callers send in place of the mesh's own name for the service, for a service that another system runs.
+    /// The service's resolver then cannot have subsets, a redirect or failover.
+    /// </summary>
     [Field("ExternalSNI")] public string ExternalSni { get; private set; } = "";
 
-    /// <summary>Settings for the calls that the service makes. Optional.</summary>
+    /// <summary>
+    /// Settings for the calls that this service makes to others, such as timeouts and connection limits. It cannot be combined with
+    /// <c>Destination</c>.
+    /// </summary>
     public UpstreamConfiguration? UpstreamConfig { get; private set; }
 
-    /// <summary>Addresses of a service outside the mesh. Optional.</summary>
+    /// <summary>
+    /// Makes the entry stand for addresses outside the mesh that are not registered in the catalog. Callers in transparent mode reach them
+    /// through a terminating gateway that lists the entry's name. It cannot be combined with <c>UpstreamConfig</c>.
+    /// </summary>
     public DestinationSettings? Destination { get; private set; }
 
-    /// <summary>Maximum number of connections to an instance; 0 for no limit.</summary>
+    /// <summary>
+    /// The most connections from callers that each sidecar keeps open. It closes further ones at once. <c>0</c> means no limit.
+    /// </summary>
     [Field(Default = "no limit")] public long MaxInboundConnections { get; private set; }
 
-    /// <summary>Time that a proxy waits for its own service to accept a connection; 0 for the default.</summary>
+    /// <summary>How long a sidecar waits for its own instance to accept a connection, in milliseconds.</summary>
     [Field(Default = "5000")] public long LocalConnectTimeoutMs { get; private set; }
 
-    /// <summary>Time that a proxy waits for an answer of its own service; 0 for the default, negative for no limit.</summary>
+    /// <summary>
+    /// How long a sidecar waits for its own instance's whole response to an HTTP request, in milliseconds; <c>0</c> or <c>-1</c> means no
+    /// limit. If it is not set, the default limits only the wait for the response's headers. The caller's proxy has a limit of its own, the
+    /// <c>RequestTimeout</c> of a router or resolver.
+    /// </summary>
+    /// <remarks>In this property 0 stands for the default, and a negative number for no limit.</remarks>
     [Field(Type = nameof(FieldTypes.TimeoutMs), Default = "15000")] public long LocalRequestTimeoutMs { get; private set; }
 
-    /// <summary>Empty or exact_balance.</summary>
+    /// <summary>
+    /// The only value, <c>exact_balance</c>, spreads incoming connections evenly over Envoy's worker threads, which helps with a few
+    /// long-lived connections. The built-in proxy ignores it.
+    /// </summary>
     public string BalanceInboundConnections { get; private set; } = "";
 
-    /// <summary>Largest head of a request that its sidecars take, in KiB; 0 for the default.</summary>
+    /// <summary>
+    /// The largest total size of a request's headers that the service's sidecars accept, in KiB, up to 8192. A larger request gets status
+    /// 431. Each proxy on the way has its own limit, so raise the caller's too.
+    /// </summary>
     [Field("MaxRequestHeadersKB", Default = "60")] public long MaxRequestHeadersKb { get; private set; }
 
-    /// <summary>Limits of the requests to the service. Optional.</summary>
+    /// <summary>
+    /// Limits the rate of HTTP and gRPC requests to the service. A request above the limit gets status 429. Denied requests, exposed paths
+    /// and TCP connections do not count.
+    /// </summary>
     public RateLimits? RateLimits { get; private set; }
 
-    /// <summary>Extensions of Envoy; null if there are none.</summary>
+    /// <summary>
+    /// Extensions that change the configuration of the service's Envoys, applied in order and after those of <c>proxy-defaults</c>. The
+    /// built-in proxy applies none of them.
+    /// </summary>
     public IReadOnlyList<EnvoyExtensionSettings>? EnvoyExtensions { get; private set; }
 
     /// <summary>Some of these settings as free-form settings of a proxy (mesh 4.2). Proxies share them.</summary>
@@ -150,10 +199,13 @@ public sealed partial class ServiceDefaults() : ConfigEntry(Description), IDocum
 /// <summary>Addresses of a service outside the mesh.</summary>
 public sealed partial class DestinationSettings : IDocument
 {
-    /// <summary>IP addresses and host names; null if there are none, which is refused.</summary>
+    /// <summary>
+    /// The IP addresses and host names that callers dial, without wildcards or duplicates. At least one is required. With the protocol
+    /// <c>tcp</c>, a host name works only for TLS connections, since it is recognized by their server name.
+    /// </summary>
     public IReadOnlyList<string>? Addresses { get; private set; }
 
-    /// <summary>Port.</summary>
+    /// <summary>The port that callers dial, from 1 to 65535. It is required.</summary>
     public long Port { get; private set; }
 
     internal void Validate(EntryProblems problems)

@@ -2,7 +2,11 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Core.Mesh.Entries;
 
-/// <summary>Who may call a service (mesh 4.8). The name of the entry is the destination, or <c>*</c>.</summary>
+/// <summary>
+/// Says which services may call a service through the mesh, and optionally which HTTP requests they may send. The entry has the name of the
+/// called service, or <c>*</c> for all services. If no intention matches a call, the default policy decides: the agent setting
+/// <c>default_intention_policy</c>, or else <c>acl.default_policy</c> (mesh 4.8).
+/// </summary>
 public sealed partial class ServiceIntentions() : ConfigEntry(Description), IDocument
 {
     /// <summary>Any service.</summary>
@@ -11,10 +15,17 @@ public sealed partial class ServiceIntentions() : ConfigEntry(Description), IDoc
     /// <summary>The kind.</summary>
     public static readonly EntryKind<ServiceIntentions> Description = new("service-intentions", EntryRights.Intentions, Fields);
 
-    /// <summary>The callers, the most exact first; null if there are none, which is refused.</summary>
+    /// <summary>
+    /// The callers, each with what it may do. At least one is required, and none may be listed twice. Their order does not matter: a named
+    /// caller always takes precedence over <c>*</c>.
+    /// </summary>
+    /// <remarks>Stored by descending precedence.</remarks>
     [Field(FieldStyle.Shown)] public IReadOnlyList<IntentionSource>? Sources { get; internal set; }
 
-    /// <summary>Tokens that all requests need. Optional.</summary>
+    /// <summary>
+    /// A JSON Web Token (JWT) that requests need before any source of this entry allows them. It takes effect only if the default policy is
+    /// to deny. A <c>tcp</c> service then accepts no connections from these sources, since a connection carries no token.
+    /// </summary>
     [Field("JWT")] public IntentionJwt? Jwt { get; internal set; }
 
     /// <summary>Names of all token providers that the entry refers to.</summary>
@@ -73,40 +84,68 @@ public sealed partial class IntentionSource : IDocument
 
     private const int MaxDescription = 512;
 
-    /// <summary>The service, or <c>*</c>.</summary>
+    /// <summary>
+    /// The calling service, or <c>*</c> for all; a partial wildcard such as <c>web-*</c> is refused. It is required, and its case must be
+    /// that of the caller's registration.
+    /// </summary>
     [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
 
-    /// <summary>allow or deny; empty with <see cref="Permissions"/>.</summary>
+    /// <summary>
+    /// Whether the caller may call the service: <c>allow</c> or <c>deny</c>. Exactly one of <c>Action</c> and <c>Permissions</c> is
+    /// required.
+    /// </summary>
     public string Action { get; internal set; } = "";
 
-    /// <summary>Rules for single requests, tried in order; null if there are none.</summary>
+    /// <summary>
+    /// Rules for single HTTP requests: the first that matches decides, and if none does, the default policy decides. The destination must
+    /// be a named service with the protocol <c>http</c>, <c>http2</c> or <c>grpc</c>. It cannot be combined with <c>Action</c>.
+    /// </summary>
     public IReadOnlyList<IntentionPermission>? Permissions { get; internal set; }
 
-    /// <summary>See <see cref="ServiceIntentions.PrecedenceOf"/>. Computed.</summary>
+    /// <summary>
+    /// Set by the servers. Of the intentions that match a call, the one with the highest precedence decides: 9 if both services are named,
+    /// 8 if the source is <c>*</c>, 6 if the destination is <c>*</c>, and 5 if both are.
+    /// </summary>
     [Field(FieldStyle.Shown)] public long Precedence { get; internal set; }
 
-    /// <summary>Id from the deprecated endpoints; empty otherwise.</summary>
+    /// <summary>
+    /// Set by the servers. It is the intention's UUID. Only intentions that were created with the deprecated
+    /// <c>POST /v1/connect/intentions</c> have it.
+    /// </summary>
     [Field("LegacyID", FieldStyle.FromServers)] public string LegacyId { get; internal set; } = "";
 
-    /// <summary>consul.</summary>
+    /// <summary>The kind of the source. The only value is <c>consul</c>, a service of the mesh.</summary>
+    /// <value>consul</value>
     [Field(FieldStyle.Shown)] public string Type { get; internal set; } = "";
 
-    /// <summary>Description. Optional.</summary>
+    /// <summary>A note for people, of up to 512 characters. It has no effect on traffic.</summary>
     public string Description { get; internal set; } = "";
 
-    /// <summary>Pairs from the deprecated endpoints; null if there are none.</summary>
+    /// <summary>
+    /// The <c>Meta</c> of an intention that was created with the deprecated <c>POST /v1/connect/intentions</c>. It is refused when you
+    /// write the entry.
+    /// </summary>
     public IReadOnlyDictionary<string, string>? LegacyMeta { get; internal set; }
 
-    /// <summary>Time from the deprecated endpoints; empty otherwise.</summary>
+    /// <summary>
+    /// Set by the servers. It is the time at which the intention was created. Only intentions that were created with the deprecated
+    /// <c>POST /v1/connect/intentions</c> have it.
+    /// </summary>
     [Field(FieldStyle.FromServers)] public string LegacyCreateTime { get; internal set; } = "";
 
-    /// <summary>Time from the deprecated endpoints; empty otherwise.</summary>
+    /// <summary>
+    /// Set by the servers. It is the time of the intention's last change. Only intentions that were created with the deprecated
+    /// <c>POST /v1/connect/intentions</c> have it.
+    /// </summary>
     [Field(FieldStyle.FromServers)] public string LegacyUpdateTime { get; internal set; } = "";
 
-    /// <summary>The peer that the caller belongs to; empty for this cluster.</summary>
+    /// <summary>
+    /// The peer that the calling service belongs to; <c>*</c> is refused. Without it, the source is a service of this cluster, in any of
+    /// its datacenters.
+    /// </summary>
     public string Peer { get; internal set; } = "";
 
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     public string SamenessGroup { get; internal set; } = "";
 
     internal IntentionSource Copy() => (IntentionSource)MemberwiseClone();

@@ -5,7 +5,11 @@ using Praetor.Core.State;
 
 namespace Praetor.Core.Mesh.Entries;
 
-/// <summary>Decides which instances answer for a service: subsets, redirects, failover, balancing (mesh 4.5).</summary>
+/// <summary>
+/// Decides which instances receive the calls to a service: it defines subsets such as versions, redirects, failover, timeouts and load
+/// balancing. The entry has the name of the service, and works with every protocol. The caller's proxy applies it last, after any router
+/// and splitter (mesh 4.5).
+/// </summary>
 public sealed partial class ServiceResolver() : ConfigEntry(Description), IDocument
 {
     private const string AnySubset = "*";
@@ -16,29 +20,51 @@ public sealed partial class ServiceResolver() : ConfigEntry(Description), IDocum
     /// <inheritdoc/>
     public override int Level => RequestTimeoutNs < 0 ? FeatureLevel.Consul2 : 0;
 
-    /// <summary>Time to connect to an instance in nanoseconds; 0 for the default.</summary>
+    /// <summary>
+    /// How long a caller's proxy waits for a connection to an instance, including the TLS handshake. It cannot be negative.
+    /// </summary>
+    /// <remarks>In nanoseconds; 0 stands for the default.</remarks>
     [Field(FieldStyle.AsText | FieldStyle.First, Default = "5s")] public long ConnectTimeoutNs { get; private set; }
 
-    /// <summary>Time for a request in nanoseconds; 0 for the default, -1 for no limit.</summary>
+    /// <summary>
+    /// How long a caller's proxy waits for the whole response to an HTTP request, including retries; <c>"0s"</c> means no limit. If it is
+    /// not set, the default limits only the wait for the response's headers. The <c>RequestTimeout</c> of a router's route takes
+    /// precedence.
+    /// </summary>
+    /// <remarks>In nanoseconds; 0 stands for the default, and -1 for no limit.</remarks>
     [Field(FieldStyle.AsText | FieldStyle.First, Type = nameof(FieldTypes.Timeout), Default = "15s")]
     public long RequestTimeoutNs { get; private set; }
 
-    /// <summary>The subset for calls that name none. Optional.</summary>
+    /// <summary>
+    /// The subset that receives the calls that name none. It must be a key of <c>Subsets</c>. Without it, these calls go to all instances.
+    /// </summary>
     public string DefaultSubset { get; private set; } = "";
 
-    /// <summary>Named groups of instances; null if there are none.</summary>
+    /// <summary>
+    /// Groups of the service's instances by name, which routers, splitters and failover can refer to. A name has up to 63 lower-case
+    /// letters, digits and hyphens, with no hyphen at either end. Calls to a subset without healthy instances fail unless it has a
+    /// <c>Failover</c>.
+    /// </summary>
     public IReadOnlyDictionary<string, ResolverSubset>? Subsets { get; private set; }
 
-    /// <summary>Another service that answers instead. Optional.</summary>
+    /// <summary>
+    /// Sends all calls to another service, subset, datacenter or peer instead; the intentions of the new target apply. It needs at least
+    /// one field, and <c>ServiceSubset</c> needs <c>Service</c>. It cannot be combined with <c>Failover</c>, and a loop of redirects is
+    /// refused.
+    /// </summary>
     public ResolverRedirect? Redirect { get; private set; }
 
-    /// <summary>What answers when no instance is healthy, by subset or <c>*</c>; null if nothing does.</summary>
+    /// <summary>
+    /// Where calls go while no instance is healthy, as a map whose keys are subsets, or <c>*</c> for all other calls to the service. Each
+    /// value needs <c>Targets</c>, or at least one of <c>Service</c>, <c>ServiceSubset</c> and <c>Datacenters</c>. It cannot be combined
+    /// with <c>Redirect</c>.
+    /// </summary>
     public IReadOnlyDictionary<string, ResolverFailover>? Failover { get; private set; }
 
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise can prefer nearby instances; a <c>Mode</c> in it is refused.</summary>
     public LocalityPriority? PrioritizeByLocality { get; private set; }
 
-    /// <summary>How requests are divided among instances. Optional.</summary>
+    /// <summary>How a caller's proxy chooses among the healthy instances.</summary>
     public LoadBalancer? LoadBalancer { get; private set; }
 
     /// <summary>True if the entry changes nothing (mesh 5).</summary>
@@ -132,10 +158,15 @@ public sealed partial class ServiceResolver() : ConfigEntry(Description), IDocum
 /// <summary>A named group of instances.</summary>
 public sealed partial class ResolverSubset : IDocument
 {
-    /// <summary>Filter for its instances; empty for all.</summary>
+    /// <summary>
+    /// A filter expression that selects the instances, such as <c>Service.Meta.version == "v2"</c>. It has the selectors of
+    /// <c>/v1/health/service</c>. Without it, the subset has all instances.
+    /// </summary>
     public string Filter { get; private set; } = "";
 
-    /// <summary>True if instances with a warning do not count.</summary>
+    /// <summary>
+    /// Uses only instances whose checks all pass. Otherwise instances with a warning also get calls; critical ones never do.
+    /// </summary>
     public bool OnlyPassing { get; internal set; }
 
     internal static ResolverSubset Of(string filter, bool onlyPassing) => new() { Filter = filter, OnlyPassing = onlyPassing };
@@ -144,63 +175,72 @@ public sealed partial class ResolverSubset : IDocument
 /// <summary>The instances that a route, a redirect or a failover leads to.</summary>
 public abstract class SubsetReference : IDocument
 {
-    /// <summary>The service; empty for that of the entry.</summary>
+    /// <summary>The service that receives the calls. Without it, this is the service that the entry is named after.</summary>
     public string Service { get; internal set; } = "";
 
-    /// <summary>A subset of it. Optional.</summary>
+    /// <summary>
+    /// A subset that the <c>service-resolver</c> of the receiving service defines. Without it, that resolver's <c>DefaultSubset</c>
+    /// applies.
+    /// </summary>
     public string ServiceSubset { get; internal set; } = "";
 }
 
 /// <summary>Another service that answers instead.</summary>
 public sealed partial class ResolverRedirect : SubsetReference
 {
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     public string Namespace { get; private set; } = "";
 
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     public string Partition { get; private set; } = "";
 
-    /// <summary>Another datacenter. Optional.</summary>
+    /// <summary>The datacenter whose instances receive the calls. It cannot be combined with <c>Peer</c>.</summary>
     public string Datacenter { get; private set; } = "";
 
-    /// <summary>A peer. Optional.</summary>
+    /// <summary>
+    /// The peer whose exported service receives the calls. It requires <c>Service</c>, and cannot be combined with <c>ServiceSubset</c> or
+    /// <c>Datacenter</c>.
+    /// </summary>
     public string Peer { get; private set; } = "";
 
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     [Field(FieldStyle.OneWord)] public string SamenessGroup { get; private set; } = "";
 }
 
 /// <summary>What answers when no instance is healthy: one service, the same one in other datacenters, or a list of targets.</summary>
 public sealed partial class ResolverFailover : SubsetReference
 {
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     public string Namespace { get; private set; } = "";
 
-    /// <summary>Datacenters in order; null for this one.</summary>
+    /// <summary>The datacenters to try, in order. The first with a healthy instance receives the calls.</summary>
     public IReadOnlyList<string>? Datacenters { get; private set; }
 
-    /// <summary>Targets in order; null if none were given.</summary>
+    /// <summary>
+    /// The targets to try, in order; each may name its own service, subset, datacenter or peer. A target's own failover is not followed.
+    /// The list cannot be combined with <c>Service</c>, <c>ServiceSubset</c> or <c>Datacenters</c> beside it.
+    /// </summary>
     public IReadOnlyList<FailoverTarget>? Targets { get; private set; }
 
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise orders failover targets by a policy; a <c>Mode</c> in it is refused.</summary>
     public FailoverPolicy? Policy { get; private set; }
 
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     [Field(FieldStyle.OneWord)] public string SamenessGroup { get; private set; } = "";
 }
 
 /// <summary>One target of a failover. Empty fields are those of the service itself.</summary>
 public sealed partial class FailoverTarget : SubsetReference
 {
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     public string Partition { get; private set; } = "";
 
-    /// <summary>Always refused.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     public string Namespace { get; private set; } = "";
 
-    /// <summary>Datacenter.</summary>
+    /// <summary>The datacenter of the target, if it is another one. It cannot be combined with <c>Peer</c>.</summary>
     public string Datacenter { get; private set; } = "";
 
-    /// <summary>Peer.</summary>
+    /// <summary>The peer that exports the target service. It cannot be combined with <c>ServiceSubset</c> or <c>Datacenter</c>.</summary>
     public string Peer { get; private set; } = "";
 }

@@ -3,7 +3,11 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Core.Mesh.Entries;
 
-/// <summary>Divides the requests to a service among several (mesh 4.4).</summary>
+/// <summary>
+/// Divides the HTTP requests for a service by percentage among subsets or other services, as for a canary release. The entry has the name
+/// of the service, whose protocol must be <c>http</c>, <c>http2</c> or <c>grpc</c>. The caller's proxy applies it after any router, and
+/// draws anew for each request, so a client does not stay with one share (mesh 4.4).
+/// </summary>
 public sealed partial class ServiceSplitter() : ConfigEntry(Description), IDocument
 {
     private const double WeightSteps = 100;
@@ -11,7 +15,10 @@ public sealed partial class ServiceSplitter() : ConfigEntry(Description), IDocum
     /// <summary>The kind.</summary>
     public static readonly EntryKind<ServiceSplitter> Description = new("service-splitter", EntryRights.Service, Fields);
 
-    /// <summary>The parts; their weights add up to 100.</summary>
+    /// <summary>
+    /// The shares of the requests. At least one is required, and their weights must add up to 100. Two shares may have the same destination
+    /// only if one of them changes headers.
+    /// </summary>
     [Field(FieldStyle.Shown)] public IReadOnlyList<ServiceSplit>? Splits { get; private set; }
 
     /// <inheritdoc/>
@@ -52,25 +59,31 @@ public sealed partial class ServiceSplitter() : ConfigEntry(Description), IDocum
 /// <summary>A part of the requests.</summary>
 public sealed partial class ServiceSplit : IDocument
 {
-    /// <summary>Per cent of the requests, in steps of 0.01.</summary>
+    /// <summary>The percentage of the requests that this share receives, from 0 to 100. It is rounded to 0.01.</summary>
     [Field(FieldStyle.Shown)] public double Weight { get; internal set; }
 
-    /// <summary>The service; empty for the one that is split.</summary>
+    /// <summary>
+    /// The service that receives the share, which must have the same protocol. Without it, this is the service that the entry is named
+    /// after. Another service's own splitter divides the share further, unless <c>ServiceSubset</c> is set.
+    /// </summary>
     public string Service { get; private set; } = "";
 
-    /// <summary>A subset of its instances. Optional.</summary>
+    /// <summary>
+    /// A subset that the <c>service-resolver</c> of the receiving service defines. Without it, that resolver's <c>DefaultSubset</c>
+    /// applies.
+    /// </summary>
     public string ServiceSubset { get; private set; } = "";
 
-    /// <summary>Only for compatibility.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is accepted and has no effect.</summary>
     public string Namespace { get; private set; } = "";
 
-    /// <summary>Only for compatibility.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is accepted and has no effect.</summary>
     public string Partition { get; private set; } = "";
 
-    /// <summary>Changes of the headers of requests. Optional.</summary>
+    /// <summary>Changes to the headers of this share's requests.</summary>
     public HeaderChanges? RequestHeaders { get; private set; }
 
-    /// <summary>Changes of the headers of responses. Optional.</summary>
+    /// <summary>Changes to the headers of this share's responses.</summary>
     public HeaderChanges? ResponseHeaders { get; private set; }
 
     /// <summary>Number of changes of headers.</summary>

@@ -27,16 +27,29 @@ public sealed partial class TlsSettings : IDocument
         "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
     ];
 
-    /// <summary>Oldest version; empty for the default.</summary>
+    /// <summary>
+    /// The oldest TLS version to allow: <c>TLS_AUTO</c> (the proxy's choice), <c>TLSv1_0</c>, <c>TLSv1_1</c>, <c>TLSv1_2</c> or
+    /// <c>TLSv1_3</c>. The built-in proxy never uses a version below 1.2.
+    /// </summary>
+    /// <value>TLSv1_2</value>
     [Field("TLSMinVersion")] public string MinVersion { get; internal set; } = "";
 
-    /// <summary>Newest version; empty for the default.</summary>
+    /// <summary>The newest TLS version to allow, with the same values as the minimum version. It must not be older than that one.</summary>
+    /// <value>TLSv1_3</value>
     [Field("TLSMaxVersion")] public string MaxVersion { get; internal set; } = "";
 
-    /// <summary>Cipher suites up to TLS 1.2; null for the default.</summary>
+    /// <summary>
+    /// The cipher suites for TLS 1.2 and older: <c>TLS_ECDHE_ECDSA_WITH_</c>, <c>TLS_ECDHE_RSA_WITH_</c> or <c>TLS_RSA_WITH_</c>, followed
+    /// by <c>AES_128_GCM_SHA256</c>, <c>AES_256_GCM_SHA384</c>, <c>AES_128_CBC_SHA</c>, <c>AES_256_CBC_SHA</c> or, with ECDHE only,
+    /// <c>CHACHA20_POLY1305_SHA256</c>. The list is refused if the minimum version is <c>TLSv1_3</c>. The built-in proxy applies it only on
+    /// Linux.
+    /// </summary>
     public IReadOnlyList<string>? CipherSuites { get; internal set; }
 
-    /// <summary>Curves for the exchange of keys, the preferred one first; null for the default.</summary>
+    /// <summary>
+    /// The curves for the key exchange, the preferred one first: <c>X25519MLKEM768</c>, <c>X25519</c>, <c>P-256</c>, <c>P-384</c> or
+    /// <c>P-521</c>, each at most once. It has an effect only in Envoy.
+    /// </summary>
     [Field("ECDHCurves")] public IReadOnlyList<string>? Curves { get; internal set; }
 
     /// <summary>Reports unknown names and combinations that no connection can use.</summary>

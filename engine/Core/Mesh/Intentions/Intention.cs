@@ -7,9 +7,10 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Intentions;
 
 /// <summary>
-/// Whether one service may call another: a source of a <see cref="ServiceIntentions"/> entry together with its destination, in the form that clients see (mesh 2.1).
-/// Immutable once it has been read or made.
+/// Says whether one service may call another through the mesh. Each intention is one source of a <c>service-intentions</c> entry, shown
+/// together with its destination (mesh 2.1).
 /// </summary>
+/// <remarks>Immutable once it has been read or made.</remarks>
 public sealed partial class Intention : IDocument
 {
     /// <summary>The only namespace.</summary>
@@ -32,67 +33,108 @@ public sealed partial class Intention : IDocument
         .StringMap("Meta", static i => i.Meta)
         .Int("Precedence", static i => i.Precedence);
 
-    /// <summary>Time from the deprecated endpoints; empty otherwise.</summary>
+    /// <summary>
+    /// Set by the servers. It is the time at which the intention was created. Only intentions that were created with the deprecated
+    /// <c>POST /v1/connect/intentions</c> have it.
+    /// </summary>
     public string CreatedAt { get; internal set; } = "";
 
-    /// <summary>Time from the deprecated endpoints; empty otherwise.</summary>
+    /// <summary>
+    /// Set by the servers. It is the time of the intention's last change. Only intentions that were created with the deprecated
+    /// <c>POST /v1/connect/intentions</c> have it.
+    /// </summary>
     public string UpdatedAt { get; internal set; } = "";
 
-    /// <summary>UUID from the deprecated endpoints; empty otherwise.</summary>
+    /// <summary>
+    /// Set by the servers. It is the intention's UUID. Only intentions that were created with the deprecated
+    /// <c>POST /v1/connect/intentions</c> have it.
+    /// </summary>
     [Field("ID")] public string Id { get; internal set; } = "";
 
-    /// <summary>Description. Optional.</summary>
+    /// <summary>A note for people, of up to 512 characters. It has no effect on traffic.</summary>
     public string Description { get; internal set; } = "";
 
-    /// <summary>Empty, except in requests.</summary>
+    /// <summary>Only Consul Enterprise has partitions. Leave it out; answers never have it.</summary>
     public string SourcePartition { get; internal set; } = "";
 
-    /// <summary>Always <see cref="DefaultNamespace"/>, except in requests.</summary>
+    /// <summary>Only Consul Enterprise has namespaces. Leave it out; in answers it is always <c>default</c>.</summary>
     [Field("SourceNS", FieldStyle.Shown)] public string SourceNamespace { get; internal set; } = "";
 
-    /// <summary>The calling service, or <c>*</c> for all.</summary>
+    /// <summary>
+    /// The calling service, or <c>*</c> for all. In a write to <c>/v1/connect/intentions/exact</c>, the parameter <c>source</c> takes its
+    /// place.
+    /// </summary>
     [Field(FieldStyle.Shown)] public string SourceName { get; internal set; } = "";
 
-    /// <summary>Empty, except in requests.</summary>
+    /// <summary>Only Consul Enterprise has partitions. Leave it out; answers never have it.</summary>
     public string DestinationPartition { get; internal set; } = "";
 
-    /// <summary>Always <see cref="DefaultNamespace"/>, except in requests.</summary>
+    /// <summary>Only Consul Enterprise has namespaces. Leave it out; in answers it is always <c>default</c>.</summary>
     [Field("DestinationNS", FieldStyle.Shown)] public string DestinationNamespace { get; internal set; } = "";
 
-    /// <summary>The called service, or <c>*</c> for all.</summary>
+    /// <summary>
+    /// The called service, or <c>*</c> for all. In a write to <c>/v1/connect/intentions/exact</c>, the parameter <c>destination</c> takes
+    /// its place.
+    /// </summary>
     [Field(FieldStyle.Shown)] public string DestinationName { get; internal set; } = "";
 
-    /// <summary>The peer that the caller belongs to; empty for this cluster.</summary>
+    /// <summary>
+    /// The peer that the calling service belongs to, if any. The endpoints for intentions refuse to write it: use a
+    /// <c>service-intentions</c> entry.
+    /// </summary>
     public string SourcePeer { get; internal set; } = "";
 
-    /// <summary>Empty, except in requests.</summary>
+    /// <summary>Only Consul Enterprise has this; a value is refused.</summary>
     public string SourceSamenessGroup { get; internal set; } = "";
 
-    /// <summary>The only type is <see cref="IntentionSource.ConsulType"/>.</summary>
+    /// <summary>The kind of the source. The only value is <c>consul</c>, a service of the mesh.</summary>
+    /// <value>consul</value>
     [Field(FieldStyle.Shown)] public string SourceType { get; internal set; } = "";
 
-    /// <summary>allow or deny; empty with <see cref="Permissions"/>.</summary>
+    /// <summary>
+    /// Whether the source may call the destination: <c>allow</c> or <c>deny</c>. Exactly one of <c>Action</c> and <c>Permissions</c> is
+    /// required.
+    /// </summary>
     public string Action { get; internal set; } = "";
 
-    /// <summary>Rules for single requests, tried in order; null if it decides about connections.</summary>
+    /// <summary>
+    /// Rules for single HTTP requests: the first that matches decides, and if none does, the default policy decides. The destination must
+    /// be a named service with the protocol <c>http</c>, <c>http2</c> or <c>grpc</c>. It cannot be combined with <c>Action</c>.
+    /// </summary>
     public IReadOnlyList<IntentionPermission>? Permissions { get; internal set; }
 
-    /// <summary>Tokens that all requests need. Optional.</summary>
+    /// <summary>
+    /// The JSON Web Token (JWT) that the destination's <c>service-intentions</c> entry requires of requests. It can be changed only in that
+    /// entry.
+    /// </summary>
     [Field("JWT")] public IntentionJwt? Jwt { get; internal set; }
 
-    /// <summary>The client's own pairs; null if there are none.</summary>
+    /// <summary>
+    /// Your own keys and values. They are those of the destination's <c>service-intentions</c> entry, and can be changed only there. Only
+    /// an intention with an <c>ID</c> has its own.
+    /// </summary>
     public IReadOnlyDictionary<string, string>? Meta { get; internal set; }
 
-    /// <summary>See <see cref="ServiceIntentions.PrecedenceOf"/>.</summary>
+    /// <summary>
+    /// Set by the servers. Of the intentions that match a call, the one with the highest precedence decides: 9 if both services are named,
+    /// 8 if the source is <c>*</c>, 6 if the destination is <c>*</c>, and 5 if both are.
+    /// </summary>
     [Field(FieldStyle.Shown)] public long Precedence { get; internal set; }
 
-    /// <summary>Changes with the content. Only intentions with an <see cref="Id"/> have one.</summary>
+    /// <summary>
+    /// Set by the servers. It is a digest that changes with the intention's content. Only an intention with an <c>ID</c> has it.
+    /// </summary>
     public string Hash { get; private set; } = "";
 
-    /// <summary>Index of the entry's creation; 0 unless it was given to <see cref="At"/>.</summary>
+    /// <summary>Set by the servers. It is the Raft index at which the destination's <c>service-intentions</c> entry was created.</summary>
+    /// <remarks>0 unless it was given to <see cref="At"/>.</remarks>
     [Field(FieldStyle.Shown)] public long CreateIndex { get; private set; }
 
-    /// <summary>Index of the entry's last change; 0 unless it was given to <see cref="At"/>.</summary>
+    /// <summary>
+    /// Set by the servers. It is the Raft index of the last change to the destination's <c>service-intentions</c> entry, for any of its
+    /// sources.
+    /// </summary>
+    /// <remarks>0 unless it was given to <see cref="At"/>.</remarks>
     [Field(FieldStyle.Shown)] public long ModifyIndex { get; private set; }
 
     /// <summary>True if the action is to allow. False for intentions with <see cref="Permissions"/>.</summary>

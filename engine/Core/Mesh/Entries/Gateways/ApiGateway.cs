@@ -4,7 +4,11 @@ using Praetor.Core.State;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
-/// <summary>Listeners to which routes attach themselves (mesh 4.11).</summary>
+/// <summary>
+/// Defines the listeners of an API gateway, through which clients outside the mesh reach services inside it. The entry has the name under
+/// which the gateway is registered as a service. A listener opens once an <c>http-route</c> or <c>tcp-route</c> attaches to it, and
+/// intentions must allow the gateway to call the route's services (mesh 4.11).
+/// </summary>
 [EnterpriseFields("ExtProc", "ExtAuthz")]
 public sealed partial class ApiGateway() : JudgedEntry(Description)
 {
@@ -17,13 +21,16 @@ public sealed partial class ApiGateway() : JudgedEntry(Description)
         : (Listeners ?? []).Any(static listener => (listener.Override?.Jwt ?? listener.Default?.Jwt) is not null) ? FeatureLevel.Leases
         : 0;
 
-    /// <summary>TLS of all listeners. Optional.</summary>
+    /// <summary>TLS settings for all listeners. A listener's own certificates, versions and cipher suites take precedence.</summary>
     [Field("TLS")] public IngressTls? Tls { get; internal set; }
 
-    /// <summary>The listeners; null if there are none, which is refused.</summary>
+    /// <summary>
+    /// The ports that the gateway listens on. At least one is required. Listeners may share a port only if they have the same
+    /// <c>Protocol</c> and <c>Hostname</c>.
+    /// </summary>
     [Field(FieldStyle.Shown)] public IReadOnlyList<ApiListener>? Listeners { get; internal set; }
 
-    /// <summary>Limits for services whose routes set none. Optional.</summary>
+    /// <summary>Limits on the gateway's calls to each service, wherever no route sets them in its <c>Limits</c>.</summary>
     public GatewayLimits? Defaults { get; internal set; }
 
     /// <summary>Of the TCP listeners at one port the first serves it, at once. So none may move in front of one that is there.</summary>
@@ -91,28 +98,48 @@ public sealed partial class ApiListener : IDocument
 {
     private const string Tcp = "tcp";
 
-    /// <summary>Name of the listener, unique in the gateway.</summary>
+    /// <summary>
+    /// The name by which a route's <c>SectionName</c> refers to the listener. It is required, must be unique in the gateway, and consists
+    /// of letters, digits and hyphens.
+    /// </summary>
     [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
 
-    /// <summary>Host of its requests; empty for all.</summary>
+    /// <summary>
+    /// The host that the listener serves, such as <c>shop.example.com</c> or <c>*.example.com</c>; a port in it is ignored. Without it, the
+    /// listener serves all hosts. It is refused with the protocol <c>tcp</c>.
+    /// </summary>
     [Field(FieldStyle.Shown)] public string Hostname { get; internal set; } = "";
 
-    /// <summary>Port.</summary>
+    /// <summary>The port to listen on, from 1 to 65535. It is required.</summary>
     [Field(FieldStyle.Shown)] public long Port { get; internal set; }
 
-    /// <summary>tcp, http, http2 or grpc.</summary>
+    /// <summary>
+    /// The protocol, which is required: <c>tcp</c> takes one <c>tcp-route</c>, while <c>http</c>, <c>http2</c> and <c>grpc</c> take any
+    /// number of <c>http-route</c> entries.
+    /// </summary>
     [Field(FieldStyle.Shown)] public string Protocol { get; internal set; } = "";
 
-    /// <summary>TLS. Optional.</summary>
+    /// <summary>
+    /// The listener's certificates and TLS versions. Without a certificate here or from the gateway's <c>TLS</c>, the listener accepts
+    /// plain connections.
+    /// </summary>
     [Field("TLS", FieldStyle.Shown)] public ApiListenerTls? Tls { get; internal set; }
 
-    /// <summary>Applies to all routes, beside their own filters. Optional.</summary>
+    /// <summary>
+    /// A requirement that every request to the listener must meet, in addition to the <c>JWT</c> filters of its route. It is refused with
+    /// the protocol <c>tcp</c>.
+    /// </summary>
     public ApiPolicy? Override { get; internal set; }
 
-    /// <summary>Applies to routes without a filter for tokens. Optional.</summary>
+    /// <summary>
+    /// A requirement for the requests whose rule has no <c>JWT</c> filter of its own. It is refused with the protocol <c>tcp</c>.
+    /// </summary>
     public ApiPolicy? Default { get; internal set; }
 
-    /// <summary>Largest head of a request in KiB; 0 for that of the proxy's settings.</summary>
+    /// <summary>
+    /// The largest total size of a request's headers, in KiB, up to 8192; a larger request gets status 431. It takes precedence over
+    /// <c>max_request_headers_kb</c> in the gateway's <c>Config</c>, and is refused with the protocol <c>tcp</c>.
+    /// </summary>
     [Field("MaxRequestHeadersKB", Default = "60")] public long MaxRequestHeadersKb { get; internal set; }
 
     /// <summary>True if it has a field or a value that needs <see cref="FeatureLevel.Consul2"/>.</summary>
@@ -143,19 +170,35 @@ public sealed partial class ApiListener : IDocument
 /// <summary>TLS of a listener. Without certificates here or in its gateway, it accepts plain connections.</summary>
 public sealed partial class ApiListenerTls : IDocument
 {
-    /// <summary>Certificates, each a config entry; null if there are none.</summary>
+    /// <summary>
+    /// The <c>inline-certificate</c> and <c>file-system-certificate</c> entries that the listener presents. Among several, it chooses by
+    /// the server name that the client asks for. The listener stays closed while one of the entries is missing.
+    /// </summary>
     [Field(FieldStyle.Shown)] public IReadOnlyList<EntryReference>? Certificates { get; internal set; }
 
-    /// <summary>A certificate from elsewhere. Optional.</summary>
+    /// <summary>
+    /// A certificate that Envoy fetches from a secret discovery (SDS) server, and presents for all names that no other certificate has. The
+    /// built-in proxy cannot fetch it, and keeps the listener closed.
+    /// </summary>
     [Field("SDS")] public SecretSource? Sds { get; internal set; }
 
-    /// <summary>Newest version; empty for the default.</summary>
+    /// <summary>The newest TLS version to allow, with the same values as the minimum version. It must not be older than that one.</summary>
+    /// <value>TLSv1_3</value>
     [Field(FieldStyle.Shown | FieldStyle.OneWord, Alias = "tls_max_version")] public string MaxVersion { get; internal set; } = "";
 
-    /// <summary>Oldest version; empty for the default.</summary>
+    /// <summary>
+    /// The oldest TLS version to allow: <c>TLS_AUTO</c> (the proxy's choice), <c>TLSv1_0</c>, <c>TLSv1_1</c>, <c>TLSv1_2</c> or
+    /// <c>TLSv1_3</c>. The built-in proxy never uses a version below 1.2.
+    /// </summary>
+    /// <value>TLSv1_2</value>
     [Field(FieldStyle.Shown | FieldStyle.OneWord, Alias = "tls_min_version")] public string MinVersion { get; internal set; } = "";
 
-    /// <summary>Cipher suites up to TLS 1.2; null for the default.</summary>
+    /// <summary>
+    /// The cipher suites for TLS 1.2 and older: <c>TLS_ECDHE_ECDSA_WITH_</c>, <c>TLS_ECDHE_RSA_WITH_</c> or <c>TLS_RSA_WITH_</c>, followed
+    /// by <c>AES_128_GCM_SHA256</c>, <c>AES_256_GCM_SHA384</c>, <c>AES_128_CBC_SHA</c>, <c>AES_256_CBC_SHA</c> or, with ECDHE only,
+    /// <c>CHACHA20_POLY1305_SHA256</c>. The list is refused if the minimum version is <c>TLSv1_3</c>. The built-in proxy applies it only on
+    /// Linux.
+    /// </summary>
     [Field(FieldStyle.Shown | FieldStyle.OneWord)] public IReadOnlyList<string>? CipherSuites { get; internal set; }
 
     internal void Validate(EntryProblems problems)
@@ -175,6 +218,6 @@ public sealed partial class ApiListenerTls : IDocument
 /// <summary>What a listener requires of requests (mesh 14).</summary>
 public sealed partial class ApiPolicy : IDocument
 {
-    /// <summary>A token of one of these providers. Optional.</summary>
+    /// <summary>Requires a valid JSON Web Token (JWT) from one of the listed providers. Other requests get status 403.</summary>
     [Field("JWT")] public IntentionJwt? Jwt { get; private set; }
 }

@@ -6,13 +6,16 @@ namespace Praetor.Core.Mesh.Entries.Gateways;
 [Field(FieldStyle.Shown)]
 public sealed partial class EntryReference : IDocument
 {
-    /// <summary>Kind of the entry.</summary>
+    /// <summary>
+    /// The kind of the entry that is referred to. A route's parent is always an <c>api-gateway</c>. A listener's certificate is an
+    /// <c>inline-certificate</c> unless you write <c>file-system-certificate</c>.
+    /// </summary>
     public string Kind { get; internal set; } = "";
 
-    /// <summary>Its name.</summary>
+    /// <summary>The name of the entry that is referred to. That entry need not exist yet.</summary>
     public string Name { get; internal set; } = "";
 
-    /// <summary>A listener of a gateway; empty for the whole entry.</summary>
+    /// <summary>In a reference to a gateway, the name of one of its listeners. Without it, the reference is to the whole entry.</summary>
     [Field(FieldStyle.OneWord)] public string SectionName { get; internal set; } = "";
 
     /// <summary>Fills in the kind of those references that have none.</summary>

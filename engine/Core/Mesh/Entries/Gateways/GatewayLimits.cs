@@ -5,16 +5,25 @@ namespace Praetor.Core.Mesh.Entries.Gateways;
 /// <summary>Limits of an API gateway towards a service (mesh 4.14). 0 means that one is not set.</summary>
 public sealed partial class GatewayLimits : IDocument
 {
-    /// <summary>Connections.</summary>
+    /// <summary>
+    /// The most connections that the gateway opens to all instances of a service together. At the limit, HTTP requests wait and further TCP
+    /// connections are closed. <c>0</c> counts as not set.
+    /// </summary>
     [Field(Default = "1024")] public long MaxConnections { get; private set; }
 
-    /// <summary>Requests that wait for a connection.</summary>
+    /// <summary>
+    /// The most HTTP requests to a service that may wait for a connection. Further ones get status 503. <c>0</c> counts as not set.
+    /// </summary>
     [Field(Default = "1024")] public long MaxPendingRequests { get; private set; }
 
-    /// <summary>Requests at the same time.</summary>
+    /// <summary>
+    /// The most HTTP requests to a service that may be in progress at once. Further ones get status 503. <c>0</c> counts as not set.
+    /// </summary>
     [Field(Default = "1024")] public long MaxConcurrentRequests { get; private set; }
 
-    /// <summary>Passive health check. Optional.</summary>
+    /// <summary>
+    /// When the gateway stops using an instance that keeps failing. If several routes set this for one service, the first counts.
+    /// </summary>
     [Field("PassiveHealthCheck")] public PassiveHealthCheck? HealthCheck { get; private set; }
 
     /// <summary>Returns null for limits that set nothing.</summary>

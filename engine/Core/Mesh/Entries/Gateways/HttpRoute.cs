@@ -3,7 +3,11 @@ using Praetor.Core.State;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
-/// <summary>Sends the requests to listeners of an API gateway to services, by path, header, query parameter or method (mesh 4.11).</summary>
+/// <summary>
+/// Attaches to listeners of an API gateway, and sends their HTTP requests to services by host, path, header, query parameter or method. It
+/// can also rewrite requests, divide them by weight, and require a token. After a write, its <c>Status</c> shows whether the gateway has
+/// taken it (mesh 4.11).
+/// </summary>
 [Field(FieldStyle.Shown)]
 public sealed partial class HttpRoute() : JudgedEntry(Description)
 {
@@ -16,13 +20,22 @@ public sealed partial class HttpRoute() : JudgedEntry(Description)
         : (Rules ?? []).Any(static rule => rule.HasTokens) ? FeatureLevel.Leases
         : 0;
 
-    /// <summary>Gateways or their listeners; null if there are none.</summary>
+    /// <summary>
+    /// The API gateways that the route attaches to. With a <c>SectionName</c> it attaches to that listener, and otherwise to every listener
+    /// whose protocol fits. The same parent may not be listed twice.
+    /// </summary>
     public IReadOnlyList<EntryReference>? Parents { get; internal set; }
 
-    /// <summary>The rules; null if there are none.</summary>
+    /// <summary>
+    /// The rules, at most 500. Among the rules of all routes for a host, the match with the longest path is tried first; ties go to the one
+    /// with more header conditions, and then more query conditions. A request that matches no rule gets status 404.
+    /// </summary>
     public IReadOnlyList<HttpRouteRule>? Rules { get; internal set; }
 
-    /// <summary>Hosts of its requests; null for those of the listener.</summary>
+    /// <summary>
+    /// The hosts that the route serves, without wildcards; a port in them is ignored. Only those that the listener's <c>Hostname</c> admits
+    /// count. Without the list, the route serves all hosts of the listener.
+    /// </summary>
     public IReadOnlyList<string>? Hostnames { get; internal set; }
 
     internal override IEnumerable<HeaderChanges?> ChangedHeaders =>
@@ -59,16 +72,21 @@ public sealed partial class HttpRoute() : JudgedEntry(Description)
 [Field(FieldStyle.Shown)]
 public sealed partial class HttpRouteRule : IDocument
 {
-    /// <summary>Changes of requests. Optional.</summary>
+    /// <summary>Header changes, a path rewrite, retries, timeouts and a required token for the rule's requests.</summary>
     public HttpRouteFilters? Filters { get; internal set; }
 
-    /// <summary>Changes of responses. Optional.</summary>
+    /// <summary>Changes to the rule's responses.</summary>
     [Field(FieldStyle.OneWord)] public HttpRouteResponseFilters? ResponseFilters { get; internal set; }
 
-    /// <summary>The requests: those that one of the matches is for; null for all.</summary>
+    /// <summary>
+    /// The requests that the rule takes: one of the matches must hold, with all of its conditions. Without the list, the rule takes all
+    /// requests.
+    /// </summary>
     public IReadOnlyList<HttpRouteMatch>? Matches { get; internal set; }
 
-    /// <summary>The services by weight; null if there are none.</summary>
+    /// <summary>
+    /// The services that receive the requests, divided by their weights. Their protocol must be <c>http</c>, <c>http2</c> or <c>grpc</c>.
+    /// </summary>
     public IReadOnlyList<HttpRouteService>? Services { get; internal set; }
 
     /// <summary>True if it has a field or a weight that needs <see cref="FeatureLevel.Consul2"/>.</summary>
@@ -109,12 +127,19 @@ public sealed partial class HttpRouteService : RouteService
     /// <summary>More than anybody needs. The sum of all weights must be a number that proxies can use.</summary>
     internal const long MaxWeight = 1_000_000;
 
-    /// <summary>Its part, relative to the weights of the others; 0 for none. One service of a rule has more.</summary>
+    /// <summary>
+    /// The service's share of the rule's requests, relative to the sum of all weights, up to 1000000. With <c>0</c> it gets no requests,
+    /// unless all weights are 0, which shares them equally. A negative weight counts as 1.
+    /// </summary>
     [Field(Default = "1")] public long Weight { get; internal set; } = 1;
 
-    /// <summary>Changes of its requests. Optional.</summary>
+    /// <summary>
+    /// Filters for the requests that go to this service. They take precedence over those of the rule, but a rewrite, retries and timeouts
+    /// count only if this is the rule's only service. A <c>JWT</c> here is required of all the rule's requests, in addition to the rule's
+    /// own.
+    /// </summary>
     public HttpRouteFilters? Filters { get; internal set; }
 
-    /// <summary>Changes of its responses. Optional.</summary>
+    /// <summary>Changes to the responses of this service, in addition to those of the rule.</summary>
     [Field(FieldStyle.OneWord)] public HttpRouteResponseFilters? ResponseFilters { get; internal set; }
 }

@@ -8,16 +8,20 @@ public sealed partial class HttpRouteMatch : IDocument
 {
     private const string Regex = "regex";
 
-    /// <summary>Headers; null if there are no conditions.</summary>
+    /// <summary>Conditions on the request's headers, all of which must hold.</summary>
     public IReadOnlyList<HttpHeaderMatch>? Headers { get; internal set; }
 
-    /// <summary>Method in upper case; empty for all.</summary>
+    /// <summary>
+    /// The method that the request must have: <c>GET</c>, <c>HEAD</c>, <c>POST</c>, <c>PUT</c>, <c>PATCH</c>, <c>DELETE</c>,
+    /// <c>CONNECT</c>, <c>OPTIONS</c> or <c>TRACE</c>. Without it, every method matches.
+    /// </summary>
+    /// <remarks>Stored in upper case.</remarks>
     public string Method { get; internal set; } = "";
 
-    /// <summary>Path. Without one the prefix <c>/</c> is stored.</summary>
+    /// <summary>A condition on the request's path. Without it, the prefix <c>/</c> is stored, which matches every path.</summary>
     public HttpPathMatch? Path { get; internal set; }
 
-    /// <summary>Query parameters; null if there are no conditions.</summary>
+    /// <summary>Conditions on the request's query parameters, all of which must hold.</summary>
     public IReadOnlyList<HttpNamedMatch>? Query { get; internal set; }
 
     internal void Normalize()
@@ -53,20 +57,26 @@ public sealed partial class HttpRouteMatch : IDocument
 [Field(FieldStyle.Shown)]
 public partial class HttpNamedMatch : IDocument
 {
-    /// <summary>exact, present or regex; for headers also prefix and suffix.</summary>
+    /// <summary>
+    /// The test, which is required: <c>exact</c>, <c>regex</c> (RE2 syntax, for the whole value) or <c>present</c> (any value). A header
+    /// can also be tested with <c>prefix</c> and <c>suffix</c>.
+    /// </summary>
     public string Match { get; internal set; } = "";
 
-    /// <summary>Name of the header or parameter.</summary>
+    /// <summary>
+    /// The name of the header or query parameter, which is required. Case is ignored in the name of a header, but not in that of a
+    /// parameter.
+    /// </summary>
     public string Name { get; internal set; } = "";
 
-    /// <summary>What its value is compared with.</summary>
+    /// <summary>The text or regular expression that the value is compared with. The test <c>present</c> does not use it.</summary>
     public string Value { get; internal set; } = "";
 }
 
 /// <summary>A condition for a header.</summary>
 public sealed partial class HttpHeaderMatch : HttpNamedMatch
 {
-    /// <summary>True if the condition is negated.</summary>
+    /// <summary>Negates the test. A request that lacks the header matches only an inverted <c>present</c>.</summary>
     public bool Invert { get; internal set; }
 }
 
@@ -78,10 +88,16 @@ public sealed partial class HttpPathMatch : IDocument
     private const string Exact = "exact";
     private const string Regex = "regex";
 
-    /// <summary>exact, prefix or regex.</summary>
+    /// <summary>
+    /// The test: <c>exact</c>, <c>prefix</c>, or <c>regex</c> (RE2 syntax, for the whole path). Always set it: without it, <c>Value</c> is
+    /// dropped and every path matches.
+    /// </summary>
     [Field(FieldStyle.Shown)] public string Match { get; internal set; } = "";
 
-    /// <summary>What the path is compared with.</summary>
+    /// <summary>
+    /// The path, prefix or regular expression that the request's path is compared with. For <c>exact</c> and <c>prefix</c> it must begin
+    /// with <c>/</c>.
+    /// </summary>
     [Field(FieldStyle.Shown)] public string Value { get; internal set; } = "";
 
     internal void Validate(string prefix, EntryProblems problems)

@@ -3,7 +3,11 @@ using Praetor.Core.State;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
-/// <summary>Listeners through which clients outside the mesh reach services (mesh 4.6).</summary>
+/// <summary>
+/// Defines the ports of an ingress gateway, and the services of the mesh that outside clients reach through each. The entry has the name
+/// under which the gateway is registered as a service, and intentions must allow that name to call the services. An <c>api-gateway</c> does
+/// the same job with routes by path and with your own certificates (mesh 4.6).
+/// </summary>
 public sealed partial class IngressGateway() : ConfigEntry(Description), IDocument
 {
     /// <summary>The kind.</summary>
@@ -14,13 +18,15 @@ public sealed partial class IngressGateway() : ConfigEntry(Description), IDocume
         .Select(static service => service.PassiveHealthCheck).Append(Defaults?.PassiveHealthCheck)
         .Any(static check => check?.IsOfConsul2 == true) ? FeatureLevel.Consul2 : 0;
 
-    /// <summary>TLS of all listeners. Optional.</summary>
+    /// <summary>
+    /// TLS settings for all listeners. A listener can override the certificate, versions and cipher suites, but cannot turn TLS off.
+    /// </summary>
     [Field("TLS", FieldStyle.Shown)] public IngressTls? Tls { get; internal set; }
 
-    /// <summary>The listeners; null if there are none.</summary>
+    /// <summary>The ports that the gateway listens on, each with its services.</summary>
     [Field(FieldStyle.Shown)] public IReadOnlyList<IngressListener>? Listeners { get; internal set; }
 
-    /// <summary>Limits for services without their own. Optional.</summary>
+    /// <summary>Limits on the gateway's calls to each service, wherever the service does not set its own.</summary>
     public IngressDefaults? Defaults { get; internal set; }
 
     internal override IEnumerable<HeaderChanges?> ChangedHeaders => (Listeners ?? []).SelectMany(static each => each.Services ?? [])
@@ -53,16 +59,21 @@ public sealed partial class IngressListener : IDocument
 {
     internal const string Tcp = "tcp";
 
-    /// <summary>Port.</summary>
+    /// <summary>The port to listen on. No two listeners may have the same.</summary>
     [Field(FieldStyle.Shown)] public long Port { get; internal set; }
 
-    /// <summary>tcp, http, http2 or grpc.</summary>
+    /// <summary>
+    /// The protocol: <c>tcp</c>, <c>http</c>, <c>http2</c> or <c>grpc</c>. It must be the protocol of the listener's services.
+    /// </summary>
     [Field(FieldStyle.Shown, Default = "tcp")] public string Protocol { get; internal set; } = "";
 
-    /// <summary>TLS of this listener. Optional.</summary>
+    /// <summary>TLS settings for this listener, which take precedence over those of the gateway.</summary>
     [Field("TLS")] public IngressTls? Tls { get; internal set; }
 
-    /// <summary>The services; null if there are none, which is refused.</summary>
+    /// <summary>
+    /// The services behind the port; at least one is required. A <c>tcp</c> listener has exactly one. The other protocols choose among
+    /// several by the request's host.
+    /// </summary>
     [Field(FieldStyle.Shown)] public IReadOnlyList<IngressService>? Services { get; internal set; }
 
     internal void Validate(IngressTls? gatewayTls, EntryProblems problems)
@@ -102,34 +113,65 @@ public sealed partial class IngressListener : IDocument
 /// <summary>A service behind a listener.</summary>
 public sealed partial class IngressService : IDocument
 {
-    /// <summary>The service, or <c>*</c> for all with the listener's protocol.</summary>
+    /// <summary>
+    /// The service, which is required and may appear once in a listener. <c>*</c> stands for all services of the mesh that have the
+    /// listener's protocol, and is refused with <c>tcp</c>.
+    /// </summary>
     [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
 
-    /// <summary>Hosts of its requests; null for the default.</summary>
+    /// <summary>
+    /// The hosts whose requests go to the service, each unique in the listener and optionally with a port. A wildcard may be the first
+    /// label, as in <c>*.example.com</c>, or the whole host if TLS is off. The list is refused with the protocol <c>tcp</c> and with the
+    /// service <c>*</c>.
+    /// </summary>
+    /// <value>SERVICE.ingress.*</value>
     [Field(FieldStyle.Shown)] public IReadOnlyList<string>? Hosts { get; internal set; }
 
-    /// <summary>TLS for its hosts. Optional.</summary>
+    /// <summary>
+    /// A certificate of its own for the service's <c>Hosts</c>, from a secret discovery (SDS) server. Only Envoy can use it.
+    /// </summary>
     [Field("TLS")] public IngressServiceTls? Tls { get; internal set; }
 
-    /// <summary>Changes of the headers of requests. Optional.</summary>
+    /// <summary>
+    /// Changes to the headers of requests, applied after those of the service's router and splitter. They are refused with the protocol
+    /// <c>tcp</c>.
+    /// </summary>
     public HeaderChanges? RequestHeaders { get; internal set; }
 
-    /// <summary>Changes of the headers of responses. Optional.</summary>
+    /// <summary>
+    /// Changes to the headers of responses, applied after those of the service's router and splitter. They are refused with the protocol
+    /// <c>tcp</c>.
+    /// </summary>
     public HeaderChanges? ResponseHeaders { get; internal set; }
 
-    /// <summary>Maximum number of connections; 0 for the default.</summary>
+    /// <summary>
+    /// The most connections that the gateway opens to all instances of a service together. At the limit, HTTP requests wait and further TCP
+    /// connections are closed. If it is 0 or not set, the gateway's <c>Defaults</c> apply.
+    /// </summary>
+    /// <value>1024</value>
     public long MaxConnections { get; internal set; }
 
-    /// <summary>Maximum number of requests that wait for a connection; 0 for the default.</summary>
+    /// <summary>
+    /// The most HTTP requests to a service that may wait for a connection. Further ones get status 503. If it is 0 or not set, the
+    /// gateway's <c>Defaults</c> apply.
+    /// </summary>
+    /// <value>1024</value>
     public long MaxPendingRequests { get; internal set; }
 
-    /// <summary>Maximum number of requests at the same time; 0 for the default.</summary>
+    /// <summary>
+    /// The most HTTP requests to a service that may be in progress at once. Further ones get status 503. If it is 0 or not set, the
+    /// gateway's <c>Defaults</c> apply.
+    /// </summary>
+    /// <value>1024</value>
     public long MaxConcurrentRequests { get; internal set; }
 
-    /// <summary>Passive health check. Optional.</summary>
+    /// <summary>
+    /// When the gateway stops using an instance that keeps failing. Each field that is not set here comes from the gateway's
+    /// <c>Defaults</c>.
+    /// </summary>
     public PassiveHealthCheck? PassiveHealthCheck { get; internal set; }
 
-    /// <summary>The client's own pairs; null if there are none.</summary>
+    /// <summary>Your own keys and values. They are stored and have no effect on traffic.</summary>
     public IReadOnlyDictionary<string, string>? Meta { get; internal set; }
 
     internal void Validate(bool isTcp, long port, EntryProblems problems)
@@ -150,15 +192,25 @@ public sealed partial class IngressService : IDocument
 /// <summary>Limits for services without their own.</summary>
 public sealed partial class IngressDefaults : IDocument
 {
-    /// <summary>Maximum number of connections; 0 for the default.</summary>
+    /// <summary>
+    /// The most connections that the gateway opens to all instances of a service together. At the limit, HTTP requests wait and further TCP
+    /// connections are closed. <c>0</c> counts as not set.
+    /// </summary>
+    /// <value>1024</value>
     [Field(FieldStyle.Shown | FieldStyle.OneWord)] public long MaxConnections { get; internal set; }
 
-    /// <summary>Maximum number of requests that wait for a connection; 0 for the default.</summary>
+    /// <summary>
+    /// The most HTTP requests to a service that may wait for a connection. Further ones get status 503. <c>0</c> counts as not set.
+    /// </summary>
+    /// <value>1024</value>
     [Field(FieldStyle.Shown | FieldStyle.OneWord)] public long MaxPendingRequests { get; internal set; }
 
-    /// <summary>Maximum number of requests at the same time; 0 for the default.</summary>
+    /// <summary>
+    /// The most HTTP requests to a service that may be in progress at once. Further ones get status 503. <c>0</c> counts as not set.
+    /// </summary>
+    /// <value>1024</value>
     [Field(FieldStyle.Shown | FieldStyle.OneWord)] public long MaxConcurrentRequests { get; internal set; }
 
-    /// <summary>Passive health check. Optional.</summary>
+    /// <summary>When the gateway stops using an instance that keeps failing.</summary>
     public PassiveHealthCheck? PassiveHealthCheck { get; internal set; }
 }

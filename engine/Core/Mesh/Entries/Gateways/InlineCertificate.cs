@@ -4,7 +4,11 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
-/// <summary>A certificate with its key for API gateways (mesh 4.11).</summary>
+/// <summary>
+/// Holds a TLS certificate and its private key, for the listeners of API gateways to refer to. The key is stored on the servers, where
+/// every token with <c>mesh:read</c> can read it. A <c>file-system-certificate</c> keeps the key on the gateway's machine instead
+/// (mesh 4.11).
+/// </summary>
 public sealed partial class InlineCertificate() : ConfigEntry(Description), IDocument
 {
     private const string SubjectAlternativeNames = "2.5.29.17";
@@ -12,10 +16,15 @@ public sealed partial class InlineCertificate() : ConfigEntry(Description), IDoc
     /// <summary>The kind.</summary>
     public static readonly EntryKind<InlineCertificate> Description = new("inline-certificate", EntryRights.Mesh, Fields);
 
-    /// <summary>The certificate and its intermediates in PEM.</summary>
+    /// <summary>
+    /// The certificate as PEM, followed by its intermediates. It is required, and the DNS names in it must be valid host names.
+    /// </summary>
     [Field(FieldStyle.Shown)] public string Certificate { get; internal set; } = "";
 
-    /// <summary>Its key in PEM.</summary>
+    /// <summary>
+    /// The private key as PEM, which is required and must belong to the certificate. It is an ECDSA key, or an RSA key of at least 2048
+    /// bits.
+    /// </summary>
     [Field(FieldStyle.Shown | FieldStyle.OneWord)] public string PrivateKey { get; internal set; } = "";
 
     internal override void Validate(EntryProblems problems)

@@ -5,7 +5,10 @@ namespace Praetor.Core.Mesh.Entries.Gateways;
 /// <summary>An API gateway or a route: an entry with a status, which only servers set.</summary>
 public abstract class JudgedEntry(EntryKind kind) : ConfigEntry(kind), IDocument
 {
-    /// <summary>What the leader found out. Optional.</summary>
+    /// <summary>
+    /// Set by the servers. It tells whether the entry is valid, and whether routes and listeners are attached to each other. A value that
+    /// you write is ignored.
+    /// </summary>
     [Field(FieldStyle.Shown | FieldStyle.Status | FieldStyle.Last)] public EntryStatus? Status { get; internal set; }
 
     /// <summary>Gives a client's entry, before it is shared, the stored status. It counts until the leader has seen the change.</summary>

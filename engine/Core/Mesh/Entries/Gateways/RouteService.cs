@@ -5,13 +5,18 @@ namespace Praetor.Core.Mesh.Entries.Gateways;
 /// <summary>What HTTP and TCP routes both say about a service (mesh 4.11).</summary>
 public abstract class RouteService : IDocument
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The service of the mesh that receives the traffic. Intentions must allow the gateway to call it.</summary>
     [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
 
-    /// <summary>A further certificate for the listeners of the route. Optional.</summary>
+    /// <summary>
+    /// A further certificate for the listeners of the route, from a secret discovery (SDS) server. Only Envoy can use it.
+    /// </summary>
     [Field("TLS", FieldStyle.Last)] public IngressServiceTls? Tls { get; internal set; }
 
-    /// <summary>Take the place of the gateway's defaults. Optional.</summary>
+    /// <summary>
+    /// Limits on the gateway's calls to the service; each replaces the one in the gateway's <c>Defaults</c>. All routes share the
+    /// connections to a service, so if several set a limit, the lowest counts.
+    /// </summary>
     [Field(FieldStyle.Last)] public GatewayLimits? Limits { get; internal set; }
 
     /// <summary>True if it has a field that needs <see cref="State.FeatureLevel.Consul2"/>.</summary>

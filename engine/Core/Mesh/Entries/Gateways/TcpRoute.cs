@@ -3,7 +3,10 @@ using Praetor.Core.State;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
-/// <summary>Sends the connections to listeners of an API gateway to a service (mesh 4.11).</summary>
+/// <summary>
+/// Attaches to a <c>tcp</c> listener of an API gateway, and sends all its connections to one service. A port serves one route: a second one
+/// gets no traffic until the first is gone. After a write, the route's <c>Status</c> shows whether the gateway has taken it (mesh 4.11).
+/// </summary>
 [Field(FieldStyle.Shown)]
 public sealed partial class TcpRoute() : JudgedEntry(Description)
 {
@@ -13,10 +16,13 @@ public sealed partial class TcpRoute() : JudgedEntry(Description)
     /// <inheritdoc/>
     public override int Level => RouteService.Of(this).Any(static service => service.IsOfConsul2) ? FeatureLevel.Consul2 : 0;
 
-    /// <summary>Gateways or their listeners; null if there are none.</summary>
+    /// <summary>
+    /// The API gateways that the route attaches to. With a <c>SectionName</c> it attaches to that listener, and otherwise to every listener
+    /// whose protocol fits. The same parent may not be listed twice.
+    /// </summary>
     public IReadOnlyList<EntryReference>? Parents { get; internal set; }
 
-    /// <summary>At most one service; null if there is none.</summary>
+    /// <summary>The service that receives the connections. More than one is refused.</summary>
     public IReadOnlyList<TcpRouteService>? Services { get; internal set; }
 
     internal override void Normalize()
