@@ -25,7 +25,7 @@ internal sealed class DeclaredFields(Summaries summaries)
             if (item["properties"] is not null)
                 Describe(item, type);
             else if ((string?)item["format"] == "int64")
-                item["format"] = FormatOf(type);
+                SetSize(item, type);
         }
     }
 
@@ -44,10 +44,17 @@ internal sealed class DeclaredFields(Summaries summaries)
     private static Type ItemTypeOf(Type type) =>
         (type.GetElementType() ?? type.GenericTypeArguments.LastOrDefault()) is { } item ? ItemTypeOf(item) : type;
 
-    private static string FormatOf(Type number) => Type.GetTypeCode(number) switch
+    /// <summary>Gives an integer the format of its declared type, if that is not <c>long</c>.</summary>
+    private static void SetSize(JsonObject integer, Type declared)
     {
-        TypeCode.UInt64 => "uint64",
-        TypeCode.Int32 or TypeCode.UInt16 or TypeCode.Byte => "int32",
-        _ => "int64",
-    };
+        if (declared == typeof(ulong))
+        {
+            foreach ((string keyword, JsonNode? value) in SchemaText.Unsigned())
+                integer[keyword] = value!.DeepClone();
+        }
+        else if (declared == typeof(int))
+        {
+            integer["format"] = "int32";
+        }
+    }
 }

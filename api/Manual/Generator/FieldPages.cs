@@ -14,7 +14,8 @@ internal static class FieldPages
 
     private const string Registering = """
         Put it into a file of the agent's configuration directory, or give the file to `praetor services register`. The column "field"
-        has the names for the HTTP API, and "in a file" those for HCL and JSON files.
+        has the names for the HTTP API, and "in a file" those for HCL and JSON files. A file may also have a `token`: the secret of the
+        ACL token that the agent uses for this definition.
         """;
 
     /// <summary>Returns the text of each page, by the name of its file.</summary>
@@ -76,6 +77,7 @@ internal static class FieldPages
         Markdown page = Begin("Fields of a health check", """
             A check tells the agent how to find out whether a service or its node works. It stands inside a [service](service.md), or by
             itself. `PUT /v1/agent/check/register` takes these fields, and [the guide](../../Guides/checks.md) shows each kind of check.
+            Inside a service that is registered by HTTP, `ID` is called `CheckID`, and neither it nor `Name` is required.
             """, "check", Registering);
         new FieldTables(page).Add(schema, AgentSchema.Root.Find("check")!.Block);
         return page.ToString();

@@ -17,7 +17,9 @@ internal sealed class FieldTables(Markdown page)
     {
         List<string> rows = [];
         List<(string Name, JsonObject Schema)> newBlocks = [];
-        foreach ((string name, JsonObject field) in SchemaTree.MembersOf(schema))
+        // Answers have some fields before the kind and the name, with which a reader begins.
+        var ordered = SchemaTree.MembersOf(schema).OrderBy(static each => each.Name is not ("Kind" or "Name"));
+        foreach ((string name, JsonObject field) in ordered)
         {
             JsonObject item = SchemaTree.ItemOf(field);
             if (item["properties"] is { } fields && _explained.TryAdd(fields.ToJsonString(), path + name))

@@ -8,7 +8,6 @@ using Praetor.Core.Gossip;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Autopilot;
@@ -53,7 +52,7 @@ internal sealed class RecordSchemas
             ["BindingRule"] = Of<BindingRule>(AclJson.Rule),
             ["AutopilotConfiguration"] = Of<AutopilotConfig>(AutopilotJson.Write),
             ["Intention"] = Of<Intention>(static (json, intention) => intention.Write(json)),
-            ["DiscoveryChain"] = Of<DiscoveryChain>(static (json, chain) => json.Object(chain, ChainJson.WriteMembers)),
+            ["DiscoveryChain"] = Of<DiscoveryChain>(WriteChain),
         };
         _fields.Describe(all["CatalogService"]!.AsObject(), typeof(ServiceRecord), prefix: "Service");
         _fields.Describe(all["CatalogService"]!.AsObject(), typeof(NodeRecord));
@@ -91,6 +90,13 @@ internal sealed class RecordSchemas
         JsonObject schema = Infer([.. samples.Select(static sample => JsonElement.Parse(sample))]);
         _fields.Describe(schema, type);
         return schema;
+    }
+
+    private static void WriteChain(GoJsonWriter json, DiscoveryChain chain)
+    {
+        json.BeginObject();
+        ChainJson.WriteMembers(json, chain);
+        json.EndObject();
     }
 
     /// <summary>Only a proxy shows its settings, so a sample with any kind becomes one.</summary>

@@ -28,6 +28,9 @@ internal sealed class SchemaText(string text, JsonObject named)
     public static JsonObject Of(string type, string? format = null) =>
         format is null ? new() { ["type"] = type } : new() { ["type"] = type, ["format"] = format };
 
+    /// <summary>Returns the schema of 64 bits without a sign. Kiota would take 32 bits for the format <c>uint64</c>.</summary>
+    public static JsonObject Unsigned() => Of("number", "decimal");
+
     public static JsonArray ListOf(IEnumerable<string> texts) => [.. texts.Select(static each => (JsonNode)each)];
 
     /// <summary>Returns the texts of a keyword that has one or a list of them.</summary>
@@ -97,7 +100,7 @@ internal sealed class SchemaText(string text, JsonObject named)
         "~" => Loosen(Resolved(Atom())),
         ("string" or "number" or "null") and var type => Of(type),
         "int" => Of("integer", "int64"),
-        "uint" => Of("integer", "uint64"),
+        "uint" => Unsigned(),
         "bool" => Of("boolean"),
         "time" => Of("string", "date-time"),
         "duration" => Of("string", DurationFormat),

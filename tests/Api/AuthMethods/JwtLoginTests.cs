@@ -167,6 +167,7 @@ public class JwtLoginTests
     public async Task Hostile_tokens_prove_nothing(string token, string expected) => Assert.Equal(expected, (await LoginAsync(token)).Refusal);
 
     /// <summary>Whatever bytes change, the answer is a refusal and no exception. Bits of the last character that carry nothing may change.</summary>
+    [Slow]
     [Fact]
     public async Task Damaged_tokens_are_refused()
     {

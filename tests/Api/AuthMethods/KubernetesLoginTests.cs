@@ -65,6 +65,7 @@ public sealed class KubernetesLoginTests : IDisposable
         Assert.Equal("web", answer.Fields!.Values["name"]);
     }
 
+    [Slow]
     [Theory]
     [InlineData("""{"status":{"authenticated":false}}""", "lookup failed: service account jwt not valid")]
     [InlineData("""{"status":{"error":"[invalid bearer token, TOKEN]"}}""", "lookup failed: [invalid bearer token, <hidden>]")]
@@ -81,6 +82,7 @@ public sealed class KubernetesLoginTests : IDisposable
         Assert.Equal(expected.Replace("PORT", $"{cluster.Port}", StringComparison.Ordinal), (await LoginAsync(cluster)).Refusal);
     }
 
+    [Slow]
     [Theory]
     [InlineData("""["other","consul"]""", "")]
     [InlineData("""["https://kubernetes.default.svc"]""", "lookup failed: service account jwt has none of the bound audiences")]

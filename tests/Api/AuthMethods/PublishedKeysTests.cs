@@ -27,6 +27,7 @@ public class PublishedKeysTests
         return TestTokens.Sign($$"""{"iat":{{now}},"exp":{{now + 60}}}""", """{"alg":"RS256"}""", bytes => (key ?? TestTokens.Rsa).SignData(bytes, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1));
     }
 
+    [Slow]
     [Fact]
     public async Task Keys_are_fetched_once_and_again_for_a_new_one()
     {
@@ -46,6 +47,7 @@ public class PublishedKeysTests
         Assert.Equal(2, server.Requests.Count);
     }
 
+    [Slow]
     [Fact]
     public async Task A_login_with_a_cached_key_does_not_wait_for_a_provider_that_hangs()
     {

@@ -91,6 +91,7 @@ public sealed class SyslogSocketTests : IDisposable
             static line => Assert.Matches("^<133>.*agent: last$", line));
     }
 
+    [Slow]
     [Fact]
     public async Task A_stream_that_is_not_read_costs_whole_lines_and_no_time()
     {

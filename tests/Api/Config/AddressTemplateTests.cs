@@ -183,6 +183,7 @@ public sealed class AddressTemplateTests
             load.Warnings.Select(static each => each.Split(": the result is")[0]));
     }
 
+    [Slow]
     [Fact]
     public void Random_templates_end_in_a_text_or_an_error()
     {

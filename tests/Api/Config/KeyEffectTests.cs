@@ -57,11 +57,13 @@ public class KeyEffectTests
     }
 
     /// <summary>A check's shell is read to be stored, and verify_outgoing is read of another interface.</summary>
+    [Slow]
     [Fact]
     public void No_key_with_an_effect_is_called_idle_on_all_agents() => Assert.DoesNotContain(Leaves(), path =>
         !path.EndsWith(".shell", StringComparison.Ordinal) && path != "tls.https.verify_outgoing" && HasEffect(path)
         && Loads(path).SelectMany(IdleKeys.Notes).Any(note => !note.Contains("because only", StringComparison.Ordinal)));
 
+    [Slow]
     [Theory]
     [InlineData("enable_debug", false)]
     [InlineData("dns_config.use_cache", false)]

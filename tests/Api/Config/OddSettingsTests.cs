@@ -8,10 +8,12 @@ namespace Praetor.Tests.Config;
 /// <summary>No file crashes a reader: it gives a configuration or an error.</summary>
 public class OddSettingsTests
 {
+    [Slow]
     [Fact]
     public Task No_value_of_any_key_crashes_the_readers() =>
         AssertNoCrashAsync(OddSettings.Keys.SelectMany(static key => OddSettings.Values.Select(value => OddSettings.Json((key, value)))));
 
+    [Slow]
     [Theory]
     [InlineData(1)]
     public Task No_values_of_neighbouring_keys_crash_the_readers_of_a_server(int seed)

@@ -57,6 +57,7 @@ public class FuzzTests
         }
     }
 
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -74,6 +75,7 @@ public class FuzzTests
         }
     }
 
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

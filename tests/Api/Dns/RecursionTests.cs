@@ -141,6 +141,7 @@ public class RecursionTests
         Assert.Equal("NOERROR", (await AskAsync(server, new DnsQuery("example.com") { Id = 7 })).Code);
     }
 
+    [Slow]
     [Fact]
     public async Task Hostile_replies_are_harmless()
     {

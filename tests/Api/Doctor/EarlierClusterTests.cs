@@ -9,6 +9,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Doctor;
 
 /// <summary>Findings about hosts that come from another cluster.</summary>
+[Slow]
 public sealed class EarlierClusterTests
 {
     private const string Doctor = "/v1/operator/doctor";

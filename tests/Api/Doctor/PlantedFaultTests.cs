@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Praetor.Tests.Doctor;
 
 /// <summary>doctor at a client agent of the cluster that init makes.</summary>
+[Slow]
 public sealed class PlantedFaultTests : IAsyncLifetime
 {
     private const string Well = "^No findings.\n$";
@@ -51,6 +52,7 @@ public sealed class PlantedFaultTests : IAsyncLifetime
         }
     }
 
+    [Feature("doctor")]
     [Fact]
     public async Task A_harmless_setting_is_a_note_that_leaves_the_exit_code()
     {

@@ -5,6 +5,7 @@ using Praetor.Tests.Host;
 namespace Praetor.Tests.Doctor;
 
 /// <summary>Secrets that no longer work, and hosts that have only the gossip key, in the cluster that init makes.</summary>
+[Slow]
 public sealed class SecretFaultTests : IAsyncLifetime
 {
     private const string Well = "^No findings.\n$";

@@ -7,6 +7,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Fairness;
 
 /// <summary>Floods of whole agents, with limits so low that a slow machine reaches them (http-core 1.8).</summary>
+[Slow]
 public sealed class FloodedAgentTests
 {
     private const string Secret = "3f0c1d52-7a41-4be0-9a55-0d6a2c9e71b4";

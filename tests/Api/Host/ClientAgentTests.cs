@@ -102,6 +102,7 @@ public sealed class ClientAgentTests(SharedCluster cluster) : IClassFixture<Shar
         }
     }
 
+    [Feature("key/value store")]
     [Fact]
     public async Task A_blocking_query_through_a_client_agent_returns_on_a_change()
     {
@@ -117,6 +118,7 @@ public sealed class ClientAgentTests(SharedCluster cluster) : IClassFixture<Shar
         Assert.Equal("2", (await waiting).Body);
     }
 
+    [Feature("discovery")]
     [Fact]
     public async Task A_service_of_a_client_agent_is_in_the_catalog_until_the_agent_leaves()
     {
@@ -128,6 +130,7 @@ public sealed class ClientAgentTests(SharedCluster cluster) : IClassFixture<Shar
         await server.UntilAsync(async () => (await server.JsonAsync("/v1/catalog/service/web")).GetArrayLength() == 0, "no instance");
     }
 
+    [Feature("locks")]
     [Fact]
     public async Task A_session_belongs_to_the_agent_that_received_the_request_and_its_lock_is_valid_everywhere()
     {

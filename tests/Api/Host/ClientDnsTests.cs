@@ -80,6 +80,7 @@ public sealed class ClientDnsTests
         Assert.Equal(("SERVFAIL", true, "web.service.consul. A 1"), (failed.Code, failed.AA, failed.Question));
     }
 
+    [Feature("DNS")]
     [Fact]
     public async Task Names_are_answered_after_the_loss_of_the_majority_and_then_of_all_servers()
     {

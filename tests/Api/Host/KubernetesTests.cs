@@ -150,6 +150,7 @@ public sealed class KubernetesTests : IAsyncDisposable
         Assert.Contains("\"Port\":8080,\"Ports\"", listed.Body);
     }
 
+    [Feature("Kubernetes")]
     [Fact]
     public async Task An_instance_that_the_servers_refuse_keeps_no_dead_one_in_the_catalog()
     {

@@ -22,6 +22,7 @@ public sealed class CopyImportTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _small.DisposeAsync();
 
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -32,6 +32,7 @@ public sealed class ImportedCluster : IAsyncLifetime
 }
 
 /// <summary>Snapshots of a real Consul server, restored into whole agents (consul-snapshot 7).</summary>
+[Slow]
 public sealed class FixtureTests(ImportedCluster imported) : IClassFixture<ImportedCluster>
 {
     private const string LegacyToken = "X-Consul-Token: 73564f0a-52fa-c3fc-ec33-d6aa927821cc";

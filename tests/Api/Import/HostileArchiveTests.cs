@@ -61,6 +61,7 @@ public sealed class HostileArchiveTests
     public void A_huge_tar_header_is_not_read() =>
         Assert.EndsWith("unexpected EOF", Refusal(Tar([new PaxTarEntry(TarEntryType.RegularFile, "x", [new("comment", new string('x', 2 << 20))]), .. Files()])));
 
+    [Slow]
     [Fact]
     public void Altered_records_are_refused_or_give_a_state_that_loads()
     {

@@ -229,6 +229,7 @@ public sealed class TranslationTests
         Assert.Equal(Enumerable.Range(0, 3000).Select(static i => i % 500), root.Kv.Scan([]).Select(static pair => pair.Value.ValueLength));
     }
 
+    [Slow]
     [Fact]
     public void A_key_up_to_the_longest_value_is_carried_and_a_longer_one_is_listed()
     {

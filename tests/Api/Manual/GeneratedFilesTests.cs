@@ -32,7 +32,7 @@ public sealed class GeneratedFilesTests
     [Fact]
     public void Every_integer_has_a_format() => Assert.Empty(Schemas()
         .Where(static each => SchemaText.Texts(each["type"]).Contains("integer"))
-        .Where(static each => (string?)each["format"] is not ("int32" or "int64" or "uint64"))
+        .Where(static each => (string?)each["format"] is not ("int32" or "int64"))
         .Select(static each => each.GetPath()));
 
     [Fact]

@@ -8,6 +8,7 @@ using static Praetor.Tests.Import.ConsulArchives;
 namespace Praetor.Tests.Migration;
 
 /// <summary><c>migrate</c> and <c>snapshot diff</c> with the archives of a real Consul (cli 12.1).</summary>
+[Slow]
 public sealed class ConsulArchiveTests
 {
     private static readonly string s_token = JsonDocument.Parse(File.ReadAllBytes(Fixture("small.json"))).RootElement.GetProperty("managementToken").GetString()!;

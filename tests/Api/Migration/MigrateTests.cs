@@ -4,6 +4,7 @@ using static Praetor.Tests.Migration.ClusterPair;
 namespace Praetor.Tests.Migration;
 
 /// <summary>What <c>migrate</c> carries between running clusters, and what it refuses (cli 12.1).</summary>
+[Slow]
 public sealed class MigrateTests
 {
     private const string Secret = "5ec2e700-0000-4000-8000-000000000001";

@@ -73,6 +73,7 @@ public sealed class BadInputTests : ProxyTest
         Assert.StartsWith($"{Post}Content-Length: 1\r\nx-forwarded-client-cert: By=", await (await App.AcceptAsync()).ReadAsync());
     }
 
+    [Slow]
     [Theory]
     [InlineData("a", "b", true)]
     [InlineData("content-length", "0", false)]
@@ -149,6 +150,7 @@ public sealed class BadInputTests : ProxyTest
         Assert.Equal("", await AsTimePassesAsync(served.ReadToEndAsync()));
     }
 
+    [Slow]
     [Fact]
     public async Task A_client_that_does_not_read_holds_up_the_service_until_the_timeout()
     {

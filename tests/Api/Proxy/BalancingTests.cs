@@ -197,6 +197,7 @@ public sealed class BalancingTests : ProxyTest
         Assert.Equal(20, await CountSecondAsync(20));
     }
 
+    [Slow]
     [Theory]
     [InlineData("http")]
     [InlineData("http2")]

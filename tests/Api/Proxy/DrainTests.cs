@@ -60,6 +60,7 @@ public sealed class DrainTests : ProxyTest
         Assert.Contains(GoAway + "\0\0\0\u0001", await rest, StringComparison.Ordinal);
     }
 
+    [Slow]
     [Theory]
     [InlineData("http")]
     [InlineData("http2")]
@@ -83,6 +84,7 @@ public sealed class DrainTests : ProxyTest
         Assert.Equal(Rounds, writes);
     }
 
+    [Slow]
     [Fact]
     public async Task A_stream_that_is_refused_in_the_middle_of_its_body_is_sent_again()
     {

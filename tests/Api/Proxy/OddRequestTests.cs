@@ -17,6 +17,7 @@ public sealed class OddRequestTests : ProxyTest
         Assert.Equal((status, status, 200), (await StatusOfAsync(request), await StatusOfAsync(request), await StatusOfAsync(Get)));
     }
 
+    [Slow]
     [Theory]
     [InlineData("\r\n")]
     [InlineData("Content-Length: 1\r\n\r\na")]

@@ -29,6 +29,7 @@ public sealed class PoolTests : ProxyTest
         Assert.Equal("200 db", await AskAsync());
     }
 
+    [Slow]
     [Theory]
     [InlineData("http")]
     [InlineData("tcp")]
@@ -42,6 +43,7 @@ public sealed class PoolTests : ProxyTest
             Assert.StartsWith("HTTP/1.1 200 ", await (await ConnectAsync(Web.Db, Get)).ReadAsync(), StringComparison.Ordinal);
     }
 
+    [Slow]
     [Fact]
     public async Task A_call_fails_if_no_name_resolves()
     {

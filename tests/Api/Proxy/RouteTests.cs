@@ -117,6 +117,7 @@ public sealed class RouteTests : ProxyTest
         Assert.Equal(expected, await answer);
     }
 
+    [Slow]
     [Theory]
     [InlineData("http", "'NumRetries':3", 10, 1)]
     [InlineData("http", "'NumRetries':3,'RetryOnStatusCodes':[503]", 100_000, 4)]

@@ -24,6 +24,7 @@ public sealed class TimeoutTests : ProxyTest
         Assert.Equal("0\r\n\r\n", await client.ReadAsync());
     }
 
+    [Slow]
     [Fact]
     public async Task A_download_of_1_GB_at_2_MB_a_second_passes_with_defaults()
     {

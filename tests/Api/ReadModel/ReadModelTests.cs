@@ -5,6 +5,7 @@ using static Praetor.Tests.TestRun;
 namespace Praetor.Tests.ReadModel;
 
 /// <summary>What clients read, against the catalog's model. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
+[Seeded]
 public sealed class ReadModelTests
 {
     [Fact]

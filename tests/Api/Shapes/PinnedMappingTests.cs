@@ -98,6 +98,7 @@ public partial class PinnedMappingTests
 
     private static Func<int, string> Check => Answer<CheckRecord>(CatalogJson.HealthCheck);
 
+    [Slow]
     [Theory]
     [MemberData(nameof(Mappings))]
     public void A_mapping_gives_the_pinned_results(string mapping)

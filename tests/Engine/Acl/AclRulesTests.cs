@@ -85,6 +85,7 @@ public class AclRulesTests
         Assert.Equal("acl = write", Assert.Single(rules.Items).ToString());
     }
 
+    [Slow]
     [Fact]
     public void Any_damaged_text_is_read_or_refused()
     {

@@ -8,6 +8,7 @@ public class AuthorizerModelTests
 {
     private static readonly AclLevel[] s_accesses = [AclLevel.Read, AclLevel.List, AclLevel.Write];
 
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

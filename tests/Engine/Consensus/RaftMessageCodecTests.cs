@@ -63,6 +63,7 @@ public class RaftMessageCodecTests
         Assert.Throws<InvalidDataException>(() => RaftMessageCodec.Decode(s_sender, "b", (byte[])[.. bytes, 0], new ReceivedEntries()));
     }
 
+    [Slow]
     [Fact]
     public void Mutated_and_random_bytes_are_decoded_or_refused()
     {

@@ -12,6 +12,7 @@ public sealed class FloodControlTests
     private readonly Standing _client = new() { Load = 2 };
     private readonly Standing _other = new() { Load = 0.001, Rate = 50 };
 
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -112,6 +112,7 @@ public class FilterRefusalTests
         Assert.Equal("1:25 (24): rule \"string\": invalid syntax", lines[1]);
     }
 
+    [Slow]
     [Fact]
     public void Any_text_is_parsed_or_refused_as_a_filter()
     {

@@ -195,6 +195,7 @@ public class GoRegexTests
         }
     }
 
+    [Slow]
     [Fact]
     public void Any_text_is_parsed_or_refused_as_a_regular_expression()
     {
@@ -229,6 +230,7 @@ public class GoRegexTests
     public void The_portable_form_has_no_open_quotation_and_no_names(string expression, string portable) =>
         Assert.Equal(portable, GoRegex.Portable(expression, isForAscii: true));
 
+    [Slow]
     [Fact]
     public void The_portable_form_inside_a_group_matches_what_the_expression_matches()
     {

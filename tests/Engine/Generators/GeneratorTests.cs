@@ -22,6 +22,7 @@ public class GeneratorTests
             .Select(static each => MetadataReference.CreateFromFile(Assembly.Load(each).Location)),
     ];
 
+    [Slow]
     [Theory]
     [InlineData("[Field(1)] int A, [Field(1)] int B", Stores, "Item.B has position 1, as A has")]
     [InlineData("[Field(1)] int A, int B", Stores, "Item.B needs a position, or the style Unstored")]
@@ -105,6 +106,7 @@ public class GeneratorTests
             public static string Run() => CompactJson.Of(json => Show(json, new("", "", 1, new(2, false), 3, 4), last: 7));
             """));
 
+    [Slow]
     [Theory]
     [InlineData("""{"TLS_Name":"a","oneword":2,"b":{"flag":true}}""",
         "Item { TLSName = a, OneWord = 2, B = Inner { Number = 0, Flag = True } }")]

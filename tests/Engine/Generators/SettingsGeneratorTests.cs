@@ -28,6 +28,7 @@ public class SettingsGeneratorTests
             (found.Severity, found.GetMessage(CultureInfo.InvariantCulture), found.Location.GetLineSpan().Path));
     }
 
+    [Slow]
     [Theory]
     [InlineData("""Block("pool", Of(ConfigType.String, "wait"))""")]
     [InlineData("""Declared() => ["pool.wait"]""")]

@@ -91,6 +91,7 @@ public sealed class GossipGrowthTests
         Assert.Equal(pushPulls, _effects.Exchanges.Count(static exchange => exchange.Request[1] == (byte)ExchangeKind.State));
     }
 
+    [Slow]
     [Theory]
     [InlineData(10, 1010)]
     [InlineData(4000, 8000)]

@@ -41,6 +41,7 @@ public sealed class HealedCutTests
         Assert.True(pool.RunUntil(() => IsWhole(pool), s_seconds), Describe(pool));
     }
 
+    [Slow]
     [Fact]
     public void A_pool_recovers_within_seconds_from_an_hour_long_partition()
     {

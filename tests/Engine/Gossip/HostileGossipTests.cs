@@ -8,6 +8,7 @@ public sealed class HostileGossipTests
 {
     private static readonly IPEndPoint s_stranger = new(IPAddress.Parse("192.0.2.1"), 8301);
 
+    [Slow]
     [Fact]
     public void Random_bytes_are_dropped_and_counted()
     {
@@ -39,6 +40,7 @@ public sealed class HostileGossipTests
         Assert.Equal(3, victim.UpCount);
     }
 
+    [Slow]
     [Fact]
     public void Mutated_packets_do_not_disturb_a_running_pool()
     {
@@ -65,6 +67,7 @@ public sealed class HostileGossipTests
             pool.Members.Where(other => other.IsUp).All(other => member.StatusOf(other.Name) == MemberStatus.Alive)), TimeSpan.FromMinutes(5)));
     }
 
+    [Slow]
     [Fact]
     public void Mutated_exchanges_are_refused_or_harmless()
     {

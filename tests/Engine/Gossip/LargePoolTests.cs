@@ -9,6 +9,7 @@ namespace Praetor.Tests.Gossip;
 /// </summary>
 /// <remarks>A thousand members keep a million others in memory, which makes each garbage collection slow for all tests.</remarks>
 [Collection(Alone.Name)]
+[Slow]
 public sealed class LargePoolTests
 {
     private static readonly int s_members = Setting("PRAETOR_GOSSIP_MEMBERS", 200);

@@ -208,6 +208,7 @@ public sealed class MembershipTests
     public void Tags_beyond_512_bytes_are_refused() =>
         Assert.Throws<ArgumentException>(() => new VirtualPool(18).Add("n1", tags => tags["long"] = new string('x', 600)));
 
+    [Slow]
     [Fact]
     public void Failed_members_are_removed_after_72_hours_and_left_ones_after_24()
     {

@@ -128,6 +128,7 @@ public sealed class SessionTimersTests : IAsyncLifetime
         await UntilAsync(() => !_server.Root.Sessions.LockDelays().Any());
     }
 
+    [Slow]
     [Fact]
     public async Task Thousands_of_short_sessions_leave_no_timers_behind()
     {

@@ -42,6 +42,7 @@ public class ThreadParkerTests
         Assert.True(woken);
     }
 
+    [Slow]
     [Fact]
     public void No_wake_up_is_lost_in_a_hundred_thousand_handovers()
     {

@@ -5,6 +5,7 @@ namespace Praetor.Tests.Simulation;
 /// <summary>
 /// Whole clusters on virtual time. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds; PRAETOR_SIM_TRACE=1 prints all events.
 /// </summary>
+[Seeded]
 public sealed class ClusterSimulationTests
 {
     private const int MaxSeedsOfSabotage = 1000;
@@ -51,6 +52,7 @@ public sealed class ClusterSimulationTests
                 SimulatedCluster.Meet(seed, Sabotage.IdentityIgnored);
         });
 
+    [Slow]
     [Theory]
     [InlineData(Sabotage.VoteNotPersisted, 572)]
     [InlineData(Sabotage.AckedBeforeSync, 95)]

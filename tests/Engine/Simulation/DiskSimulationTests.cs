@@ -4,6 +4,7 @@ using static Praetor.Tests.TestRun;
 namespace Praetor.Tests.Simulation;
 
 /// <summary>Clusters whose disks lose data. The variables of <see cref="ClusterSimulationTests"/> select the seeds.</summary>
+[Seeded]
 public sealed class DiskSimulationTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace Praetor.Tests.Simulation;
 
 /// <summary>Conditional restores in clusters with faults. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
+[Seeded]
 public sealed class RestoreSimulationTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using static Praetor.Tests.TestRun;
 namespace Praetor.Tests.Simulation;
 
 /// <summary>Slow links, large entries and little memory. The variables of <see cref="ClusterSimulationTests"/> select the seeds.</summary>
+[Seeded]
 public sealed class SizeSimulationTests
 {
     [Fact]
@@ -19,6 +20,7 @@ public sealed class SizeSimulationTests
         Assert.True(count < 30 || releases > count / 10, $"only {releases} states were released");
     }
 
+    [Slow]
     [Theory]
     [InlineData(Sabotage.CompactedBehindSnapshot, 3, "progress")]
     [InlineData(Sabotage.OldStateKept, 3, "memory")]

@@ -1,6 +1,7 @@
 namespace Praetor.Tests.Simulation;
 
 /// <summary>Writes in pieces on virtual time. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
+[Seeded]
 public sealed class UploadSimulationTests
 {
     [Fact]
@@ -10,6 +11,7 @@ public sealed class UploadSimulationTests
         Assert.InRange(await RunAsync(TestRun.Setting("PRAETOR_SIM_FROM", 1), count, UploadSabotage.None), count * 3, int.MaxValue);
     }
 
+    [Slow]
     [Theory]
     [InlineData(UploadSabotage.RetryWithoutId, "answered with Refused")]
     [InlineData(UploadSabotage.AcknowledgedWhenSent, "answered with Applied")]

@@ -73,6 +73,7 @@ public class CatalogTests
         Assert.Contains((WatchKind.Service, "web"), _state.Changes.Names);
     }
 
+    [Slow]
     [Fact]
     public void Many_checks_of_a_node_come_and_go_without_a_look_at_its_services_for_each()
     {

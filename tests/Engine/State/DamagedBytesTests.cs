@@ -7,6 +7,7 @@ namespace Praetor.Tests.State;
 /// <summary>Archives come from outside, and commands from other servers. Whatever they contain, they are refused as malformed or applied.</summary>
 public class DamagedBytesTests
 {
+    [Slow]
     [Fact]
     public void A_damaged_snapshot_is_malformed_or_readable()
     {

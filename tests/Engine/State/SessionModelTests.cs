@@ -22,6 +22,7 @@ public sealed class SessionModelTests
     private StateHarness _state = new();
     private int _lastSession;
 
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -12,6 +12,7 @@ public sealed class HeapModelTests
 {
     private static readonly byte[] s_noise = RandomBytes.Of(64 << 10, seed: 1);
 
+    [Slow]
     [Theory]
     [ClassData(typeof(EveryMemory))]
     public void Rows_outlast_the_churn_of_a_few_slots(long memoryBytes)
@@ -40,11 +41,13 @@ public sealed class HeapModelTests
         Assert.All(model, row => Assert.True(heap.Read(row.Key).SequenceEqual(row.Value.Span)));
     }
 
+    [Slow]
     [Theory]
     [ClassData(typeof(EveryMemory))]
     public Task Values_outlast_the_churn_of_short_lived_ones(long memoryBytes) =>
         ChurnValuesAsync(RecordHeapOptions.For(memoryBytes), new Random((int)long.Log2(memoryBytes)), keptPercent: 1);
 
+    [Slow]
     [Fact]
     public Task Values_that_compaction_reads_from_disk_stay_whole() =>
         ChurnValuesAsync(new RecordHeapOptions(1 << 20, MostMemoryBytes: 1 << 20, PageBytes: 64 << 10), new Random(1), keptPercent: 30);

@@ -178,6 +178,7 @@ public sealed class FasterRecordHeapTests : RecordHeapConformance
         Assert.Equal(RandomBytes.Of(1000, 1), await Heap.ReadAsync(1, CancellationToken.None));
     }
 
+    [Slow]
     [Fact]
     public async Task Records_stay_in_memory_while_there_is_room_and_freeing_them_releases_it()
     {
@@ -229,6 +230,7 @@ public sealed class FasterRecordHeapTests : RecordHeapConformance
     public void The_heap_uses_a_quarter_of_the_available_memory_within_limits(long available, long expectedMiB) =>
         Assert.Equal(expectedMiB << 20, RecordHeapOptions.For(available).MostMemoryBytes);
 
+    [Slow]
     [Fact]
     public async Task Freeing_records_releases_disk_space()
     {

@@ -6,6 +6,7 @@ public class RowHeapTests
 {
     private const int Available = 64 << 20;
 
+    [Slow]
     [Theory]
     [InlineData(0)]
     [InlineData(100_000)]
@@ -35,6 +36,7 @@ public class RowHeapTests
         Assert.Equal(rows.Sum(row => row?.Length ?? 0), heap.LiveBytes);
     }
 
+    [Slow]
     [Fact]
     public void Churn_keeps_the_pages_near_the_live_bytes()
     {
@@ -50,6 +52,7 @@ public class RowHeapTests
         Assert.InRange(most, filled, (filled * 3 / 2) + (2 << 20));
     }
 
+    [Slow]
     [Fact]
     public async Task Readers_find_their_rows_while_compaction_moves_them()
     {

@@ -20,6 +20,7 @@ public sealed class CallerRightsTests : IDisposable
     /// <summary>
     /// Columns: the server's TLS settings, the caller's, the role that the caller claims, and the calls, streams and messages it may use.
     /// </summary>
+    [Slow]
     [Theory]
     [InlineData("", "", "client", OfClients)]
     [InlineData("", "", "server", OfServers)]

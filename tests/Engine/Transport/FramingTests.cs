@@ -71,6 +71,7 @@ public class FramingTests
         Assert.Equal(FrameRead.Malformed, FrameReader.TryRead(ref buffer, MaxBodyBytes, out _, out _));
     }
 
+    [Slow]
     [Fact]
     public void Random_and_mutated_bytes_are_only_ever_refused()
     {

@@ -6,6 +6,7 @@ namespace Praetor.Tests.Transport;
 
 public class KeptMemoryTests
 {
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(700)]

@@ -20,6 +20,7 @@ public sealed class MeshCertificateTests : IDisposable
 
     public void Dispose() => _files.Dispose();
 
+    [Slow]
     [Theory]
     [InlineData(Agent, "Http")]
     [InlineData(Service, "")]
@@ -45,6 +46,7 @@ public sealed class MeshCertificateTests : IDisposable
     public async Task A_server_certificate_may_have_an_identity_of_another_system() =>
         Assert.Equal("Http Propose", await AllowedAsync(Server(_files.OtherCa), Holder(_files.Ca, "spiffe://example.org/server")));
 
+    [Slow]
     [Theory]
     [InlineData(Agent, "ca hostname", "")]
     [InlineData(Service, "ca hostname", "")]

@@ -189,6 +189,7 @@ public sealed class OfflineTrustTests
             Assert.Equal(_issuing.Certificate, Assert.Single(TlsContext.Load(new TlsSettings { CaPath = path }).Authorities));
     }
 
+    [Slow]
     [Fact]
     public void A_path_of_CAs_with_too_many_entries_is_an_error()
     {

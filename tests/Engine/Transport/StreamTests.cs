@@ -98,6 +98,7 @@ public class StreamTests
         await Assert.ThrowsAsync<ServerCallException>(() => SendAsync(pair, new MemoryStream()));
     }
 
+    [Slow]
     [Fact]
     public async Task A_server_sends_signs_of_life_while_it_answers_a_stream()
     {

@@ -13,6 +13,7 @@ public sealed class TlsTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     /// <summary>Columns: the server's settings, the caller's, and whether the call succeeds (gossip-raft 8.1).</summary>
+    [Slow]
     [Theory]
     [InlineData("", "", true)]
     [InlineData("ca server", "", true)]

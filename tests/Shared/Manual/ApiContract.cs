@@ -172,7 +172,6 @@ internal static class ApiContract
     {
         "int32" => number.TryGetInt32(out _),
         "int64" => number.TryGetInt64(out _),
-        "uint64" => number.TryGetUInt64(out _),
         _ => true,
     };
 

@@ -39,6 +39,7 @@ public sealed class GrpcMesh : IAsyncLifetime
 }
 
 /// <summary>The built-in proxy in Envoy's place, with the bootstrap files of <c>connect envoy</c> (mesh 7.4).</summary>
+[Slow]
 public sealed class EnvoyStartTests(GrpcMesh mesh) : IClassFixture<GrpcMesh>, IAsyncDisposable
 {
     private const string Socket = "alloc/tmp/consul_grpc.sock";

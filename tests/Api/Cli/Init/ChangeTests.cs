@@ -3,8 +3,10 @@ using Praetor.Api.Cli.Commands.Init;
 namespace Praetor.Tests.Cli.Init;
 
 /// <summary>The changes of init, and what keeps two changes apart (cli 13.2).</summary>
+[Slow]
 public sealed class ChangeTests
 {
+    [Feature("init")]
     [Fact]
     public async Task A_server_that_is_added_twice_joins_once_and_is_protected_from_clients()
     {

@@ -3,6 +3,7 @@ using Praetor.Api.Cli.Commands.Init;
 namespace Praetor.Tests.Cli.Init;
 
 /// <summary>A rotation in one datacenter keeps the others working (cli 13.2).</summary>
+[Slow]
 public sealed class FederationTests
 {
     [Theory]

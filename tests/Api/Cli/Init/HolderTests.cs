@@ -5,6 +5,7 @@ using Praetor.Api.Hosting.Gossip;
 namespace Praetor.Tests.Cli.Init;
 
 /// <summary>No token is deleted unannounced while a service, a check or a watch holds it (cli 13.2).</summary>
+[Slow]
 public sealed class HolderTests
 {
     [Theory]

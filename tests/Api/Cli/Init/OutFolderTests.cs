@@ -4,6 +4,7 @@ using Praetor.Api.Cli.Commands.Init;
 namespace Praetor.Tests.Cli.Init;
 
 /// <summary>rotate and evict without the directory and without ssh (cli 13.2).</summary>
+[Slow]
 public sealed class OutFolderTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using Praetor.Api.Cli.Commands.Init;
 namespace Praetor.Tests.Cli.Init;
 
 /// <summary>The directory and the hosts disagree (cli 13.2).</summary>
+[Slow]
 public sealed class OutdatedFilesTests
 {
     [Fact]

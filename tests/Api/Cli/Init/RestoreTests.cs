@@ -4,6 +4,7 @@ using Praetor.Api.Cli.Commands.Init;
 namespace Praetor.Tests.Cli.Init;
 
 /// <summary>One command heals what the restore of an older snapshot has done to the tokens (cli 13.2).</summary>
+[Slow]
 public sealed class RestoreTests
 {
     [Theory]

@@ -3,8 +3,10 @@ using Praetor.Api.Cli.Commands.Init;
 namespace Praetor.Tests.Cli.Init;
 
 /// <summary>rotate and evict (cli 13.2). tests/Release/runbooks.sh runs them under load.</summary>
+[Slow]
 public sealed class RotationTests
 {
+    [Feature("rotate")]
     [Fact]
     public async Task An_interrupted_rotation_of_the_gossip_key_ends_with_the_key_that_it_began_with()
     {

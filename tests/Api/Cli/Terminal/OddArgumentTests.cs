@@ -35,6 +35,7 @@ public sealed partial class OddArgumentTests
 
     public static TheoryData<string> Groups => [.. ConsulCommands.Tree().Below("").Select(static each => each.Name)];
 
+    [Slow]
     [Theory]
     [MemberData(nameof(Groups))]
     public async Task Empty_absent_and_unusable_arguments_get_an_error_of_the_command(string group)

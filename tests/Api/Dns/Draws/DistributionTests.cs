@@ -22,6 +22,7 @@ public sealed class DistributionTests
         ["hosts"] = [new(0, 0, 1, Address: "a.example"), new(1, 1, 5, Address: "b.example"), new(2, 2, 3, Address: "c.example")],
     };
 
+    [Slow]
     [Theory]
     [InlineData("even", "A")]
     [InlineData("weighted", "A")]

@@ -7,6 +7,7 @@ using Praetor.Tests.Host.Views;
 namespace Praetor.Tests.Dns.Forwarding;
 
 /// <summary>Names of services and nodes that a client agent answers from its views, with access control on (dns 10.2).</summary>
+[Slow]
 public sealed class DnsViewsTests
 {
     private const string Rules = """

@@ -4,6 +4,7 @@ using Praetor.Tests.Host;
 namespace Praetor.Tests.Dns.Resolvers;
 
 /// <summary>Real resolvers judge the answers of a client agent (dns 3). Skipped where they are not installed.</summary>
+[Slow]
 public sealed class ResolverTests
 {
     private static readonly string[] s_types = ["SRV", "SOA", "NS", "TXT", "MX", "CAA", "HTTPS", "DS", "PTR", "AAAA", "A", "CNAME"];

@@ -15,6 +15,7 @@ public sealed class UdpLoopsTests : IDisposable
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(1));
     private IPEndPoint _place = null!;
 
+    [Slow]
     [Fact]
     public async Task One_question_at_a_time_needs_one_loop()
     {
@@ -39,6 +40,7 @@ public sealed class UdpLoopsTests : IDisposable
         await grown.Task.WaitAsync(_limit.Token);
     }
 
+    [Slow]
     [Theory]
     [InlineData("127.0.0.1", 1)]
     [InlineData("127.0.0.1", 3)]

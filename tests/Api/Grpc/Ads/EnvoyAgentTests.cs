@@ -10,6 +10,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Grpc.Ads;
 
 /// <summary>Agents with settings of their own: capacity, pacing, and built-in proxies beside Envoys.</summary>
+[Slow]
 public sealed class EnvoyAgentTests
 {
     /// <summary>Row 15 of the checklist, with three proxies. <see cref="StreamSlotsTests"/> has it with 300.</summary>
@@ -104,6 +105,7 @@ public sealed class EnvoyAgentTests
         Task MoveAsync(string to) => EnvoyMesh.CatalogAsync(server, "p", to, "'Service':'pay','Port':80,'Connect':{'Native':true}");
     }
 
+    [Feature("xDS")]
     [Fact]
     public async Task The_agents_own_proxy_gives_way_while_an_Envoy_is_connected()
     {

@@ -7,6 +7,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Grpc.Ads;
 
 /// <summary>An Envoy that starts while the servers do not answer, with ACLs on (dataplane 2.4).</summary>
+[Slow]
 public sealed class EnvoyOutageTests
 {
     [Theory]

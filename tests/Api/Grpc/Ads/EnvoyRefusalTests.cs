@@ -10,6 +10,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Grpc.Ads;
 
 /// <summary>Rights and bad input at running agents (dataplane 2.4).</summary>
+[Slow]
 public sealed class EnvoyRefusalTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
 {
     internal const string AuthorizerWithoutUpstream = """

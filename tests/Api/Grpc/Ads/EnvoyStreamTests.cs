@@ -10,6 +10,7 @@ using Praetor.Tests.Host.Proxies;
 namespace Praetor.Tests.Grpc.Ads;
 
 /// <summary>What an Envoy gets from running agents. Rows are those of the checklist (dataplane 14).</summary>
+[Slow]
 public sealed class EnvoyStreamTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
 {
     public static TheoryData<Place> Places => [Place.Client, Place.Server, Place.Catalog];

@@ -6,6 +6,7 @@ using Praetor.Tests.Grpc.Serving;
 namespace Praetor.Tests.Grpc.Ads;
 
 /// <summary>Overrides with new names whose faults only Envoy finds (dataplane 8). Here it refuses the word "faulty".</summary>
+[Slow]
 public sealed class OverrideTrialTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
 {
     [Theory]

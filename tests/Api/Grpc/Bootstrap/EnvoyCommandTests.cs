@@ -19,6 +19,7 @@ using static Praetor.Tests.Grpc.Bootstrap.Bootstraps;
 namespace Praetor.Tests.Grpc.Bootstrap;
 
 /// <summary><c>connect envoy</c> at a client agent with access control (mesh 7.2).</summary>
+[Slow]
 public sealed class EnvoyCommandTests(EnvoyCommandTests.Agents agents) : IClassFixture<EnvoyCommandTests.Agents>
 {
     private const string Root = "root", Cart = "c0ffee00-0000-4000-8000-000000000001";

@@ -12,6 +12,7 @@ using static Praetor.Tests.Grpc.Dataplane.DataplaneServiceTests;
 namespace Praetor.Tests.Grpc.Dataplane;
 
 /// <summary>How the settings of an agent and the set of servers change these services (dataplane 1.1).</summary>
+[Slow]
 public sealed class DataplaneSettingsTests
 {
     [Fact]

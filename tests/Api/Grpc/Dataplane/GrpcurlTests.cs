@@ -7,6 +7,7 @@ namespace Praetor.Tests.Grpc.Dataplane;
 
 /// <summary>A real gRPC client makes the calls of consul-dataplane in their order (dataplane 1.1).</summary>
 [Collection(nameof(DataplaneCluster))]
+[Slow]
 public sealed class GrpcurlTests(DataplaneCluster cluster)
 {
     [Fact]

@@ -10,6 +10,7 @@ using Praetor.Tests.Host.Proxies;
 namespace Praetor.Tests.Grpc.Proxyless;
 
 /// <summary>What the state-of-the-world method of a client agent sends, and how it ends (dataplane 2.6).</summary>
+[Slow]
 public sealed class ProxylessStreamTests(ProxylessCluster cluster) : IClassFixture<ProxylessCluster>
 {
     /// <summary>Row 1 of the checklist (dataplane 14).</summary>

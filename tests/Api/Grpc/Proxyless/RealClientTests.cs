@@ -3,6 +3,7 @@ using Praetor.Tests.Host.Proxies;
 namespace Praetor.Tests.Grpc.Proxyless;
 
 /// <summary>Real gRPC clients call <c>xds:///NAME</c> through agents with access control (dataplane 2.6).</summary>
+[Slow]
 public sealed class RealClientTests(ProxylessCluster cluster) : IClassFixture<ProxylessCluster>
 {
     public static TheoryData<string> Libraries => [RealClient.Python, RealClient.Node];

@@ -15,6 +15,7 @@ public sealed class EndedEnvoyTests
     private readonly StateHarness _state = new();
     private readonly LiveProxyEndpoints _live = new(new(IsAllowed: true, ""));
 
+    [Slow]
     [Theory]
     [InlineData("passing", 6000, true)]
     [InlineData("critical", 15, true)]

@@ -6,6 +6,7 @@ using Praetor.Tests.Host.Proxies;
 namespace Praetor.Tests.Grpc.Reports;
 
 /// <summary>From the stream of an Envoy to <c>connect explain</c>, at running agents with ACLs (mesh 14).</summary>
+[Slow]
 public sealed class ExplainedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
 {
     [Theory]

@@ -8,6 +8,7 @@ using Praetor.Tests.Host.Proxies;
 namespace Praetor.Tests.Grpc.Reports;
 
 /// <summary>From an Envoy that is not up to date to doctor, health and explain, asked at a client agent with ACLs (mesh 14).</summary>
+[Slow]
 public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
 {
     [Theory]

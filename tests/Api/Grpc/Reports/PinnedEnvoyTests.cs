@@ -12,6 +12,7 @@ using Praetor.Tests.Host.Proxies;
 namespace Praetor.Tests.Grpc.Reports;
 
 /// <summary>An Envoy at a client agent with use_auto_cert, whose bootstrap has the root that rotate mesh-ca drops.</summary>
+[Slow]
 public sealed class PinnedEnvoyTests : IAsyncLifetime
 {
     private const string Proxy = "web-sidecar-proxy";

@@ -13,6 +13,7 @@ using Praetor.Tests.Transport;
 namespace Praetor.Tests.Grpc.Serving;
 
 /// <summary>The gRPC ports of whole agents, and their certificates (dataplane 1).</summary>
+[Slow]
 public sealed class GrpcPortTests : IDisposable
 {
     /// <summary>Only a server of gRPC gives this answer.</summary>

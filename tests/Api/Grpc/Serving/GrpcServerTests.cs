@@ -10,6 +10,7 @@ using static Praetor.Tests.Grpc.Serving.EchoService;
 namespace Praetor.Tests.Grpc.Serving;
 
 /// <summary>Calls and connections on a plain gRPC port (dataplane 1).</summary>
+[Slow]
 public sealed class GrpcServerTests
 {
     private const string Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";

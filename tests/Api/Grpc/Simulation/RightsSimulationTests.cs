@@ -8,6 +8,7 @@ using Praetor.Tests.Simulation.Xds;
 namespace Praetor.Tests.Grpc.Simulation;
 
 /// <summary>Who may call, and where calls arrive, while a mesh changes. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
+[Seeded]
 public sealed class RightsSimulationTests
 {
     private const int UsualSeeds = 60;
@@ -57,6 +58,7 @@ public sealed class RightsSimulationTests
     }
 
     /// <summary>The first seed selects the kind of proxy: 0 a sidecar, 1 a terminating gateway, 2 an API gateway.</summary>
+    [Slow]
     [Theory]
     [InlineData(Faults.RulesNotInRoutes, 0, "late deny on an open connection")]
     [InlineData(Faults.RulesNotInRoutes, 1, "late deny on an open connection")]

@@ -24,6 +24,7 @@ public sealed class VerdictTests
 
     public static TheoryData<string> Kinds => [.. s_rows.Skip(1).Select(static row => row["kind"]).Distinct()];
 
+    [Slow]
     [Theory]
     [MemberData(nameof(Kinds))]
     public void No_input_is_sent_to_a_version_that_refuses_it(string kind) => Assert.Empty(
@@ -33,6 +34,7 @@ public sealed class VerdictTests
         select $"{version}: {each.Input[..Math.Min(each.Input.Length, 80)]}");
 
     /// <summary>Shows that the test above can see an input of each kind. Two kinds have no ordinary input among the verdicts.</summary>
+    [Slow]
     [Theory]
     [MemberData(nameof(Kinds))]
     public void Inputs_that_Envoy_takes_are_sent(string kind) => Assert.True(kind switch

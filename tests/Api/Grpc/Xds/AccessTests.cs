@@ -43,6 +43,7 @@ public sealed class AccessTests
         "'JWT':{'Providers':[{'Name':'q'},{'Name':'p','VerifyClaims':[{'Path':['of','role'],'Value':'admin'}]}]},",
     ];
 
+    [Slow]
     [Theory]
     [InlineData("tcp", true)]
     [InlineData("tcp", false)]

@@ -37,6 +37,7 @@ public sealed class DenyTests
         ("'Header':[{'Name':'x','Regex':'[a-z]+','Invert':true}]", static call => call.Lines == "ONE"),
     ];
 
+    [Slow]
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

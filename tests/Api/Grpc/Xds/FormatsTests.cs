@@ -90,6 +90,7 @@ public sealed class FormatsTests
     public void A_log_loses_an_expression_that_Envoy_would_refuse(string expression) =>
         Assert.Equal("a b", s_formats.OfLog($"a%CEL({expression})% %TYPED_CEL({expression}):5%b"));
 
+    [Slow]
     [Fact]
     public void An_expression_may_be_long_but_not_nested_without_end()
     {

@@ -22,6 +22,7 @@ public sealed class GoldenTests
 
     public static TheoryData<string> Names => [.. s_scenes.Keys];
 
+    [Slow]
     [Theory]
     [MemberData(nameof(Names))]
     public void The_resources_are_those_of_the_golden_file(string name)

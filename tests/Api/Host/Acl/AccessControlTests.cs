@@ -52,6 +52,7 @@ public sealed class GuardedCluster : IAsyncLifetime
 /// <summary>Access control is the same on a server and through a client agent (acl 7, 9).</summary>
 public sealed class AccessControlTests(GuardedCluster cluster) : IClassFixture<GuardedCluster>
 {
+    [Feature("ACLs")]
     [Theory]
     [InlineData("", "/v1/agent/self", 403, "Permission denied: anonymous token lacks permission 'agent:read' on \"AGENT\"")]
     [InlineData("", "/v1/agent/members", 200, "[]")]

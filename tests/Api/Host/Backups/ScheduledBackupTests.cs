@@ -55,6 +55,7 @@ public sealed class ScheduledBackupTests : IDisposable
         Assert.Equal(("red", true), ((await server.GetAsync("/v1/kv/color?raw")).Body, File.Exists(good)));
     }
 
+    [Feature("backups")]
     [Fact]
     public async Task A_cluster_that_is_only_used_for_discovery_has_good_backups()
     {

@@ -54,6 +54,7 @@ public sealed class RemoteRequestTests(TwoDatacenters cluster) : IClassFixture<T
     [Fact]
     public Task Leases_and_fences_work_in_another_datacenter() => LeaseAgentTests.LeaseAndFenceAsync(cluster.Server, "dc2");
 
+    [Feature("datacenters")]
     [Fact]
     public async Task A_key_written_to_another_datacenter_is_there_and_not_here_6_7()
     {

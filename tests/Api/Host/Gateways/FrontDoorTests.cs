@@ -70,6 +70,7 @@ public sealed class FrontDoorTests(SmallCompany company) : IClassFixture<SmallCo
         await UntilAsync("200 shop / leaf", () => CallAsync("c.example"));
     }
 
+    [Feature("gateways")]
     [Fact]
     public async Task An_api_gateway_applies_filters_and_those_of_the_service_win()
     {

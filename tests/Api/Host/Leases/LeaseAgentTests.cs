@@ -7,6 +7,7 @@ namespace Praetor.Tests.Host.Leases;
 /// <summary>Leases and fences at whole agents (leases 1, 2). The table of <c>ConformanceTests</c> has the refusals.</summary>
 public sealed class LeaseAgentTests(SharedCluster cluster) : IClassFixture<SharedCluster>
 {
+    [Feature("keys that expire")]
     [Fact]
     public Task Every_agent_of_a_cluster_takes_leases_and_fences() => Task.WhenAll(cluster.Agents.Select(static agent => LeaseAndFenceAsync(agent, "dc1")));
 

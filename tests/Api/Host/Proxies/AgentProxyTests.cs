@@ -16,6 +16,7 @@ public sealed class AgentProxyTests(ProxyDatacenters mesh) : IDisposable
 
     public void Dispose() => _app.Dispose();
 
+    [Feature("service mesh")]
     [Fact]
     public async Task Registered_sidecars_carry_calls_until_an_intention_denies_them()
     {

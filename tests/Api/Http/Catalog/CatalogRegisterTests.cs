@@ -151,6 +151,7 @@ public class CatalogRegisterTests
         Assert.Equal(413, reply.Status);
     }
 
+    [Slow]
     [Fact]
     public async Task A_registration_that_is_too_long_for_the_log_is_refused_however_short_its_body_is()
     {

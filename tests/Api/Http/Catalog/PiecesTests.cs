@@ -44,6 +44,7 @@ public sealed class PiecesTests
         Assert.Equal(0, await DecodedByAsync(server, Health + "passing"));
     }
 
+    [Slow]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -31,10 +31,12 @@ public partial class CorpusTests(EveryListener listeners) : IClassFixture<EveryL
         from listener in EveryListener.Kinds
         select new TheoryDataRow<string, string>(name, listener);
 
+    [Slow]
     [Theory]
     [MemberData(nameof(Requests))]
     public Task A_request_that_Consul_answers_is_answered(string name, string listener) => AskAsync(name, listener, int.MaxValue);
 
+    [Slow]
     [Theory]
     [MemberData(nameof(Listeners))]
     public async Task So_is_each_if_it_is_sent_byte_by_byte(string listener)

@@ -29,6 +29,7 @@ using Praetor.Transport.Sockets;
 namespace Praetor.Tests.Http.Conventions;
 
 /// <summary>Lists that are sent in pieces (http-core 1.9).</summary>
+[Slow]
 public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<LongListTests.Twins>
 {
     private const int Nodes = 40;

@@ -47,6 +47,7 @@ public sealed class ReaderMemoryTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
+    [Slow]
     [Theory]
     [InlineData("health/service/web")]
     [InlineData("health/service/web?filter=Node.Node!=n1")]

@@ -47,6 +47,7 @@ public sealed class ForwardedCodecTests
         Assert.Equal(1, headers.All.Length);
     }
 
+    [Slow]
     [Fact]
     public void Bytes_that_are_no_message_are_refused_and_nothing_worse()
     {

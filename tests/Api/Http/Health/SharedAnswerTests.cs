@@ -37,6 +37,7 @@ public sealed class SharedAnswerTests
         }
     }
 
+    [Slow]
     [Fact]
     public async Task No_caller_gets_an_answer_that_was_rendered_for_other_rights()
     {

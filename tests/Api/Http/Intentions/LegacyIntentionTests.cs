@@ -26,6 +26,7 @@ public sealed class LegacyIntentionTests
             """);
     }
 
+    [Slow]
     [Theory]
     [InlineData("""{"ID":"x"}""", 500, "ID must be empty when creating a new intention")]
     [InlineData("""{"Bogus":1}""", 500, "Failed to decode request body: json: unknown field \"Bogus\"")]

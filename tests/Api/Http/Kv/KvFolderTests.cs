@@ -13,6 +13,7 @@ public sealed class KvFolderTests
 {
     private const string Letters = "ab/-";
 
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -7,6 +7,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Http.Kv;
 
 /// <summary>Waits on prefixes without keys (http-core 2.3).</summary>
+[Slow]
 public sealed class KvListWaitTests
 {
     private readonly ManualTime _time = new();

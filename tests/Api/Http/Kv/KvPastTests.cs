@@ -85,6 +85,7 @@ public sealed class KvPastTests : IAsyncLifetime
 
     private static (int, string) Both(Reply reply) => (reply.Status, reply.Body);
 
+    [Slow]
     [Fact]
     public async Task Outside_of_what_is_kept_is_gone()
     {

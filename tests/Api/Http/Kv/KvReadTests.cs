@@ -178,6 +178,7 @@ public class KvReadTests
         Assert.Equal((404, "", 1), (reply.Status, reply.Body, reply.Index));
     }
 
+    [Slow]
     [Fact]
     public async Task A_list_of_megabytes_arrives_whole_in_pieces()
     {

@@ -39,6 +39,7 @@ public sealed class LoadingServerTests : IAsyncLifetime
         return _server.DisposeAsync();
     }
 
+    [Slow]
     [Fact]
     public async Task A_list_that_is_being_sent_is_cut_off()
     {

@@ -12,6 +12,7 @@ namespace Praetor.Tests.Http.Mesh;
 /// How the leader judges scripted reports, asked through a client agent with ACLs (mesh 14). Each test has a caller with two proxies, a
 /// and b, and a called service with two, c and d.
 /// </summary>
+[Slow]
 public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAsyncLifetime
 {
     private const string Well = "'Upstreams':[{'Name':'DB.default.dc1','Service':'DB','Protocol':'tcp','CallsPerSecond':2}]";

@@ -5,6 +5,7 @@ namespace Praetor.Tests.Http.Status;
 /// <summary>Leader and peers (http-core 8.3).</summary>
 public class StatusTests
 {
+    [Slow]
     [Theory]
     [InlineData("/v1/status/leader", 200, "\"127.0.0.1:8300\"")]
     [InlineData("/v1/status/peers", 200, "[\"127.0.0.1:8300\"]")]

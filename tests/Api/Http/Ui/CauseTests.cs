@@ -90,6 +90,7 @@ public sealed class CauseTests
         Assert.Equal(["20 instances of 20 services fail alike: no database"], await fleet.CausesAsync());
     }
 
+    [Slow]
     [Theory]
     [InlineData("dial tcp {0}:8080: connect: connection refused")]
     [InlineData("Get \"http://127.0.0.1:8080/health\": context deadline exceeded")]

@@ -72,6 +72,7 @@ public class AzureTests
         Assert.Contains(part, cloud.Server.Requests.First(), StringComparison.Ordinal);
     }
 
+    [Slow]
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -169,6 +169,7 @@ public class SyncModelTests
     }
 
     /// <summary>Writers are replaced at random. No instance may be deleted that a writer with fresh lists would write.</summary>
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

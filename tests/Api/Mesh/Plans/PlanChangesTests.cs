@@ -58,6 +58,7 @@ public sealed class PlanChangesTests
         Assert.Null(SetupDifference.EndpointsOnly(before, SetupOf(before.Plan, "renewed")));
     }
 
+    [Slow]
     [Fact]
     public void A_copy_equals_the_plan_after_random_changes_also_from_servers_that_are_older_or_do_not_know_its_version()
     {

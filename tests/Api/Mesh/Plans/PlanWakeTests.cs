@@ -96,6 +96,7 @@ public sealed class PlanWakeTests
         Assert.Equal(topics + 100, _mesh.Make("web-21000").Topics.Count(static topic => topic.Kind != WatchKind.Endpoints));
     }
 
+    [Slow]
     [Theory]
     [InlineData(1, false)]
     [InlineData(2, false)]

@@ -12,6 +12,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Move.Hosts;
 
 /// <summary>A client's front before the switch. An agent in this process is its child, and has a port that the front does not.</summary>
+[Slow]
 public sealed class HostCheckTests : IAsyncLifetime
 {
     private const string NodeId = "7b1f3c0e-5b1a-4c58-9f0b-2f4d1a7c9e11";
@@ -97,6 +98,7 @@ public sealed class HostCheckTests : IAsyncLifetime
         Assert.Equal((NodeId, "dc1", Own), (_own.Current.NodeId, _own.Current.Datacenter, _own.Current.DataDirectory));
     }
 
+    [Feature("move from Consul")]
     [Fact]
     public async Task Differences_are_named_in_both_directions()
     {

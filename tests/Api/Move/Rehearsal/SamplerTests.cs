@@ -110,6 +110,7 @@ public sealed partial class SamplerTests
         Assert.Contains("the copy often gave no answer", (string?)Report()["Reasons"]![0], StringComparison.Ordinal);
     }
 
+    [Slow]
     [Theory]
     [InlineData(1, 25)]
     [InlineData(100, 5)]

@@ -8,6 +8,7 @@ namespace Praetor.Tests.Runtime.Archives;
 /// <summary>Archives with records that the release before cannot read.</summary>
 public sealed class ArchiveLevelTests
 {
+    [Slow]
     [Fact]
     public async Task An_archive_is_restored_once_all_servers_can_read_it()
     {

@@ -32,6 +32,7 @@ public class OddTlsServerTests
     }
 
     /// <summary>HTTP/2 forbids these suites.</summary>
+    [Slow]
     [Theory]
     [InlineData(TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA)]
     [InlineData(TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA)]
@@ -81,6 +82,7 @@ public class OddTlsServerTests
         await closed.Task.WaitAsync(TimeSpan.FromSeconds(30));
     }
 
+    [Slow]
     [Theory]
     [InlineData("*.corp.test", "my_app.corp.test", "passing")]
     [InlineData("*.my_zone.test", "a.my_zone.test", "passing")]
@@ -108,6 +110,7 @@ public class OddTlsServerTests
         await AssertAllAsync(status, server.Target, Trusting(certificate));
     }
 
+    [Slow]
     [Theory]
     [InlineData("localhost", "", "passing")]
     [InlineData("n2", "", "passing")]

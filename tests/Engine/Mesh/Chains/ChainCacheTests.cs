@@ -18,6 +18,7 @@ public class ChainCacheTests
         }
     }
 
+    [Slow]
     [Fact]
     public void Large_chains_make_room_for_each_other()
     {

@@ -33,6 +33,7 @@ public sealed class ChainPropertyTests
         });
     }
 
+    [Slow]
     [Fact]
     public void Random_entries_give_a_closed_chain_or_a_refusal()
     {
@@ -54,6 +55,7 @@ public sealed class ChainPropertyTests
         Assert.True(chains > 0);
     }
 
+    [Slow]
     [Fact]
     public void The_order_in_which_entries_are_written_does_not_matter()
     {

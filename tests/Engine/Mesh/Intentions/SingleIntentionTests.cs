@@ -20,6 +20,7 @@ public sealed class SingleIntentionTests
 
     private static readonly IntentionDecision s_default = IntentionDecision.Default("", aclAllows: false);
 
+    [Slow]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -72,6 +72,7 @@ public sealed class FeatureLevelDutyTests : IAsyncDisposable
         await AgentHarness.UntilAsync(() => _leader.Root.FeatureLevel == FeatureLevel.Usual, "the level does not rise");
     }
 
+    [Slow]
     [Fact]
     public async Task A_command_that_needs_a_higher_level_is_refused_with_the_reason()
     {

@@ -84,6 +84,7 @@ public sealed class IssuerTests
         Assert.Equal($"spiffe://{domain}/agent/server/dc/dc1", issued.Identity.ToString());
     }
 
+    [Slow]
     [Fact]
     public async Task Malformed_and_forged_requests_are_refused()
     {
@@ -136,6 +137,7 @@ public sealed class IssuerTests
         Assert.Equal("CSR SAN contains a DNS name with other characters than letters, digits, and -_.*", await RefusalAsync(mesh, request.CreateSigningRequest()));
     }
 
+    [Slow]
     [Fact]
     public async Task A_cluster_that_takes_over_an_archive_uses_no_serial_number_again()
     {
@@ -184,6 +186,7 @@ public sealed class IssuerTests
         Assert.Equal(26, issued.Select(static each => each.SerialNumber).Distinct().Count());
     }
 
+    [Slow]
     [Fact]
     public async Task Five_thousand_certificates_make_twenty_log_entries()
     {

@@ -90,6 +90,7 @@ public sealed class RotationTests
     /// Roots change at random moments, agents renew their certificates at once, and clients see each list of roots up to a day late. All of them always accept a certificate that
     /// is in use, and one from before the last change.
     /// </summary>
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -123,6 +124,7 @@ public sealed class RotationTests
     }
 
     /// <summary>OpenSSL builds the same chains, which Envoy, HAProxy and most languages rely on.</summary>
+    [Slow]
     [Fact]
     public async Task OpenSsl_accepts_old_and_new_certificates_during_a_rotation()
     {

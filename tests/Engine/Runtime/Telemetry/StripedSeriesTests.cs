@@ -36,6 +36,7 @@ public sealed class StripedSeriesTests
         Assert.Equal((2_000_000, 2_000_000), (counted + _series.TakeInterval(0).Count, _series.Total.Count));
     }
 
+    [Slow]
     [Fact]
     public void Threads_that_have_ended_leave_no_memory_after_an_idle_interval()
     {

@@ -7,6 +7,7 @@ namespace Praetor.Tests.Simulation.Agents;
 /// PRAETOR_SIM_TRACE=1 prints all events.
 /// </summary>
 [Collection(Alone.Name)]
+[Seeded]
 public sealed class AgentSimulationTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace Praetor.Tests.Simulation.Datacenters;
 
 /// <summary>Several datacenters on virtual time (datacenters 4). PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds: even ones have two datacenters, odd ones three.</summary>
+[Seeded]
 public sealed class FederationSimulationTests
 {
     [Fact]
@@ -14,9 +15,11 @@ public sealed class FederationSimulationTests
         Assert.True(runs.Length < 30 || (total.Copies > runs.Length * 20 && total.Cuts > runs.Length && total.Leaders > runs.Length * 4), $"hardly anything happened: {total}");
     }
 
+    [Slow]
     [Fact]
     public void A_seed_determines_the_run() => Assert.Equal(new SimulatedFederation(3).Run(), new SimulatedFederation(3).Run());
 
+    [Slow]
     [Theory]
     [InlineData(WanSabotage.StalePrimary, "^(step back|wrong deletion)")]
     [InlineData(WanSabotage.DeposedLeaderCopies, "^(step back|wrong deletion)", 22)]

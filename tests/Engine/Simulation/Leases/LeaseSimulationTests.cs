@@ -1,6 +1,7 @@
 namespace Praetor.Tests.Simulation.Leases;
 
 /// <summary>Leases and fences in clusters with faults. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
+[Seeded]
 public sealed class LeaseSimulationTests
 {
     private static IEnumerable<int> Seeds => Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), TestRun.Setting("PRAETOR_SIM_SEEDS", 20));
@@ -11,6 +12,7 @@ public sealed class LeaseSimulationTests
     [Fact]
     public void Only_the_current_holder_passes_a_fence() => Assert.True(Seeds.Average(static seed => new FenceScenario(seed, LeaseSabotage.None).Run()) > 5);
 
+    [Slow]
     [Theory]
     [InlineData(LeaseSabotage.ExpiredByName, "early expiry")]
     [InlineData(LeaseSabotage.RenewalNotLogged, "early expiry")]

@@ -1,6 +1,7 @@
 namespace Praetor.Tests.Simulation.Move;
 
 /// <summary>The switch from Consul. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds: odd ones have several datacenters.</summary>
+[Seeded]
 public sealed class MoveSimulationTests
 {
     private const int UsualSeeds = 1_000;
@@ -110,6 +111,7 @@ public sealed class MoveSimulationTests
     /// Assumed: five servers; a message, a sync or a kill takes 5 ms, and a quarter of the reports wait for another turn; the leader
     /// takes 10,000 reports or answers a second, those of servers first; the last snapshot takes 1 s to take and stage.
     /// </summary>
+    [Slow]
     [Fact]
     public void The_hold_of_5000_agents_is_short_although_one_is_silent()
     {

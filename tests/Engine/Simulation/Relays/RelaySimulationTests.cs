@@ -7,6 +7,7 @@ namespace Praetor.Tests.Simulation.Relays;
 /// <summary>Views of another datacenter through cuts on both networks, restarts, restores and changes of rights.</summary>
 public sealed class RelaySimulationTests
 {
+    [Slow]
     [Fact]
     public void Relayed_views_equal_the_other_datacenter_through_all_faults()
     {

@@ -31,6 +31,7 @@ public enum RestartSabotage
 }
 
 /// <summary>Servers that stop together and return. The variables of <see cref="ClusterSimulationTests"/> select the seeds.</summary>
+[Seeded]
 public sealed class RestartSimulationTests
 {
     [Fact]
@@ -46,6 +47,7 @@ public sealed class RestartSimulationTests
         Assert.True(count < 60 || demotions > count / 20, $"only {demotions} servers gave up their vote");
     }
 
+    [Slow]
     [Theory]
     [InlineData(RestartSabotage.SignalLeavesLikeCommand, 17)]
     [InlineData(RestartSabotage.LeavingLeaderRemoves, 23)]

@@ -3,6 +3,7 @@ using Xunit.Sdk;
 namespace Praetor.Tests.Simulation.Supply;
 
 /// <summary>The supply of a proxy under faults. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
+[Seeded]
 public sealed class SupplySimulationTests
 {
     private const int UsualSeeds = 120;

@@ -3,6 +3,7 @@ using Praetor.Core.Views;
 namespace Praetor.Tests.Simulation.Views;
 
 /// <summary>Views of agents in a cluster with faults. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
+[Seeded]
 public sealed class ViewSimulationTests
 {
     private const int UsualSeeds = 16;
@@ -29,6 +30,7 @@ public sealed class ViewSimulationTests
             Assert.True(counts.GetValueOrDefault($"changed {kind}") > seeds / 4, $"too few changes of views of the kind {kind}"));
     }
 
+    [Slow]
     [Theory]
     [InlineData(ViewSabotage.ChangeDropped, "wrong (rows|index)")]
     [InlineData(ViewSabotage.DigestIgnored, "wrong rows")]

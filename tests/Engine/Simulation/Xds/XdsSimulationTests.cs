@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Praetor.Tests.Simulation.Xds;
 
 /// <summary>Streams against models of their clients. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
+[Seeded]
 public sealed class XdsSimulationTests
 {
     private const int UsualSeeds = 150;
@@ -37,6 +38,7 @@ public sealed class XdsSimulationTests
     public void A_client_of_grpc_reaches_the_newest_acceptable_configuration_without_a_gap() =>
         Assert.All(s_seeds, seed => new WorldScenario(new(seed)).Run());
 
+    [Slow]
     [Theory]
     [InlineData(XdsSabotage.ChildrenNotResent, "stays warming|missing cluster")]
     [InlineData(XdsSabotage.ClustersNotAwaited, "missing cluster")]

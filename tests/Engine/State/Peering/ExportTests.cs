@@ -15,6 +15,7 @@ public sealed class ExportTests
 
     public static TheoryData<int> Seeds() => [.. Enumerable.Range(1, 40)];
 
+    [Slow]
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Imports_equal_the_exports_after_any_changes_cuts_and_restarts(int seed)
@@ -58,6 +59,7 @@ public sealed class ExportTests
         Assert.Equal(20, _both.Send());
     }
 
+    [Slow]
     [Theory]
     [InlineData(1, 1, 1, 7_000_000)]
     [InlineData(32, 1, 200_000, 1)]

@@ -24,6 +24,7 @@ public sealed class ImportRulesTests
         Assert.Equal("good", Assert.Single(_both.Imported.Services()).Node);
     }
 
+    [Slow]
     [Fact]
     public void An_endless_list_ends_at_the_limit_and_health_is_still_followed()
     {
@@ -34,6 +35,7 @@ public sealed class ImportRulesTests
         Assert.Null(_both.Import(Web(On("n0", large, SharedHealth.Critical))));
     }
 
+    [Slow]
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -29,6 +29,7 @@ public sealed class KeyReplicaTests
 
     private KeyPosition Position => _copy.Root.KeyReplicas[0].Position;
 
+    [Slow]
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Cuts_late_pieces_restarts_and_restores_lose_no_key_and_leave_none_over(int seed)

@@ -10,6 +10,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.State.Rows;
 
 /// <summary>Random commands, restarts and reads at old roots, against <see cref="CatalogModel"/>.</summary>
+[Slow]
 public class CatalogModelTests
 {
     private const int Steps = 500;

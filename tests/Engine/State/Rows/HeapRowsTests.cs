@@ -26,6 +26,7 @@ public class HeapRowsTests
         Assert.Equal(1, old.FindService("n0", "i0")!.Port);
     }
 
+    [Slow]
     [Fact]
     public void Deleting_the_catalog_gives_its_pages_back()
     {
@@ -104,6 +105,7 @@ public class HeapRowsTests
         Assert.Equal(2, ReadsOf(() => Assert.Single(state.Catalog.ChecksInState("critical"))));
     }
 
+    [Slow]
     [Fact]
     public void A_large_snapshot_loads_as_the_catalog_that_decoding_gives()
     {

@@ -37,6 +37,7 @@ public sealed class LargeCommandTests
         Assert.Equal(new CatalogLoss("n", null), Assert.Single(batch.Losses));
     }
 
+    [Slow]
     [Fact]
     public void A_batch_does_not_grow_by_the_instances_of_a_node_with_each_of_its_changes()
     {

@@ -9,6 +9,7 @@ namespace Praetor.Tests.Transport.Sockets;
 public sealed class SocketListenerTests
 {
     /// <summary>The close races with the loop, so it takes many rounds with different pauses to meet the loop at work.</summary>
+    [Slow]
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -105,6 +105,7 @@ public class ListCostTests
         Assert.Equal(0, ReadsOf(() => Ask("instances", "filter=Service.Port==2", Authorizer.Everything)));
     }
 
+    [Slow]
     [Fact]
     public void Kept_bytes_go_with_their_row()
     {

@@ -15,6 +15,7 @@ using Praetor.Tests.Simulation;
 namespace Praetor.Tests.Http.Catalog.Selecting;
 
 /// <summary>Lists that decide on bytes and use indexes have the rows of <see cref="PlainLists"/>, and report hidden rows alike.</summary>
+[Seeded]
 public class RandomListTests
 {
     [Fact]

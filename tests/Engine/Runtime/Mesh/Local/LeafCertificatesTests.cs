@@ -223,6 +223,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
         Assert.NotNull((await ReadAsync()).Answer.Value);
     }
 
+    [Slow]
     [Fact]
     public async Task Hundreds_of_certificates_are_renewed_without_a_spike()
     {
