@@ -26,9 +26,9 @@ internal sealed class MeshTasks(V1RequestBuilder v1)
     private async Task List_the_entries_of_a_kind()
     {
         string[] names = [.. Enumerable.Range(0, 10).Select(static number => $"api{number}")];
-        foreach (string name in names)
+        foreach ((int seconds, string name) in names.Index())
         {
-            ServiceResolver resolver = new() { Kind = ServiceResolver_Kind.ServiceResolver, Name = name, ConnectTimeout = "2s" };
+            ServiceResolver resolver = new() { Kind = ServiceResolver_Kind.ServiceResolver, Name = name, ConnectTimeout = $"{seconds}s" };
             await v1.Config.PutAsync(new() { ServiceResolver = resolver });
         }
 
@@ -40,12 +40,12 @@ internal sealed class MeshTasks(V1RequestBuilder v1)
 
     private async Task Write_back_a_changed_entry()
     {
-        ConfigEntry entry = (await v1.Config["service-resolver"]["api0"].GetAsync())!;
+        ConfigEntry entry = (await v1.Config["service-resolver"]["api2"].GetAsync())!;
         entry.ServiceResolver!.RequestTimeout = "1m";
 
         Assert.True(await v1.Config.PutAsync(entry, request => request.QueryParameters.Cas = entry.ServiceResolver.ModifyIndex));
 
-        ServiceResolver stored = (await v1.Config["service-resolver"]["api0"].GetAsync())!.ServiceResolver!;
+        ServiceResolver stored = (await v1.Config["service-resolver"]["api2"].GetAsync())!.ServiceResolver!;
         Assert.Equal(("2s", "1m0s"), (stored.ConnectTimeout, stored.RequestTimeout));
     }
 

@@ -46,7 +46,7 @@ const path = { key: "app/color" };
 const written = await agent.PUT("/v1/kv/{key}", { params: { path }, body: "blue", bodySerializer: value => value });
 assert.equal(written.data, true);
 const entry = (await agent.GET("/v1/kv/{key}", { params: { path } })).data?.[0];
-assert.ok(entry);
+assert.ok(typeof entry === "object");
 assert.deepEqual([entry.Key, atob(entry.Value ?? "")], ["app/color", "blue"]);
 
 /** Never called: the compiler must refuse each of these requests. */

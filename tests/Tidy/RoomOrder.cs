@@ -33,9 +33,10 @@ internal sealed partial class RoomOrder((string Project, string Rooms)[] layers)
     /// <summary>The declared rooms, as folders.</summary>
     public IEnumerable<string> Rooms => _layerOf.Keys;
 
-    /// <summary>The product's source files, from the top of the repository.</summary>
+    /// <summary>The product's source files, from the top of the repository. The generator of the manual is no part of it.</summary>
     public static IEnumerable<string> Sources() => Repository.Files("*.cs")
         .Select(path => Path.GetRelativePath(Repository.Top(), path))
+        .Where(path => !path.StartsWith("api/Manual/", StringComparison.Ordinal))
         .Where(path => s_projects.Any(project => path.StartsWith(project.Folder + "/", StringComparison.Ordinal)));
 
     /// <summary>The arrows in the compiled product.</summary>

@@ -4,7 +4,7 @@ using Praetor.Core.Mesh.Entries;
 
 namespace Praetor.Api.Manual.Generator;
 
-/// <summary>Makes the pages with the fields of a service, of a check, and of each kind of config entry, and their index.</summary>
+/// <summary>Makes the pages with the fields of a service, a check, each kind of config entry and the HTTP API, and their index.</summary>
 internal static class FieldPages
 {
     public const string Folder = "api/Manual/fields";
@@ -18,8 +18,24 @@ internal static class FieldPages
         ACL token that the agent uses for this definition.
         """;
 
+    private static readonly Dictionary<string, string> s_ownPages = new(
+        EntryKinds.All.Select(static kind => KeyValuePair.Create(RecordSchemas.TypeOf(kind).Name, $"{kind.Name}.md")))
+    {
+        ["ConfigEntry"] = "README.md#config-entries",
+        ["ServiceDefinition"] = "service.md",
+        ["SidecarDefinition"] = "service.md",
+        ["CheckDefinition"] = "check.md",
+        ["ServiceCheckDefinition"] = "check.md",
+    };
+
+    /// <summary>Returns a link to the fields of a schema, for a page from which this path leads to their folder.</summary>
+    public static string LinkTo(string schema, string folder = "") =>
+        $"[{schema}]({folder}{s_ownPages.GetValueOrDefault(schema) ?? $"api.md#{FieldTables.AnchorOf(schema)}"})";
+
     /// <summary>Returns the text of each page, by the name of its file.</summary>
-    public static Dictionary<string, string> Of(JsonObject schemas)
+    /// <param name="schemas">All schemas.</param>
+    /// <param name="published">The names of those that the OpenAPI document has.</param>
+    public static Dictionary<string, string> Of(JsonObject schemas, IEnumerable<string> published)
     {
         var summaries = new Summaries();
         Dictionary<string, string> purposes = EntryKinds.All
@@ -27,6 +43,7 @@ internal static class FieldPages
         Dictionary<string, string> pages = new()
         {
             ["README.md"] = Index(purposes),
+            ["api.md"] = Api(schemas, published.Except(s_ownPages.Keys)),
             ["service.md"] = Service(schemas["ServiceDefinition"]!.AsObject()),
             ["check.md"] = Check(schemas["CheckDefinition"]!.AsObject()),
         };
@@ -39,8 +56,13 @@ internal static class FieldPages
     {
         var page = new Markdown();
         page.Block("# Fields");
-        page.Paragraph("These pages list every field with its type, its default and its meaning, and begin with an example.");
-        page.List(["[A service](service.md), with its sidecar and upstreams", "[A health check](check.md)"]);
+        page.Paragraph("These pages list every field with its type, its default and its meaning.");
+        page.List(
+        [
+            "[A service](service.md), with its sidecar and upstreams",
+            "[A health check](check.md)",
+            "[All other bodies and answers of the HTTP API](api.md), such as keys, sessions, tokens and prepared queries",
+        ]);
         page.Block("## Config entries");
         page.Paragraph("""
             Config entries are the settings of the service mesh. The servers store them, and every proxy follows them. Write one with
@@ -59,6 +81,28 @@ internal static class FieldPages
             "map | a block whose keys you choose",
         ]);
         page.Paragraph("A field without a default is empty, zero or false unless you set it.");
+        return page.ToString();
+    }
+
+    private static string Api(JsonObject schemas, IEnumerable<string> names)
+    {
+        var page = new Markdown();
+        page.Block("# Bodies and answers of the HTTP API");
+        page.Paragraph("""
+            [The routes](../routes.md) link to the type of each body and answer on this page. [The index](README.md#types) explains the
+            column "type", and has the pages for services, checks and config entries.
+            """);
+        var tables = new FieldTables(page);
+        foreach (string name in names)
+        {
+            JsonObject schema = schemas[name]!.AsObject();
+            page.Block($"## {name}");
+            if (schema["enum"] is { } values)
+                page.Paragraph($"One of {string.Join(", ", SchemaText.Texts(values).Select(static each => $"`{each}`"))}.");
+            else
+                tables.Add(schema, inFiles: null, $"{name}.");
+        }
+
         return page.ToString();
     }
 

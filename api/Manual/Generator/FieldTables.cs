@@ -45,7 +45,8 @@ internal sealed class FieldTables(Markdown page)
     /// <summary>Returns the type as users write it.</summary>
     private string TypeOf(JsonObject schema, string plural = "") => SchemaText.Texts(schema["type"]).FirstOrDefault() switch
     {
-        _ when (string?)schema["$ref"] is { } target => Named(target[SchemaText.Prefix.Length..], plural),
+        _ when (string?)schema["$ref"] is { } target => FieldPages.LinkTo(target[SchemaText.Prefix.Length..]),
+        _ when schema["anyOf"] is JsonArray valueOrNull => TypeOf(valueOrNull[0]!.AsObject(), plural),
         _ when schema.ContainsKey(SchemaText.Unit) || (string?)schema["format"] == SchemaText.DurationFormat => $"duration{plural}",
         _ when schema["enum"] is { } values => string.Join(", ", SchemaText.Texts(values).Select(Quoted)),
         _ when schema["properties"] is { } fields => $"[block{plural}](#{AnchorOf(_explained[fields.ToJsonString()])})",
@@ -53,15 +54,11 @@ internal sealed class FieldTables(Markdown page)
         "array" => $"list{plural} of {TypeOf(schema["items"]!.AsObject(), "s")}",
         "object" when schema["additionalProperties"] is JsonObject { Count: > 0 } values => $"map{plural} of {TypeOf(values, "s")}",
         "object" => $"map{plural}",
+        "number" when (string?)schema["format"] == "decimal" => $"integer{plural}",
+        null => "any value",
         var other => other + plural,
     };
 
-    private static string Named(string schema, string plural) => schema switch
-    {
-        "ServiceCheckDefinition" => $"[check{plural}](check.md)",
-        "SidecarDefinition" => "[service](#fields)",
-        _ => throw new FormatException($"No page has the fields of {schema}."),
-    };
-
-    private static string AnchorOf(string heading) => heading.Replace(".", "", StringComparison.Ordinal).ToLowerInvariant();
+    /// <summary>Returns the anchor that a heading gets in Markdown.</summary>
+    public static string AnchorOf(string heading) => heading.Replace(".", "", StringComparison.Ordinal).ToLowerInvariant();
 }

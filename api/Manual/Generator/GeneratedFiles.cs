@@ -17,15 +17,17 @@ internal static class GeneratedFiles
     {
         Operation[] operations = Operation.AllOf(await AllRoutes.ReadAsync());
         JsonObject schemas = Schemas.All();
+        JsonObject document = OpenApiDocument.Of(operations, schemas);
         Dictionary<string, string> files = new()
         {
-            [OpenApiDocument.File] = OpenApiDocument.Of(operations, schemas),
+            [OpenApiDocument.File] = OpenApiDocument.TextOf(document),
             ["api/Manual/routes.md"] = RoutesPage.Of(operations),
             ["api/Manual/commands.md"] = CommandsPage.Text(),
             ["api/Manual/settings.md"] = SettingsPage.Text(),
             ["api/Manual/metrics.md"] = MetricsPage.Text(),
         };
-        foreach ((string name, string text) in FieldPages.Of(schemas))
+        IEnumerable<string> published = document["components"]!["schemas"]!.AsObject().Select(static schema => schema.Key);
+        foreach ((string name, string text) in FieldPages.Of(schemas, published))
             files.Add($"{FieldPages.Folder}/{name}", text);
         return files;
     }

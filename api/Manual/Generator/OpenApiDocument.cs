@@ -58,13 +58,16 @@ internal sealed class OpenApiDocument
         ("internal", "Routes for the web UI, for proxies and for other agents."),
     ];
 
-    /// <summary>Returns the text of the document.</summary>
-    public static string Of(Operation[] operations, JsonObject schemas)
+    /// <summary>Returns the document. It fails if a field has no description.</summary>
+    public static JsonObject Of(Operation[] operations, JsonObject schemas)
     {
         JsonObject document = new OpenApiDocument(schemas).Build(operations);
         DataFile.Refuse(Undescribed(document).Select(static path => $"{path} needs a summary, or a line in meanings.txt."));
-        return Layout(document, "", 0) + "\n";
+        return document;
     }
+
+    /// <summary>Returns the text of the document's file.</summary>
+    public static string TextOf(JsonObject document) => Layout(document, "", 0) + "\n";
 
     /// <summary>Returns the places of all properties in a document that have no description.</summary>
     public static IEnumerable<string> Undescribed(JsonNode document) =>

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Praetor.Api.Manual.Generator;
 
@@ -16,7 +17,6 @@ internal static class RoutesPage
         - An error is plain text. Every route can answer 400, 403, 429 and 500, and a write also 503.
         - `pretty` indents any answer in JSON. The other parameters are explained [at the end](#parameters); bold ones are required.
         - A parameter that turns something on, such as `recurse` or `stale`, needs no value. Any value counts as yes, also `false`.
-        - [The fields](fields/README.md) of services, checks and config entries have pages of their own.
         - A route that takes `index` is a blocking query: it waits until its answer has changed.
 
         """;
@@ -33,7 +33,9 @@ internal static class RoutesPage
             foreach (Operation operation in operations.Where(each => each.Tag == tag))
             {
                 Item(page, $"`{operation.Method} {operation.Path}`: {operation.Sentence} {operation.Description}"
-                    + Listed("Parameters", table.Expand(operation.Parameters).Select(Shown)));
+                    + Listed("Parameters", table.Expand(operation.Parameters).Select(Shown))
+                    + Listed("Body", TypesIn([operation.Body ?? ""]))
+                    + Listed("Answer", TypesIn([.. operation.Clauses["200"], .. operation.OtherAnswers.Select(static each => each.Type)])));
             }
         }
 
@@ -54,6 +56,13 @@ internal static class RoutesPage
     }
 
     private static string Shown(string key) => key[^1] == '!' ? $"**`{ParameterTable.NameOf(key)}`**" : $"`{ParameterTable.NameOf(key)}`";
+
+    /// <summary>Returns links to the named types in the contents of clauses.</summary>
+    private static IEnumerable<string> TypesIn(string[] contents) =>
+        from content in contents
+        from type in Regex.Matches(content, @"\b(?<name>[A-Z]\w+)(?<brackets>\[\]|\{\})?")
+        let container = type.Groups["brackets"].Value switch { "[]" => "list of ", "{}" => "map of ", _ => "" }
+        select container + FieldPages.LinkTo(type.Groups["name"].Value, "fields/");
 
     private static string Listed(string title, IEnumerable<string> items) =>
         string.Join(", ", items) is { Length: > 0 } list ? $" {title}: {list}." : "";

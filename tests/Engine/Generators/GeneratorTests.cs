@@ -16,6 +16,9 @@ public class GeneratorTests
     private const string WithAddedField =
         "[Field(1)] int A, [Field(2, FieldStyle.Index)] long Index, [Field(3, Level = 10)] string TeamName";
 
+    /// <summary>This package of the compiler is older than the SDK's, and has C# 14 only as a preview.</summary>
+    private static readonly CSharpParseOptions s_language = new(LanguageVersion.Preview);
+
     private static readonly MetadataReference[] s_references =
     [
         .. new[] { "System.Private.CoreLib", "System.Runtime", "System.Collections", "Praetor.Core" }
@@ -94,7 +97,7 @@ public class GeneratorTests
         """{"ItemTeamName":"x"}""",
         Run(WithAddedField, """
             [Mapping(AddedAs = "Item")] private static partial void Show(GoJsonWriter json, Item item);
-            public static string Run() => CompactJson.Of(json => json.Object(new Item(1, 7, "x"), Show));
+            public static string Run() => CompactJson.Of(json => { json.BeginObject(); Show(json, new(1, 7, "x")); json.EndObject(); });
             """, HasAddedFields));
 
     [Fact]
@@ -150,8 +153,9 @@ public class GeneratorTests
             public sealed record Inner([Field(1)] int Number, [Field(2)] bool Flag);
             {{attributes}} public sealed record Item({{fields}});
             public static partial class Owner { {{methods}} }
-            """, path: "Example.cs");
-        CSharpGeneratorDriver.Create(new Generators::Praetor.Generators.FieldsGenerator()).RunGeneratorsAndUpdateCompilation(
+            """, s_language, path: "Example.cs");
+        ISourceGenerator generator = new Generators::Praetor.Generators.FieldsGenerator().AsSourceGenerator();
+        CSharpGeneratorDriver.Create([generator], parseOptions: s_language).RunGeneratorsAndUpdateCompilation(
             CSharpCompilation.Create("Example", [source], s_references, new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary)),
             out completed, out var found);
         return [.. found];
