@@ -12,9 +12,11 @@ internal static class RecordVersions
     /// sent twice, so this does not suit a write that makes a new ID.
     /// </summary>
     public static ApiHandler AtLeaderWithCas(ApiHandler write) => request =>
-        !WriteCondition.TryRead(request.Query, out long? expected, out _) ? request.RespondErrorAsync(400, "cas must be an index")
-        : expected is null ? write(request)
-        : RequestForwarder.AtLeaderAsync(request, write.Invoke);
+    {
+        if (!WriteCondition.TryRead(request.Query, out long? expected, out _))
+            return request.RespondErrorAsync(400, "cas must be an index");
+        return expected is null ? write(request) : RequestForwarder.AtLeaderAsync(request, write.Invoke);
+    };
 
     /// <summary>Makes a command depend on <c>cas</c>, if the request has one.</summary>
     /// <param name="command">The write.</param>
@@ -38,9 +40,14 @@ internal static class RecordVersions
         return null;
     }
 
-    private static string? ConflictOf(ApiRequest request, string kind, StoredVersion? stored, long expected) =>
-        (stored?.Index ?? 0) == CopiedCondition.At(request, stored, expected) ? null
-        : stored is null ? $"The {kind} does not exist, and cas is {expected}"
-        : expected == 0 ? $"The {kind} exists already, and cas is 0"
-        : $"The {kind} has changed since index {expected}: its ModifyIndex in {request.Options.Datacenter} is {stored.Index}";
+    private static string? ConflictOf(ApiRequest request, string kind, StoredVersion? stored, long expected)
+    {
+        if ((stored?.Index ?? 0) == CopiedCondition.At(request, stored, expected))
+            return null;
+        if (stored is null)
+            return $"The {kind} does not exist, and cas is {expected}";
+        return expected == 0
+            ? $"The {kind} exists already, and cas is 0"
+            : $"The {kind} has changed since index {expected}: its ModifyIndex in {request.Options.Datacenter} is {stored.Index}";
+    }
 }

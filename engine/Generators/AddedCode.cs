@@ -7,9 +7,12 @@ internal sealed class AddedCode(MappingClass owner, Mapping mapping)
 
     private string Entry(Field field)
     {
+        // Every form must be able to hold the field, also the schema of the configuration.
+        if (field.Type is not ((Kind.Text or Kind.Flag or Kind.Int32, _) or (Kind.List, Kind.Text)))
+            return $"{owner.Unsupported(mapping, field)},";
         string value = $"record.{field.Property}";
-        string write = Stored(Form.StoredWrite, "FieldWriter").Write(field, field.Type, "to", value);
-        string read = Stored(Form.StoredRead, "ref FieldReader").Read(field, field.Type, "from");
+        string write = Stored(Form.StoredWrite).Write(field, field.Type, "to", value);
+        string read = Stored(Form.StoredRead).Read(field, field.Type, "from");
         return $$"""
             new({{field.Position}}, {{field.Level}}, {{Source.Literal(Source.WithUnderscores(field.Name))}}, typeof({{field.Type.Name}}),
                 static record => {{owner.IsSet(field.Type, value)}},
@@ -18,6 +21,5 @@ internal sealed class AddedCode(MappingClass owner, Mapping mapping)
             """;
     }
 
-    private StoredCode Stored(Form form, string streamType) =>
-        new(owner, new Mapping(form, mapping.Record, mapping.Owner, mapping.Method) { Location = mapping.Location, StreamType = streamType });
+    private StoredCode Stored(Form form) => new(owner, new Mapping(form, mapping.Record, mapping.Owner, mapping.Method));
 }

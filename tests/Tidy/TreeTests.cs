@@ -105,6 +105,15 @@ public partial class TreeTests
         Sources("api", "engine", "transport").Where(path => File.ReadAllText(path).Contains(figure, StringComparison.Ordinal))
             .Select(static path => Path.GetFileNameWithoutExtension(path)).Order(StringComparer.Ordinal));
 
+    /// <summary>A test without one of these marks would never run with more than the few seeds of the first tier.</summary>
+    [Fact]
+    public void Tests_that_take_their_number_of_seeds_from_the_run_are_in_the_second_tier() => Assert.Empty(
+        from path in Sources("tests/Engine", "tests/Api", "tests/Shared")
+        let text = File.ReadAllText(path)
+        where text.Contains("Setting(\"PRAETOR_SIM_SEEDS\"", StringComparison.Ordinal)
+        where !text.Contains("\n[Seeded]", StringComparison.Ordinal) && !text.Contains("\n[Slow]", StringComparison.Ordinal)
+        select path);
+
     [Fact]
     public void Every_room_has_a_readme()
     {

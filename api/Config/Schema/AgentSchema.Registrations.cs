@@ -40,14 +40,13 @@ internal static partial class AgentSchema
         Block("locality", Strings("region", "zone")),
         ServiceRecord.AddedFields.Select(static field => new ConfigField(field.Key, TypeOf(field.Type))));
 
-    private static ConfigType TypeOf(Type property) => property switch
+    /// <summary>Returns the type of the key for an added field. The generator allows only these four.</summary>
+    private static ConfigType TypeOf(Type property) => Type.GetTypeCode(property) switch
     {
-        _ when property == typeof(string) => ConfigType.String,
-        _ when property == typeof(bool) => ConfigType.Bool,
-        _ when property == typeof(int) => ConfigType.Int,
-        _ when property == typeof(string[]) => ConfigType.StringList,
-        _ when property == typeof(IReadOnlyDictionary<string, string>) => ConfigType.StringMap,
-        _ => throw new NotSupportedException($"An added field of a service cannot have the type {property}."),
+        TypeCode.String => ConfigType.String,
+        TypeCode.Boolean => ConfigType.Bool,
+        TypeCode.Int32 => ConfigType.Int,
+        _ => ConfigType.StringList,
     };
 
     private static ConfigBlock NamedPort() => new(Strings("name"), Ints("port"), Bools("default"));

@@ -10,10 +10,9 @@ internal static class DataFile
         Regex.Replace(File.ReadAllText(Checkout.PathOf($"{Checkout.OwnFolder}/{name}")), @"\n +", " ")
             .Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(static line => line[0] != '#');
 
-    /// <summary>Throws a <see cref="FormatException"/> with all mistakes, if there are any.</summary>
-    public static void Refuse(IEnumerable<string> mistakes)
-    {
-        if (string.Join('\n', mistakes) is { Length: > 0 } lines)
-            throw new FormatException(lines);
-    }
+    /// <summary>Returns the entries of a file, each cut in two at the first separator.</summary>
+    public static IEnumerable<(string Left, string Right)> Pairs(string name, string separator) => Entries(name).Select(entry =>
+        entry.Split(separator, 2) is [var left, var right]
+            ? (left, right)
+            : throw new FormatException($"{name} has an entry without \"{separator}\": {entry}"));
 }

@@ -38,8 +38,9 @@ internal static class FieldPages
     public static Dictionary<string, string> Of(JsonObject schemas, IEnumerable<string> published)
     {
         var summaries = new Summaries();
-        Dictionary<string, string> purposes = EntryKinds.All
-            .ToDictionary(static kind => kind.Name, kind => summaries.Of(RecordSchemas.TypeOf(kind))!);
+        Dictionary<string, string> purposes = EntryKinds.All.ToDictionary(
+            static kind => kind.Name,
+            kind => summaries.Of(RecordSchemas.TypeOf(kind)) ?? throw new FormatException($"The class of {kind.Name} needs a summary."));
         Dictionary<string, string> pages = new()
         {
             ["README.md"] = Index(purposes),

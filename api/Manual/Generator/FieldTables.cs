@@ -25,7 +25,8 @@ internal sealed class FieldTables(Markdown page)
             if (item["properties"] is { } fields && _explained.TryAdd(fields.ToJsonString(), path + name))
                 newBlocks.Add((name, item));
             string key = inFiles is null ? "" : $"{Quoted(KeyOf(name, inFiles)?.Name)} | ";
-            rows.Add($"`{name}` | {key}{TypeOf(field)} | {field[SchemaText.Default]} | {field["description"]}");
+            string meaning = $"{field["description"]}".Replace("|", @"\|", StringComparison.Ordinal);
+            rows.Add($"`{name}` | {key}{TypeOf(field)} | {field[SchemaText.Default]} | {meaning}");
         }
 
         page.Table($"field | {(inFiles is null ? "" : "in a file | ")}type | default | meaning", rows);

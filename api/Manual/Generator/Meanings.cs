@@ -10,11 +10,11 @@ internal sealed class Meanings
 
     public Meanings()
     {
-        foreach (string[] entry in DataFile.Entries("meanings.txt").Select(static entry => entry.Split(": ", 2)))
+        foreach ((string keys, string text) in DataFile.Pairs("meanings.txt", ": "))
         {
-            foreach (string key in entry[0].Split(' '))
+            foreach (string key in keys.Split(' '))
             {
-                if (!_texts.TryAdd(key, entry[1]))
+                if (!_texts.TryAdd(key, text))
                     throw new FormatException($"meanings.txt describes {key} twice.");
             }
         }

@@ -62,7 +62,7 @@ internal sealed class OpenApiDocument
     public static JsonObject Of(Operation[] operations, JsonObject schemas)
     {
         JsonObject document = new OpenApiDocument(schemas).Build(operations);
-        DataFile.Refuse(Undescribed(document).Select(static path => $"{path} needs a summary, or a line in meanings.txt."));
+        Mistakes.Refuse(Undescribed(document).Select(static path => $"{path} needs a summary, or a line in meanings.txt."));
         return document;
     }
 
@@ -187,7 +187,7 @@ internal sealed class OpenApiDocument
         return described;
     }
 
-    /// <summary>Names the answers that parameters ask for beside the usual one. A union of all would leave clients without a type.</summary>
+    /// <summary>Lists the answers that parameters ask for. A union with the usual one would leave clients without a type.</summary>
     private void AddOtherAnswers(JsonNode response, Operation operation)
     {
         foreach ((string parameter, string type) in operation.OtherAnswers)

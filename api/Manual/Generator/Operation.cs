@@ -64,7 +64,7 @@ internal sealed record Operation(string Method, Route Route, string Sentence, st
         ILookup<string, string[]> entries = DataFile.Entries("operations.txt").Select(static entry => entry.Split("; "))
             .ToLookup(static clauses => clauses[0].Split('{')[0]);
         string[] described = [.. entries.Select(static each => each.Key)];
-        DataFile.Refuse(
+        Mistakes.Refuse(
         [
             .. routes.Keys.Except(sentences.Keys).Select(static name => $"Add a comment where it is mapped: // {name}: What it does."),
             .. routes.Keys.Except(described).Select(static name => $"Add {name} to {Checkout.OwnFolder}/operations.txt."),

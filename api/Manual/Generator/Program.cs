@@ -7,8 +7,11 @@ internal static class Program
     {
         try
         {
-            foreach ((string path, string text) in await GeneratedFiles.AllAsync())
+            Dictionary<string, string> files = await GeneratedFiles.AllAsync();
+            foreach ((string path, string text) in files)
                 Renew(path, text);
+            foreach (string leftOver in Directory.GetFiles(Checkout.PathOf(FieldPages.Folder)).Except(files.Keys.Select(Checkout.PathOf)))
+                File.Delete(leftOver);
             return 0;
         }
         catch (FormatException mistakes)

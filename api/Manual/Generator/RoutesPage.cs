@@ -23,7 +23,7 @@ internal static class RoutesPage
 
     public static string Of(Operation[] operations)
     {
-        DataFile.Refuse(operations.Select(static each => each.Tag).Except(OpenApiDocument.Tags.Select(static tag => tag.Name))
+        Mistakes.Refuse(operations.Select(static each => each.Tag).Except(OpenApiDocument.Tags.Select(static tag => tag.Name))
             .Select(static tag => $"Add {tag} to the tags of OpenApiDocument."));
         var table = new ParameterTable();
         var page = new StringBuilder(Introduction);
@@ -43,7 +43,7 @@ internal static class RoutesPage
         ILookup<string, Operation> users = operations
             .SelectMany(operation => table.Expand(operation.Parameters).Select(key => (Key: key.TrimEnd('!'), Operation: operation)))
             .ToLookup(static use => use.Key, static use => use.Operation);
-        DataFile.Refuse(table.Keys.Where(key => key != "pretty" && !users.Contains(key))
+        Mistakes.Refuse(table.Keys.Where(key => key != "pretty" && !users.Contains(key))
             .Select(static key => $"No route takes the parameter {key} of parameters.txt."));
         foreach (string key in users.Select(static each => each.Key).Order(StringComparer.Ordinal))
         {

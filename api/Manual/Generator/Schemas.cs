@@ -13,14 +13,14 @@ internal static class Schemas
         foreach ((string name, JsonNode? schema) in all)
             meanings.AddTo(schema!.AsObject(), name);
         // Each gets its meanings at once, so that those which take its members take them along.
-        foreach (string[] entry in DataFile.Entries("schemas.txt").Select(static entry => entry.Split(" = ", 2)))
+        foreach ((string name, string type) in DataFile.Pairs("schemas.txt", " = "))
         {
-            JsonObject schema = SchemaText.Parse(entry[1], all);
-            meanings.AddTo(schema, entry[0]);
-            all[entry[0]] = schema;
+            JsonObject schema = SchemaText.Parse(type, all);
+            meanings.AddTo(schema, name);
+            all[name] = schema;
         }
 
-        DataFile.Refuse(meanings.Unused.Select(static key => $"meanings.txt describes {key}, which is no member."));
+        Mistakes.Refuse(meanings.Unused.Select(static key => $"meanings.txt describes {key}, which is no member."));
         return all;
     }
 }

@@ -19,7 +19,7 @@ public sealed class MappingAttribute : Attribute
     /// <summary>The spellings that a reader takes in place of the usual ones, as <c>Field=one|other</c>.</summary>
     public string? Names { get; set; }
 
-    /// <summary>Maps only the fields with a <see cref="FieldAttribute.Level"/>, with this before their names, into an open object.</summary>
+    /// <summary>Maps only the fields with a <see cref="FieldAttribute.Level"/>, into an open object. It is their names' prefix.</summary>
     public string? AddedAs { get; set; }
 
     /// <summary>In place of <see cref="RecordAttribute.GoType"/>.</summary>

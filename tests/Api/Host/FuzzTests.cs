@@ -33,7 +33,8 @@ public sealed class FuzzTests(SharedCluster cluster) : IClassFixture<SharedClust
     {
         var random = new Random(seed);
         (string Method, string Path)[] operations = [.. ApiContract.RoutesOf(await cluster.Client.JsonAsync("/v1/openapi.json"))
-            .Where(static operation => !s_left.Any(left => operation.Path.StartsWith(left, StringComparison.Ordinal) && (left != "/v1/kv/" || operation.Method == "DELETE")))];
+            .Where(static operation => !s_left.Any(left => operation.Path.StartsWith(left, StringComparison.Ordinal)
+                && (left != "/v1/kv/" || operation.Method == "DELETE")))];
 
         for (int i = 0; i < 600; i++)
         {

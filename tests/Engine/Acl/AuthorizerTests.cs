@@ -105,7 +105,8 @@ public class AuthorizerTests
     public void Names_of_any_length_are_compared_as_bytes()
     {
         string name = "\u00e9" + new string('x', 400);
-        Authorizer authorizer = TestRights.Of($"service \"{name}\" {{ policy = \"write\" }} service_prefix \"\u00e9\" {{ policy = \"read\" }}", allowsByDefault: false);
+        Authorizer authorizer = TestRights.Of(
+            $"service \"{name}\" {{ policy = \"write\" }} service_prefix \"\u00e9\" {{ policy = \"read\" }}", allowsByDefault: false);
         Assert.True(authorizer.Allows(Right($"service:write {name}")) && authorizer.ServiceRead(name + "y") && !authorizer.ServiceRead("e"));
         Assert.Equal(Right($"service:write {name}y"), authorizer.Missing(Right($"service:write {name}y")));
     }
@@ -113,7 +114,8 @@ public class AuthorizerTests
     [Fact]
     public void A_decision_allocates_nothing()
     {
-        Authorizer authorizer = TestRights.Of("key_prefix \"app/\" { policy = \"write\" } service_prefix \"w\" { policy = \"read\" }", allowsByDefault: false);
+        Authorizer authorizer = TestRights.Of(
+            "key_prefix \"app/\" { policy = \"write\" } service_prefix \"w\" { policy = \"read\" }", allowsByDefault: false);
         bool all = true;
         Assert.Equal(0, AllocatedBytes.InSteadyState(() =>
         {

@@ -93,6 +93,12 @@ public class GeneratorTests
             """, HasAddedFields));
 
     [Fact]
+    public void A_field_with_a_level_cannot_have_a_type_that_a_configuration_lacks() => Assert.Equal(
+        "The type of Item.A is not supported in the form Added",
+        Assert.Single(Generate("[Field(1, Level = 10)] long A", "[Mapping] private static partial AddedField<Item>[] Added();", out _,
+            HasAddedFields)).GetMessage(CultureInfo.InvariantCulture));
+
+    [Fact]
     public void An_answer_can_take_the_added_fields_alone_under_a_prefix() => Assert.Equal(
         """{"ItemTeamName":"x"}""",
         Run(WithAddedField, """

@@ -1,4 +1,5 @@
 using Praetor.Core.Codec;
+using Praetor.Core.Filtering;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Tests.State;
@@ -19,6 +20,23 @@ public sealed class AddedServiceFieldsTests
 
     [Fact]
     public void A_service_without_the_field_gets_no_address() => Assert.Null(s_fields.Packed(s_plain, s_plain.TaggedAddresses));
+
+    /// <summary>An empty value is not stored, so it would come back as any other default.</summary>
+    [Fact]
+    public void Every_declared_field_is_empty_by_default() =>
+        Assert.DoesNotContain(ServiceRecord.AddedFields, static field => field.IsSet(new ServiceRecord()));
+
+    [Theory]
+    [InlineData("ServicePeerName == x", true)]
+    [InlineData("ServicePeerName == y", false)]
+    public void A_filter_finds_the_fields_of_a_part_as_if_they_were_those_of_the_row(string expression, bool matches)
+    {
+        var ofService = new SelectorSchema<ServiceRecord>().String("ServicePeerName", static service => service.PeerName);
+        var ofRow = new SelectorSchema<ServiceRecord[]>().Include(static row => row[0], ofService);
+
+        Assert.True(Filter.TryCompile(expression, ofRow, out Filter<ServiceRecord[]>? filter, out _));
+        Assert.Equal(matches, filter.Matches([s_withField]));
+    }
 
     [Fact]
     public void Only_a_service_with_the_field_needs_its_level() =>

@@ -114,7 +114,8 @@ public abstract class RecordHeapConformance : IDisposable
     }
 
     [Fact]
-    public void Comparing_a_missing_record_is_an_error() => Assert.Throws<InvalidDataException>(() => Heap.Holds(9999, RandomBytes.Of(1, 1)));
+    public void Comparing_a_missing_record_is_an_error() =>
+        Assert.Throws<InvalidDataException>(() => Heap.Holds(9999, RandomBytes.Of(1, 1)));
 
     [Fact]
     public async Task Readers_see_complete_records_while_another_thread_writes_and_frees()

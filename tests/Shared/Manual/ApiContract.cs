@@ -105,7 +105,7 @@ internal static class ApiContract
         JsonElement value = JsonElement.Parse(body, new JsonDocumentOptions { MaxDepth = MaxBytes });
         JsonElement? others = Keyword(response, OtherAnswers);
         IEnumerable<JsonElement> askedFor = parameters.Select(name => Keyword(others, name)).OfType<JsonElement>();
-        return InAlternatives(askedFor.Append(media.GetProperty("schema")), value) is { } wrong ? $"body{wrong}" : null;
+        return InAlternatives(askedFor.DefaultIfEmpty(media.GetProperty("schema")), value) is { } wrong ? $"body{wrong}" : null;
     }
 
     private static byte[] Unpacked(byte[] packed)

@@ -50,7 +50,8 @@ internal static class HealthCauses
     private static string SomeOf(IEnumerable<string> names, long count)
     {
         string[] shown = [.. names.Take(MaxNames)];
-        return shown.Length == 0 ? HealthText.Count(count, "service", "services")
-            : string.Join(", ", shown) + (count > shown.Length ? $" and {count - shown.Length} more" : "");
+        if (shown.Length == 0)
+            return HealthText.Count(count, "service", "services");
+        return string.Join(", ", shown) + (count > shown.Length ? $" and {count - shown.Length} more" : "");
     }
 }

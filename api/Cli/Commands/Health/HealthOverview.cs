@@ -23,10 +23,15 @@ internal static class HealthOverview
             ? each with { Why = HealthText.Join(" | ", each.Why, found.Callers), Dependents = found.Count }
             : each;
         List<Entry> all = [.. OfServices(services, troubles).Select(WithDependents), .. OfNodes(failing)];
-        all.Sort(static (a, b) => b.Dependents != a.Dependents ? b.Dependents.CompareTo(a.Dependents)
-            : b.Share != a.Share ? b.Share.CompareTo(a.Share)
-            : Math.Abs(b.Since) != Math.Abs(a.Since) ? Math.Abs(b.Since).CompareTo(Math.Abs(a.Since))
-            : string.CompareOrdinal(a.Name, b.Name));
+        all.Sort(static (a, b) =>
+        {
+            if (b.Dependents != a.Dependents)
+                return b.Dependents.CompareTo(a.Dependents);
+            if (b.Share != a.Share)
+                return b.Share.CompareTo(a.Share);
+            int newestFirst = Math.Abs(b.Since).CompareTo(Math.Abs(a.Since));
+            return newestFirst != 0 ? newestFirst : string.CompareOrdinal(a.Name, b.Name);
+        });
         List<Entry> urgent = all.FindAll(static each => each.Harm != Paused);
         text.Line(urgent.Count > 0 ? Headline(urgent) : await allWell().ConfigureAwait(false));
         HealthCauses.Print(text, overview);

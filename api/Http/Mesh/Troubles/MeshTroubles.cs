@@ -139,10 +139,12 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         IEnumerable<ServiceRecord> ProxiesOf(string name) => catalog.EndpointsOf(name).Instances.Select(static each => each.Service)
             .Concat(catalog.Service(name).Instances.Select(static each => each.Service).Where(static each => each.MeshDestination is null))
             .Where(IsShown);
-        IEnumerable<ServiceRecord> Suspects(CheckRecord check) =>
-            check.CheckId == MemberReconciliation.SerfCheckId ? catalog.ServicesOfNode(check.Node)
-            : check.Type == "tcp" && catalog.FindService(check.Node, check.ServiceId) is { } instance ? [instance]
-            : [];
+        IEnumerable<ServiceRecord> Suspects(CheckRecord check)
+        {
+            if (check.CheckId == MemberReconciliation.SerfCheckId)
+                return catalog.ServicesOfNode(check.Node);
+            return check.Type == "tcp" && catalog.FindService(check.Node, check.ServiceId) is { } instance ? [instance] : [];
+        }
         return catalog.FailingChecks()
             .SelectMany(Suspects).Where(IsShown).Select(ProxyRights.ServiceOf).Distinct(StringComparer.OrdinalIgnoreCase)
             .Select(name => reports.Stopped(ProxiesOf(name))).OfType<Trouble>();

@@ -25,10 +25,12 @@ internal sealed record Cause(string Text, IReadOnlyList<Failure> Members)
     public int Instances => Members.Sum(static member => member.Hurt.Count);
 
     /// <summary>Returns what most members say; null if they differ.</summary>
-    public (string Text, string? OtherAddress)? SharedOutput() =>
-        Shared(static pattern => pattern.Specific) is { Specific: { } specific } exact ? (specific, exact.OtherAddress)
-        : Shared(static pattern => pattern.General) is { } general ? (general.General, null)
-        : null;
+    public (string Text, string? OtherAddress)? SharedOutput()
+    {
+        if (Shared(static pattern => pattern.Specific) is { Specific: { } specific } exact)
+            return (specific, exact.OtherAddress);
+        return Shared(static pattern => pattern.General) is { } general ? (general.General, null) : null;
+    }
 
     /// <summary>Returns the median of the members' times, so that one which has failed long before does not date the cause.</summary>
     public long Since(Func<Failure, long> sinceOf)

@@ -83,9 +83,11 @@ internal sealed class CauseFinder(StateRoot root, Failures failures)
             return null;
         List<InstanceFailure> members = [.. same];
         (HurtService first, int services) = (members[0].Service, members.DistinctBy(static each => each.Service).Count());
-        return services > 1 ? new Cause($"{Number(members.Count)} instances of {Number(services)} services fail alike", members)
-            : members.Count < LeastAlikeOfOneService ? null
-            : new Cause($"{Number(members.Count)} of {Number(first.Instances)} instances of {first.Name} fail alike", members);
+        if (services > 1)
+            return new Cause($"{Number(members.Count)} instances of {Number(services)} services fail alike", members);
+        if (members.Count < LeastAlikeOfOneService)
+            return null;
+        return new Cause($"{Number(members.Count)} of {Number(first.Instances)} instances of {first.Name} fail alike", members);
     }
 
     private IEnumerable<Cause> NodesAlike(IEnumerable<NodeFailure> nodes) =>

@@ -36,9 +36,13 @@ internal sealed class HurtService(List<ServiceVariant> variants, CheckRecord wor
     /// <summary>The check that says why.</summary>
     public CheckRecord Worst { get; private set; } = worst;
 
-    public Harm Harm => Critical > 0 ? Critical + Maintenance == Instances ? Harm.Down : Harm.Partly
-        : Warning > 0 ? Harm.Warning
-        : Harm.Maintenance;
+    public Harm Harm => this switch
+    {
+        { Critical: > 0 } when Critical + Maintenance == Instances => Harm.Down,
+        { Critical: > 0 } => Harm.Partly,
+        { Warning: > 0 } => Harm.Warning,
+        _ => Harm.Maintenance,
+    };
 
     public double LostShare => (double)Critical / Instances;
 

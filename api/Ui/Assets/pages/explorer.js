@@ -5,6 +5,11 @@ import { html } from '../core/html.js';
 import { Reading } from '../core/parts.js';
 import { link } from '../core/router.js';
 
+const PATH_PARAMETER = /\{\w+\}/g;
+
+/** True for the path of a folder of keys. It gets no form: that of a key has all its parameters, and more. */
+const isFolder = path => path.endsWith('/');
+
 let description;
 let state = { filter: '', method: 'GET', path: 'catalog/services', body: '', answer: null };
 
@@ -25,14 +30,11 @@ const endpoints = ({ paths }) => Object.entries(paths).flatMap(([path, methods])
 
 const decoded = text => { try { return decodeURIComponent(text); } catch { return text; } };
 
-const PATH_PARAMETER = /\{\w+\}/g;
-
 /** The described path that a typed one fits most exactly, and the values of its parameters. */
 function match(paths, typed) {
   const valuesIn = name => new RegExp(`^${name.replace(PATH_PARAMETER, '(.*?)')}$`, 's').exec(`/v1/${typed}`)?.slice(1);
   const fixedLength = name => name.replace(PATH_PARAMETER, '').length;
-  // The path of a folder of keys is left out: that of a key has all its parameters, and more.
-  const fitting = Object.keys(paths).filter(name => !name.endsWith('/') && valuesIn(name));
+  const fitting = Object.keys(paths).filter(name => !isFolder(name) && valuesIn(name));
   const [name] = fitting.sort((a, b) => fixedLength(b) - fixedLength(a) || a.length - b.length);
   return { name, values: name && valuesIn(name) };
 }
@@ -55,12 +57,14 @@ function parameters({ paths, components }, redraw) {
       const input = html`<input .value=${decoded(values[at])} @input=${event => setInPath(at, event.target.value)}>`;
       return html`<label>${key === 'kind' ? 'Kind' : 'Name'} in the path${input}${help}</label>`;
     }
-    const isFlag = schema.enum?.[0] === 'true';
-    const toggle = event => set(key, event.target.checked && (isFlag || 'true'));
+    // A flag is sent without a value, which `set` does for true.
+    const isFlag = schema.enum?.[0] === 'true', whenChecked = isFlag ? true : 'true';
+    const toggle = event => set(key, event.target.checked && whenChecked);
     return isFlag || schema.type === 'boolean'
       ? html`<label><input type="checkbox" .checked=${query.has(key)} @change=${toggle}>${key}${help}</label>`
       : html`<label>${key}<input .value=${query.get(key) ?? ''} @input=${event => set(key, event.target.value)}>${help}</label>`;
   }
+  // Those of the path come first, so that `field` gets their place in it.
   const resolved = each => each.$ref ? components.parameters[each.$ref.split('/').at(-1)] : each;
   return html`<div class="fields">${[...paths[name].parameters ?? [], ...operation.parameters ?? []].map(resolved).map(field)}</div>`;
 }
@@ -77,7 +81,7 @@ export const page = {
         <p><code class="dim">${line}</code> ${copyButton(line)}</p>
         ${answer ? html`<p>Status <b class=${answer.status < 400 && answer.status ? 'ok' : 'bad'}>${answer.status}</b> after ${answer.time.toFixed(0)} ms${answer.index ? `, index ${answer.index}` : ''}${answer.isFiltered ? ', some entries are hidden from your token' : ''}</p><pre class="output" tabindex="0">${answer.text}</pre>` : ''}</section>
       <section class="card"><div class="title"><h2>Endpoints</h2><input type="search" aria-label="Find an endpoint" placeholder="Find an endpoint" @input=${event => { state.filter = event.target.value.toLowerCase(); place.redraw(); }}></div>
-        ${description.view('the description', found => [...Map.groupBy(endpoints(found).filter(each => `${each.method} ${each.path} ${each.text}`.toLowerCase().includes(state.filter)), each => each.room)].map(([room, all]) => html`<h3>${room}</h3><ul class="list">${all.map(each => html`<li><span class="tag method">${each.method}</span>
+        ${description.view('the description', found => [...Map.groupBy(endpoints(found).filter(each => !isFolder(each.path) && `${each.method} ${each.path} ${each.text}`.toLowerCase().includes(state.filter)), each => each.room)].map(([room, all]) => html`<h3>${room}</h3><ul class="list">${all.map(each => html`<li><span class="tag method">${each.method}</span>
           <a href="#" @click=${event => { event.preventDefault(); Object.assign(state, { method: each.method, path: each.path.replace(PATH_PARAMETER, ''), answer: null }); place.redraw(); document.getElementById('main').scrollTop = 0; }}>${each.path}</a> <span class="why">${each.text}</span></li>`)}</ul>`))}</section>`;
   },
 };

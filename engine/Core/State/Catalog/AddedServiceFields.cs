@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Text;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog.NamedPorts;
 
@@ -13,22 +14,27 @@ internal sealed partial class AddedServiceFields(AddedField<ServiceRecord>[] fie
 {
     private const string TagPrefix = "consul-field-";
 
+    private static readonly byte[] s_tagPrefix = Encoding.ASCII.GetBytes(TagPrefix);
+
+    private readonly (AddedField<ServiceRecord> Field, string Tag)[] _tagged =
+        Array.ConvertAll(fields, static each => (each, $"{TagPrefix}{each.Position}"));
+
     /// <summary>The fields that <see cref="ServiceRecord"/> declares.</summary>
     public static AddedServiceFields Declared { get; } = new(DeclaredFields());
 
-    public IReadOnlyList<AddedField<ServiceRecord>> All => fields;
+    public IReadOnlyList<AddedField<ServiceRecord>> All { get; } = fields;
 
     /// <summary>False if an encoded service certainly sets no such field.</summary>
-    public static bool MayBeIn(ReadOnlySpan<byte> encoded) => encoded.IndexOf("consul-field-"u8) >= 0;
+    public static bool MayBeIn(ReadOnlySpan<byte> encoded) => encoded.IndexOf(s_tagPrefix) >= 0;
 
     /// <summary>True for the tags that stand for fields.</summary>
-    public bool IsReserved(string tag) => Array.Exists(fields, field => TagOf(field) == tag);
+    public bool IsReserved(string tag) => Array.Exists(_tagged, each => each.Tag == tag);
 
     /// <summary>Returns the highest level of the fields that a service sets; 0 if it sets none.</summary>
     public int LevelOf(ServiceRecord service)
     {
         int level = 0;
-        foreach (AddedField<ServiceRecord> field in fields)
+        foreach ((AddedField<ServiceRecord> field, _) in _tagged)
         {
             if (field.IsSet(service))
                 level = Math.Max(level, field.Level);
@@ -41,12 +47,12 @@ internal sealed partial class AddedServiceFields(AddedField<ServiceRecord>[] fie
     public IReadOnlyDictionary<string, ServiceAddress>? Packed(
         ServiceRecord service, IReadOnlyDictionary<string, ServiceAddress>? addresses)
     {
-        foreach (AddedField<ServiceRecord> field in fields)
+        foreach ((AddedField<ServiceRecord> field, string tag) in _tagged)
         {
             if (!field.IsSet(service))
                 continue;
             SortedList<string, ServiceAddress> more = PortCodec.Copy(addresses);
-            more[TagOf(field)] = AddressOf(field, service);
+            more[tag] = AddressOf(field, service);
             addresses = more;
         }
 
@@ -56,13 +62,13 @@ internal sealed partial class AddedServiceFields(AddedField<ServiceRecord>[] fie
     /// <summary>Moves the fields of a decoded service out of its tagged addresses. What is malformed stays a tagged address.</summary>
     public ServiceRecord Unpacked(ServiceRecord service)
     {
-        foreach (AddedField<ServiceRecord> field in fields)
+        foreach ((AddedField<ServiceRecord> field, string tag) in _tagged)
         {
-            ServiceAddress? address = service.TaggedAddresses?.GetValueOrDefault(TagOf(field));
+            ServiceAddress? address = service.TaggedAddresses?.GetValueOrDefault(tag);
             if (address is null || With(field, address, service) is not { } read)
                 continue;
             SortedList<string, ServiceAddress> rest = PortCodec.Copy(service.TaggedAddresses);
-            rest.Remove(TagOf(field));
+            rest.Remove(tag);
             service = read with { TaggedAddresses = rest.Count == 0 ? null : rest };
         }
 
@@ -71,8 +77,6 @@ internal sealed partial class AddedServiceFields(AddedField<ServiceRecord>[] fie
 
     [Mapping]
     private static partial AddedField<ServiceRecord>[] DeclaredFields();
-
-    private static string TagOf(AddedField<ServiceRecord> field) => $"{TagPrefix}{field.Position}";
 
     private static ServiceAddress AddressOf(AddedField<ServiceRecord> field, ServiceRecord service) =>
         new(Convert.ToBase64String(FieldWriter.ToBytes(to => field.Write(to, service))), Port: 0);

@@ -116,7 +116,8 @@ public sealed record ServiceProxy
 public sealed record PeerMeta(string Sni, IReadOnlyList<string> SpiffeIds, string Protocol)
 {
     /// <summary>Compares the content.</summary>
-    public bool Equals(PeerMeta? other) => other is not null && Sni == other.Sni && Protocol == other.Protocol && SpiffeIds.SequenceEqual(other.SpiffeIds);
+    public bool Equals(PeerMeta? other) =>
+        other is not null && Sni == other.Sni && Protocol == other.Protocol && SpiffeIds.SequenceEqual(other.SpiffeIds);
 
     /// <inheritdoc/>
     public override int GetHashCode() => Sni.GetHashCode(StringComparison.Ordinal);

@@ -109,7 +109,7 @@ public sealed class OverviewTests
     }
 
     [Fact]
-    public void Readers_who_see_the_whole_catalog_share_one_result()
+    public void Tokens_that_may_read_the_whole_catalog_share_one_result()
     {
         var topic = new OverviewTopic(null!) { Name = "overview" };
 

@@ -105,7 +105,8 @@ public class LargeTokenTests
     public async Task Requests_share_the_compiling_of_equal_policies_and_others_are_refused_while_the_queue_is_full()
     {
         var callers = new StateCallers(() => _state.Root, "dc1", allowsByDefault: false, TimeProvider.System) { MaxWaitingBytes = 0 };
-        AclPolicyRecord[] one = [new() { Id = "a", Rules = TestRights.ManyRules("a") }], other = [new() { Id = "b", Rules = TestRights.ManyRules("b") }];
+        AclPolicyRecord[] one = [new() { Id = "a", Rules = TestRights.ManyRules("a") }];
+        AclPolicyRecord[] other = [new() { Id = "b", Rules = TestRights.ManyRules("b") }];
         Task first, second, refused;
 
         // No compiling can end while the gate is held.

@@ -4,7 +4,8 @@ namespace Praetor.Tests.Simulation.Leases;
 [Seeded]
 public sealed class LeaseSimulationTests
 {
-    private static IEnumerable<int> Seeds => Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), TestRun.Setting("PRAETOR_SIM_SEEDS", 20));
+    private static IEnumerable<int> Seeds =>
+        Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), TestRun.Setting("PRAETOR_SIM_SEEDS", 20));
 
     [Fact]
     public void Leases_end_but_never_early() => Assert.True(Seeds.Average(static seed => new LeaseScenario(seed, LeaseSabotage.None).Run()) > 5);

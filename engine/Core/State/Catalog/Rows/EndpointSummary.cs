@@ -22,10 +22,12 @@ public sealed record EndpointSummary(string Service, (string Name, string Datace
         catalog.Endpoints.Groups.TryGet(CatalogKey.Of(service), out ServiceGroup? group) ? Of(catalog, group) : null;
 
     /// <summary>The group keeps it for callers without limits, until one of its instances changes.</summary>
-    private static EndpointSummary? Of(CatalogTables catalog, ServiceGroup group) =>
-        catalog.Viewer is null ? group.EndpointSummary ??= Read(catalog, group.Name)
-        : catalog.Viewer.SeesName(group.Name) ? Read(catalog, group.Name)
-        : null;
+    private static EndpointSummary? Of(CatalogTables catalog, ServiceGroup group)
+    {
+        if (catalog.Viewer is null)
+            return group.EndpointSummary ??= Read(catalog, group.Name);
+        return catalog.Viewer.SeesName(group.Name) ? Read(catalog, group.Name) : null;
+    }
 
     private static EndpointSummary? Read(CatalogTables catalog, string service)
     {
