@@ -8,6 +8,7 @@ public class Lz4Tests
 {
     private const string Command = "/usr/bin/lz4";
 
+    /// <summary>They are not listed before the run: passing megabytes to the runner as text takes a minute.</summary>
     public static TheoryData<string, byte[]> Inputs()
     {
         var random = new Random(7);
@@ -71,7 +72,7 @@ public class Lz4Tests
     }
 
     [Theory]
-    [MemberData(nameof(Inputs))]
+    [MemberData(nameof(Inputs), DisableDiscoveryEnumeration = true)]
     public void Compressed_data_is_restored(string name, byte[] input)
     {
         Assert.NotEmpty(name);
@@ -79,7 +80,7 @@ public class Lz4Tests
     }
 
     [Theory]
-    [MemberData(nameof(Inputs))]
+    [MemberData(nameof(Inputs), DisableDiscoveryEnumeration = true)]
     public void The_lz4_command_reads_the_frames(string name, byte[] input)
     {
         Assert.SkipUnless(File.Exists(Command), "the lz4 command is not installed");
@@ -88,7 +89,7 @@ public class Lz4Tests
     }
 
     [Theory]
-    [MemberData(nameof(Inputs))]
+    [MemberData(nameof(Inputs), DisableDiscoveryEnumeration = true)]
     public void Frames_of_the_lz4_command_are_read(string name, byte[] input)
     {
         Assert.SkipUnless(File.Exists(Command), "the lz4 command is not installed");
