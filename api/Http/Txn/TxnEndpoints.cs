@@ -168,7 +168,7 @@ public static class TxnEndpoints
     {
         for (int i = 0; i < ops.Count; i++)
         {
-            if (ops[i] is { IsCatalogSet: true, Service.Level: > 0 and var level }
+            if (ops[i].IsCatalogSet && ops[i].Service?.NeededLevel() is > 0 and int level
                 && await request.Services.Runtime.LevelRefusalAsync(level).ConfigureAwait(false) is { } refusal)
             {
                 return [(i, refusal)];

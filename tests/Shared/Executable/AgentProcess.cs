@@ -74,7 +74,7 @@ public sealed partial class AgentProcess : IDisposable
     public static AgentProcess LaunchWithFault(string address, params string[] words) => Launch(
         [Path.Combine(AppContext.BaseDirectory, "praetor"), .. words],
         address,
-        [("CONSUL_HTTP_ADDR", $"{address}:8500"), ("DOTNET_STARTUP_HOOKS", typeof(AgentProcess).Assembly.Location)]);
+        [("CONSUL_HTTP_ADDR", $"{address}:8500"), ("DOTNET_STARTUP_HOOKS", typeof(StartupHook).Assembly.Location)]);
 
     private static AgentProcess Launch(string[] words, string address, (string Name, string Value)[] environment)
     {

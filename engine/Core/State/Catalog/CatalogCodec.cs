@@ -34,7 +34,7 @@ public static partial class CatalogCodec
     {
         var reader = new FieldReader(encoded);
         bool mayNeedOne = PortCodec.MayBeIn(encoded) || AddedServiceFields.MayBeIn(encoded);
-        return mayNeedOne ? ReadService(ref reader, withIndexes: true).Level : 0;
+        return mayNeedOne ? ReadService(ref reader, withIndexes: true).NeededLevel() : 0;
     }
 
     /// <summary>Writes a check.</summary>

@@ -261,8 +261,8 @@ public sealed record ServiceRecord
     /// <summary>True if it has named ports or calls one. To store it needs <see cref="FeatureLevel.Consul2"/>.</summary>
     public bool UsesNamedPorts => Ports is not null || Proxy is { LocalServicePorts: not null } or { NamesUpstreamPorts: true };
 
-    /// <summary>The feature level that all servers must support before it is stored; 0 if it needs none.</summary>
-    public int Level => Math.Max(UsesNamedPorts ? FeatureLevel.Consul2 : 0, AddedServiceFields.Declared.LevelOf(this));
+    /// <summary>Returns the feature level that all servers must support before it is stored; 0 if it needs none.</summary>
+    public int NeededLevel() => Math.Max(UsesNamedPorts ? FeatureLevel.Consul2 : 0, AddedServiceFields.Declared.LevelOf(this));
 
     /// <summary>The fields that are declared with a level.</summary>
     public static IReadOnlyList<AddedField<ServiceRecord>> AddedFields => AddedServiceFields.Declared.All;

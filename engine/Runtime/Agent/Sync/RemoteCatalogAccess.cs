@@ -38,7 +38,7 @@ public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> cal
     public async ValueTask<RequestFailure?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
     {
         // An older server would store the record, and then ignore its newer fields, such as named ports.
-        if (request.Service is { Level: > 0 and var level } && ServerBelow(level) is { } older)
+        if (request.Service?.NeededLevel() is > 0 and int level && ServerBelow(level) is { } older)
             return new(FeatureLevel.Refusal(level, older));
 
         using CommandBuffer command = request.Encode();

@@ -101,8 +101,11 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
             RegisterLeased leased => leased.Request.Service,
             _ => null,
         };
-        if (service is { Level: > 0 and var level } && await server.Writes.LevelRefusalAsync(level).ConfigureAwait(false) is { } tooEarly)
+        if (service?.NeededLevel() is > 0 and int level
+            && await server.Writes.LevelRefusalAsync(level).ConfigureAwait(false) is { } tooEarly)
+        {
             return tooEarly;
+        }
 
         return isUnchanged(root.Catalog) ? null : (await server.ProposeAsync(root.Encode(command, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal;
     }
