@@ -33,7 +33,8 @@ internal sealed record Operation(string Method, Route Route, string Sentence, st
     /// <summary>The sentences about rights, and the notes.</summary>
     public string Description => string.Join(' ', new[]
     {
-        Needs.Length > 0 ? $"Needs {Quoted(Needs)}." : Clauses.Contains("shows") || Clauses.Contains("note") ? null : "Needs no right.",
+        Needs.Length > 0 ? $"Needs {Quoted(Needs)}." : null,
+        Needs.Length == 0 && !Clauses.Contains("shows") && !Clauses.Contains("note") ? "Needs no right." : null,
         Clauses["shows"].SingleOrDefault() is { } shows ? $"Shows only what {Quoted(shows)} {VerbFor(shows)}." : null,
         Clauses["note"].SingleOrDefault() is { } note ? $"{note}." : null,
     }.OfType<string>());

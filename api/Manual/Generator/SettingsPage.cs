@@ -97,12 +97,13 @@ internal static class SettingsPage
     {
         if (setting.Default.Length > 0)
             return setting.Default;
-        string Value(AgentConfig config) => setting.ValueIn(config) is not [_, ..] text ? ""
-            : FieldOf(Markdown.Expand(setting.Key).First()).IsSize && long.TryParse(text, out long bytes) ? $"`{bytes >> 20}MB`"
-            : $"`{text}`";
+        string Value(AgentConfig config) => setting.ValueIn(config) is [_, ..] text ? $"`{WithUnit(setting, text)}`" : "";
         string client = Value(s_client), server = setting.Key == "server" ? client : Value(s_server), dev = Value(s_dev);
         return client + (server == client ? "" : $"; on servers {server}") + (dev == server ? "" : $"; with `-dev` {dev}");
     }
+
+    private static string WithUnit(DeclaredSetting setting, string value) =>
+        FieldOf(Markdown.Expand(setting.Key).First()).IsSize && long.TryParse(value, out long bytes) ? $"{bytes >> 20}MB" : value;
 
     private static string TypeOf(ConfigField field, Type? property) => field.Type switch
     {
