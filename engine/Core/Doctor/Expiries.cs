@@ -74,7 +74,9 @@ public static class Expiries
 
     private static string RemedyOf(CertificateUse use) => use switch
     {
-        CertificateUse.MeshRoot => "Rotate the root with `praetor connect ca set-config` in the primary datacenter.",
+        CertificateUse.MeshRoot => "Run `praetor connect ca set-config` in the primary datacenter with a long RootCertTTL and other "
+            + "PrivateKeyBits. For a root of your own, give a new RootCert and PrivateKey instead, and for Vault a new RootPKIPath "
+            + "(Manual/authority.md).",
         CertificateUse.Authority => "In a cluster from `init`, run `praetor rotate ca` (runbooks/rotate.md). "
             + "Otherwise add a new CA to ca_file on all agents, reload them, and then replace their certificates.",
         CertificateUse.Renewed => "The agent's log has the cause. Renewal needs a leader, and an agent token with node:write.",

@@ -26,7 +26,8 @@ internal static class SymptomChecks
             others.RemoveAll(agent => agent.Name == symptom.Node);
             found.Add(true, Topics.Members, [new(symptom.Node, "")],
                 $"A member claims to be a server, but cannot be verified at {symptom.Detail.TrimEnd('.')}.",
-                $"If it is yours, check its certificate and its server port (runbooks/servers.md). If not, {Stolen}");
+                "If it is yours, open its server port, or correct its certificate and restart it: after a reload, its open connections "
+                + $"keep the old one. If not, {Stolen}");
         }
 
         return others;
