@@ -30,11 +30,13 @@ scp() {
 
 # Runs what the unit says, as its user.
 systemctl() {
-  local pid=$top/$HOSTNAME.pid
+  local pid=$top/$HOSTNAME.pid variables
   setting() { sed -n "s/^$1=//p" "$unit"; }
   case $* in
     'enable --now --no-block consul' | 'start --no-block consul')
-      setpriv --reuid "$(setting User)" --regid "$(setting Group)" --clear-groups sh -c "exec $(setting ExecStart)" \
+      # A dash before the path makes the file optional.
+      variables=$(setting EnvironmentFile | cut -c 2- | xargs grep -s '^[A-Z]' | xargs)
+      setpriv --reuid "$(setting User)" --regid "$(setting Group)" --clear-groups sh -c "exec env $variables $(setting ExecStart)" \
         >>"$top/$HOSTNAME.log" 2>&1 </dev/null &
       echo $! >"$pid"
       ;;
@@ -66,8 +68,8 @@ install_package() {
     chmod +x "/usr/bin/$program"
   done
   mkdir -p /etc/consul.d /opt/consul /etc/dnsmasq.d
-  printf '%s\n' '127.0.0.1 localhost' '10.0.0.1 s1' '10.0.0.2 s2' '10.0.0.3 s3' '10.0.0.4 s4' '10.0.0.5 s5' '10.0.0.11 c1' \
-    '10.0.0.12 c2' '10.0.0.21 t1' '10.0.0.22 d1' '10.0.0.100 store' >hosts
+  printf '%s\n' '127.0.0.1 localhost' '10.0.0.1 s1' '10.0.0.2 s2' '10.0.0.3 s3' '10.0.0.4 s4' '10.0.0.5 s5' '10.0.0.6 s6' \
+    '10.0.0.11 c1' '10.0.0.12 c2' '10.0.0.21 t1' '10.0.0.22 d1' '10.0.0.100 store' >hosts
   mount --bind hosts /etc/hosts
   echo 'nameserver 127.0.0.1' >resolv.conf
   cp --remove-destination resolv.conf /etc/ || mount --bind resolv.conf /etc/resolv.conf

@@ -1,20 +1,27 @@
 #!/usr/bin/env bash
 # Follows every runbook, and the doctor's remedies, in two hand-made datacenters that have moved from Consul.
-# Usage: moved-federation.sh [STORY...], of those at the end of this file. Needs CONSUL_BINARY, weed, dnsmasq and nft.
+# Usage: moved-federation.sh [STORY...], of those at the end of this file. Needs CONSUL_BINARY, PRAETOR_PREVIOUS, weed, dnsmasq,
+# nft, strace and libfaketime.
 # shellcheck disable=SC2029,SC2033  # ssh is a function here
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/moved-machines.sh"
-# shellcheck source=SCRIPTDIR/s3-store.sh
-source "$api/../tests/Neighbours/s3-store.sh"
-# shellcheck source=SCRIPTDIR/moved-remedies.sh
-source "$api/../tests/Neighbours/moved-remedies.sh"
 
 far=(t1 d1)
 only_codes=1
 
-far_doctor() { praetor doctor -datacenter=dc2 -skip=backups; }
+# shellcheck source=SCRIPTDIR/s3-store.sh
+source "$api/../tests/Neighbours/s3-store.sh"
+# shellcheck source=SCRIPTDIR/moved-steps.sh
+source "$api/../tests/Neighbours/moved-steps.sh"
+# shellcheck source=SCRIPTDIR/moved-remedies.sh
+source "$api/../tests/Neighbours/moved-remedies.sh"
+# shellcheck source=SCRIPTDIR/moved-host-remedies.sh
+source "$api/../tests/Neighbours/moved-host-remedies.sh"
+# shellcheck source=SCRIPTDIR/moved-server-remedies.sh
+source "$api/../tests/Neighbours/moved-server-remedies.sh"
+
+far_doctor() { praetor doctor -datacenter=dc2; }
 says() { grep -F "$1" <<<"$("${@:2}")"; }
-restart() { ssh "$1" systemctl restart consul && eventually at "$1" GET catalog/nodes; }
 
 both_work() {
   eventually resolves c1 api.service.consul
@@ -32,7 +39,9 @@ set_up() {
   for host in "${far[@]}"; do check "so does $host" add_machine "$host"; done
   # Consul does not know the key in that file.
   rm ./*/etc/consul.d/often.hcl
-  move_from_consul
+  switch_from_consul
+  check "doctor finds the move unfinished" eventually says 'is not finished' praetor doctor
+  finish_move
   follow runbooks/adopt Adopt Check
   unset CONSUL_HTTP_TOKEN
   cp consul-agent-ca-key.pem cluster
@@ -45,7 +54,7 @@ set_up() {
 
 add_backups() {
   local host
-  for host in "${servers[@]}"; do
+  for host in "${servers[@]}" t1; do
     echo 'snapshot_agent { local_storage { path = "/opt/consul/backups" } snapshot { interval = "5s" } }' >"$host/etc/consul.d/backups.hcl"
     restart "$host"
   done
@@ -70,52 +79,12 @@ rotate() {
   follow runbooks/rotate Check
 }
 
-reload_all() {
-  local host
-  for host in "${hosts[@]}" "${far[@]}"; do ssh "$host" praetor reload "-token=$(<cluster/management.token)"; done
-}
-
-trust() {
-  local file
-  for file in cluster/{clients,*/*}/tls/ca.pem ./*/etc/consul.d/consul-agent-ca.pem; do [ ! -f "$file" ] || cat "$@" >"$file"; done
-  reload_all
-}
-
-# give HOST CERTIFICATE KEY
-give() { cat "$2" >"$1/etc/consul.d/agent.pem" && cat "$3" >"$1/etc/consul.d/agent-key.pem"; }
-
-# The steps of cli 13.3.
-replace_ca() {
-  local each host datacenter role
-  # A new CA is dated back by a minute, and must be younger than the servers' certificates.
-  sleep $((SECONDS < 90 ? 90 - SECONDS : 0))
-  cat consul-agent-ca.pem >both.pem
-  (cd cluster && rm consul-agent-ca*.pem && praetor tls ca create && cat consul-agent-ca.pem >>../both.pem)
-  export CONSUL_CACERT=both.pem
-  trust both.pem
-  praetor tls cert renew
-  for host in "${servers[@]}"; do give "$host" "cluster/servers/$host/tls/server.pem" "cluster/servers/$host/tls/server.pem"; done
-  for each in c2.dc1.client t1.dc2.server d1.dc2.client; do
-    IFS=. read -r host datacenter role <<<"$each"
-    (cd cluster && praetor tls cert create "-dc=$datacenter" "-$role")
-    give "$host" "cluster/$datacenter-$role-consul-0.pem" "cluster/$datacenter-$role-consul-0-key.pem"
-  done
-  reload_all
-  trust cluster/consul-agent-ca.pem
-}
-
-put_back() {
-  find "$1/etc/consul.d" -mindepth 1 -delete
-  cp -a "$1.old/." "$1/etc/consul.d"
-  ssh "$1" systemctl reload consul
-}
-
 rotate_both() { praetor rotate gossip && praetor rotate tokens; }
 has_failed() { praetor members -status=failed | grep "^$1 "; }
 
 remedies() {
   local host
-  for host in c1 d1; do cp -a "$host/etc/consul.d" "$host.old"; done
+  for host in c1 d1; do keep_files "$host"; done
   check "c2 is switched off" end_agent c2 KILL
   check "it has failed" eventually has_failed c2
   check "the secrets are rotated without it" rotate_both
@@ -132,14 +101,13 @@ remedies() {
   check "nothing is found any more" eventually no_findings
 }
 
-delete_token_of_api() {
-  local accessor
-  accessor=$(secret=$(grep -oE '[0-9a-f-]{36}' c1/etc/consul.d/api.hcl) at c1 GET acl/token/self | jq -er .AccessorID)
-  at c1 DELETE "acl/token/$accessor"
-}
+delete_token_of_api() { delete_token "$(grep -oE '[0-9a-f-]{36}' c1/etc/consul.d/api.hcl)"; }
 
 servers() {
+  check "five servers are expected" praetor operator autopilot set-config -min-quorum=5
+  check "doctor finds too few" eventually says 'has only 3 servers of the 5 expected' praetor doctor
   follow runbooks/servers Add
+  check "nothing is found any more" eventually no_findings
   check "s5 gets another address" ssh s5 'ip address flush eth0 && ip address add 10.0.0.9/24 dev eth0'
   follow runbooks/servers Move Remove Check
 }
@@ -165,7 +133,10 @@ restore() {
   # Its one server probes the three in turn, more slowly after each miss, and then suspects each for 30 s.
   patience=240 check "dc2 notices that" eventually has_lost_dc1
   check "their folders get certificates" praetor tls cert renew
-  follow runbooks/restore New Restore Check
+  follow runbooks/restore New
+  check "doctor finds the loss" eventually says 'The servers were replaced' praetor doctor
+  check "and the snapshot from before it" eventually says 'A restore is due' praetor doctor
+  follow runbooks/restore Restore Check
 }
 
 port_53() { follow runbooks/port-53 Symptom dnsmasq Check; }
@@ -173,8 +144,8 @@ port_53() { follow runbooks/port-53 Symptom dnsmasq Check; }
 stolen_host() { follow runbooks/stolen-host Block Evict Check; }
 
 set_up
-[ $# -gt 0 ] ||
-  set -- rotate remedies of_members of_secrets of_settings of_registrations servers lost_majority lost_disk restore port_53 stolen_host
+[ $# -gt 0 ] || set -- rotate remedies of_members of_secrets of_authorities of_settings of_registrations of_releases of_quorum \
+  of_lost_data of_new_server of_disks of_memory servers lost_majority lost_disk restore port_53 stolen_host of_clocks
 for story in "$@"; do
   "$story"
   check "after $story, both datacenters work" both_work

@@ -114,6 +114,10 @@ switch_from_consul() {
 
 move_from_consul() {
   switch_from_consul
+  finish_move
+}
+
+finish_move() {
   check "the move is finished" eventually praetor move finish
   [ ${#far[@]} = 0 ] || check "also in dc2" eventually ssh t1 praetor move finish
 }
