@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Follows every runbook, and the doctor's remedies, in two hand-made datacenters that have moved from Consul.
-# Usage: moved-federation.sh [STORY...], of those at the end of this file. Needs CONSUL_BINARY, PRAETOR_PREVIOUS, weed, dnsmasq,
-# nft, strace and libfaketime.
+# Usage: moved-federation.sh [STORY...], of those at the end of this file, or of_clocks.
+# Needs CONSUL_BINARY, PRAETOR_PREVIOUS, weed, dnsmasq, nft, strace and libfaketime.
 # shellcheck disable=SC2029,SC2033  # ssh is a function here
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/moved-machines.sh"
@@ -145,7 +145,7 @@ stolen_host() { follow runbooks/stolen-host Block Evict Check; }
 
 set_up
 [ $# -gt 0 ] || set -- rotate remedies of_members of_secrets of_authorities of_settings of_registrations of_releases of_quorum \
-  of_lost_data of_new_server of_disks of_memory servers lost_majority lost_disk restore port_53 stolen_host of_clocks
+  of_lost_data of_new_server of_disks of_memory servers lost_majority lost_disk restore port_53 stolen_host
 for story in "$@"; do
   "$story"
   check "after $story, both datacenters work" both_work

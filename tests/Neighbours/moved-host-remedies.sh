@@ -26,7 +26,7 @@ set_all_clocks() {
 token_ending_in() { praetor acl token create -service-identity=db "-expires-ttl=$1" -format=json | jq -er .AccessorID >ending.token; }
 replace_ending_token() { token_for db && praetor acl token delete "-id=$(<ending.token)"; }
 
-# No other story can follow this one, because the clocks stay ahead.
+# This story needs a cluster of its own, because the clocks stay ahead.
 of_clocks() {
   local host
   for host in "${hosts[@]}" "${far[@]}"; do check "$host gets a clock of its own" give_own_clock "$host"; done
