@@ -159,8 +159,11 @@ class SecondDay:
         """The survivor goes on as the runbook says, with the usual paths."""
         cluster = self.cluster
         survivor, *lost = [host for host in cluster.hosts_of("dc1") if host.is_server]
-        for host in (*lost, survivor):
+        for host in lost:
             host.stop()
+        # As `systemctl stop`. If it were killed within 0.5 s of a switch, it would forget its members until one of them calls by chance.
+        survivor.process.terminate()
+        survivor.process.wait()
         cluster.live = [host for host in cluster.live if host not in lost]
         data = Path(f"{survivor.folder}.data")
         try:
