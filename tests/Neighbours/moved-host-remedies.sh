@@ -125,7 +125,7 @@ set_raft_multiplier() {
 }
 
 of_memory() {
-  remedy s1 'of memory are in use' fill_memory 'set_heap s3 1024; write_keys 200 100000'
+  remedy s1 'of memory are in use' fill_memory 'set_heap s3 4096; write_keys 200 100000'
   # The restarts alone would end this finding. No second pause follows, because its length would depend on the machine.
   remedy s1 'the garbage collector paused the server' pause_collector 'set_raft_multiplier 10'
   check "the keys are deleted" praetor kv delete -recurse filler/
