@@ -68,6 +68,8 @@ internal sealed class ServerAgent : IDatacenter
         pools.OnWanMember = _federation.OnWanMember;
         _duties = new ServerDuties(context, server, directory, calls, pools, _federation, callee);
         _changes = new RecentChanges(server, context.Time);
+        // The list's own first read is held with the first writes, and could come after them.
+        _duties.SetUp.Completed += _changes.BeginWith;
         server.StateReleased += _changes.ForgetState;
         server.StateReleased += () => tokens.InState?.ForgetState();
         _leadership = new LeadershipWatch(context, server, directory, pools, _duties.Leader, _changes);

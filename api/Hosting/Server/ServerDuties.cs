@@ -30,7 +30,6 @@ internal sealed class ServerDuties
     private readonly FeatureLevelDuty _levels;
     private readonly HistoryDuty _history;
     private readonly OverdueAgents _overdue;
-    private readonly ServerSetUp _setUp;
 
     /// <summary>Creates the duties; <see cref="Start"/> starts them.</summary>
     public ServerDuties(AgentContext context, ServerRuntime server, ServerDirectory directory, IRpcClient calls, GossipPools pools, ServerFederation federation, ServerRpcHandler callee)
@@ -42,10 +41,10 @@ internal sealed class ServerDuties
         _levels = new FeatureLevelDuty(server, directory, config.NodeId, context.Time, _log);
         _history = new HistoryDuty(server, config.HistoryMaxBytes, context.Time, _log);
         _history.PrecedeWrites(_levels);
-        _setUp = new ServerSetUp(server, context.Time);
+        SetUp = new ServerSetUp(server, context.Time);
         // The servers of a move answer from their copy before any duty runs, and Consul has set everything up.
         if (context.Setup.Move is null)
-            _setUp.Hold();
+            SetUp.Hold();
         Autopilot = new Autopilot(server, pools.LanServers, () => server.Root.Autopilot ?? AutopilotOptions.FirstOf(config),
             name => pools.ForceLeave(name, wanOnly: false, prune: false), context.Time, context.LogOf("agent.server.autopilot"));
         Coordinates = new CoordinateBatches(() => server.Root, server.ProposeAsync, config.DevMode ? s_developmentFlush : s_coordinateFlush, context.Time, _log);
@@ -77,6 +76,9 @@ internal sealed class ServerDuties
         callee.Serve(ServerMethod.Backups, Backups.AnswerAsync);
     }
 
+    /// <summary>Holds the first requests until the duties have set the state up.</summary>
+    public ServerSetUp SetUp { get; }
+
     /// <summary>Evaluates the servers, promotes new ones to voters, and removes dead ones.</summary>
     public Autopilot Autopilot { get; }
 
@@ -93,7 +95,7 @@ internal sealed class ServerDuties
     public LeaderDuties Leader { get; }
 
     /// <summary>Starts the duties. Gossip must be running.</summary>
-    public void Start() => _setUp.Exempt(StartAll);
+    public void Start() => SetUp.Exempt(StartAll);
 
     private void StartAll()
     {
@@ -126,7 +128,7 @@ internal sealed class ServerDuties
                 IsPrimary = config.IsPrimary,
                 InitialTokens = config.Acl.InitialTokens,
                 Bootstrapped = _context.Tokens.Recheck,
-                Finished = _setUp.AddStep(),
+                Finished = SetUp.AddStep(),
             };
             Run("access control", duty.RunAsync);
         }
@@ -135,7 +137,7 @@ internal sealed class ServerDuties
         {
             var entries = new BootstrapDuty(_server, () => _context.Current.Mesh.Entries, _context.Time, _log)
             {
-                Finished = _setUp.AddStep(),
+                Finished = SetUp.AddStep(),
             };
             Run("config entries", entries.RunAsync);
             Run("gateway routes", new BindingDuty(_server, _context.Time, _log).RunAsync);
@@ -143,7 +145,7 @@ internal sealed class ServerDuties
 
         if (config.Mesh.ConnectEnabled)
         {
-            Authority.AddTo(_setUp);
+            Authority.AddTo(SetUp);
             Run("certificate authority", Authority.RunAsync);
         }
 
@@ -151,7 +153,7 @@ internal sealed class ServerDuties
         {
             var ranges = new VirtualRangeDuty(_server, config.Mesh.VirtualRange4, config.Mesh.VirtualRange6, _context.Time, _log)
             {
-                Finished = _setUp.AddStep(),
+                Finished = SetUp.AddStep(),
             };
             Run("virtual addresses", ranges.RunAsync);
         }
@@ -159,7 +161,7 @@ internal sealed class ServerDuties
         if (config.Backups is { IsOfServer: true })
             Run("backups", cancellation => Backups.RunAsync(_directory, _calls, cancellation));
         Run("coordinates", Coordinates.RunAsync);
-        Run("set-up", _setUp.RunAsync);
+        Run("set-up", SetUp.RunAsync);
         _server.StateReplaced += Leader.Trigger;
         Leader.Start();
     }

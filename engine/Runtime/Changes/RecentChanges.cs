@@ -164,6 +164,21 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         }
     }
 
+    /// <summary>Begins to compare with a current state, unless it has begun. Every write after that state will be listed.</summary>
+    public void BeginWith(StateRoot current)
+    {
+        lock (_comparing)
+        {
+            if (_seen is not null)
+                return;
+            Volatile.Write(ref _startedMs, time.GetUtcNow().ToUnixTimeMilliseconds());
+            if (!_hasBegun)
+                _past = PastOf(server, time, current.ClientIndex, DateTime.MaxValue);
+            _hasBegun = true;
+            _seen = current;
+        }
+    }
+
     /// <summary>Lets go of the state that it compares with. It begins again with the next current one, as after a start.</summary>
     public void ForgetState()
     {
@@ -213,13 +228,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         {
             try
             {
-                StateRoot current = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
-                Volatile.Write(ref _startedMs, time.GetUtcNow().ToUnixTimeMilliseconds());
-                if (!_hasBegun)
-                    _past = PastOf(server, time, current.ClientIndex, DateTime.MaxValue);
-                _hasBegun = true;
-                lock (_comparing)
-                    _seen = current;
+                BeginWith(await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false));
             }
             catch (NoLeaderException)
             {

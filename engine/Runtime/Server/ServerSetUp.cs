@@ -1,4 +1,5 @@
 using Praetor.Core.Background;
+using Praetor.Core.State;
 
 namespace Praetor.Runtime.Server;
 
@@ -12,6 +13,9 @@ public sealed class ServerSetUp(ServerRuntime server, TimeProvider time)
     private readonly AsyncLocal<bool> _isDuty = new();
     private readonly List<Task> _steps = [];
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Raised with the state that is set up, before the held requests go on. Not raised if the set-up fails.</summary>
+    public event Action<StateRoot>? Completed;
 
     /// <summary>False for the duties, whose reads and writes do the set-up.</summary>
     internal bool HoldsCaller => !_isDuty.Value;
@@ -55,8 +59,11 @@ public sealed class ServerSetUp(ServerRuntime server, TimeProvider time)
                 await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
                 if (server.IsReadyLeader)
                     await Task.WhenAny(steps, changed).WaitAsync(cancellation).ConfigureAwait(false);
-                if (!changed.IsCompleted)
-                    return;
+                if (changed.IsCompleted)
+                    continue;
+                if (server.LoadedRoot is { } root)
+                    Completed?.Invoke(root);
+                return;
             }
         }
         catch (Exception lost) when (lost is NoLeaderException or ServerStoppedException)

@@ -4,6 +4,7 @@ using Praetor.Core.State.Acl;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Changes;
 using Praetor.Runtime.Server;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;
@@ -59,6 +60,22 @@ public sealed class ServerSetUpTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_held_write_is_among_the_recent_changes()
+    {
+        var changes = new RecentChanges(_server, _time);
+        StartDuty().Completed += changes.BeginWith;
+        ValueTask<CommandResult> write = WriteAsync();
+
+        await RaiseLevelAsync();
+        await write;
+
+        // The list's own start loses the race against the write.
+        changes.BeginWith(_server.Root);
+        changes.Follow(_server.Root);
+        Assert.Equal("k", Assert.Single(changes.After(0)).Change.Name);
+    }
+
+    [Fact]
     public async Task A_set_up_that_does_not_end_holds_requests_once_for_the_hold_time()
     {
         StartDuty();
@@ -88,12 +105,13 @@ public sealed class ServerSetUpTests : IAsyncLifetime
         Assert.Null(_server.Root.Acl.FindSecret("root"));
     }
 
-    private void StartDuty()
+    private ServerSetUp StartDuty()
     {
         var setUp = new ServerSetUp(_server, _time);
         setUp.Hold();
         var duty = new AclDuty(_server, static () => "root", _time, NullLogger.Instance) { Finished = setUp.AddStep() };
         setUp.Exempt(() => _ = Task.WhenAll(duty.RunAsync(_end.Token), setUp.RunAsync(_end.Token)));
+        return setUp;
     }
 
     private ValueTask<CommandResult> RaiseLevelAsync() => _server.ProposeAsLeaderAsync(new SetFeatureLevel(FeatureLevel.Usual).Encode());
