@@ -51,13 +51,13 @@ new_mesh_root() {
 register_checked() {
   secret=$1 at c2 PUT agent/service/register '{\"Name\": \"db\", \"Check\": {\"TTL\": \"1h\", \"Status\": \"passing\"}}'
 }
-is_healthy() { at s1 GET "health/service/$1?passing" | jq -e 'length == 1'; }
+is_passing() { at s1 GET "health/service/$1?passing" | jq -e 'length == 1'; }
 
 fail_without_rights() {
   local token
   token=$(token_for db)
   register_checked "$token"
-  eventually is_healthy db
+  eventually is_passing db
   set_agent_token c2 token_for other
   delete_token "$token"
   at c2 PUT agent/check/fail/service:db

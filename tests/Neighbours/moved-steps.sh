@@ -53,7 +53,7 @@ keep_files() { rm -rf "$1.old" && cp -a "$1/etc/consul.d" "$1.old"; }
 put_back() {
   find "$1/etc/consul.d" -mindepth 1 -delete
   cp -a "$1.old/." "$1/etc/consul.d"
-  ssh "$1" systemctl reload consul
+  reload "$1"
 }
 
 reload_all() {
