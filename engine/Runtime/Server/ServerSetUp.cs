@@ -14,7 +14,7 @@ public sealed class ServerSetUp(ServerRuntime server, TimeProvider time)
     private readonly List<Task> _steps = [];
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Raised with the state that is set up, before the held requests go on. Not raised if the set-up fails.</summary>
+    /// <summary>Raised at most once, with the state that is set up. Held requests go on afterwards, unless the hold timed out.</summary>
     public event Action<StateRoot>? Completed;
 
     /// <summary>False for the duties, whose reads and writes do the set-up.</summary>
