@@ -23,7 +23,24 @@ public sealed class FederationTests
     }
 
     [Fact]
-    public async Task They_get_the_new_gossip_key_into_their_files()
+    public async Task An_eviction_in_the_secondary_leaves_DNS_working_in_the_primary()
+    {
+        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync(datacenters: 2, detectsFailures: true);
+        await cluster.LoseAsync(cluster.Agents[3]);
+        await cluster.UntilAsync("internal/members?dc=dc2", static members => members.Contains("\"Status\":4", StringComparison.Ordinal));
+        cluster.AsksSecondary = true;
+
+        (int code, string printed) = await cluster.DistributeAsync("evict", "c1");
+
+        Assert.True(code == 0, printed);
+        Assert.False(await cluster.AcceptsAsync(cluster.Shared));
+        string far = File.ReadAllText(cluster.PathOf(cluster.Client.Address, HostEdit.TokensFile));
+        Assert.True(await cluster.AcceptsAsync(AgentFile.Get(far, "acl.tokens.default")));
+        await cluster.UntilAllResolveAsync("s1");
+    }
+
+    [Fact]
+    public async Task Agents_of_another_datacenter_get_the_new_gossip_key_into_their_files()
     {
         await using HandMadeCluster cluster = await HandMadeCluster.StartAsync(datacenters: 2);
 

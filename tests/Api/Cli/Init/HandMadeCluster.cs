@@ -28,6 +28,9 @@ internal sealed class HandMadeCluster(bool detectsFailures, bool copiesTokens) :
 
     public HostedAgent Client => Agents[1];
 
+    /// <summary>True if commands ask the server of dc2.</summary>
+    public bool AsksSecondary { get; set; }
+
     public static async Task<HandMadeCluster> StartAsync(int datacenters = 1, bool detectsFailures = false, bool copiesTokens = true)
     {
         var cluster = new HandMadeCluster(detectsFailures, copiesTokens);
@@ -74,12 +77,12 @@ internal sealed class HandMadeCluster(bool detectsFailures, bool copiesTokens) :
         UntilAsync($"internal/members?dc=dc{(Agents.IndexOf(agent) / 2) + 1}",
             members => members.Contains($"{holder}{Api.Hosting.Gossip.UsedSecrets.MarkOf(token)}", StringComparison.Ordinal));
 
-    public async Task UntilAllResolveAsync()
+    public async Task UntilAllResolveAsync(string node = "c1")
     {
         foreach (HostedAgent agent in Agents)
         {
             var address = new IPEndPoint(IPAddress.Parse(agent.Address), 8600);
-            var question = new DnsQuery("c1.node.consul");
+            var question = new DnsQuery($"{node}.node.consul");
             await agent.UntilAsync(async () => (await DnsClient.AskAsync(address, question)).Answers.Count > 0, "DNS");
         }
     }
@@ -87,7 +90,7 @@ internal sealed class HandMadeCluster(bool detectsFailures, bool copiesTokens) :
     public async Task<(int Code, string Printed)> RunAsync(params string[] words)
     {
         var console = new TestConsole { Directory = _top.Path };
-        string[] flags = [$"-http-addr={Server.Address}:8500", $"-token={Management}"];
+        string[] flags = [$"-http-addr={(AsksSecondary ? Agents[2] : Server).Address}:8500", $"-token={Management}"];
         int code = await console.RunAsync([.. words[..2], .. flags, .. words[2..]]);
         return (code, console.Output + console.Error);
     }
@@ -102,9 +105,9 @@ internal sealed class HandMadeCluster(bool detectsFailures, bool copiesTokens) :
             all += printed;
             if (code != ChangeReport.WaitingCode)
                 return (code, all);
-            foreach (HostedAgent agent in Agents.Where(agent => Directory.Exists(PathOf("out", "hosts", agent.Name))))
+            foreach (HostedAgent agent in Agents.Where(agent => Directory.Exists(OutFolderOf(agent))))
             {
-                foreach (string file in Directory.GetFiles(PathOf("out", "hosts", agent.Name)))
+                foreach (string file in Directory.GetFiles(OutFolderOf(agent)))
                     ClusterFiles.Write(PathOf(agent.Address, Path.GetFileName(file)), File.ReadAllText(file));
             }
         }
@@ -123,6 +126,14 @@ internal sealed class HandMadeCluster(bool detectsFailures, bool copiesTokens) :
             await agent.DisposeAsync();
         _top.Dispose();
     }
+
+    /// <summary>A host has its datacenter in the name, unless that is the asked one.</summary>
+    private string OutFolderOf(HostedAgent agent) => PathOf("out", "hosts", (AsksSecondary, agent.Name.Split('.')) switch
+    {
+        (true, [string node]) => $"{node}.dc1",
+        (true, [string node, _]) => node,
+        _ => agent.Name,
+    });
 
     private async Task AddAsync(string datacenter, bool isServer)
     {

@@ -60,6 +60,22 @@ public sealed class HolderTests
     }
 
     [Fact]
+    public async Task A_retired_token_is_not_deleted_while_an_agent_has_it_and_can_get_no_other()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        string own = NewCluster.NewSecret(), header = $"X-Consul-Token: {cluster.Files.Read(ClusterFiles.ManagementToken)}";
+        await cluster.Server.SendAsync("PUT", "/v1/acl/token", $$"""{"SecretID": "{{own}}"}""", header);
+        ClusterFiles.Write(cluster.PathOf($"{cluster.Client.Address}/own.hcl"), $$"""acl { tokens { default = "{{own}}" } }""");
+        await cluster.UntilAsync("/v1/agent/members", members => members.Contains(UsedSecrets.MarkOf(own), StringComparison.Ordinal));
+        cluster.Files.Retire([own]);
+
+        string printed = await cluster.RefusalAsync("init -sync");
+
+        Assert.Contains("c1 would lose its default token, and can be given no other", printed, StringComparison.Ordinal);
+        Assert.True(await cluster.AcceptsAsync(own));
+    }
+
+    [Fact]
     public async Task The_doctor_finds_a_holder_of_a_deleted_token()
     {
         await using HandMadeCluster cluster = await HandMadeCluster.StartAsync();

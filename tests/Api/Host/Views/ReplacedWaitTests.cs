@@ -101,6 +101,22 @@ public sealed class ReplacedWaitTests
         Assert.Equal(403, (await waiting).Status);
     }
 
+    /// <summary>A client agent that starts before its servers begins its watches without any right.</summary>
+    [Fact]
+    public async Task A_list_of_events_that_has_waited_has_those_that_its_token_may_read_by_then()
+    {
+        await using ViewCluster cluster = await ViewCluster.StartAsync();
+        (string token, _, string policy) = await cluster.TokenAsync("");
+        string? index = (await cluster.Server.GetAsync("/v1/event/list")).Header("X-Consul-Index");
+        Task<Reply> waiting = ViewCluster.GetAsync(cluster.Server, $"/v1/event/list?index={index}&wait=5m", token);
+
+        const string Rules = """event_prefix "" { policy = "read" }""";
+        await cluster.PutAsync($"/v1/acl/policy/{policy}", JsonSerializer.Serialize(new { Name = "wide", Rules }));
+        await cluster.PutAsync("/v1/event/fire/deploy", "");
+
+        Assert.Contains("deploy", (await waiting).Body, StringComparison.Ordinal);
+    }
+
     /// <summary>Returns when a query waits at the server.</summary>
     private static async Task<Task<Reply>> BeginWaitAsync(ViewCluster cluster, bool atClient, string target, string token)
     {
