@@ -20,7 +20,7 @@ fail() { echo "$*" >&2; exit 1; }
 
 declare -A binary=()
 declare -A deb_name=([x64]=amd64 [arm64]=arm64) rpm_name=([x64]=x86_64 [arm64]=aarch64) elf_name=([x64]=X86-64 [arm64]=AArch64)
-declare -A needs=([archive]=tar [deb]=dpkg-deb [rpm]=rpmbuild [image]=umoci [tool]=dotnet [windows]=zip)
+declare -A needs=([archive]=tar [deb]=dpkg-deb [rpm]=rpmbuild [image]="umoci jq" [tool]=dotnet [windows]=zip)
 processors=(x64 arm64)
 while [[ ${1:-} == -* ]]; do
   case $1:${2:-} in
@@ -37,7 +37,7 @@ parts=("${@:2}")
 [ ${#parts[@]} -gt 0 ] || parts=(archive deb rpm image windows tool)
 for part in "${parts[@]}"; do
   [ -n "${needs[$part]:-}" ] || usage "Unknown part: $part"
-  command -v "${needs[$part]}" >/dev/null || fail "The part $part needs ${needs[$part]}."
+  for tool in ${needs[$part]}; do command -v "$tool" >/dev/null || fail "The part $part needs $tool."; done
 done
 for tool in dotnet python3; do command -v "$tool" >/dev/null || fail "The notices need $tool."; done
 # A native binary gets the fixes of the runtime only by a new build.
