@@ -1,12 +1,8 @@
 #!/usr/bin/env bash
-# The chart in the cluster of kube-up.sh, in whose network it runs (README.md). Usage: stories.sh [STORY...]
+# The chart in the cluster of kube-up.sh, in whose network it runs (README.md). Usage: stories.sh STORY
 set -euo pipefail
-# Each story is the first process of a namespace, so all that it starts ends with it.
-if [ $$ != 1 ]; then
-  [ $# -gt 0 ] || set -- guide changes sync previous migrate restores outage hosts mesh mesh_changes
-  for story in "$@"; do unshare --pid --fork --kill-child --mount-proc bash "$0" "$story"; done
-  exit
-fi
+# A story is the first process of a namespace, so all that it starts ends with it.
+[ $$ = 1 ] || exec unshare --pid --fork --kill-child --mount-proc bash "$0" "${1:?name a story}"
 here=$(dirname "$(realpath "$0")")
 api=$here/../../api
 # shellcheck source=SCRIPTDIR/../Neighbours/checks.sh

@@ -134,11 +134,8 @@ of_memory() {
 }
 
 run_previous_release() {
-  # A build for the JIT needs its folder, and the agent's user must be able to read that.
-  cp -r "$(dirname "$PRAETOR_PREVIOUS")" previous
-  printf '#!/bin/sh\nexec %s "$@"\n' "$top/previous/${PRAETOR_PREVIOUS##*/}" >previous/start
-  chmod -R a+rX previous
-  chmod a+x previous/start
+  # A copy, because the agent's user must be able to read it.
+  install -D -m 0755 "$PRAETOR_PREVIOUS" previous/start
   ssh "$1" systemctl stop consul
   ssh "$1" mount --bind "$top/previous/start" /usr/bin/praetor
   start "$1"

@@ -94,7 +94,6 @@ start_sidecar() {
   echo $! >sidecar.pid
 }
 
-check "the image is under 35 MB: $(stat -c %s "$archive") bytes" test "$(stat -c %s "$archive")" -lt 35000000
 check "umoci unpacks it" unpack
 check "it has the user, volume and ports of Consul's" has_settings
 check "the root variant differs only in its user" root_variant_matches

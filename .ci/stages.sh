@@ -1,0 +1,96 @@
+# shellcheck shell=bash
+# For scripts that source it: named stages. A failure ends only its stage. Each stage keeps its log, and the end names all failures.
+#
+# A stage that exits with 75 has no verdict: the machine was too busy to judge time (tests/Lab/README.md).
+# PRAETOR_PROOF names the folder of a proof. The logs then go there, and a stage that has passed there does not run again.
+
+NO_VERDICT=75
+# The first lines of a failed test, or a line with which a script or a compiler reports a fault.
+FAULT_LINE='^  Failed |VIOLATION|^FAIL|: error |TOO (MANY|LARGE)|^skipped, but'
+
+# begin_stages FOLDER NAME: the logs go to FOLDER/NAME.
+begin_stages() {
+  logs=${PRAETOR_PROOF:-$1}/$2
+  mkdir -p "$logs"
+  # A file, because stages may run beside each other in subshells.
+  : >"$logs/outcomes"
+  trap 'exit 130' INT
+  trap 'exit 143' TERM
+}
+
+# choose_stages KNOWN GIVEN...: sets the array chosen to the given names, or else to all. KNOWN is a list with spaces.
+choose_stages() {
+  local known=$1 name
+  shift
+  read -ra chosen <<<"${*:-$known}"
+  for name in "${chosen[@]}"; do
+    [[ " $known " == *" $name "* ]] || { echo "Unknown stage: $name. There are: $known" >&2; exit 2; }
+  done
+}
+
+is_chosen() { [[ " ${chosen[*]} " == *" $1 "* ]]; }
+
+# note NAME OUTCOME DETAIL
+note() {
+  printf '%s\t%s\t%s\n' "$@" >>"$logs/outcomes"
+  printf -- '-- %s: %s (%s), %d s in all\n' "$@" $SECONDS
+}
+
+outcome_of() { awk -F '\t' -v name="$1" '$1 == name { print $2 }' "$logs/outcomes"; }
+
+# prepare NAME COMMAND...: a stage that makes what others need, and so runs again when a proof goes on.
+# Do not call it in a condition: there, bash would go on after a failure inside the command.
+prepare() {
+  local name=$1 began=$SECONDS status
+  printf '\n== %s\n' "$name"
+  set +e
+  (set -e; "${@:2}") </dev/null 2>&1 | tee "$logs/$name.log"
+  status=${PIPESTATUS[0]}
+  set -e
+  case $status in
+    0) note "$name" passed "$((SECONDS - began)) s" ;;
+    "$NO_VERDICT") note "$name" "NO VERDICT" "$((SECONDS - began)) s" ;;
+    *) note "$name" FAILED "$((SECONDS - began)) s" ;;
+  esac
+}
+
+has_passed_earlier() { [ -n "${PRAETOR_PROOF:-}" ] && [ -e "$logs/$1.passed" ]; }
+
+# stage NAME COMMAND...
+stage() {
+  if has_passed_earlier "$1"; then
+    note "$1" passed earlier
+    return
+  fi
+  prepare "$@"
+  if [ -n "${PRAETOR_PROOF:-}" ] && [ "$(outcome_of "$1")" = passed ]; then touch "$logs/$1.passed"; fi
+}
+
+has_failures() { cut -f 2 "$logs/outcomes" | grep -vxE 'passed|NO VERDICT' >/dev/null; }
+
+# Logs are long, so the end repeats the lines that tell the fault, or else the last ones.
+show_fault() {
+  local lines
+  lines=$(grep -aE -A3 -m5 --no-group-separator "$FAULT_LINE" "$1") || lines=$(tail -n 8 "$1")
+  printf '\n== from %s\n' "$1"
+  cut -c1-240 <<<"$lines"
+}
+
+# Prints the outcomes. Exits with 1 after a failure, and else with 75 if a stage has no verdict.
+end_stages() {
+  local name outcome detail
+  while IFS=$'\t' read -r name outcome detail; do
+    if [[ $outcome == FAILED || $outcome == "NO VERDICT" ]]; then show_fault "$logs/$name.log"; fi
+  done <"$logs/outcomes"
+  printf '\n== outcomes, after %d s; the logs are in %s\n' $SECONDS "$logs"
+  while IFS=$'\t' read -r name outcome detail; do
+    printf '%-10s  %s (%s)\n' "$outcome" "$name" "$detail"
+  done <"$logs/outcomes"
+  if has_failures; then exit 1; fi
+  if grep -qF "NO VERDICT" "$logs/outcomes"; then exit "$NO_VERDICT"; fi
+}
+
+# For a preparation without which no stage can run.
+end_if_failed() {
+  if has_failures; then end_stages; fi
+}

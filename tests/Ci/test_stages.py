@@ -1,0 +1,66 @@
+"""The stages of .ci/stages.sh, in small scripts."""
+
+import os
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+LIBRARY = Path(__file__).resolve().parents[2] / ".ci" / "stages.sh"
+
+
+class StageTests(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def run_script(self, body, is_proof=False):
+        script = f'set -euo pipefail\nsource "{LIBRARY}"\nbegin_stages "$PWD/logs" script\n{body}\nend_stages\n'
+        environment = os.environ | {"PRAETOR_PROOF": str(self.folder / "proof") if is_proof else ""}
+        return subprocess.run(["bash", "-c", script], cwd=self.folder, env=environment, capture_output=True, text=True)
+
+    def test_a_run_names_all_failures_and_exits_with_1(self):
+        done = self.run_script("stage one false; stage two true; stage three false")
+        self.assertEqual(1, done.returncode)
+        self.assertRegex(done.stdout, r"FAILED +one .*\npassed +two .*\nFAILED +three .*\n$")
+
+    def test_a_run_without_a_failure_exits_with_0(self):
+        self.assertEqual(0, self.run_script("stage one true").returncode)
+
+    def test_a_stage_ends_at_its_first_failing_command(self):
+        done = self.run_script("work() { false; touch reached; }; stage one work")
+        self.assertEqual(1, done.returncode)
+        self.assertFalse((self.folder / "reached").exists())
+
+    def test_a_failure_beside_another_stage_counts(self):
+        self.assertEqual(1, self.run_script("stage one false & stage two true; wait").returncode)
+
+    def test_the_log_of_a_stage_is_kept(self):
+        self.run_script("stage one sh -c 'echo out; echo error >&2; exit 3'")
+        self.assertEqual("out\nerror\n", (self.folder / "logs/script/one.log").read_text())
+
+    def test_the_end_repeats_the_fault_from_a_long_log(self):
+        done = self.run_script("stage one sh -c 'echo \"  Failed The.test\"; seq 100; exit 1'")
+        self.assertIn("one.log\n  Failed The.test\n", done.stdout)
+
+    def test_a_stage_without_a_verdict_neither_passes_nor_fails(self):
+        self.assertEqual(75, self.run_script("stage one sh -c 'exit 75'; stage two true").returncode)
+
+    def test_a_failure_outweighs_a_missing_verdict(self):
+        self.assertEqual(1, self.run_script("stage one sh -c 'exit 75'; stage two false").returncode)
+
+    def test_an_unknown_stage_is_refused_with_the_known_ones(self):
+        done = self.run_script('choose_stages "one two" two three')
+        self.assertEqual((2, "Unknown stage: three. There are: one two\n"), (done.returncode, done.stderr))
+
+    def test_a_proof_goes_on_with_all_that_has_not_passed(self):
+        body = """count() { echo "$1" >>ran; return "$2"; }
+            prepare tools count tools 0; stage good count good 0; stage bad count bad 1; stage busy count busy 75"""
+        self.run_script(body, is_proof=True)
+        (self.folder / "ran").unlink()
+        self.run_script(body, is_proof=True)
+        self.assertEqual(["tools", "bad", "busy"], (self.folder / "ran").read_text().split())
+
+    def test_outside_a_proof_a_stage_that_has_passed_runs_again(self):
+        for _ in range(2):
+            self.run_script("stage one sh -c 'echo one >>ran'")
+        self.assertEqual("one\none\n", (self.folder / "ran").read_text())
