@@ -97,16 +97,12 @@ public static partial class CatalogJson
             json.Null();
         else
             Locality(json, service.Locality);
-        AddedFields(json, service);
         json.MemberIfNotEmpty("PeerName"u8, service.PeerName);
         json.MemberIfNotEmpty("ServiceLease"u8, Lease.Format(service.LeaseMs));
         json.Member("CreateIndex"u8, service.CreateIndex);
         json.Member("ModifyIndex"u8, service.ModifyIndex);
         json.EndObject();
     }
-
-    [Mapping(AddedAs = "Service")]
-    private static partial void AddedFields(GoJsonWriter json, ServiceRecord service);
 
     /// <summary>An instance with its node and checks, as health/service and health/connect show it.</summary>
     public static void CheckServiceNode(GoJsonWriter json, ServiceInstance instance)

@@ -8,10 +8,7 @@ internal sealed class AnswerCode(MappingClass owner, Mapping mapping)
     private readonly string _json = mapping.Stream;
 
     public IEnumerable<string> Write() =>
-    [
-        mapping.TakesNull ? $"{mapping.Value} ??= {owner.Empty(mapping.Record)};" : "",
-        .. mapping.AddedAs is null ? Object(mapping.Members) : mapping.Members.Select(Member),
-    ];
+        [mapping.TakesNull ? $"{mapping.Value} ??= {owner.Empty(mapping.Record)};" : "", .. Object(mapping.Members)];
 
     private IEnumerable<string> Object(List<Member> members) =>
         [$"{_json}.BeginObject();", .. members.Select(Member), $"{_json}.EndObject();"];

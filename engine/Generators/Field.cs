@@ -70,9 +70,6 @@ internal sealed class Field(string property, string name, FieldType type, FieldS
     /// <summary>The first version of the stored form that has it; 0 if all have it.</summary>
     public int Since { get; set; }
 
-    /// <summary>The feature level of a field that is stored apart from the others; 0 for all others.</summary>
-    public int Level { get; set; }
-
     /// <summary>True if the constructor takes it.</summary>
     public bool IsPositional { get; set; }
 

@@ -14,7 +14,6 @@ internal enum Form
     Import,
     Config,
     Selectors,
-    Added,
 }
 
 /// <summary>A method to be written, which takes one record to or from one form.</summary>
@@ -55,9 +54,6 @@ internal sealed class Mapping(Form form, Record record, string owner, string met
 
     /// <summary>True if mappings of other classes may call it.</summary>
     public bool IsShared { get; set; }
-
-    /// <summary>The prefix of the names, if it maps only the added fields into an open object.</summary>
-    public string? AddedAs { get; set; }
 
     public string GoType { get; set; } = record.GoType;
 

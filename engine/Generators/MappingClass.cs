@@ -67,7 +67,6 @@ internal sealed class MappingClass(string owner, Mapping[] declared, MappingPars
         Form.Body => new BodyCode(this, mapping).Read(),
         Form.FileWrite => new FileCode(this, mapping).Write(),
         Form.Selectors => new SelectorCode(this, mapping).Build(),
-        Form.Added => new AddedCode(this, mapping).List(),
         _ => new LookupCode(this, mapping).Read(),
     };
 }

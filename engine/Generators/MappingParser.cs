@@ -75,7 +75,6 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
         mapping.TakesNull = value?.NullableAnnotation == NullableAnnotation.Annotated;
         mapping.Extras =
             [.. method.Parameters.Select(static each => each.Name).Except([stream?.Name, value?.Name, mapping.Given]).OfType<string>()];
-        mapping.AddedAs = RecordParser.Option(options, "AddedAs") as string;
         mapping.GoType = RecordParser.Option(options, "GoType") as string ?? mapping.GoType;
         Dictionary<string, string> hooks = HooksOf(method, !mapping.IsMessage ? (stream?.Type ?? type!).Name
             : encodes ? "FieldWriter" : "FieldReader");
@@ -93,12 +92,7 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
             return (stream is null ? Form.StoredWrite : s_forms[stream.Type.Name], method.ContainingType);
         if (stream is not null)
             return (s_forms[stream.Type.Name], value?.Type ?? method.ReturnType);
-        return method.ReturnType switch
-        {
-            INamedTypeSymbol { Name: "SelectorSchema" } schema => (Form.Selectors, schema.TypeArguments[0]),
-            IArrayTypeSymbol { ElementType: INamedTypeSymbol { Name: "AddedField" } field } => (Form.Added, field.TypeArguments[0]),
-            _ => (Form.Selectors, null),
-        };
+        return (Form.Selectors, method.ReturnType is INamedTypeSymbol { Name: "SelectorSchema" } schema ? schema.TypeArguments[0] : null);
     }
 
     private static string Ref(IParameterSymbol parameter) => parameter.RefKind == RefKind.Ref ? "ref " : "";
@@ -127,7 +121,6 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
 
     private static IEnumerable<Field> FieldsOf(Mapping mapping) => mapping.Form switch
     {
-        _ when mapping.Form == Form.Added || mapping.AddedAs is not null => mapping.Record.Added,
         Form.StoredWrite or Form.StoredRead => mapping.Record.Stored,
         Form.Answer or Form.Body or Form.Import => mapping.Record.Fields,
         Form.Selectors => mapping.Record.Fields.Where(static field => field.Type.Kind is not (Kind.Index or Kind.Opaque)),
@@ -161,7 +154,7 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
 
     private List<Member> Grouped(Mapping mapping, Dictionary<string, string> hooks)
     {
-        bool isStored = mapping.Form is Form.StoredWrite or Form.StoredRead or Form.Added;
+        bool isStored = mapping.Form is Form.StoredWrite or Form.StoredRead;
         if (isStored)
             problems.CheckPositions(mapping.Record);
         else
@@ -170,7 +163,7 @@ internal sealed class MappingParser(RecordParser records, Problems problems)
         foreach (Field field in FieldsOf(mapping))
         {
             string? hook = Take(hooks, field.Property);
-            string[] path = $"{mapping.AddedAs}{field.Name}".Split('.');
+            string[] path = field.Name.Split('.');
             bool isGrouped = path.Length > 1 && hook is null && !isStored;
             if (isGrouped && !members.Exists(each => each.Name == path[0]))
                 members.Add(new Member(path[0], null) { Group = [] });

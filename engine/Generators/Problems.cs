@@ -15,7 +15,6 @@ internal sealed class Problems
     private static readonly DiagnosticDescriptor s_unknownName = Rule(7, "{0} names {1}, which is no member of {2}");
     private static readonly DiagnosticDescriptor s_noForm = Rule(8, "{0} must be a partial method with a record and a known form");
     private static readonly DiagnosticDescriptor s_noVersion = Rule(9, "{0} is stored since version {1}, which its record must have");
-    private static readonly DiagnosticDescriptor s_noLevels = Rule(10, "{0} has a level, but its record stores no added fields");
 
     private readonly HashSet<Record> _checked = [];
 
@@ -51,13 +50,11 @@ internal sealed class Problems
             Add(s_noPosition, field.Location, $"{record.Name}.{field.Property}");
         foreach (Field field in record.Stored.Where(each => each.Since > record.Version))
             Add(s_noVersion, field.Location, $"{record.Name}.{field.Property}", field.Since);
-        foreach (Field field in record.Added.Where(_ => !record.HasAddedFields))
-            Add(s_noLevels, field.Location, $"{record.Name}.{field.Property}");
         Field? previous = null;
         foreach (Field field in record.Numbered)
         {
             int expected = (previous?.Position ?? 0) + 1;
-            bool isOriginal = field.Since <= 1 && field.Level == 0;
+            bool isOriginal = field.Since <= 1;
             if (field.Position < expected)
                 Add(s_samePosition, field.Location, $"{record.Name}.{field.Property}", field.Position, previous!.Property);
             else if (field.Position > expected)

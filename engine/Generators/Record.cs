@@ -23,16 +23,11 @@ internal sealed class Record(string name, string fullName, bool isDocument)
 
     public string GoGroup { get; set; } = "";
 
-    public bool HasAddedFields { get; set; }
-
     /// <summary>The fields that have a position, in its order.</summary>
     public Field[] Numbered => [.. Fields.Where(static each => each.Position > 0).OrderBy(static each => each.Position)];
 
     /// <summary>The fields of the stored form. The indexes stay at its end, so a later field need not take their positions.</summary>
-    public Field[] Stored => [.. Numbered.Where(static each => each.Level == 0).OrderBy(static each => each.Type.Kind == Kind.Index)];
-
-    /// <summary>The fields that are stored apart.</summary>
-    public Field[] Added => [.. Numbered.Where(static each => each.Level > 0)];
+    public Field[] Stored => [.. Numbered.OrderBy(static each => each.Type.Kind == Kind.Index)];
 
     /// <summary>True if it is <c>{}</c> when it sets nothing, which then counts as absent.</summary>
     public bool IsBlock => !Fields.Exists(static each => each.Has(FieldStyle.Shown) || each.Name.Contains('.'));

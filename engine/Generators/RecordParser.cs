@@ -30,7 +30,6 @@ internal sealed class RecordParser
         record = _records[type] = new Record(type.Name, NameOf(type), IsDocument(type));
         AttributeData[] attributes = [.. Attributes(type, "Record")];
         record.Version = Option(attributes, "Version") as byte? ?? 0;
-        record.HasAddedFields = Option(attributes, "HasAddedFields") is true;
         record.GoType = Option(attributes, "GoType") as string ?? type.Name;
         record.GoList = Option(attributes, "GoList") as string;
         record.GoGroup = Option(attributes, "GoGroup") as string ?? "*Config";
@@ -69,7 +68,6 @@ internal sealed class RecordParser
         {
             Position = plain.OfType<int>().FirstOrDefault(),
             Since = Option(attributes, "Since") as byte? ?? 0,
-            Level = Option(attributes, "Level") as int? ?? 0,
             IsPositional = parameter is not null,
             IsRequired = property.IsRequired,
             Alias = Option(attributes, "Alias") as string,

@@ -45,8 +45,7 @@ internal sealed class StoredCode(MappingClass owner, Mapping mapping)
            select each.Field!.Since > 1 ? $"if (version >= {each.Field.Since}) {{ {write} }}" : write,
     ];
 
-    /// <summary>The statement that writes one value.</summary>
-    public string Write(Field field, FieldType type, string to, string value) => type switch
+    private string Write(Field field, FieldType type, string to, string value) => type switch
     {
         (Kind.Text or Kind.Time, _) => $"{to}.{(type.IsOptional ? "Optional" : "")}{type.Kind}({value})",
         (Kind.Opaque, _) => $"{to}.OptionalText({value})",
@@ -67,8 +66,7 @@ internal sealed class StoredCode(MappingClass owner, Mapping mapping)
         _ => owner.Unsupported(mapping, field),
     };
 
-    /// <summary>The expression that reads one value.</summary>
-    public string Read(Field field, FieldType type, string from) => type switch
+    private string Read(Field field, FieldType type, string from) => type switch
     {
         (Kind.Text or Kind.Time, _) => $"{from}.{(type.IsOptional ? "Optional" : "")}{type.Kind}()",
         (Kind.Opaque, _) => $"{from}.OptionalText()",

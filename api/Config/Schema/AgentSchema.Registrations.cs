@@ -1,4 +1,3 @@
-using Praetor.Core.State.Catalog;
 using static Praetor.Api.Config.Schema.ConfigKeys;
 
 namespace Praetor.Api.Config.Schema;
@@ -37,17 +36,7 @@ internal static partial class AgentSchema
         Block("check", check),
         Blocks("checks", check),
         Block("proxy", Proxy()),
-        Block("locality", Strings("region", "zone")),
-        ServiceRecord.AddedFields.Select(static field => new ConfigField(field.Key, TypeOf(field.Type))));
-
-    /// <summary>Returns the type of the key for an added field. The generator allows only these four.</summary>
-    private static ConfigType TypeOf(Type property) => Type.GetTypeCode(property) switch
-    {
-        TypeCode.String => ConfigType.String,
-        TypeCode.Boolean => ConfigType.Bool,
-        TypeCode.Int32 => ConfigType.Int,
-        _ => ConfigType.StringList,
-    };
+        Block("locality", Strings("region", "zone")));
 
     private static ConfigBlock NamedPort() => new(Strings("name"), Ints("port"), Bools("default"));
 

@@ -34,9 +34,6 @@ public sealed class FieldAttribute(string? name = null, FieldStyle style = defau
     /// <summary>The first version of the stored form that has it. A record that leaves it empty is stored in an older version.</summary>
     public byte Since { get; set; }
 
-    /// <summary>The feature level that a value needs. It makes the field an <see cref="AddedField{T}"/>.</summary>
-    public int Level { get; set; }
-
     /// <summary>A member of <c>FieldTypes</c>, if the type of the property does not tell it.</summary>
     public string? Type { get; set; }
 

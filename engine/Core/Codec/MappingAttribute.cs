@@ -19,9 +19,6 @@ public sealed class MappingAttribute : Attribute
     /// <summary>The spellings that a reader takes in place of the usual ones, as <c>Field=one|other</c>.</summary>
     public string? Names { get; set; }
 
-    /// <summary>Maps only the fields with a <see cref="FieldAttribute.Level"/>, into an open object. It is their names' prefix.</summary>
-    public string? AddedAs { get; set; }
-
     /// <summary>In place of <see cref="RecordAttribute.GoType"/>.</summary>
     public string? GoType { get; set; }
 }
@@ -32,9 +29,6 @@ public sealed class RecordAttribute : Attribute
 {
     /// <summary>The newest version of its stored form, which is the first byte. A record inside another has none.</summary>
     public byte Version { get; set; }
-
-    /// <summary>True if its codec stores each <see cref="AddedField{T}"/>. Only then may a field have a level.</summary>
-    public bool HasAddedFields { get; set; }
 
     /// <summary>How the refusal of a body names it after <c>structs.</c>, if not as the class. Empty for <c>struct</c>.</summary>
     public string? GoType { get; set; }

@@ -78,21 +78,6 @@ public sealed class SelectorSchema<T> : ISelectable<T>
         return this;
     }
 
-    /// <summary>Adds all fields of a part of the item, as if they were its own.</summary>
-    internal SelectorSchema<T> Include<TPart>(Func<T, TPart> get, SelectorSchema<TPart> part)
-    {
-        foreach (string name in part._fields.Keys)
-        {
-            _fields.Add(name, (match, depth, out test, out error) =>
-            {
-                test = part.TryBind(match, depth - 1, out Predicate<TPart>? inner, out error) ? item => inner(get(item)) : null;
-                return test is not null;
-            });
-        }
-
-        return this;
-    }
-
     /// <summary>A field of any kind.</summary>
     internal SelectorSchema<T> Add<TValue>(string name, Func<T, TValue> get, ISelectable<TValue> kind)
     {

@@ -12,9 +12,6 @@ namespace Praetor.Tests.Generators;
 public class GeneratorTests
 {
     private const string Stores = "[Mapping] private static partial void Write(FieldWriter to, Item item);";
-    private const string HasAddedFields = "[Record(HasAddedFields = true)]";
-    private const string WithAddedField =
-        "[Field(1)] int A, [Field(2, FieldStyle.Index)] long Index, [Field(3, Level = 10)] string TeamName";
 
     /// <summary>This package of the compiler is older than the SDK's, and has C# 14 only as a preview.</summary>
     private static readonly CSharpParseOptions s_language = new(LanguageVersion.Preview);
@@ -33,7 +30,6 @@ public class GeneratorTests
     [InlineData("[Field(1, FieldStyle.Index)] long A, [Field(2)] int B", Stores,
         "Item.B is stored behind an index, but the indexes end a record")]
     [InlineData("[Field(1, Since = 2)] int A", Stores, "Item.A is stored since version 2, which its record must have")]
-    [InlineData("[Field(1, Level = 10)] int A", Stores, "Item.A has a level, but its record stores no added fields")]
     [InlineData("[Field(1)] System.Guid A", Stores, "The type of Item.A is not supported in the form StoredWrite")]
     [InlineData("[Field(1)] double[] A", Stores, "The type of Item.A is not supported in the form StoredWrite")]
     [InlineData("int A, [Field(\"a\")] int B", "[Mapping] private static partial void Show(GoJsonWriter json, Item item);",
@@ -72,39 +68,6 @@ public class GeneratorTests
             {{Stores}}
             public static string Run() => System.Convert.ToHexString(FieldWriter.ToBytes(to => Write(to, new(1, 7, "{{value}}"))));
             """, "[Record(Version = 2)]"));
-
-    [Fact]
-    public void A_field_with_a_level_leaves_the_stored_form_as_it_was() => Assert.Equal("020E", Run(WithAddedField, $$"""
-        {{Stores}}
-        public static string Run() => System.Convert.ToHexString(FieldWriter.ToBytes(to => Write(to, new(1, 7, "x"))));
-        """, HasAddedFields));
-
-    [Fact]
-    public void A_field_with_a_level_is_listed_with_its_own_reader_and_writer() => Assert.Equal(
-        "3 10 team_name False Item { A = 0, Index = 0, TeamName = x }",
-        Run(WithAddedField, """
-            [Mapping] private static partial AddedField<Item>[] Added();
-            public static string Run()
-            {
-                (AddedField<Item> field, Item empty) = (Added()[0], new Item(0, 0, ""));
-                var from = new FieldReader(FieldWriter.ToBytes(to => field.Write(to, new(1, 7, "x"))));
-                return $"{field.Position} {field.Level} {field.Key} {field.IsSet(empty)} {field.Read(ref from, empty)}";
-            }
-            """, HasAddedFields));
-
-    [Fact]
-    public void A_field_with_a_level_cannot_have_a_type_that_a_configuration_lacks() => Assert.Equal(
-        "The type of Item.A is not supported in the form Added",
-        Assert.Single(Generate("[Field(1, Level = 10)] long A", "[Mapping] private static partial AddedField<Item>[] Added();", out _,
-            HasAddedFields)).GetMessage(CultureInfo.InvariantCulture));
-
-    [Fact]
-    public void An_answer_can_take_the_added_fields_alone_under_a_prefix() => Assert.Equal(
-        """{"ItemTeamName":"x"}""",
-        Run(WithAddedField, """
-            [Mapping(AddedAs = "Item")] private static partial void Show(GoJsonWriter json, Item item);
-            public static string Run() => CompactJson.Of(json => { json.BeginObject(); Show(json, new(1, 7, "x")); json.EndObject(); });
-            """, HasAddedFields));
 
     [Fact]
     public void An_answer_follows_the_order_groups_and_hooks_of_its_mapping() => Assert.Equal(

@@ -20,21 +20,17 @@ public static partial class CatalogCodec
 
     /// <summary>Writes a service instance.</summary>
     public static void Write(FieldWriter writer, ServiceRecord service, bool withIndexes) =>
-        WritePacked(writer, service, AddedServiceFields.Declared.Packed(service, PortCodec.AddressesOf(service)), withIndexes);
+        WritePacked(writer, service, PortCodec.AddressesOf(service), withIndexes);
 
     /// <summary>Reads a service instance.</summary>
     public static ServiceRecord ReadService(ref FieldReader reader, bool withIndexes) =>
-        AddedServiceFields.Declared.Unpacked(PortCodec.Unpacked(ReadPacked(ref reader, withIndexes)));
-
-    /// <summary>True for the tags of the addresses in which a service's named ports and added fields are stored.</summary>
-    internal static bool IsReservedTag(string tag) => PortCodec.IsReserved(tag) || AddedServiceFields.Declared.IsReserved(tag);
+        PortCodec.Unpacked(ReadPacked(ref reader, withIndexes));
 
     /// <summary>Returns the feature level that an encoded service with indexes needs.</summary>
     internal static int LevelOfService(ReadOnlySpan<byte> encoded)
     {
         var reader = new FieldReader(encoded);
-        bool mayNeedOne = PortCodec.MayBeIn(encoded) || AddedServiceFields.MayBeIn(encoded);
-        return mayNeedOne ? ReadService(ref reader, withIndexes: true).NeededLevel() : 0;
+        return PortCodec.MayBeIn(encoded) ? ReadService(ref reader, withIndexes: true).NeededLevel() : 0;
     }
 
     /// <summary>Writes a check.</summary>

@@ -45,8 +45,7 @@ public static partial class CatalogSelectors
         .Object("ServiceWeights", static r => r.Service.Weights, WeightFields())
         .Bool("ServiceEnableTagOverride", static r => r.Service.EnableTagOverride)
         .Object("ServiceConnect", static r => r.Service, s_connect)
-        .Object("ServiceProxy", static r => r.Service.Proxy ?? s_noProxy, ProxyFields())
-        .Include(static r => r.Service, AddedFields());
+        .Object("ServiceProxy", static r => r.Service.Proxy ?? s_noProxy, ProxyFields());
 
     /// <summary>health/node, health/checks, health/state, agent/checks.</summary>
     public static SelectorSchema<CheckRecord> HealthCheck { get; } = CheckFields();
@@ -88,9 +87,6 @@ public static partial class CatalogSelectors
 
     [Mapping(Except = "Node Ports Locality")]
     private static partial SelectorSchema<ServiceRecord> ServiceFields();
-
-    [Mapping(AddedAs = "Service")]
-    private static partial SelectorSchema<ServiceRecord> AddedFields();
 
     [Mapping(Except = "Definition")]
     private static partial SelectorSchema<CheckRecord> CheckFields();

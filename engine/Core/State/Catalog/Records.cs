@@ -114,7 +114,7 @@ public sealed record NodeRecord
 }
 
 /// <summary>A service instance on a node. Immutable.</summary>
-[Record(Version = 1, GoType = "NodeService", HasAddedFields = true), Field(FieldStyle.OneWord)]
+[Record(Version = 1, GoType = "NodeService"), Field(FieldStyle.OneWord)]
 public sealed record ServiceRecord
 {
     /// <summary>Name and id of the service that the servers themselves are. It is never a part of the mesh.</summary>
@@ -262,10 +262,7 @@ public sealed record ServiceRecord
     public bool UsesNamedPorts => Ports is not null || Proxy is { LocalServicePorts: not null } or { NamesUpstreamPorts: true };
 
     /// <summary>Returns the feature level that all servers must support before it is stored; 0 if it needs none.</summary>
-    public int NeededLevel() => Math.Max(UsesNamedPorts ? FeatureLevel.Consul2 : 0, AddedServiceFields.Declared.LevelOf(this));
-
-    /// <summary>The fields that are declared with a level.</summary>
-    public static IReadOnlyList<AddedField<ServiceRecord>> AddedFields => AddedServiceFields.Declared.All;
+    public int NeededLevel() => UsesNamedPorts ? FeatureLevel.Consul2 : 0;
 
     /// <summary>Adds the ports to a stored service, which has its default port in <see cref="Port"/> for older releases.</summary>
     public ServiceRecord WithPorts(ServicePort[]? ports) =>

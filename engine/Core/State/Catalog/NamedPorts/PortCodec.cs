@@ -88,8 +88,7 @@ internal static class PortCodec
         return PortRules.ListError(ports) is null && TextOf(ports) == text && addresses.Remove(tag) ? ports : null;
     }
 
-    /// <summary>Returns a copy of tagged addresses that may be changed.</summary>
-    internal static SortedList<string, ServiceAddress> Copy(IReadOnlyDictionary<string, ServiceAddress>? addresses)
+    private static SortedList<string, ServiceAddress> Copy(IReadOnlyDictionary<string, ServiceAddress>? addresses)
     {
         var copy = new SortedList<string, ServiceAddress>(StringComparer.Ordinal);
         foreach ((string tag, ServiceAddress address) in addresses ?? copy)

@@ -39,7 +39,7 @@ public static class PortRules
             errors.Add("Cannot set both Port and Ports");
         if (service.Ports is not null && (service.Kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(service.Kind)))
             errors.Add($"Ports cannot be set for a {service.Kind}");
-        if (service.TaggedAddresses?.Keys.FirstOrDefault(CatalogCodec.IsReservedTag) is { } tag)
+        if (service.TaggedAddresses?.Keys.FirstOrDefault(PortCodec.IsReserved) is { } tag)
             errors.Add($"the tagged address {GoQuote.Quote(tag)} is reserved");
         if (service.Proxy is { LocalServicePorts: { } local } proxy && LocalError(service.Kind, proxy, local) is { } ofProxy)
             errors.Add(ofProxy);
