@@ -32,10 +32,27 @@ public partial class TreeTests
     [InlineData("api/Praetor.Api.csproj", "Praetor.Core Praetor.Generators Praetor.Runtime Praetor.Storage Praetor.Transport")]
     [InlineData("tests/Engine/Praetor.Engine.Tests.csproj",
         "Praetor.Core Praetor.Generators Praetor.Runtime Praetor.Storage Praetor.Transport")]
-    [InlineData("tests/Api/Praetor.Api.Tests.csproj", "Praetor.Load Praetor.Manual")]
-    [InlineData("tests/Executable/Praetor.Executable.Tests.csproj", "Praetor.Load")]
+    [InlineData("tests/Api/Praetor.Api.Tests.csproj", "Praetor.Load Praetor.Manual Praetor.Tests.Hosted")]
+    [InlineData("tests/Executable/Praetor.Executable.Tests.csproj", "Praetor.Load Praetor.Tests.Hosted")]
     public void Project_references_point_one_way(string project, string expected) =>
         Assert.Equal(expected, string.Join(' ', ProjectReferences(project)));
+
+    /// <summary>Returns the projects that one refers to: by itself, in a file that it imports, or through other projects.</summary>
+    private static IEnumerable<string> ProjectsBehind(string project)
+    {
+        string PathIn(Match match) => Path.GetFullPath(match.Groups[1].Value, Path.GetDirectoryName(project)!);
+
+        IEnumerable<string> files = Import().Matches(File.ReadAllText(project)).Select(PathIn).Append(project);
+        string[] direct = [.. files.SelectMany(static file => Reference().Matches(File.ReadAllText(file))).Select(PathIn)];
+        return direct.Concat(direct.SelectMany(ProjectsBehind));
+    }
+
+    /// <summary>The program takes minutes to compile, and a change of the engine should not wait for it.</summary>
+    [Theory]
+    [InlineData("tests/Engine/Praetor.Engine.Tests.csproj", false)]
+    [InlineData("tests/Executable/Praetor.Executable.Tests.csproj", true)]
+    public void The_tests_of_the_engine_build_without_the_program_and_others_with_it(string project, bool needsProgram) =>
+        Assert.Equal(needsProgram, ProjectsBehind(Repository.PathOf(project)).Contains(Repository.PathOf("api/Praetor.Api.csproj")));
 
     [Fact]
     public void Only_the_check_runners_of_the_runtime_use_sockets()
@@ -108,7 +125,7 @@ public partial class TreeTests
     /// <summary>A test without one of these marks would never run with more than the few seeds of the first tier.</summary>
     [Fact]
     public void Tests_that_take_their_number_of_seeds_from_the_run_are_in_the_second_tier() => Assert.Empty(
-        from path in Sources("tests/Engine", "tests/Api", "tests/Shared")
+        from path in Sources("tests/Engine", "tests/Api", "tests/Shared", "tests/Hosted")
         let text = File.ReadAllText(path)
         where text.Contains("Setting(\"PRAETOR_SIM_SEEDS\"", StringComparison.Ordinal)
         where !text.Contains("\n[Seeded]", StringComparison.Ordinal) && !text.Contains("\n[Slow]", StringComparison.Ordinal)
@@ -186,7 +203,7 @@ public partial class TreeTests
                 string inside = Path.GetRelativePath(Repository.PathOf(folder), Path.GetDirectoryName(path)!).Replace('/', '.');
                 string expected = inside == "." ? root : $"{root}.{inside}";
                 // The tests of a room have one namespace, in whichever project they are.
-                expected = Regex.Replace(expected, @"^Praetor\.Tests\.(Engine|Api|Shared)\b", "Praetor.Tests");
+                expected = Regex.Replace(expected, @"^Praetor\.Tests\.(Engine|Api|Shared|Hosted)\b", "Praetor.Tests");
                 Match stated = Namespace().Match(File.ReadAllText(path));
                 if (stated.Success && stated.Groups[1].Value != expected)
                     wrong.Add($"{path}: {stated.Groups[1].Value}, not {expected}");
@@ -208,6 +225,9 @@ public partial class TreeTests
 
     [GeneratedRegex("<ProjectReference Include=\"([^\"]+)\"")]
     private static partial Regex Reference();
+
+    [GeneratedRegex("<Import Project=\"([^\"]+)\"")]
+    private static partial Regex Import();
 
     [GeneratedRegex(@"^[\w ]*\bpartial (?:(?:class|record|struct|interface) )+(\w+)", RegexOptions.Multiline)]
     private static partial Regex PartialType();
