@@ -16,7 +16,7 @@ namespace Praetor.Tests.Upgrade;
 /// </summary>
 public sealed class PreviousDataTests
 {
-    public static TheoryData<string> Releases => ["86b87079", "6bfef39f", "da08e1a8", "f3b66dab", "5ce09f64"];
+    public static TheoryData<string> Releases => ["86b87079", "6bfef39f", "da08e1a8", "f3b66dab", "5ce09f64", "5495f539"];
 
     [Theory]
     [InlineData("86b87079", "primary")]
@@ -38,6 +38,11 @@ public sealed class PreviousDataTests
     [InlineData("5ce09f64", "young")]
     [InlineData("5ce09f64", "peer")]
     [InlineData("5ce09f64", "moved")]
+    [InlineData("5495f539", "primary")]
+    [InlineData("5495f539", "secondary")]
+    [InlineData("5495f539", "young")]
+    [InlineData("5495f539", "peer")]
+    [InlineData("5495f539", "moved")]
     public async Task A_server_goes_on_with_the_data_directory_of_a_release(string release, string server)
     {
         using var recording = new Recording(release);
@@ -178,6 +183,22 @@ public sealed class PreviousDataTests
         });
 
         Assert.Equal(["meshed-sidecar-proxy"], proxies);
+    }
+
+    /// <summary>No catalog knows these ports. Without the stored ones, iron would get the lower, because it is listed first.</summary>
+    [Theory]
+    [InlineData("services", "zinc-sidecar-proxy", "Port", 21000)]
+    [InlineData("services", "iron-sidecar-proxy", "Port", 21001)]
+    [InlineData("checks", "zinc", "ExposedPort", 21500)]
+    [InlineData("checks", "iron", "ExposedPort", 21501)]
+    public async Task Sidecars_and_exposed_checks_keep_their_ports(string list, string id, string member, int port)
+    {
+        using var recording = new Recording(Recording.Previous);
+        await using HostedAgent agent = await recording.StartAsync("alone");
+
+        JsonElement registered = await agent.JsonAsync($"/v1/agent/{list}");
+
+        Assert.Equal(port, registered.GetProperty(id).GetProperty(member).GetInt32());
     }
 
     private static async Task AssertAnswersAsync(Recording recording, HostedAgent agent, IEnumerable<JsonProperty> answers)

@@ -365,7 +365,29 @@ class Recording:
         until("a scheduled backup", lambda: any((peer.data / "backups").glob("*.snap")))
         until("the setup of a proxy", lambda: any((secondary.data / "proxies").glob("*.json")))
         until("the cluster id of a client agent", Path("client/serf/cluster").exists)
+        self.give_out_ports()
         self.move()
+
+    def give_out_ports(self) -> None:
+        """Stores the ports of sidecars and exposed checks, in another order than a start would give them out.
+
+        The agent has no server, so only its own files know them.
+        """
+        number = len(self.agents) + 1
+        address = f"{NETWORK}.{number}"
+
+        def meshed(name: str) -> dict[str, Any]:
+            sidecar = {"proxy": {"expose": {"checks": True}}, "check": {"ttl": "24h"}}
+            check = {"id": name, "http": f"http://{address}:8500/", "interval": "24h"}
+            return {"name": name, "address": address, "port": 8500, "check": check, "connect": {"sidecar_service": sidecar}}
+
+        agent = Agent(self.program, "alone", number, {"services": [meshed("zinc")]}, {})
+        self.agents.append(agent)
+        until("the port of zinc", lambda: agent.get("agent/checks").get("zinc", {}).get("ExposedPort"))
+        agent.settings["services"].insert(0, meshed("iron"))
+        agent.configure({})
+        agent.put("agent/reload")
+        until("the port of iron", lambda: agent.get("agent/checks").get("iron", {}).get("ExposedPort"))
 
     def move(self) -> None:
         """Feature level 9: a move from Consul, for which the release stands in. That needs three servers, of which two then leave."""

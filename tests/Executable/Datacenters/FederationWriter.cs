@@ -5,8 +5,7 @@ namespace Praetor.Tests.Executable.Datacenters;
 
 /// <summary>Writes what the primary owns through any agent, reads each write back there, and keeps a model of all.</summary>
 /// <param name="random">Draws the writes.</param>
-/// <param name="primary">The shape of the primary.</param>
-internal sealed class FederationWriter(Random random, SiteShape primary)
+internal sealed class FederationWriter(Random random)
 {
     private const string Rules = """key \"secret\" { policy = \"read\" }""";
 
@@ -93,13 +92,8 @@ internal sealed class FederationWriter(Random random, SiteShape primary)
         string first = NextName(), second = NextName();
         await SendAsync(agent, "PUT config", Entry(first));
         JsonNode shown = JsonNode.Parse((await ReadBackAsync(agent, path, $"^200.*\"{first}\""))[4..])!;
-        // The last release takes only the primary's index.
-        if (agent.Site.IsPrimary || (agent.Site.Previous ?? primary.Previous) is null)
-        {
-            Assert.Equal("true", await SendAsync(agent, $"PUT config?cas={shown["ModifyIndex"]}", Entry(second)));
-            await ReadBackAsync(agent, path, $"^200.*\"{second}\"");
-        }
-
+        Assert.Equal("true", await SendAsync(agent, $"PUT config?cas={shown["ModifyIndex"]}", Entry(second)));
+        await ReadBackAsync(agent, path, $"^200.*\"{second}\"");
         if (random.Next(3) == 0)
             await DeleteAsync(agent, path);
     }
@@ -123,11 +117,9 @@ internal sealed class FederationWriter(Random random, SiteShape primary)
     private Task<string> ReadBackAsync(SiteAgent agent, string path, string pattern) =>
         DemandAsync(agent, $"GET {path}", Expected[path] = pattern, Sites.Management);
 
-    /// <summary>Returns the answer, which must match at once. A secondary of the last release may take its time.</summary>
+    /// <summary>Returns the answer, which must match at once.</summary>
     private static async Task<string> DemandAsync(SiteAgent agent, string request, string pattern, string token)
     {
-        if (agent.Site is { IsPrimary: false, Previous: not null })
-            await agent.Process.UntilAsync(request, pattern, token: token);
         string answer = await agent.Process.AskAsync(request, token: token);
         Assert.True(Regex.IsMatch(answer, pattern), $"{agent} does not show its own write: {request} should match {pattern}: {answer}");
         return answer;

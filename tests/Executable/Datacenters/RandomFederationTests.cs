@@ -36,7 +36,7 @@ public sealed class RandomFederationTests(ITestOutputHelper output)
 
         await Task.WhenAll(Enumerable.Range(0, Clients).Select(async client =>
         {
-            var writer = new FederationWriter(new Random(client), federation.Agents[0].Site);
+            var writer = new FederationWriter(new Random(client));
             for (int i = 0; i < 100 / Clients; i++)
                 await writer.CreatePolicyAsync(federation.Agents[^1], $"p-{client}-{i}");
         }));
@@ -85,7 +85,7 @@ public sealed class RandomFederationTests(ITestOutputHelper output)
         SiteShape[] sites = Draw(random);
         output.WriteLine($"seed {seed}: {string.Join(", ", sites.AsEnumerable())}");
         await using var federation = new DrawnFederation(sites, TimeSpan.FromMilliseconds(random.Next(10)));
-        var writer = new FederationWriter(random, sites[0]);
+        var writer = new FederationWriter(random);
         await federation.UntilWholeAsync();
         await WriteAsync(federation.Agents);
         for (int i = 0; i < Faults; i++)
