@@ -23,7 +23,7 @@ metadata:
   labels: {pod: $1}
   annotations:
     $annotations
-spec: {serviceAccountName: $2, ${spec:-} containers: [{name: app, image: "$image:0.5.0", ${app:-args: [sleep, 1d]}}]}
+spec: {serviceAccountName: $2, ${spec:-} containers: [{name: app, image: "$image:0.6.0", ${app:-args: [sleep, 1d]}}]}
 END
 }
 
@@ -69,7 +69,7 @@ add_probed() {
 is_critical() { says other--shop-sidecar-proxy.probed at_server health/state/critical; }
 
 run_job() {
-  kubectl -n shop create job injected "--image=$image:0.5.0" --dry-run=client -o json -- curl -sSf http://api/ |
+  kubectl -n shop create job injected "--image=$image:0.6.0" --dry-run=client -o json -- curl -sSf http://api/ |
     jq '.spec.template |= (.metadata.annotations["consul.hashicorp.com/connect-inject"] = "true" | .spec.serviceAccountName = "web")' |
     kubectl create -f -
   kubectl -n shop wait --for=condition=Complete job injected --timeout=2m
@@ -159,7 +159,7 @@ mesh() {
 add_caller() {
   local loop='while sleep 0.2; do code=$(curl -s -m 10 -o /dev/null -w "%{http_code} %{errormsg}" http://api/)
     echo "$(cut -d " " -f 1 /proc/uptime) $HOSTNAME $code" >>/calls/$0; done'
-  kubectl -n shop create deployment "$1" "--image=$image:0.5.0" "--replicas=$4" --dry-run=client -o json -- tini -- sh -c "$loop" "$1" |
+  kubectl -n shop create deployment "$1" "--image=$image:0.6.0" "--replicas=$4" --dry-run=client -o json -- tini -- sh -c "$loop" "$1" |
     jq --arg account "$2" --arg inject "$3" --arg calls "$work/calls" '.spec.template |=
       (.metadata.annotations["consul.hashicorp.com/connect-inject"] = $inject | .spec.serviceAccountName = $account
         | .spec.volumes = [{name: "calls", hostPath: {path: $calls}}]
