@@ -3,10 +3,10 @@
 import json
 import re
 
-from backends import Backend
-from calls import resolve
+from Lab.backends import Backend
+from Lab.calls import resolve
 from layout import FEDERATION, PLACES, WAYS, extra_way
-from watchers import QUESTIONS, entries_of
+from questions import QUESTIONS, entries_of
 
 
 def members(world):

@@ -9,10 +9,10 @@ import struct
 import threading
 import time
 
-from calls import FAILURES, ROOT, family_of, resolve
+from Lab.calls import FAILURES, ROOT, family_of, resolve
+from Lab.report import spawn
 from layout import WAYS
-from report import spawn
-from watchers import QUESTIONS
+from questions import QUESTIONS
 
 # Types and flags of HTTP/2 frames, and the error code of a reset.
 DATA, HEADERS, RST_STREAM, SETTINGS = 0, 1, 3, 4

@@ -3,18 +3,21 @@
 import collections
 import contextlib
 import random
-import signal
 import tempfile
 import threading
 import time
 from pathlib import Path
 
 import settings
-from backends import Backend
-from calls import FAILURES, insist, secret
-from hosts import run
+from Lab.backends import Backend
+from Lab.calls import FAILURES, secret
+from Lab.disks import full_disk
+from Lab.links import cut
+from Lab.programs import dead, frozen
+from Lab.report import say, spawn
+from Lab.shell import run
+from Lab.waits import insist
 from layout import FEDERATION, SOURCES, extra_way, intentions, meshed
-from report import say, spawn
 
 # How often each deed is drawn.
 FAULTS = {"fill": 1, "kill": 3, "cut": 4, "freeze": 3, "restart": 3}
@@ -54,10 +57,7 @@ class Deeds:
             thread.join()
 
     def targets_of(self, name):
-        if name == "register":
-            # c4 may run the last release, which must proxy no HTTP.
-            return [agent for agent in self.world.clients if agent.name != "c4"]
-        if name in ("sicken", "maintain"):
+        if name in ("register", "sicken", "maintain"):
             return self.world.clients
         return list(self.world.agents.values()) if name in (*FAULTS, "reload") else self.world.federated
 
@@ -79,30 +79,24 @@ class Deeds:
         except FAILURES as error:
             say(f"  {name} {agent.name} failed: {error}")
 
-    @staticmethod
-    def start_again(dice, agent):
-        time.sleep(dice.choice([0, 0, 3, 15]))
-        agent.start()
-        time.sleep(dice.choice([0.5, 2]))
-
     def do_restart(self, dice, agent):
         agent.stop()
-        self.start_again(dice, agent)
+        self.do_kill(dice, agent)
 
     def do_kill(self, dice, agent):
-        agent.kill()
-        self.start_again(dice, agent)
+        with dead(agent):
+            time.sleep(dice.choice([0, 0, 3, 15]))
+        time.sleep(dice.choice([0.5, 2]))
 
     def do_freeze(self, dice, agent):
-        agent.process.send_signal(signal.SIGSTOP)
-        time.sleep(dice.choice([1, 3, 8, 20]))
-        agent.process.send_signal(signal.SIGCONT)
+        with frozen(agent):
+            time.sleep(dice.choice([1, 3, 8, 20]))
 
     def do_cut(self, dice, agent):
         others = self.world.hosts_without([agent])
-        hooks = dice.choice([["input", "output"], ["input"], ["output"]])
+        directions = dice.choice([["input", "output"], ["input"], ["output"]])
         verdict = dice.choice(["drop", "drop", "meta l4proto tcp reject with tcp reset"])
-        with agent.host.cut(dice.choice([others, others, dice.sample(others, 2)]), hooks, verdict):
+        with cut(agent.host, dice.choice([others, others, dice.sample(others, 2)]), directions, verdict):
             time.sleep(dice.choice([2, 6, 15, 30]))
 
     def do_fill(self, dice, agent):
@@ -110,7 +104,7 @@ class Deeds:
         # An agent that is still starting may refuse a full disk, so it is spared.
         agent.get("agent/self")
         agent.may_stop_for_space = agent.is_server
-        with agent.host.full_disk():
+        with full_disk(agent.host):
             with contextlib.suppress(*FAILURES):
                 if agent.is_server:
                     # The log has reserved a segment of 16 MiB, and needs space only for the next one.

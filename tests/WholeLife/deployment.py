@@ -3,29 +3,31 @@
 import socket
 
 import settings
-from backends import Backend
-from calls import FAILURES, Refused, exchange, insist, secret, with_port
-from hosts import Host, run
+from Lab.backends import Backend
+from Lab.calls import FAILURES, Refused, exchange, secret, with_port
+from Lab.hosts import Host
+from Lab.programs import Agent, Program
+from Lab.report import Broken
+from Lab.shell import run
+from Lab.waits import insist
+from Lab.watchers import Watcher
 from layout import DATACENTERS, ENTRIES, FEDERATION, PEER_ENTRIES, POLICIES, SOURCES, intentions
-from programs import Agent, Program
-from report import Broken
-from watchers import QUESTIONS, Watcher
+from questions import QUESTIONS
 
 
 class Deployment:
-    def __init__(self, binary, previous, shapes):
+    def __init__(self, binary, hosts):
         self.binary = binary
-        self.has_previous = any(shape.is_previous for shape in shapes.values())
+        self.has_previous = any(drawn.release.is_previous for drawn in hosts.values())
         self.agents = {}
-        for number, (name, shape) in enumerate(shapes.items(), 11):
-            release = previous if shape.is_previous else binary
-            self.agents[name] = Agent(release, Host(name, number, shape), DATACENTERS[name], is_server=not name.startswith("c"))
+        for number, (name, drawn) in enumerate(hosts.items(), 11):
+            host = Host(name, number, drawn.shape, drawn.release)
+            self.agents[name] = Agent(host, DATACENTERS[name], is_server=not name.startswith("c"))
         self.servers = [agent for agent in self.agents.values() if agent.is_server]
         self.clients = [agent for agent in self.agents.values() if not agent.is_server]
         self.federated = [agent for agent in self.agents.values() if agent.datacenter in FEDERATION]
         self.programs = []
         self.watchers = {}
-        self.watch_generation = 0
         # The datacenters in which a restore was tried since the last rest.
         self.restored = set()
 
@@ -46,22 +48,22 @@ class Deployment:
         self.launch(self.agents["t1"], *self.clients)
         beside = self.agents["c2"]
         insist(lambda: beside.call("GET", "agent/service/batch-5-sidecar-proxy", token=secret("services")))
-        command = [self.binary, "connect", "proxy", "-sidecar-for=batch-5", f"-token={secret('services')}"]
-        self.launch(Program("proxy", beside.host, command))
+        arguments = ["connect", "proxy", "-sidecar-for=batch-5", f"-token={secret('services')}"]
+        self.launch(Program("proxy", beside.host, arguments))
         for agent in (*self.clients, self.agents["s2"]):
             for name, question in QUESTIONS.items():
-                self.watchers[agent.name, name] = Watcher(agent, question)
+                self.watchers[agent.name, name] = Watcher(agent, question.path, question.digest)
 
     def write_files(self):
         run(self.binary, "tls", "ca", "create")
         for datacenter in set(DATACENTERS.values()):
             run(self.binary, "tls", "cert", "create", "-server", f"-dc={datacenter}", "-additional-dnsname=server.dc1.consul")
         for agent in self.agents.values():
-            (agent.host.disk / "backups").mkdir(mode=0o700)
+            (agent.host.disk.path / "backups").mkdir(mode=0o700)
             agent.configure("agent", settings.fixed(agent, self.servers))
         for agent in self.clients:
             agent.configure("edited", settings.edited(agent, 0))
-            agent.configure("watches", settings.watches(agent, self.watch_generation))
+            agent.configure("watches", settings.watches(agent))
 
     def launch(self, *programs):
         for program in programs:
@@ -74,22 +76,13 @@ class Deployment:
             if program.deaths >= 3:
                 raise Broken(f"{program.name} keeps dying")
 
-    def restart_watches(self):
-        self.watch_generation += 1
-        for agent in self.clients:
-            agent.configure("watches", settings.watches(agent, self.watch_generation))
-            insist(agent.put, "agent/reload")
-        for watcher in self.watchers.values():
-            watcher.restart()
-
     def posted(self, agent, name):
         """What the handler of a configured watch has received last."""
-        return Backend.posted.get(settings.watch_path(agent, name, self.watch_generation))
+        return Backend.posted.get(settings.watch_path(agent, name))
 
     def judge_logs(self):
         for program in self.programs:
-            if not program.host.shape.is_previous:
-                program.judge_log(self.has_previous)
+            program.judge_log()
 
     def agents_of(self, datacenter):
         return [agent for agent in self.agents.values() if agent.datacenter == datacenter]

@@ -2,8 +2,8 @@
 
 from collections import namedtuple
 
-from backends import ECHO_PORT, WEB_PORT
-from calls import with_port
+from Lab.backends import ECHO_PORT, WEB_PORT
+from Lab.calls import with_port
 
 # dc1 is the primary, dc2 its secondary, and east a peer of dc1. The names of client agents begin with c.
 DATACENTERS = {"s1": "dc1", "s2": "dc1", "s3": "dc1", "t1": "dc2", "p1": "east", "c1": "dc1", "c2": "dc1", "c3": "dc2", "c4": "dc1"}

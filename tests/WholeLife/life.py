@@ -2,43 +2,40 @@
 
 import itertools
 import random
-import traceback
 
-from backends import start_backends
-from calls import FAILURES
 from clients import Clients
 from deeds import Deeds
 from deployment import Deployment
-from hosts import create_hub
+from Lab.backends import start_backends
+from Lab.report import age_seconds, guard, say, spawn, violations
+from Lab.shapes import draw
+from layout import DATACENTERS
 from losses import play_losses
 from off_loopback import OffLoopback
 from outages import outage, silence_a_callee
-from report import Broken, age_seconds, say, spawn, violation, violations
 from rest import Rest
 from stock import Stock
 from usage import demand_idle
 
 
-def live(options, shapes):
-    """Returns true if there was no violation."""
-    create_hub()
+def draw_hosts(options):
+    """Returns the hosts of the seed, and prints them."""
+    hosts = draw(options.seed, DATACENTERS, options.praetor, options.previous)
+    for name, (shape, release) in hosts.items():
+        print(f"{name}: {shape}{', the last release' if release.is_previous else ''}", flush=True)
+    return hosts
+
+
+def live(options):
     start_backends()
     if options.losses:
-        spawn(play_losses, options.praetor, options.seed).join()
-        return not violations
-    world = Deployment(options.praetor, options.previous, shapes)
+        play_losses(options.praetor, options.seed)
+        return
+    world = Deployment(options.praetor, draw_hosts(options))
     trials = [spawn(OffLoopback(options.praetor, version).play) for version in (4, 6)]
     if options.minutes > 0:
         trials.append(spawn(play_losses, options.praetor, options.seed))
-    try:
-        world.start()
-        play_rounds(world, options)
-        for stopping in [spawn(program.stop) for program in world.programs]:
-            stopping.join()
-    except Broken as reason:
-        violation(str(reason))
-    except FAILURES:
-        violation(traceback.format_exc())
+    guard(play_deployment, world, options)
     for trial in trials:
         trial.join()
     for program in world.programs:
@@ -46,9 +43,14 @@ def live(options, shapes):
     world.judge_logs()
     if violations:
         for agent in world.agents.values():
-            agent.host.keep_disk()
-    say(f"seed {options.seed}: {len(violations)} violations")
-    return not violations
+            agent.host.disk.keep()
+
+
+def play_deployment(world, options):
+    world.start()
+    play_rounds(world, options)
+    for stopping in [spawn(program.stop) for program in world.programs]:
+        stopping.join()
 
 
 def play_rounds(world, options):

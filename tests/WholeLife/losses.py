@@ -4,8 +4,11 @@ import contextlib
 import threading
 import time
 
-from calls import insist, until
-from report import say, spawn, violation
+from Lab.calls import Refused
+from Lab.links import cut
+from Lab.programs import dead
+from Lab.report import say, spawn, violation
+from Lab.waits import demand_within, insist, until
 from site_backends import PROTOCOLS
 from sites import Sites
 
@@ -52,20 +55,28 @@ def await_home(sites):
         await_sites(sites, place, place)
 
 
+def instance_in_use(sites):
+    site = sites.answers("web", "dc2")[PROTOCOLS.index("grpc")]
+    if not site.startswith("dc2"):
+        raise Refused("no instance of dc2 has answered")
+    return site
+
+
 def drain_an_instance(sites):
     """Its connections through the gateways are pooled, and only their age ends them."""
-    drained = sites.answers("web", "dc2")[PROTOCOLS.index("grpc")]
+    drained = insist(instance_in_use, sites)
     paths = [f"agent/service/maintenance/{drained}-{protocol}?enable=" for protocol in PROTOCOLS]
     for path in paths:
-        sites.agents["b1"].put(path + "true")
-    begun = last = time.monotonic()
+        insist(sites.agents["b1"].put, path + "true")
+    begun = time.monotonic()
+    last = begun
     while time.monotonic() - begun < DRAIN_SECONDS + 3:
         if drained in sites.answers("web", "dc2"):
             last = time.monotonic()
         time.sleep(0.5)
-    report("calls have left an instance in maintenance", last - begun, DRAIN_SECONDS)
+    demand_within(DRAIN_SECONDS, "losses: calls have left an instance in maintenance", begun, last)
     for path in paths:
-        sites.agents["b1"].put(path + "false")
+        insist(sites.agents["b1"].put, path + "false")
 
 
 def lose_both(sites, manner):
@@ -73,16 +84,15 @@ def lose_both(sites, manner):
     with contextlib.ExitStack() as healing:
         for agent in lost:
             if manner == "dead":
-                agent.kill()
-                healing.callback(agent.start)
+                healing.enter_context(dead(agent))
             else:
-                healing.enter_context(agent.host.cut([each.host for each in sites.agents.values() if each.datacenter == "dc1"]))
+                healing.enter_context(cut(agent.host, [each.host for each in sites.agents.values() if each.datacenter == "dc1"]))
         begun = time.monotonic()
         peer = spawn(lambda: report(f"east is {manner}, and its calls have failed over", await_sites(sites, "east", "dc1") - begun))
         until("the WAN pool calls dc2 failed", lambda: not is_alive(sites, "b1.dc2"))
         noticed = time.monotonic()
         report(f"dc2 is {manner}, and the WAN pool has noticed", noticed - begun)
-        report("its calls have then failed over", await_sites(sites, "dc2", "dc1") - noticed, FAILOVER_SECONDS)
+        demand_within(FAILOVER_SECONDS, "losses: its calls have then failed over", noticed, await_sites(sites, "dc2", "dc1"))
         peer.join()
     healed = time.monotonic()
     await_home(sites)
@@ -91,8 +101,11 @@ def lose_both(sites, manner):
 
 def maintain_a_gateway(sites):
     """Only gateways reach the other datacenter. The news that the gateway of dc1 is back must pass the one that has called it critical."""
-    a1, ag, b1, bg = (sites.agents[name] for name in ("a1", "ag", "b1", "bg"))
-    with a1.host.cut([b1.host, bg.host], verdict="reject"), b1.host.cut([a1.host, ag.host], verdict="reject"):
+    a1 = sites.agents["a1"]
+    ag = sites.agents["ag"]
+    b1 = sites.agents["b1"]
+    bg = sites.agents["bg"]
+    with cut(a1.host, [b1.host, bg.host], verdict="reject"), cut(b1.host, [a1.host, ag.host], verdict="reject"):
         insist(b1.get, "catalog/nodes?dc=dc1")
         ag.put("agent/service/maintenance/gate?enable=true")
         until("dc2 knows of the maintenance", lambda: is_critical(b1))
@@ -114,7 +127,5 @@ def is_critical(server):
     return any(check["Status"] == "critical" for gateway in gateways for check in gateway["Checks"])
 
 
-def report(what, seconds, limit=None):
+def report(what, seconds):
     say(f"losses: {what} after {seconds:.0f} s")
-    if limit is not None and seconds > limit:
-        violation(f"{what} only after {seconds:.0f} s, and not within {limit} s")

@@ -2,16 +2,17 @@
 
 import json
 import socket
-import subprocess
 from pathlib import Path
 
-from backends import WEB_PORT
-from calls import exchange, family_of, insist, until, with_port
-from hosts import Host, run
+from Lab.backends import WEB_PORT
+from Lab.calls import exchange, family_of, with_port
+from Lab.hosts import Host
+from Lab.programs import Agent
+from Lab.report import say, violation
+from Lab.shapes import GIB, Release, Shape
+from Lab.shell import run
+from Lab.waits import insist, until
 from layout import Way, meshed
-from programs import Agent
-from report import say, violation
-from shapes import GIB, Shape
 
 UDP_PORT = 9002
 FIRST_EXPOSED_PORT = 21500
@@ -23,9 +24,9 @@ class OffLoopback:
     def __init__(self, binary, ip_version):
         shape = Shape(GIB, 2, ip_version)
         self.binary = binary
-        self.own = Host(f"own{ip_version}", 20 + ip_version, shape)
-        self.other = Host(f"other{ip_version}", 21 + ip_version, shape)
-        self.agent = Agent(binary, self.own, "dc1", is_server=True)
+        self.own = Host(f"own{ip_version}", 20 + ip_version, shape, Release(binary))
+        self.other = Host(f"other{ip_version}", 21 + ip_version, shape, Release(binary))
+        self.agent = Agent(self.own, "dc1", is_server=True)
 
     def play(self):
         self.agent.environment |= {"HTTP_PROXY": with_port(self.own.hub, WEB_PORT), "NO_PROXY": f"{self.own.address},{self.own.hub}"}
@@ -40,10 +41,10 @@ class OffLoopback:
         say(f"tried {len(names)} branches off loopback with IPv{self.own.shape.ip_version}")
 
     def settings(self, **more):
-        return {"server": True, "data_dir": f"{self.own.disk}/data", "bind_addr": self.own.address, "client_addr": "::"} | more
+        return {"server": True, "data_dir": f"{self.own.disk.path}/data", "bind_addr": self.own.address, "client_addr": "::"} | more
 
     def command(self, host, *arguments):
-        return subprocess.run([*host.inside, self.binary, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
+        return host.output_of(self.binary, *arguments)
 
     def validate(self, host, **more):
         file = Path(host.name, "validated.json")
@@ -115,9 +116,9 @@ class OffLoopback:
         folder = Path(self.other.name, "init")
         run(self.binary, "init", f"-servers={self.own.address}", f"-dir={folder}")
         lines = [line for file in folder.glob("client*/*.hcl") for line in file.read_text().splitlines() if line.startswith("bind_addr")]
-        client = Agent(self.binary, self.other, "dc1", is_server=False)
+        client = Agent(self.other, "dc1", is_server=False)
         Path(client.name, "conf", "bind.hcl").write_text(lines[0])
-        client.configure("agent", {"data_dir": f"{self.other.disk}/data", "client_addr": "::", "leave_on_terminate": False})
+        client.configure("agent", {"data_dir": f"{self.other.disk.path}/data", "client_addr": "::", "leave_on_terminate": False})
         client.start()
         expect(self.other.address, insist(client.get, "agent/self")["Member"]["Addr"])
         client.stop()

@@ -1,14 +1,16 @@
 """Long faults, in which whole hosts are lost."""
 
 import contextlib
-import signal
 import socket
 import time
 
-from backends import Echo
-from calls import PATIENCE_SECONDS, Refused, insist, until
+from Lab.backends import Echo
+from Lab.calls import Refused
+from Lab.links import cut
+from Lab.programs import dead, frozen
+from Lab.report import say, spawn
+from Lab.waits import PATIENCE_SECONDS, insist, overdue, until
 from layout import WAYS
-from report import say, spawn, violation
 
 # Proxies give up a silent machine after 25 s.
 OUTAGE_SECONDS = 30
@@ -24,12 +26,13 @@ def silence_a_callee(world):
     for call in [spawn(world.mesh_call, way, "/slow") for way in ways if way.destination == "api" for _ in range(12)]:
         call.join()
     sessions = {name: insist(open_session, world, to_db, name) for name in (b"idle", b"busy")}
-    with lost.host.cut(world.hosts_without([lost])):
+    with cut(lost.host, world.hosts_without([lost])):
+        begun = time.monotonic()
         sessions[b"busy"].sendall(b"never acknowledged")
         time.sleep(OUTAGE_SECONDS)
         for name, session in sessions.items():
             if not has_ended(session):
-                violation(f"the {name.decode()} session to a silent host stays open")
+                overdue(begun, f"the {name.decode()} session to a silent host stays open")
         until("the proxy of db ends the sessions of silent callers", lambda: not sessions.keys() & set(Echo.greetings))
     world.revive()
 
@@ -64,12 +67,10 @@ def outage(world, dice):
     with contextlib.ExitStack() as healing:
         for agent in lost:
             if manner == "dead":
-                agent.kill()
-                healing.callback(agent.start)
+                healing.enter_context(dead(agent))
             elif manner == "frozen":
-                agent.process.send_signal(signal.SIGSTOP)
-                healing.callback(agent.process.send_signal, signal.SIGCONT)
+                healing.enter_context(frozen(agent))
             else:
-                healing.enter_context(agent.host.cut(world.hosts_without(lost)))
+                healing.enter_context(cut(agent.host, world.hosts_without(lost)))
         time.sleep(OUTAGE_SECONDS)
         yield [program for program in world.programs if manner == "cut off" or program not in lost]

@@ -6,10 +6,11 @@ import time
 from functools import partial
 
 import agreement
-from backends import Backend
-from calls import FAILURES, PATIENCE_SECONDS, insist, until
+from Lab.backends import Backend
+from Lab.calls import FAILURES
+from Lab.report import Abandoned, say
+from Lab.waits import PATIENCE_SECONDS, has_run_out, insist, overdue, until
 from layout import FEDERATION, SOURCES, intentions
-from report import Broken, say, violation
 
 
 class Rest:
@@ -34,9 +35,6 @@ class Rest:
         for compare in (agreement.members, agreement.catalog, agreement.replicas, agreement.peering):
             waits.append(self.await_agreement(partial(compare, self.world)))
         waits.append(self.await_agreement(self.stock.differences))
-        # A restore lowers indexes. In the last release, a watcher that was between two queries then waits with its old one.
-        if self.world.restored:
-            self.world.restart_watches()
         for compare in (agreement.dns, agreement.mesh, agreement.answers, agreement.doctor):
             waits.append(self.await_agreement(partial(compare, self.world)))
         seconds, difference = max(waits)
@@ -48,10 +46,10 @@ class Rest:
         begun = time.monotonic()
         last = ""
         while differences := self.differences_of(compare):
-            if time.monotonic() - begun > PATIENCE_SECONDS:
-                for difference in differences[:12]:
-                    violation(difference[:600])
-                raise Broken(f"no rest after {PATIENCE_SECONDS} s")
+            if has_run_out(begun):
+                lines = [difference[:600] for difference in differences[:12]]
+                overdue(begun, "\n    ".join([f"no rest after {PATIENCE_SECONDS} s", *lines]))
+                raise Abandoned
             last = differences[0]
             time.sleep(2)
         return time.monotonic() - begun, last
@@ -77,7 +75,7 @@ class Rest:
             insist(primary.put, "config", intentions(destination, opposite))
 
     def demand_event(self):
-        """Fires until each watch has run. In the last release, one that asked before its token was resolved loses an event."""
+        """Fires until each watch has run, because gossip does not promise to deliver an event."""
         text = str(time.time()).encode()
         payload = base64.b64encode(text).decode()
 

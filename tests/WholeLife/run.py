@@ -3,19 +3,13 @@
 
 import argparse
 import os
-import shutil
-import signal
-import subprocess
 import sys
-import tempfile
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from deeds import WEIGHTS
-from layout import DATACENTERS
-from life import live
-from shapes import draw
-
-# All processes, links and mounts of a life end with its driver.
-ISOLATED = "setpriv --pdeathsig KILL unshare --net --pid --fork --kill-child --mount-proc".split()
+from Lab.isolation import play
+from life import draw_hosts, live
 
 
 def parse_options():
@@ -29,30 +23,15 @@ def parse_options():
                         help="the program of the last release; the default is PRAETOR_PREVIOUS")
     parser.add_argument("--losses", action="store_true", help="only lose a datacenter and a peer, as a life with --minutes does, too")
     parser.add_argument("--shapes", action="store_true", help="only print the hosts of the seed")
-    parser.add_argument("--inside", help=argparse.SUPPRESS)
     return parser.parse_args()
 
 
 def main():
     options = parse_options()
-    shapes = draw(options.seed, DATACENTERS, has_previous=options.previous is not None)
-    if options.inside:
-        os.chdir(options.inside)
-        # Daemon threads still run, and an orderly exit of Python may abort under them.
-        os._exit(0 if live(options, shapes) else 1)
-    for name, shape in shapes.items():
-        print(f"{name}: {shape}")
     if options.shapes:
+        draw_hosts(options)
         return 0
-    folder = tempfile.mkdtemp(prefix=f"whole-life-{options.seed}-")
-    print(f"process {os.getpid()}, logs in {folder}", flush=True)
-    signal.signal(signal.SIGINT, signal.SIG_DFL)
-    # The agents must not see the caller's proxies, tokens or addresses.
-    environment = {name: value for name, value in os.environ.items() if name in ("PATH", "DOTNET_ROOT", "PRAETOR_PREVIOUS")}
-    code = subprocess.run([*ISOLATED, sys.executable, "-B", *sys.argv, f"--inside={folder}"], env=environment).returncode
-    if code == 0:
-        shutil.rmtree(folder)
-    return code
+    return play(f"whole-life-{options.seed}", live, options)
 
 
 if __name__ == "__main__":

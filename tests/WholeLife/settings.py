@@ -2,10 +2,10 @@
 
 import base64
 
-from backends import WEB_PORT
-from calls import ROOT, secret, with_port
+from Lab.backends import WEB_PORT
+from Lab.calls import ROOT, secret, with_port
 from layout import FEDERATION, services_on
-from watchers import QUESTIONS
+from questions import QUESTIONS
 
 
 def fixed(agent, servers):
@@ -15,12 +15,12 @@ def fixed(agent, servers):
     own_servers = [with_port(server.address, 8301) for server in servers if server.datacenter == agent.datacenter]
     tls = {"ca_file": "consul-agent-ca.pem", "verify_outgoing": True}
     tokens = {"agent": secret("agent"), "dns": secret("reader"), "config_file_service_registration": secret("services")}
-    audit = {"type": "file", "format": "json", "path": f"{host.disk}/audit.json", "rotate_bytes": 300_000, "rotate_max_files": 2}
+    audit = {"type": "file", "format": "json", "path": f"{host.disk.path}/audit.json", "rotate_bytes": 300_000, "rotate_max_files": 2}
     settings = {
         "node_name": agent.name,
         "datacenter": agent.datacenter,
         "primary_datacenter": primary,
-        "data_dir": f"{host.disk}/data",
+        "data_dir": f"{host.disk.path}/data",
         "bind_addr": "::" if host.shape.is_dual_stack else agent.address,
         "advertise_addr": agent.address,
         "client_addr": "0.0.0.0" if host.shape.ip_version == 4 else "::",
@@ -49,7 +49,7 @@ def fixed(agent, servers):
         "raft_snapshot_threshold": 300,
         "raft_trailing_logs": 100,
         "raft_snapshot_interval": "10s",
-        "snapshot_agent": {"snapshot": {"interval": "30s", "retain": 2}, "local_storage": {"path": f"{host.disk}/backups"}},
+        "snapshot_agent": {"snapshot": {"interval": "30s", "retain": 2}, "local_storage": {"path": f"{host.disk.path}/backups"}},
     }
 
 
@@ -67,15 +67,15 @@ def edited(agent, edition):
     return {"node_meta": {"edition": str(edition)}, "services": services}
 
 
-def watch_path(agent, name, generation):
-    return f"/watch/{agent.name}/{name}/{generation}"
+def watch_path(agent, name):
+    return f"/watch/{agent.name}/{name}"
 
 
-def watches(agent, generation):
-    """A reload with a new generation starts all watches again. The timeout of a handler outlasts a frozen agent."""
+def watches(agent):
+    """The timeout of a handler outlasts a frozen agent."""
     kinds = {name: question.watch for name, question in QUESTIONS.items() if question.watch}
     kinds["event"] = {"type": "event", "name": "deploy"}
     handler = f"http://{with_port(agent.host.hub, WEB_PORT)}"
     return {"watches": [{**kind, "token": secret("reader"), "handler_type": "http",
-                         "http_handler_config": {"path": handler + watch_path(agent, name, generation), "timeout": "5m"}}
+                         "http_handler_config": {"path": handler + watch_path(agent, name), "timeout": "5m"}}
                         for name, kind in kinds.items()]}

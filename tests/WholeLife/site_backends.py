@@ -5,9 +5,9 @@ import socketserver
 import struct
 import subprocess
 
-from backends import Backend, QuietServer
-from calls import FAILURES, exchange, with_port
-from report import spawn
+from Lab.backends import Backend, QuietServer
+from Lab.calls import FAILURES, exchange, with_port
+from Lab.report import spawn
 
 PROTOCOLS = ("http", "grpc", "tcp")
 DATA, HEADERS, SETTINGS, PING = 0, 1, 4, 6

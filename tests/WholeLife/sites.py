@@ -2,11 +2,13 @@
 
 from pathlib import Path
 
-from calls import ROOT, insist, until, with_port
 from deployment import establish_peering
-from hosts import Host, run
-from programs import Agent
-from shapes import GIB, Shape
+from Lab.calls import ROOT, with_port
+from Lab.hosts import Host
+from Lab.programs import Agent
+from Lab.shapes import GIB, Release, Shape
+from Lab.shell import run
+from Lab.waits import insist, until
 from site_backends import PROTOCOLS, site_of, start_site
 
 GATEWAY_MODES = ("none", "local", "remote")
@@ -25,7 +27,7 @@ class Sites:
         self.binary = binary
         self.mode = GATEWAY_MODES[seed % len(GATEWAY_MODES)]
         shape = Shape(GIB, 2, 6 if seed % 2 == 0 else 4)
-        self.agents = {name: Agent(binary, Host(name, number, shape), datacenter, is_server=name.endswith("1"))
+        self.agents = {name: Agent(Host(name, number, shape, Release(binary)), datacenter, is_server=name.endswith("1"))
                        for number, (name, datacenter) in enumerate(DATACENTERS.items(), 2)}
 
     def start(self):
@@ -62,7 +64,7 @@ class Sites:
             "node_name": agent.name,
             "datacenter": agent.datacenter,
             "primary_datacenter": primary,
-            "data_dir": f"{agent.host.disk}/data",
+            "data_dir": f"{agent.host.disk.path}/data",
             "bind_addr": agent.address,
             "client_addr": agent.address,
             "leave_on_terminate": False,

@@ -11,8 +11,9 @@ import threading
 import time
 from collections import namedtuple
 
-from calls import FAILURES, Refused, insist
-from report import spawn, violation
+from Lab.calls import FAILURES, Refused
+from Lab.report import spawn, violation
+from Lab.waits import insist
 
 INSTANCES, SERVICES, NODES = 3000, 60, 30
 KEY = "stock"

@@ -4,9 +4,9 @@ import os
 import time
 from pathlib import Path
 
-from calls import PATIENCE_SECONDS
-from report import say, violation
-from shapes import MIB
+from Lab.report import say
+from Lab.shapes import MIB
+from Lab.waits import has_run_out, overdue
 
 SAMPLE_SECONDS = 5
 # Processor time in ms a second. An idle agent takes a fraction of it, and a loop that spins takes all that it gets.
@@ -50,13 +50,13 @@ def demand_idle(programs, first_rest=None):
         return [f"{kind} {usage[program][kind]}, above {limit}" for kind, limit in limits.items() if usage[program][kind] > limit]
 
     usage = {}
-    pending = [program for program in programs if not program.host.shape.is_previous]
-    end = time.monotonic() + PATIENCE_SECONDS
-    while pending and time.monotonic() < end:
+    pending = list(programs)
+    begun = time.monotonic()
+    while pending and not has_run_out(begun):
         usage |= sample(pending)
         pending = list(filter(excess_of, pending))
     for program in pending:
-        violation(f"{program.name} is idle with {excess_of(program)}")
+        overdue(begun, f"{program.name} is idle with {excess_of(program)}")
     columns = [f"{program.name} {'/'.join(map(str, figures.values()))}" for program, figures in usage.items()]
     say("idle (ms/s, threads, files, MB): " + "  ".join(columns))
     return usage

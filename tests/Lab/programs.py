@@ -1,28 +1,43 @@
-"""Processes of the binary. Each must live until the driver ends it, and log no exception."""
+"""Processes of the binary. Each must live until the driver ends it, and log no exception. Their faults are dead and frozen."""
 
 import json
-import os
 import re
 import signal
 import subprocess
 import threading
+import time
 from pathlib import Path
 
-from calls import PATIENCE_SECONDS, ROOT, Refused, exchange
-from report import violation
+from Lab.calls import ROOT, Refused, exchange
+from Lab.overlay import Overlay
+from Lab.report import violation
+from Lab.waits import PATIENCE_SECONDS, overdue
 
 # A duty that an election or a stop has interrupted logs only a warning.
 UNEXPECTED = re.compile(r"\w+Exception\b|Unhandled|\[ERROR\].*duty=|Object reference|disposed object|catalog row \d+ is missing")
 NO_SPACE = re.compile("no space left|disk (is|was) full", re.IGNORECASE)
 
 
+def dead(program):
+    """Kills the program, and starts it again at the end."""
+    return program.halts.holding("dead")
+
+
+def frozen(program):
+    return program.halts.holding("frozen")
+
+
 class Program:
-    def __init__(self, name, host, command):
+    """Runs the release of its host."""
+
+    def __init__(self, name, host, arguments):
         self.name = name
         self.host = host
-        self.command = host.inside + command
-        self.environment = os.environ | host.shape.environment()
+        self.command = [host.release.binary, *arguments]
+        self.environment = {}
         self.process = None
+        self.halts = Overlay(self.apply_halts)
+        self.is_held_dead = False
         self.deaths = 0
         self.may_stop_for_space = False
         self.log = Path(f"{name}.log")
@@ -34,14 +49,24 @@ class Program:
     def start(self):
         self.may_stop_for_space = False
         with self.log.open("ab") as log:
-            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.environment)
+            self.process = self.host.start(*self.command, environment=self.environment, stdout=log, stderr=log)
+
+    def apply_halts(self, halts):
+        if "dead" in halts:
+            self.is_held_dead = True
+            self.kill()
+            return
+        if self.is_held_dead:
+            self.start()
+            self.is_held_dead = False
+        self.process.send_signal(signal.SIGSTOP if halts else signal.SIGCONT)
 
     def is_running(self):
         return self.process.poll() is None
 
     def revive(self):
         """Starts the program again if it has ended by itself. Only a server with a full disk may do that."""
-        if self.is_running():
+        if self.is_running() or self.is_held_dead:
             return
         last = self.log.read_text(errors="replace").splitlines()[-200:]
         lacked_space = self.may_stop_for_space and self.process.returncode == 1 and any(map(NO_SPACE.search, last))
@@ -54,19 +79,20 @@ class Program:
     def stop(self):
         self.revive()
         self.process.terminate()
+        begun = time.monotonic()
         try:
             # As in Consul, a server that stops without leaving ends with 1.
-            if self.process.wait(PATIENCE_SECONDS) not in (0, 1, -signal.SIGTERM) and not self.host.shape.is_previous:
+            if self.process.wait(PATIENCE_SECONDS) not in (0, 1, -signal.SIGTERM):
                 violation(f"{self.name} ended with {self.process.returncode} after SIGTERM")
         except subprocess.TimeoutExpired:
-            violation(f"{self.name} needed kill -9, {PATIENCE_SECONDS} s after SIGTERM")
+            overdue(begun, f"{self.name} needed kill -9, {PATIENCE_SECONDS} s after SIGTERM")
             self.kill()
 
     def kill(self):
         self.process.kill()
         self.process.wait()
 
-    def judge_log(self, has_previous_peers=False):
+    def judge_log(self):
         """Reports each new kind of entry that tells of an exception. Indented lines continue an entry."""
         with self.log.open("rb") as log:
             log.seek(self.judged_bytes)
@@ -75,16 +101,14 @@ class Program:
         for entry in filter(UNEXPECTED.search, re.split(r"\n(?! )", text.decode(errors="replace"))):
             lines = [line[:400] for line in entry.strip().splitlines()]
             kind = re.sub(r"[0-9a-f-]{36}|\d+", "N", lines[0])
-            # A stopping agent of 0.4.0 answers with this text, which its callers log without a stack.
-            is_relayed = has_previous_peers and "disposed object" in entry and "ObjectDisposedException" not in entry
-            if kind not in self.reported and not is_relayed and not NO_SPACE.search(entry):
+            if kind not in self.reported and not NO_SPACE.search(entry):
                 self.reported.add(kind)
                 violation(f"{self.name} logged " + "\n".join(lines[:8]))
 
 
 class Agent(Program):
-    def __init__(self, binary, host, datacenter, is_server):
-        super().__init__(host.name, host, [binary, "agent", f"-config-dir={host.name}/conf"])
+    def __init__(self, host, datacenter, is_server):
+        super().__init__(host.name, host, ["agent", f"-config-dir={host.name}/conf"])
         self.address = host.address
         self.datacenter = datacenter
         self.is_server = is_server

@@ -5,11 +5,7 @@ import http.client
 import json
 import socket
 import struct
-import time
 import uuid
-
-# The longest wait for anything. The pause of a configured watch that has failed grows to 180 s.
-PATIENCE_SECONDS = 240
 
 
 class Refused(Exception):
@@ -43,26 +39,6 @@ def exchange(address, port, method, path, body=None, token=ROOT, seconds=15):
         return answer.status, answer.read()
 
 
-def insist(work, *arguments):
-    """Repeats the work until it succeeds, and returns its result."""
-    end = time.monotonic() + PATIENCE_SECONDS
-    while True:
-        try:
-            return work(*arguments)
-        except FAILURES:
-            if time.monotonic() > end:
-                raise
-            time.sleep(0.5)
-
-
-def until(what, condition):
-    def look():
-        if not condition():
-            raise Refused(f"waited in vain until {what}")
-
-    insist(look)
-
-
 def resolve(agent, name):
     """The ports of a name's SRV records."""
     question = b"".join(bytes([len(label)]) + label.encode() for label in name.split(".")) + b"\0\0\x21\0\1"
@@ -70,7 +46,8 @@ def resolve(agent, name):
         dns.settimeout(3)
         dns.sendto(struct.pack("!6H", 7, 0x100, 1, 0, 0, 0) + question, (agent.address, 8600))
         reply = dns.recv(4096)
-    ports, at = [], 12 + len(question)
+    ports = []
+    at = 12 + len(question)
     for _ in range(struct.unpack_from("!H", reply, 6)[0]):
         while 0 < reply[at] < 0xC0:
             at += reply[at] + 1

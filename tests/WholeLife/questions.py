@@ -1,14 +1,7 @@
 """The questions that programs watch, and what is compared of their answers."""
 
-import contextlib
-import http.client
 import json
-import socket
-import time
 from collections import namedtuple
-
-from calls import FAILURES, ROOT, Refused
-from report import spawn
 
 
 def keys_of(entries):
@@ -61,44 +54,3 @@ QUESTIONS = {
     "stock": Question("health/service/stock-0?dc=dc1", instances_of),
     "imported": Question("health/service/shop?peer=east", instances_of),
 }
-
-
-class Watcher:
-    """Follows a question as a client library does. The wait is long, so that a lost wake-up shows."""
-
-    def __init__(self, agent, question):
-        self.question = question
-        self.seen = []
-        self.must_restart = False
-        self.connection = http.client.HTTPConnection(agent.address, 8500, timeout=700)
-        spawn(self.follow)
-
-    def follow(self):
-        index = 0
-        while True:
-            try:
-                latest = self.ask(index)
-                index = latest if latest >= index else 0
-            except FAILURES:
-                self.connection.close()
-                index = 0
-            time.sleep(1.5)
-
-    def ask(self, index):
-        self.connection.request("GET", f"/v1/{self.question.path}&index={index}&wait=10m", headers={"X-Consul-Token": ROOT})
-        if self.must_restart:
-            self.must_restart = False
-            raise Refused("restarted")
-        answer = self.connection.getresponse()
-        data = answer.read()
-        if answer.status not in (200, 404):
-            raise Refused(answer.status)
-        self.seen = self.question.digest(json.loads(data or "null"))
-        return int(answer.headers["X-Consul-Index"])
-
-    def restart(self):
-        """Makes the watcher forget its index."""
-        self.must_restart = True
-        if waiting := self.connection.sock:
-            with contextlib.suppress(OSError):
-                waiting.shutdown(socket.SHUT_RDWR)

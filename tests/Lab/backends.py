@@ -6,7 +6,7 @@ import socket
 import socketserver
 import time
 
-from report import spawn
+from Lab.report import spawn
 
 WEB_PORT = 9000
 # A built-in proxy refuses the port numbers of its agent only on loopback.
