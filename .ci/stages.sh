@@ -12,8 +12,8 @@ FAULT_LINE='^  Failed |VIOLATION|^FAIL|: error |TOO (MANY|LARGE)|^skipped, but'
 begin_stages() {
   logs=${PRAETOR_PROOF:-$1}/$2
   mkdir -p "$logs"
-  # A file, because stages may run beside each other in subshells.
-  : >"$logs/outcomes"
+  # A file, because stages may run beside each other in subshells. Each run has its own, so that none erases the failures of another.
+  outcomes=$(mktemp)
   trap 'exit 130' INT
   trap 'exit 143' TERM
 }
@@ -32,19 +32,28 @@ is_chosen() { [[ " ${chosen[*]} " == *" $1 "* ]]; }
 
 # note NAME OUTCOME DETAIL
 note() {
-  printf '%s\t%s\t%s\n' "$@" >>"$logs/outcomes"
+  printf '%s\t%s\t%s\n' "$@" >>"$outcomes"
   printf -- '-- %s: %s (%s), %d s in all\n' "$@" $SECONDS
 }
 
-outcome_of() { awk -F '\t' -v name="$1" '$1 == name { print $2 }' "$logs/outcomes"; }
+outcome_of() { awk -F '\t' -v name="$1" '$1 == name { print $2 }' "$outcomes"; }
+
+# follow FILE: prints it as it grows, until the process ends whose id it reads.
+follow() {
+  local pid
+  read -r pid
+  tail --lines=+1 --follow --sleep-interval=0.1 --pid="$pid" "$1"
+}
 
 # prepare NAME COMMAND...: a stage that makes what others need, and so runs again when a proof goes on.
 # Do not call it in a condition: there, bash would go on after a failure inside the command.
 prepare() {
-  local name=$1 began=$SECONDS status
+  local name=$1 log=$logs/$1.log began=$SECONDS status
   printf '\n== %s\n' "$name"
+  : >"$log"
   set +e
-  (set -e; "${@:2}") </dev/null 2>&1 | tee "$logs/$name.log"
+  # The output goes to a file: a pipe would stay open as long as a process that a failed stage has left behind.
+  (echo "$BASHPID"; exec </dev/null >>"$log" 2>&1; set -e; "${@:2}") | follow "$log"
   status=${PIPESTATUS[0]}
   set -e
   case $status in
@@ -66,7 +75,7 @@ stage() {
   if [ -n "${PRAETOR_PROOF:-}" ] && [ "$(outcome_of "$1")" = passed ]; then touch "$logs/$1.passed"; fi
 }
 
-has_failures() { cut -f 2 "$logs/outcomes" | grep -vxE 'passed|NO VERDICT' >/dev/null; }
+has_failures() { cut -f 2 "$outcomes" | grep -vxE 'passed|NO VERDICT' >/dev/null; }
 
 # Logs are long, so the end repeats the lines that tell the fault, or else the last ones.
 show_fault() {
@@ -78,16 +87,18 @@ show_fault() {
 
 # Prints the outcomes. Exits with 1 after a failure, and else with 75 if a stage has no verdict.
 end_stages() {
-  local name outcome detail
+  local name outcome detail status=0
   while IFS=$'\t' read -r name outcome detail; do
     if [[ $outcome == FAILED || $outcome == "NO VERDICT" ]]; then show_fault "$logs/$name.log"; fi
-  done <"$logs/outcomes"
+  done <"$outcomes"
   printf '\n== outcomes, after %d s; the logs are in %s\n' $SECONDS "$logs"
   while IFS=$'\t' read -r name outcome detail; do
     printf '%-10s  %s (%s)\n' "$outcome" "$name" "$detail"
-  done <"$logs/outcomes"
-  if has_failures; then exit 1; fi
-  if grep -qF "NO VERDICT" "$logs/outcomes"; then exit "$NO_VERDICT"; fi
+  done <"$outcomes"
+  if grep -qF "NO VERDICT" "$outcomes"; then status=$NO_VERDICT; fi
+  if has_failures; then status=1; fi
+  rm "$outcomes"
+  [ "$status" = 0 ] || exit "$status"
 }
 
 # For a preparation without which no stage can run.

@@ -49,3 +49,9 @@ jobs:
           path: .artifacts/release
           include-hidden-files: true
           if-no-files-found: error
+      - if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: logs-${{ inputs.script }}
+          path: .artifacts/logs
+          include-hidden-files: true

@@ -34,6 +34,14 @@ class StageTests(unittest.TestCase):
     def test_a_failure_beside_another_stage_counts(self):
         self.assertEqual(1, self.run_script("stage one false & stage two true; wait").returncode)
 
+    def test_a_second_run_in_the_same_checkout_erases_no_failure(self):
+        second = f"""bash -c 'source "{LIBRARY}"; begin_stages "$PWD/logs" script; stage other true; end_stages'"""
+        self.assertEqual(1, self.run_script(f"stage one false; stage two {second}").returncode)
+
+    def test_a_stage_does_not_wait_for_a_process_that_it_has_left_behind(self):
+        done = self.run_script("""stage one sh -c 'sleep 60 & echo $! >pid'; kill "$(cat pid)" """)
+        self.assertEqual((0, ""), (done.returncode, done.stderr))
+
     def test_the_log_of_a_stage_is_kept(self):
         self.run_script("stage one sh -c 'echo out; echo error >&2; exit 3'")
         self.assertEqual("out\nerror\n", (self.folder / "logs/script/one.log").read_text())
