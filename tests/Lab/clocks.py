@@ -15,6 +15,8 @@ FILE_BYTES = 16
 @contextlib.contextmanager
 def wrong_clock(host, wall_seconds=0, monotonic_seconds=0):
     """Shifts the clocks by whole seconds. The end corrects only the wall clock, because a monotonic one never goes back."""
+    if not wall_seconds and not monotonic_seconds:
+        raise ValueError("a clock without a shift is no fault")
     host.clock.step(wall_seconds, monotonic_seconds)
     try:
         yield
@@ -32,6 +34,8 @@ class Clock:
 
     def step(self, wall_seconds, monotonic_seconds=0):
         """Shifts the clocks for good."""
+        if not isinstance(wall_seconds, int) or not isinstance(monotonic_seconds, int):
+            raise ValueError("clocks shift by whole seconds")
         if monotonic_seconds < 0:
             raise ValueError("a monotonic clock cannot go back")
         with self.lock:

@@ -11,16 +11,24 @@ from Lab.calls import family_of
 from Lab.clocks import Clock
 from Lab.disks import Disk
 from Lab.links import Link
-from Lab.network import HUB_NUMBER, IP_VERSIONS, address_of, link_setup
+from Lab.network import HUB_NUMBER, IP_VERSIONS, NUMBERS, address_of, link_setup
 from Lab.shell import run
 
 CLONE_NEWNET = 0x40000000
 # Takes a file and a command. The mount stays private, because `ip netns exec` gives each command its own mounts.
 WITH_RESOLV_CONF = ["sh", "-c", 'mount --no-mtab --bind "$0" /etc/resolv.conf && exec "$@"']
+# The name of a device has 15 characters, and that of a host's port begins with three more.
+MAX_NAME_LENGTH = 12
+free_numbers = set(NUMBERS) - {HUB_NUMBER}
 
 
 class Host:
     def __init__(self, name, number, shape, release):
+        if len(name) > MAX_NAME_LENGTH:
+            raise ValueError(f"the name {name} has more than {MAX_NAME_LENGTH} characters")
+        if number not in free_numbers:
+            raise ValueError(f"the number {number} is taken, or not from 2 to {NUMBERS[-1]}")
+        free_numbers.remove(number)
         self.name = name
         self.number = number
         self.shape = shape

@@ -13,6 +13,8 @@ from Lab.overlay import Overlay
 from Lab.shell import run
 
 DIRECTIONS = ("input", "output")
+PROTOCOLS = ("tcp", "udp")
+VERDICTS = ("drop", "reject", "meta l4proto tcp reject with tcp reset")
 FAMILIES = {4: "ip", 6: "ip6"}
 # The address of a packet that is not the host's own.
 PEER_FIELDS = {"input": "saddr", "output": "daddr"}
@@ -26,6 +28,8 @@ End = namedtuple("End", "inside device")
 @contextlib.contextmanager
 def cut(host, peers=None, directions=DIRECTIONS, verdict="drop"):
     """A firewall on the host stops all packets. Unlike a broken link, it can reject them, and a local sender gets an error."""
+    check_way(host, peers, directions)
+    check_among("verdict", [verdict], VERDICTS)
     with contextlib.ExitStack() as healing:
         for direction in directions:
             device = "iif" if direction == "input" else "oif"
@@ -36,6 +40,9 @@ def cut(host, peers=None, directions=DIRECTIONS, verdict="drop"):
 
 @contextlib.contextmanager
 def slow_link(host, bits_per_second, directions=DIRECTIONS):
+    check_way(host, None, directions)
+    if bits_per_second < 8:
+        raise ValueError("a slow link carries at least 8 bits a second")
     with contextlib.ExitStack() as healing:
         for direction in directions:
             healing.enter_context(host.link.rates[direction].holding(bits_per_second))
@@ -43,26 +50,42 @@ def slow_link(host, bits_per_second, directions=DIRECTIONS):
 
 
 def lossy_link(host, percent, peers=None, directions=DIRECTIONS):
-    return dropping(host, peers, directions, [f"numgen random mod 100 < {percent}"])
+    check_among("percent", [percent], range(1, 100))
+    return dropping(host, peers, directions, [f"numgen random mod 100 < {int(percent)}"])
 
 
-def broken_link(host, peers=None, directions=DIRECTIONS, protocols=("tcp", "udp"), ports=(), above_bytes=0):
+def broken_link(host, peers=None, directions=DIRECTIONS, protocols=PROTOCOLS, ports=None, above_bytes=0):
     """Drops the packets that meet all conditions. A port may be at either end, and the size includes the IP header."""
+    check_among("protocols", protocols, PROTOCOLS)
     condition = f"meta l4proto {set_of(protocols)} meta length > {above_bytes}"
-    if not ports:
+    if ports is None:
         return dropping(host, peers, directions, [condition])
+    check_among("ports", ports, range(1, 65536))
     return dropping(host, peers, directions, [f"{condition} th {field} {set_of(ports)}" for field in ("sport", "dport")])
 
 
 @contextlib.contextmanager
 def dropping(host, peers, directions, conditions):
     """Drops packets where they leave the link, so that their sender does not notice."""
+    check_way(host, peers, directions)
     with contextlib.ExitStack() as healing:
         for direction in directions:
             end = host.link.receivers[direction]
             rules = [f"{match} {condition} drop" for match in peer_matches(peers, direction) for condition in conditions]
             healing.enter_context(table(end.inside, "netdev", f'ingress device "{end.device}"', rules))
         yield
+
+
+def check_way(host, peers, directions):
+    check_among("directions", directions, DIRECTIONS)
+    if peers is not None and all(peer is host for peer in peers):
+        raise ValueError("the peers include no other host")
+
+
+def check_among(what, values, allowed):
+    """Refuses what would leave a fault without effect, because its story would then pass."""
+    if not values or any(value not in allowed for value in values):
+        raise ValueError(f"{what}: {values!r} is empty, or not all in {allowed}")
 
 
 def peer_matches(peers, direction):

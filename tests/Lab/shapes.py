@@ -5,6 +5,8 @@ import random
 from collections import namedtuple
 from dataclasses import dataclass
 
+from Lab.network import IP_VERSIONS
+
 MIB = 1 << 20
 GIB = 1 << 30
 MEMORY_BYTES = [1 << bits for bits in range(28, 42)]
@@ -17,6 +19,10 @@ class Shape:
     cores: int
     ip_version: int
     is_dual_stack: bool = False
+
+    def __post_init__(self):
+        if self.memory_bytes < 1 or self.cores < 1 or self.ip_version not in IP_VERSIONS:
+            raise ValueError(f"no host can have {self!r}")
 
     def environment(self):
         """Makes the runtime act as on such a host. A small host is a container, whose heap may take three quarters."""
@@ -55,7 +61,8 @@ def draw(seed, names, binary, previous=None):
         shapes[name] = Shape(memory_bytes, cores, dice.choice(versions), len(versions) > 1)
     releases = dict.fromkeys(names, Release(binary))
     if previous:
-        # Any host may run the last release, but only a third do, so that each seed mostly tests the new one.
-        for name in heapq.nlargest(len(lots) // 3, lots, key=lots.get):
+        # Only a third run the last release, and none with the least memory, so that each seed tests the new one where that is hardest.
+        candidates = [name for name in names if shapes[name].memory_bytes > MEMORY_BYTES[0]]
+        for name in heapq.nlargest(len(names) // 3, candidates, key=lots.get):
             releases[name] = Release(previous, is_previous=True)
     return {name: Drawn(shapes[name], releases[name]) for name in names}
