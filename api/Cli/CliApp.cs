@@ -32,6 +32,7 @@ public static class CliApp
         }
         catch (Exception failure) when (failure is not OperationCanceledException || !cancellation.IsCancellationRequested)
         {
+            OpenSsl.RefuseIfCauseOf(failure);
             io.Error.WriteLine(io.Environment(TraceVariable) is not null ? $"{Unexpected}{failure}"
                 : failure is IOException or UnauthorizedAccessException ? $"Error: {failure.Message}"
                 : $"{Unexpected}{failure.Message} ({failure.GetType().Name}; {TraceVariable}=1 shows where)");

@@ -21,6 +21,8 @@ internal static unsafe partial class OpenSsl
     private const string Warning = "==> OpenSSL is not installed. TLS and the mesh do not work, and the agent may stop at any time.\n"
         + "    Install libssl3 (Debian, Ubuntu) or openssl-libs (RHEL, Fedora).";
 
+    private static bool s_isMissing;
+
     private static ReadOnlySpan<byte> Refusal => "Error: Praetor needs OpenSSL for this, and cannot load libssl.so.3 or libssl.so.1.1.\n"u8
         + "Install libssl3 (Debian, Ubuntu) or openssl-libs (RHEL, Fedora), or name its directory in LD_LIBRARY_PATH.\n"u8;
 
@@ -32,6 +34,7 @@ internal static unsafe partial class OpenSsl
     {
         if (!OperatingSystem.IsLinux() || IsInUsualPlace() || CanBeLoaded())
             return;
+        s_isMissing = true;
         if (words is ["agent", ..] && !Array.Exists(words, static word => word is "-h" or "-help" or "--help"))
             error.WriteLine(Warning);
         Span<nint> action = new nint[ActionWords];
@@ -39,6 +42,13 @@ internal static unsafe partial class OpenSsl
         action[FlagsAt] = unchecked((nint)OnlyOnce);
         _ = SetAction(Abort, action, null);
         AppDomain.CurrentDomain.UnhandledException += OnUnhandled;
+    }
+
+    /// <summary>Ends the process with the same message if the lack of OpenSSL has caused this failure. Some algorithms throw.</summary>
+    public static void RefuseIfCauseOf(Exception failure)
+    {
+        if (s_isMissing && failure.GetBaseException() is PlatformNotSupportedException)
+            Refuse();
     }
 
     /// <summary>OpenSSL cannot be unloaded, so a look at its file saves the memory and the time of loading it.</summary>
@@ -63,11 +73,11 @@ internal static unsafe partial class OpenSsl
         static bool Loads(string version) => NativeLibrary.TryLoad("libssl.so." + version, out _);
     }
 
-    /// <summary>Some algorithms throw instead of aborting. Any other exception is a crash, and must look like one.</summary>
+    /// <summary>An exception with another cause is a crash, and must look like one.</summary>
     private static void OnUnhandled(object sender, UnhandledExceptionEventArgs unhandled)
     {
-        if (unhandled.ExceptionObject is Exception thrown && thrown.GetBaseException() is PlatformNotSupportedException)
-            Refuse();
+        if (unhandled.ExceptionObject is Exception thrown)
+            RefuseIfCauseOf(thrown);
         _ = SetAction(Abort, new nint[ActionWords], null);
     }
 
