@@ -1,7 +1,7 @@
 """Counts the instructions of single requests with ACLs, and compares them with load/budgets.json.
 
-Each request finds the processes at rest, so that no count depends on how work falls into batches. The exit code is 1 if a count is more
-than 5 % above its budget, and 2 if something could not be measured. Needs valgrind, binutils and a C compiler.
+Each request finds the processes at rest, so that no count depends on how work falls into batches. The exit code is 1 if a count is above
+its budget, and 2 if something could not be measured. Needs valgrind, binutils and a C compiler.
 Goals: 9,000 instructions for a key under load, and 33,000 over HTTPS.
 """
 
@@ -15,7 +15,7 @@ import socket
 import sys
 import time
 import uuid
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
@@ -23,14 +23,13 @@ from pathlib import Path
 import busy_costs
 import data
 import rivals
+from budget_file import Budget, read_budgets, write_budgets
 from busy_catalog import MIN_INSTANCES, Catalog, skewed
 from callgrind import counted, instructions_of_one, profiles_of
 from generators import dns_question
 from lab import HTTP_PORT, PATIENCE_SECONDS, Answer, Failure, Lab, Server, acl_config, choose_network, create_token, open_lab, run
 from speed import HEALTH
 
-BUDGETS = Path(__file__).resolve().parents[1] / "budgets.json"
-TOLERANCE = 1.05
 REQUESTS, SAMPLES = 400, 2
 # A thread gets counters of its own only after a thousand requests.
 WARM_UP = 1100
@@ -207,27 +206,56 @@ def measure(group: str, binary: Path, profiles: Path | None, instances: int) -> 
     return counts
 
 
+def counts_of(arguments: argparse.Namespace) -> Iterator[tuple[str, int, str]]:
+    """One run of the chosen groups."""
+    work = functools.partial(measure, binary=arguments.binary, profiles=arguments.profiles, instances=arguments.instances)
+    with ProcessPoolExecutor(1, max_tasks_per_child=1) as first, ProcessPoolExecutor(1, max_tasks_per_child=1) as last:
+        for counts in [(first, last)[GROUPS[group]].submit(work, group) for group in arguments.only or GROUPS]:
+            for what, (count, remark) in counts.result().items():
+                yield what, count, remark
+
+
+def judge(arguments: argparse.Namespace) -> bool:
+    budgets = read_budgets()
+    is_kept = True
+    for what, count, remark in counts_of(arguments):
+        is_kept &= count <= budgets[what].limit
+        print(f"{what:58} {budgets[what].describe(count)}{remark}", flush=True)
+    return is_kept
+
+
+def record(arguments: argparse.Namespace) -> bool:
+    """Replaces the counts of the last release. Returns false if a budget then lies within their spread."""
+    budgets = read_budgets()
+    runs: dict[str, list[int]] = {}
+    for _ in range(arguments.record):
+        for what, count, _remark in counts_of(arguments):
+            runs.setdefault(what, []).append(count)
+            print(f"{what:58} {count:11,}", flush=True)
+    budgets |= {what: Budget(budgets[what].limit, sorted(counts)) for what, counts in runs.items()}
+    write_budgets(budgets, json.loads(run([arguments.binary, "version", "-format=json"]))["Revision"])
+    tight = {what: budget for what, budget in budgets.items() if budget.limit < budget.least_limit}
+    for what, budget in tight.items():
+        print(f"{what}: the budget must be at least {budget.least_limit:,}")
+    return not tight
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="load/budgets.sh", description=__doc__)
     parser.add_argument("binary", type=lambda text: Path(text).resolve())
     parser.add_argument("--only", choices=GROUPS, action="append", help="a group to measure; may be repeated")
     parser.add_argument("--profiles", type=Path, help="a folder that gets the profiles, for callgrind_annotate")
     parser.add_argument("--instances", type=int, default=INSTANCES, help=f"for the group changes; the budgets are for {INSTANCES}")
+    parser.add_argument("--record", type=int, metavar="RUNS", help="stores the counts of so many runs as those of the last release")
     arguments = parser.parse_args()
+    if arguments.record is not None and (arguments.record < 3 or arguments.instances != INSTANCES):
+        parser.error("--record needs at least 3 runs, and the usual number of instances")
     if arguments.instances < MIN_INSTANCES:
         parser.error(f"--instances must be at least {MIN_INSTANCES}")
-    budgets, is_kept = json.loads(BUDGETS.read_text()), True
     # A wait for a disk would let the next request in.
     os.environ.setdefault("TMPDIR", "/dev/shm")
-    work = functools.partial(measure, binary=arguments.binary, profiles=arguments.profiles, instances=arguments.instances)
     try:
-        with ProcessPoolExecutor(1, max_tasks_per_child=1) as first, ProcessPoolExecutor(1, max_tasks_per_child=1) as last:
-            for counts in [(first, last)[GROUPS[group]].submit(work, group) for group in arguments.only or GROUPS]:
-                for what, (count, remark) in counts.result().items():
-                    share = count / budgets[what]
-                    is_kept &= share <= TOLERANCE
-                    verdict = "" if share <= TOLERANCE else ": TOO MANY"
-                    print(f"{what:58} {count:11,} {share:5.0%} of its budget{verdict}{remark}", flush=True)
+        is_kept = record(arguments) if arguments.record else judge(arguments)
     except (Failure, OSError, ValueError, http.client.HTTPException) as error:
         print(error, file=sys.stderr)
         return 2
