@@ -99,6 +99,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>Passes requests for other datacenters on; null if there are none.</summary>
     internal DatacenterForwarder? Datacenters { get; init; }
 
+    /// <summary>Passes requests on while this server stands aside; null on a client agent, and for requests of other agents.</summary>
+    internal StandInForwarder? StandIns { get; init; }
+
     /// <summary>Takes every request in place of the routes; null unless the agent runs in front of Consul.</summary>
     internal ApiHandler? PassAll { get; init; }
 

@@ -1,5 +1,4 @@
 using Praetor.Core.State;
-using Praetor.Core.Views;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
 
@@ -23,6 +22,9 @@ internal interface IReadState
     /// <summary>Time since the state was known to be a leader's.</summary>
     TimeSpan SinceLeaderContact { get; }
 
+    /// <summary>True while other servers answer in place of this one. No query may wait here.</summary>
+    bool IsAside => false;
+
     /// <summary>Returns a state that satisfies the consistency.</summary>
     ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation);
 
@@ -41,9 +43,11 @@ internal sealed class ServerState(ServerRuntime server) : IReadState
 
     public WatchHub Watches => server.Watches;
 
-    public bool KnowsLeader => LeaderContact.Of(server.LeaderId, SinceLeaderContact).IsKnown;
+    public bool KnowsLeader => server.Freshness.Contact.IsKnown;
 
-    public TimeSpan SinceLeaderContact => server.SinceLeaderContact;
+    public TimeSpan SinceLeaderContact => server.Freshness.Age;
+
+    public bool IsAside => server.Freshness.IsAside;
 
     public ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation) =>
         server.ReadAsync(consistency, cancellation);

@@ -54,6 +54,16 @@ internal static partial class DnsQueryCodec
         return bytes.WrittenSpan.ToArray();
     }
 
+    /// <summary>Encodes a query that a server passes on, with its settings. The function gives the token that counts there.</summary>
+    internal static byte[] EncodeQuery(
+        DnsBackend form, LateAsker asker, Func<string, string> tokenThere, ReadOnlySpan<byte> packet, ResolvedHosts? resolved)
+    {
+        string token = tokenThere(asker.Token ?? form.Token());
+        string? reader = asker.Reader is { } person ? tokenThere(person) : null;
+        var client = new DnsClientInfo(asker.Transport, asker.Address, asker.Agent ?? form.Agent, token, reader);
+        return EncodeQuery(EncodeSettings(form.Zone.Domain, form.Zone.AltDomain, form.Settings.Options), client, packet, resolved);
+    }
+
     /// <summary>Reads the hosts at the end of a request.</summary>
     /// <exception cref="InvalidDataException">The hosts are malformed.</exception>
     public static ResolvedHosts? DecodeHosts(ref FieldReader reader)

@@ -21,8 +21,7 @@ internal sealed class OtherDatacenters(Federation federation, Func<string, bool>
         string datacenter, DnsBackend form, ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? hosts, int offset, CancellationToken cancellation)
     {
         string ValidThere(string token) => isLocalToken(token) ? "" : token;
-        var client = new DnsClientInfo(asker.Transport, asker.Address, asker.Agent ?? form.Agent, ValidThere(asker.Token ?? form.Token()), asker.Reader is { } reader ? ValidThere(reader) : null);
-        byte[] request = DnsQueryCodec.EncodeQuery(DnsQueryCodec.EncodeSettings(form.Zone.Domain, form.Zone.AltDomain, form.Settings.Options), client, packet.Span, hosts);
+        byte[] request = DnsQueryCodec.EncodeQuery(form, asker, ValidThere, packet.Span, hosts);
         ReadOnlyMemory<byte> answer = await federation.AskAsync(datacenter, ServerMethod.Dns, request, isRead: true, wait: TimeSpan.Zero, DnsForwarder.CallTimeout, cancellation).ConfigureAwait(false);
         return DnsQueryCodec.DecodeAnswer(answer.Span, offset);
     }

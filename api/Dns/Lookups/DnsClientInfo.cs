@@ -53,9 +53,10 @@ internal readonly record struct LateAsker(
 /// <param name="View">All that a client agent has for the answer; null on a server.</param>
 /// <param name="Tokens">The tokens that the answer has waited for; null if there are none.</param>
 /// <param name="IsInHurry">True on a loop, which gets <see cref="Responder.NeedsBuild"/> in place of long work.</param>
+/// <param name="IsStandInSilent">True if another server was asked in place of this one, and did not answer in time.</param>
 public readonly record struct ResolvedInputs(
     ResolvedHosts? Hosts, StateRoot? Fresh, QueryResult? Elsewhere = null, bool IsLeaderSilent = false, ViewedState? View = null,
-    AwaitedToken? Tokens = null, bool IsInHurry = false);
+    AwaitedToken? Tokens = null, bool IsInHurry = false, bool IsStandInSilent = false);
 
 /// <summary>A token that an answer has waited for. It is kept here, so that a busy writer of tokens cannot delay it again.</summary>
 /// <param name="secret">The token's secret.</param>

@@ -18,7 +18,7 @@ public sealed class DnsState(Func<StateRoot> root, Func<bool> knowsLeader)
     /// <summary>Resolves tokens; null while access control is off.</summary>
     public ICallerResolver? Callers { get; init; }
 
-    /// <summary>Time since the last contact with a leader.</summary>
+    /// <summary>The age of the state: the time since it was known to be a leader's.</summary>
     public Func<TimeSpan> SinceLeader { get; init; } = static () => TimeSpan.Zero;
 
     /// <summary>False after the start until a leader is known and the log is applied. The age of the state is unknown until then.</summary>
@@ -29,6 +29,9 @@ public sealed class DnsState(Func<StateRoot> root, Func<bool> knowsLeader)
 
     /// <summary>Answers questions about other datacenters; null if there are none.</summary>
     internal IOtherDatacenters? Others { get; init; }
+
+    /// <summary>Null for questions that another agent has passed on, which are not passed on again.</summary>
+    internal IDnsStandIn? StandIn { get; init; }
 
     /// <summary>Runs prepared queries in other datacenters; null if there are none.</summary>
     internal QueryFailover? Failover { get; init; }

@@ -47,6 +47,9 @@ public sealed class Responder
     /// <summary>The same for a service that is too large to keep, whose roster each question walks.</summary>
     public const int NeedsWalk = -9;
 
+    /// <summary>Result of <see cref="Answer"/>: ask <see cref="DnsState.StandIn"/>.</summary>
+    public const int AskStandIn = -10;
+
     /// <summary>Answers from an older state count as stale in the metrics (dns 10).</summary>
     private static readonly TimeSpan s_staleAge = TimeSpan.FromSeconds(5);
 
@@ -274,6 +277,12 @@ public sealed class Responder
         }
 
         bool needsState = _question.Parts is not { Zone: ZoneKind.Catalog, Kind: NameKind.Invalid or NameKind.Address };
+        if (needsState && _backend.State.StandIn is { IsNeeded: true } && !gathered.IsStandInSilent)
+        {
+            _missing = AskStandIn;
+            return;
+        }
+
         if ((needsState || IsAboutDomain) && _backend.State.IsLoading())
         {
             _reply.Fail(ResponseCode.ServerFailure);

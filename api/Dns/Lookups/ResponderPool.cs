@@ -73,6 +73,12 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
                         continue;
                     case Responder.AskDatacenter:
                         return await backend.State.Others!.AskAsync(reply.Datacenter, backend, packet, asker, hosts, offset, cancellation).ConfigureAwait(false);
+                    case Responder.AskStandIn:
+                        IDnsStandIn standIn = backend.State.StandIn!;
+                        if (await standIn.AskAsync(backend, packet, asker, hosts, offset, cancellation).ConfigureAwait(false) is { } given)
+                            return given;
+                        gathered = gathered with { IsStandInSilent = true };
+                        break;
                     default:
                         return reply;
                 }

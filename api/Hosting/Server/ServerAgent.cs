@@ -42,6 +42,7 @@ internal sealed class ServerAgent : IDatacenter
     private readonly ServerDuties _duties;
     private readonly LeadershipWatch _leadership;
     private readonly LeaderLoss _loss;
+    private readonly ServerStandIns _standIns;
     private readonly ServerDeparture _departure;
     private readonly RequestLimits _limits;
     private readonly ServerTokens _tokens;
@@ -75,6 +76,7 @@ internal sealed class ServerAgent : IDatacenter
         _leadership = new LeadershipWatch(context, server, directory, pools, _duties.Leader, _changes);
         _loss = new LeaderLoss(server, context.Config.Raft.RpcHoldTimeout, context.Time);
         callee.Serve(ServerMethod.Leader, _loss.AnswerAsync);
+        _standIns = new ServerStandIns(context, server, pools, calls);
         _departure = new ServerDeparture(context, server);
         _disks = new DiskTimes(callee.Syncs, context.Config.NodeId, directory, calls, context.Time) { Commits = callee.Commits };
         _meters = new HttpMeters(context.Meter, context.Config.NodeName, isServer: true);
@@ -173,6 +175,7 @@ internal sealed class ServerAgent : IDatacenter
         _context.Duties.Loop("removed servers", _leadership.NoteRemovalsAsync);
         _context.Duties.Loop("changes", _changes.RunAsync);
         _context.Duties.Loop("disk times", _disks.RunAsync);
+        _context.Duties.Loop("stand-ins", _standIns.RunAsync);
         _federation.Start();
         if (_callee.Views is null)
             StartReads();
@@ -198,6 +201,7 @@ internal sealed class ServerAgent : IDatacenter
         _ = Pools.LanServers();
         _duties.Leader.OnMember(change);
         _federation.OnMember(change);
+        _standIns.OnMember(change);
         return false;
     }
 
@@ -221,17 +225,17 @@ internal sealed class ServerAgent : IDatacenter
             AlwaysIndentJson = false,
         };
         var budgets = new HttpBudgets(options);
-        ApiServices forAgents = ServicesOf(forwarded, budgets, _tokens.Callers, static () => "");
+        ApiServices forAgents = ServicesOf(forwarded, budgets, _tokens.Callers, static () => "", standIns: null);
         var ofAgents = new ForwardedHttp(new ApiApplication(forAgents, reachable));
         _answers = new OwnAnswers(_context, forAgents, (ServerTopics)Topics!);
         _callee.Http = (request, cancelled) => ofAgents.AnswerAsync(request, _loss, cancelled);
         _callee.HttpStream = ofAgents.StreamAsync;
         _own = ofAgents;
         _forwarder.All = new AllDatacenters(_federation.Datacenters.ByDistance, (request, datacenter, target, cancelled) => datacenter == options.Datacenter
-            ? _own.AskAsync(new DatacenterRequest("GET", target) { Token = request.Token }, cancelled)
+            ? AskAsync(new DatacenterRequest("GET", target) { Token = request.Token }, cancelled)
             : _forwarder.AskAsync(request, datacenter, "GET", target, default, cancelled), _context.Time);
         AgentCallers? local = _tokens.Callers is { } callers ? new AgentCallers(callers, _context.Tokens, options.NodeName) : null;
-        return ServicesOf(options, budgets, local, () => _context.Tokens[AgentTokens.Default]);
+        return ServicesOf(options, budgets, local, () => _context.Tokens[AgentTokens.Default], _standIns.Http);
     }
 
     public ServerReporter ServeDoctor(Func<Authorizer, TimeSpan?, AgentFacts> own, Transport.Tls.TlsContext tls)
@@ -245,13 +249,18 @@ internal sealed class ServerAgent : IDatacenter
         return reporter;
     }
 
-    public IDnsListener ListenDns(DnsServerOptions options) => DnsServer.Start(options, StateForDns(), _context.Time, _context.LogOf("agent.dns"));
+    public IDnsListener ListenDns(DnsServerOptions options) =>
+        DnsServer.Start(options, StateForDns(_standIns.Dns), _context.Time, _context.LogOf("agent.dns"));
 
-    public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) =>
-        (request is TypedRequest or { Datacenter: not "" }
-            ? _answers?.AskAsync(request, cancellation)
-            : _own?.AskAsync(request, cancellation))
-        ?? throw new IOException("agent is starting");
+    public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
+    {
+        if (_server.Freshness.IsAside)
+            return _standIns.Own.SendAsync(request, cancellation);
+        return (request is TypedRequest or { Datacenter: not "" }
+                ? _answers?.AskAsync(request, cancellation)
+                : _own?.AskAsync(request, cancellation))
+            ?? throw new IOException("agent is starting");
+    }
 
     public Task<bool> BeforeLeaveAsync(bool isSignal, CancellationToken cancellation) => _departure.BeginAsync(isSignal, cancellation);
 
@@ -269,7 +278,8 @@ internal sealed class ServerAgent : IDatacenter
         _limits.Configure(mode, limits.ReadRate, limits.WriteRate);
     }
 
-    private ApiServices ServicesOf(HttpOptions options, HttpBudgets budgets, ICallerResolver? callers, Func<string> defaultToken) =>
+    private ApiServices ServicesOf(
+        HttpOptions options, HttpBudgets budgets, ICallerResolver? callers, Func<string> defaultToken, StandInForwarder? standIns) =>
         new(_server, options, _context.Time, _context.Loggers, _meters)
         {
             Budgets = budgets,
@@ -293,15 +303,17 @@ internal sealed class ServerAgent : IDatacenter
             Failover = _federation.Failover,
             Replication = _federation.Replication,
             Datacenters = _forwarder,
+            StandIns = standIns,
             DefaultToken = defaultToken,
         };
 
-    private DnsState StateForDns() => new(() => _server.Root, () => _server.LeaderId is not null)
+    private DnsState StateForDns(IDnsStandIn? standIn = null) => new(() => _server.Root, () => _server.LeaderId is not null)
     {
         Callers = _tokens.DnsCallers,
         Others = _federation.Names,
         Failover = _federation.Failover,
-        SinceLeader = () => _server.SinceLeaderContact,
+        SinceLeader = () => _server.Freshness.Age,
+        StandIn = standIn,
         HasHadLeader = () => _server.HasHadLeader,
         IsLoading = () => _server.IsLoading,
         IsFresh = () => _server.IsFresh,

@@ -48,6 +48,7 @@ internal sealed class ServerDuties
         Autopilot = new Autopilot(server, pools.LanServers, () => server.Root.Autopilot ?? AutopilotOptions.FirstOf(config),
             name => pools.ForceLeave(name, wanOnly: false, prune: false), context.Time, context.LogOf("agent.server.autopilot"));
         Coordinates = new CoordinateBatches(() => server.Root, server.ProposeAsync, config.DevMode ? s_developmentFlush : s_coordinateFlush, context.Time, _log);
+        var gossip = new GossipCheck(server, () => pools.Lan.Loop.Servers, pools.Lan.Loop.ReachAsync, context.Time, _log);
         Leader = context.Keep(new LeaderDuties(new LeaderDutyDependencies
         {
             Catalog = new ServerCatalogAccess(server) { WritesAsLeader = true },
@@ -55,6 +56,7 @@ internal sealed class ServerDuties
             Term = () => server.ReadyTerm,
             Self = config.NodeName,
             HasLeft = pools.Lan.Loop.HasLeft,
+            TrustsGossip = gossip.IsTrustedAsync,
             Verified = pools.Verified,
             MembersChanged = _levels.OnServerChanged,
             Meter = context.Meter,

@@ -1,6 +1,7 @@
 using System.Text;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
+using Praetor.Core.Consensus;
 using Praetor.Core.Doctor;
 using Praetor.Core.State;
 using Praetor.Core.State.Move;
@@ -38,6 +39,7 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
         List<Symptom> symptoms = verdict.IsAdmitted ? await Symptoms(verdict.Caller!.Authorizer).ConfigureAwait(false) : [];
         var lately = TimeSpan.FromSeconds(Thresholds.UnheardSeconds);
         List<string> answering = await server.AnsweringAsync(lately).ConfigureAwait(false);
+        Holdup holdup = await server.Freshness.HoldupAsync().ConfigureAwait(false);
         ConsensusStatus status = server.Status;
         string[] unheard = [.. status.Servers.Select(static peer => peer.Id)
             .Where(id => id != status.ServerId && !answering.Contains(id) && !server.HasHeardFrom(id, lately))];
@@ -47,7 +49,7 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
             Damage = verdict.IsAdmitted ? server.Damage : DiskDamage.None,
             AwaitsFinish = verdict.IsAdmitted && server.Root.Move?.Phase == MovePhase.Switched,
             Refusal = verdict.Denial?.Message ?? "",
-            Facts = verdict.IsAdmitted ? FactsFor(verdict.Caller!.Authorizer) with { Symptoms = symptoms } : null,
+            Facts = verdict.IsAdmitted ? FactsFor(verdict.Caller!.Authorizer) with { Symptoms = symptoms, Holdup = holdup } : null,
             MinQuorum = verdict.IsAdmitted ? (int)Math.Min(server.Root.Autopilot?.MinQuorum ?? 0, int.MaxValue) : 0,
         }.Encode();
     }

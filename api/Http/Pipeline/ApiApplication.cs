@@ -96,6 +96,10 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
         {
             await FinishAsync(request, request.RepeatAsync(roomBytes: null, DispatchAsync).AsTask()).ConfigureAwait(false);
         }
+        catch (NoLeaderException) when (request is { Method: "GET", HasResponseStarted: false } && services.StandIns?.Takes(request) == true)
+        {
+            await FinishAsync(request, request.RepeatAsync(roomBytes: null, DispatchAsync).AsTask()).ConfigureAwait(false);
+        }
         catch (OperationCanceledException) when (request.HasResponseStarted || request.ClientGone.IsCancellationRequested)
         {
             // A client that has disconnected gets no answer. Any other must not take a part of one for the whole.

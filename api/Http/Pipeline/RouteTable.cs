@@ -37,6 +37,8 @@ internal sealed record Route(string Path, string[] Methods, ApiHandler Handler, 
         request.Rules = Rules;
         if ((Rules.IsOfPrimary || (Rules.HasDatacenter && request.Query.Count > 0)) && request.Services.Datacenters is { } others && others.Find(request, Rules) is { } datacenter)
             return others.ForwardAsync(request, this, datacenter);
+        if (request.Services.StandIns is { } standIns && standIns.Takes(request))
+            return standIns.ForwardAsync(request, this);
         if (request.Services.Callers is not { } callers || Rules.IsPublic)
             return Enter(request, Caller.Unrestricted);
         // First: the recovery may end between a refusal and a later look.

@@ -146,13 +146,14 @@ internal static class BlockingQueryRunner
                 await state.ReadAsync(consistency, request.Aborted).ConfigureAwait(false);
             TimeSpan remaining = limit - time.GetElapsedTime(started);
             WakeReason reason = WakeReason.TimedOut;
-            if (remaining > TimeSpan.Zero)
+            if (remaining > TimeSpan.Zero && !state.IsAside)
             {
                 using (parks ? request.Park() : default)
                     reason = await watched.WaitAsync(remaining, request.Aborted).ConfigureAwait(false);
             }
 
-            if (reason == WakeReason.Leaderless && consistency != ReadConsistency.Stale && !state.KnowsLeader)
+            // The request of a server that stands aside is repeated at another one.
+            if (state.IsAside || (reason == WakeReason.Leaderless && consistency != ReadConsistency.Stale && !state.KnowsLeader))
                 throw new NoLeaderException();
             if (state.NeedsConfirmation(consistency))
                 await state.ReadAsync(consistency, request.Aborted).ConfigureAwait(false);

@@ -68,7 +68,7 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
             : _content;
     }
 
-    private TimeSpan AgeOf(ViewContent content) => content is { IsCurrent: true, Progress.Leader.IsKnown: true }
+    private TimeSpan AgeOf(ViewContent content) => content is { IsCurrent: true, Progress.Leader.IsCurrent: true }
         ? TimeSpan.Zero
         : views.AgeOf(content) + TimeSpan.FromMilliseconds(content.Progress.Leader.AgeMs);
 

@@ -156,7 +156,7 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
     /// Null if a server has no leader. One that does not vote never forgets its last, so silence counts, too. The limit is generous,
     /// because an import may delay a leader.
     /// </summary>
-    public static string? LeaderOf(ServerRuntime server) => server.SinceLeaderContact < TimeSpan.FromSeconds(5) ? server.LeaderId : null;
+    public static string? LeaderOf(ServerRuntime server) => server.Freshness.Silence < TimeSpan.FromSeconds(5) ? server.LeaderId : null;
 
     /// <summary>Returns the leader, if that is another server.</summary>
     public ServerAddress? OtherLeader() => server.Status is var status && LeaderOf(server) is { } id && id != status.ServerId

@@ -5,7 +5,7 @@ namespace Praetor.Core.Consensus;
 /// </summary>
 internal enum PeerState : byte
 {
-    /// <summary>The follower's log may differ. Send one message at a time.</summary>
+    /// <summary>The follower's log may differ. Send one empty message at a time.</summary>
     Probe,
 
     /// <summary>The follower's log matches. Send messages without waiting for answers.</summary>
@@ -30,10 +30,15 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     private long _advancedMs = nowMs;
     private long _snapshotIndex;
     private bool _isFarBehind;
+    private long _answersSinceMs = nowMs;
+
+    /// <summary>True if a message to it was lost since <see cref="Match"/> last rose.</summary>
+    private bool _hasMissed;
 
     // An earlier end of the leader's log, and its time. The time that the follower needs to get there is its lag.
     private long _markIndex = next - 1;
     private long _markMs = nowMs;
+    private long _lagMs;
 
     public string Id { get; } = id;
 
@@ -95,12 +100,6 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
 
     public void Sent(long last)
     {
-        if (State == PeerState.Probe)
-        {
-            IsProbing = true;
-            return;
-        }
-
         _inFlight.Enqueue(last);
         Next = last + 1;
     }
@@ -138,6 +137,8 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     {
         if (Match >= lastIndex || Match > _watchedMatch)
             _advancedMs = nowMs;
+        if (Match >= _markIndex && Match > _watchedMatch)
+            _lagMs = nowMs - _markMs;
         _watchedMatch = Match;
         if (Match < _markIndex)
         {
@@ -150,6 +151,16 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
         (_markIndex, _markMs) = (lastIndex, nowMs);
     }
 
+    /// <summary>How long it takes to store an entry, as exactly as the calls of <see cref="Watch"/> show.</summary>
+    public long LagAt(long nowMs) => Match < _markIndex ? Math.Max(_lagMs, nowMs - _markMs) : _lagMs;
+
+    /// <summary>
+    /// True if entries get lost on their way to it, and it has stored none for long although its disk is well. A slow link loses
+    /// nothing: its connection breaks only when no bytes get through.
+    /// </summary>
+    public bool IsUnreachedAt(long nowMs) => _hasMissed && State != PeerState.Snapshot && (_reported & ServerFaults.NotAdvancing) == 0
+        && nowMs - Math.Max(_advancedMs, _answersSinceMs) >= Raft.NoProgressMs;
+
     public ServerFaults FaultsAt(long nowMs) => _reported
         | (HasLostEntries ? ServerFaults.Recovering : ServerFaults.None)
         | (_isFarBehind ? ServerFaults.FarBehind : ServerFaults.None)
@@ -159,7 +170,12 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     public void Matched(long index, long lastIndex, long round)
     {
         if (index > Match)
-            (Match, MatchRound) = (index, round);
+        {
+            Match = index;
+            MatchRound = round;
+            _hasMissed = false;
+        }
+
         while (_inFlight.Count > 0 && _inFlight.Peek() <= Match)
             _inFlight.Dequeue();
         if (State == PeerState.Snapshot)
@@ -180,6 +196,7 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     {
         State = PeerState.Probe;
         IsProbing = false;
+        _hasMissed = true;
         _inFlight.Clear();
         Next = Math.Max(next, Match + 1);
         if (Next <= _snapshotIndex)
@@ -216,8 +233,9 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     /// <summary>
     /// The follower answers again after a silence. Ends the pause before the next snapshot and makes later pauses short again.
     /// </summary>
-    public void CameBack()
+    public void CameBack(long nowMs)
     {
+        _answersSinceMs = nowMs;
         _snapshotDueMs = 0;
         _snapshotFailures = 0;
     }
@@ -230,6 +248,7 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
         (_snapshotIndex, IsAfterSnapshot) = (isOk ? index : 0, isOk);
         Probe(ContinuesAfter + 1);
         IsProbing = !isOk;
+        _hasMissed = !isOk;
         _snapshotFailures = isOk ? 0 : _snapshotFailures + 1;
         var backoff = new Backoff(TimeSpan.FromMilliseconds(firstPauseMs), s_longestSnapshotPause);
         _snapshotDueMs = nowMs + (long)backoff.After(_snapshotFailures).TotalMilliseconds;

@@ -5,9 +5,16 @@ namespace Praetor.Core.Consensus;
 /// <summary>Leader election (Raft section 5.2), after a pre-vote (Raft thesis 9.6).</summary>
 public sealed partial class Raft
 {
-    private readonly HashSet<string> _votes = [];
-    private int _wholeVotes;
+    /// <summary>The longest wait for the disks of other voters, in election timeouts. This server's own may have hung for an hour.</summary>
+    private const int MaxDiskAllowance = 20;
+
+    /// <summary>The votes for this server in the current term; null unless it has campaigned in it, and knows no winner.</summary>
+    private VoteTally? _votes;
+    private VoteTally _preVotes = new();
     private bool _isTransferElection;
+
+    /// <summary>True while its part in an election waits for its disk. No timeout runs meanwhile.</summary>
+    private bool IsSavingVote => !IsHardStateDurable && _hardState.VotedFor is not null && LeaderId is null;
 
     /// <summary>Until its removal is committed, a former voter may have the only log that can win (Raft thesis 4.2.2).</summary>
     private bool MayCampaign =>
@@ -20,7 +27,11 @@ public sealed partial class Raft
     /// <summary>Renews the promise that every answer to the leader carries. An older, longer promise stays in force.</summary>
     private void Promise() => _promisedUntilMs = Math.Max(_promisedUntilMs, _leaderContactMs + _options.LeaseMs);
 
-    private long RandomElectionTimeoutMs() => _options.ElectionTimeoutMs + _random.Next(_options.ElectionTimeoutMs);
+    private long RandomElectionTimeoutMs() => _options.ElectionTimeoutMs + _random.Next(_options.ElectionTimeoutMs) + ReluctanceMs;
+
+    /// <summary>Starts the timeout again when a vote is durable. The other voters' disks may be as slow, and get twice that time.</summary>
+    private void AwaitOtherVotes(long savedInMs) =>
+        _electionDueMs = _nowMs + RandomElectionTimeoutMs() + Math.Min(2 * savedInMs, (long)MaxDiskAllowance * _options.ElectionTimeoutMs);
 
     private bool IsUpToDate(in RaftMessage candidate) =>
         candidate.LogTerm > _log.LastTerm || (candidate.LogTerm == _log.LastTerm && candidate.Index >= _log.LastIndex);
@@ -42,7 +53,7 @@ public sealed partial class Raft
     }
 
     /// <summary>Adds a random delay, so that the servers do not campaign at the same time.</summary>
-    private long SoonAfter(long atMs) => atMs + _random.Next((_options.ElectionTimeoutMs / 4) + 1);
+    private long SoonAfter(long atMs) => atMs + _random.Next((_options.ElectionTimeoutMs / 4) + 1) + ReluctanceMs;
 
     private void AskForElection(RaftEffects effects)
     {
@@ -60,8 +71,8 @@ public sealed partial class Raft
         Role = RaftRole.PreCandidate;
         LeaderId = null;
         effects.RoleChanged = true;
-        ClearVotes();
-        AddVote(_id, Faults);
+        _preVotes = new VoteTally();
+        _preVotes.Add(_id, Faults, Servers);
         AskAll(RaftMessageKind.PreVote, Term + 1, effects);
     }
 
@@ -73,7 +84,7 @@ public sealed partial class Raft
         Role = RaftRole.Candidate;
         LeaderId = null;
         effects.RoleChanged = true;
-        ClearVotes();
+        _votes = new VoteTally();
         Save(_hardState with { Term = Term + 1, VotedFor = _id }, effects);
         AskAll(RaftMessageKind.Vote, Term, effects);
     }
@@ -90,7 +101,8 @@ public sealed partial class Raft
 
     private void OnPreVote(in RaftMessage message, RaftEffects effects)
     {
-        bool granted = message.Term > Term && Role != RaftRole.Leader && !HeardFromLeaderLately && IsUpToDate(message);
+        // The election for which it is saving a vote may still succeed.
+        bool granted = message.Term > Term && Role != RaftRole.Leader && !HeardFromLeaderLately && !IsSavingVote && IsUpToDate(message);
         Send(new RaftMessage(RaftMessageKind.PreVoteReply, _id, message.From, granted ? message.Term : Term) { IsGranted = granted }, effects);
     }
 
@@ -105,7 +117,7 @@ public sealed partial class Raft
 
         if (Role != RaftRole.PreCandidate || message.Term != Term + 1 || !Servers.IsVoter(message.From))
             return;
-        if (AddVote(message.From, message.Faults))
+        if (_preVotes.Add(message.From, message.Faults, Servers))
             Campaign(isTransfer: false, effects);
     }
 
@@ -135,29 +147,16 @@ public sealed partial class Raft
     {
         if (message.Term > Term)
             Follow(message.Term, leader: null, effects);
-        else if (message.Term == Term && message.IsGranted && Role == RaftRole.Candidate && Servers.IsVoter(message.From))
+        else if (message.Term == Term && message.IsGranted && Servers.IsVoter(message.From))
             CountVote(message.From, message.Faults, effects);
     }
 
+    /// <summary>A vote that a slow disk has delayed still counts while this server asks for the next election.</summary>
     private void CountVote(string from, ServerFaults faults, RaftEffects effects)
     {
         // The votes of others may arrive before this server's own vote is durable.
-        if (AddVote(from, faults) && IsHardStateDurable)
+        if (_votes?.Add(from, faults, Servers) == true && IsHardStateDurable)
             Lead(effects);
-    }
-
-    /// <summary>Returns true if the votes suffice. That of a recovering server counts only if all voters agree.</summary>
-    private bool AddVote(string from, ServerFaults faults)
-    {
-        if (Servers.IsVoter(from) && _votes.Add(from) && (faults & ServerFaults.Recovering) == 0)
-            _wholeVotes++;
-        return _wholeVotes >= Servers.Majority || _votes.Count >= Servers.VoterCount;
-    }
-
-    private void ClearVotes()
-    {
-        _votes.Clear();
-        _wholeVotes = 0;
     }
 
     private void OnTimeoutNow(in RaftMessage message, RaftEffects effects)

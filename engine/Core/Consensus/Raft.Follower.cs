@@ -25,6 +25,7 @@ public sealed partial class Raft
         if (message.Term > Term || Role != RaftRole.Follower || LeaderId != message.From)
             Follow(message.Term, message.From, effects);
         _leaderContactMs = _nowMs;
+        _leadersCommitIndex = Math.Max(_leadersCommitIndex, message.CommitIndex);
         Promise();
         _isLeaderGone = false;
         _electionDueMs = _nowMs + RandomElectionTimeoutMs();

@@ -51,6 +51,7 @@ public sealed partial class Raft
     {
         Role = RaftRole.Leader;
         LeaderId = _id;
+        _votes = null;
         effects.RoleChanged = true;
         // It has won without its own vote, or with that of every voter. So no log has more than its own.
         if (IsRecovering)
@@ -85,14 +86,15 @@ public sealed partial class Raft
         // This tick is late if the process was paused, and answers may wait behind it. Allow one heartbeat round before judging the quorum.
         if (!HasQuorumContact(Math.Min(_nowMs, _heartbeatDueMs)))
         {
-            StepDown("failed to contact quorum of nodes, stepping down", effects);
+            LoseQuorum(effects);
             return;
         }
 
         foreach (PeerProgress peer in _peers)
             peer.Watch(_log.LastIndex, _nowMs, _options.ElectionTimeoutMs);
         TransferTick(effects);
-        if (_nowMs >= _heartbeatDueMs)
+        SicknessTick(effects);
+        if (Role == RaftRole.Leader && _nowMs >= _heartbeatDueMs)
             BeginHeartbeats();
     }
 
@@ -154,6 +156,14 @@ public sealed partial class Raft
                 break;
             }
 
+            // A probe has no entries. Its answer would wait for a slow link or disk, and no heartbeat may overtake it.
+            if (peer.State == PeerState.Probe)
+            {
+                SendAppend(peer, peer.Next - 1, count: 0, effects);
+                peer.IsProbing = true;
+                return true;
+            }
+
             long last = _log.LastWithin(peer.Next, _options.MaxAppendBytes, MaxAppendEntries);
             SendAppend(peer, peer.Next - 1, (int)(last - peer.Next + 1), effects);
             peer.Sent(last);
@@ -200,7 +210,7 @@ public sealed partial class Raft
         if (!peer.TryReport(message.Faults, message.Round, _round, _log.LastIndex))
             return;
         if (_nowMs - peer.LastContactMs > _options.ElectionTimeoutMs)
-            peer.CameBack();
+            peer.CameBack(_nowMs);
         peer.Heard(message.Round, message.PromiseMs, _nowMs);
         peer.LeavingSinceMs = message.IsLeaving ? peer.LeavingSinceMs ?? _nowMs : null;
         if (message.IsGranted)

@@ -141,14 +141,16 @@ public sealed partial class Raft
         return null;
     }
 
+    /// <summary>True for a voter that answers, and could lead.</summary>
+    private bool IsEligible(PeerProgress peer) =>
+        peer is { IsVoter: true, IsRecovering: false, LeavingSinceMs: null } && _nowMs - peer.LastContactMs < _options.ElectionTimeoutMs;
+
     private PeerProgress? Furthest()
     {
         PeerProgress? best = null;
         foreach (PeerProgress peer in _peers)
         {
-            bool isThere = peer is { IsVoter: true, IsRecovering: false, LeavingSinceMs: null }
-                && _nowMs - peer.LastContactMs < _options.ElectionTimeoutMs;
-            if (isThere && (best is null || peer.Match > best.Match))
+            if (IsEligible(peer) && (best is null || peer.Match > best.Match))
                 best = peer;
         }
 
@@ -171,9 +173,6 @@ public sealed partial class Raft
     {
         if (IsTransferring && _nowMs >= _transferUntilMs)
             EndTransfer();
-        // If only this disk is slow, another server can lead and write.
-        if (IsDiskSilentFor(_options.DiskStallMs) && !IsTransferring && BeginTransfer(to: null, effects) is null)
-            effects.SteppedDown = "the disk does not answer, handing leadership over";
         // A peer that has not answered yet may be leaving, too.
         if (IsLeaving && !IsTransferring && Furthest() is { Match: > 0 } staying)
             BeginTransfer(staying.Id, effects);

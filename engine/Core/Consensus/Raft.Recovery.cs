@@ -28,8 +28,6 @@ public sealed partial class Raft
         }
     }
 
-    private bool IsDiskSilentFor(int ms) => _openWrites.TryPeek(out OpenWrite open) && _nowMs - open.StartedMs >= ms;
-
     private void BeginRecovery(RaftEffects effects)
     {
         Save(_hardState with { IsRecovering = true }, effects);

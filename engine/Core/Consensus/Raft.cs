@@ -57,6 +57,9 @@ public sealed partial class Raft
     /// </summary>
     private const long MaxTermsAhead = 1L << 32;
 
+    /// <summary>Most messages that wait for the disk. One that hangs would otherwise collect the answers to all heartbeats.</summary>
+    private const int MaxHeldMessages = 1024;
+
     private readonly string _id;
     private RaftOptions _options;
     private readonly Random _random;
@@ -66,12 +69,14 @@ public sealed partial class Raft
     private readonly List<RaftMessage> _held = [];
     private HardState _hardState;
     private long _hardStateWrite;
+    private long _hardStateSinceMs;
     private long _lastWrite;
     private long _persistedWrite;
     private long _durableIndex;
     private long _nowMs;
     private long _electionDueMs;
     private long _leaderContactMs;
+    private long _leadersCommitIndex;
     private long _promisedUntilMs;
     private bool _isLeaderGone;
 
@@ -142,6 +147,9 @@ public sealed partial class Raft
     /// <summary>Highest index known to be committed.</summary>
     public long CommitIndex { get; private set; }
 
+    /// <summary>Highest commit index that it has heard of. Its log may end before that.</summary>
+    public long HeardCommitIndex => Math.Max(CommitIndex, _leadersCommitIndex);
+
     /// <summary>Time of the last contact with a leader, in milliseconds.</summary>
     public long LeaderContactMs => Role == RaftRole.Leader ? _nowMs : _leaderContactMs;
 
@@ -204,6 +212,9 @@ public sealed partial class Raft
             case RaftEventKind.Transfer:
                 OnTransfer(happened.Peer, effects);
                 break;
+            case RaftEventKind.GiveWay:
+                GiveWay(happened.Reason!, effects);
+                break;
             case RaftEventKind.Bootstrap:
                 OnBootstrap(happened.Servers!, effects);
                 break;
@@ -222,14 +233,14 @@ public sealed partial class Raft
     private long? NextTickMs() => Role switch
     {
         RaftRole.Leader => IsAlone ? null : _heartbeatDueMs,
-        _ => MayCampaign ? _electionDueMs : null,
+        _ => MayCampaign && !IsSavingVote ? _electionDueMs : null,
     };
 
     private void OnTick(RaftEffects effects)
     {
         if (Role == RaftRole.Leader)
             LeaderTick(effects);
-        else if (_nowMs >= _electionDueMs && MayCampaign)
+        else if (_nowMs >= _electionDueMs && MayCampaign && !IsSavingVote)
             ElectionTick(effects);
     }
 
@@ -289,7 +300,10 @@ public sealed partial class Raft
     /// <summary>All writes up to this number are durable. Sends the votes and acknowledgements that waited for them.</summary>
     private void OnPersisted(long write, RaftEffects effects)
     {
+        bool wasSavingVote = IsSavingVote;
         _persistedWrite = Math.Max(_persistedWrite, write);
+        if (_openWrites.TryPeek(out OpenWrite oldest) && oldest.Number <= write)
+            WriteTimes.Add(oldest.StartedMs, _nowMs);
         bool more = false;
         while (_openWrites.TryPeek(out OpenWrite open) && open.Number <= write)
         {
@@ -302,6 +316,8 @@ public sealed partial class Raft
         {
             effects.Messages.AddRange(_held);
             _held.Clear();
+            if (wasSavingVote)
+                AwaitOtherVotes(_nowMs - _hardStateSinceMs);
             if (Role == RaftRole.Candidate)
                 CountVote(_id, Faults, effects);
         }
@@ -319,6 +335,8 @@ public sealed partial class Raft
     /// <summary>Holds messages back until their term is durable. A crash could otherwise make this server forget the term.</summary>
     private void Send(in RaftMessage message, RaftEffects effects)
     {
+        if (_held.Count >= MaxHeldMessages)
+            return;
         (IsHardStateDurable ? effects.Messages : _held).Add(message.IsReply
             ? message with { Faults = Faults, IsLeaving = IsLeaving && message.Kind == RaftMessageKind.AppendReply }
             : message);
@@ -329,6 +347,14 @@ public sealed partial class Raft
         if (state.Term != _hardState.Term)
             _held.Clear();
         _hardState = state;
+        _hardStateSinceMs = _nowMs;
+        // A new term and the vote in it share one sync.
+        if (effects.Writes is [.., { HardState: not null } last])
+        {
+            effects.Writes[^1] = last with { HardState = state };
+            return;
+        }
+
         _hardStateWrite = ++_lastWrite;
         effects.Writes.Add(new LogWrite(_lastWrite) { HardState = state });
         _openWrites.Enqueue(new OpenWrite { Number = _lastWrite, StartedMs = _nowMs });
@@ -362,6 +388,7 @@ public sealed partial class Raft
             _electionDueMs = _nowMs + RandomElectionTimeoutMs();
         Role = RaftRole.Follower;
         LeaderId = leader;
+        _votes = null;
         effects.RoleChanged |= changed;
     }
 

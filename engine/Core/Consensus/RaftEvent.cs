@@ -40,6 +40,9 @@ public enum RaftEventKind : byte
 
     /// <summary>An empty server receives the first configuration.</summary>
     Bootstrap,
+
+    /// <summary>This leader cannot do its work, for a reason that only the shell sees.</summary>
+    GiveWay,
 }
 
 /// <summary>One event. Times are milliseconds of a monotonic clock that the shell owns.</summary>
@@ -72,6 +75,9 @@ public readonly record struct RaftEvent(RaftEventKind Kind, long NowMs)
 
     /// <summary>The other server. Optional for a transfer.</summary>
     public string? Peer { get; init; }
+
+    /// <summary>GiveWay: why, for the log. It shares its field, because events are copied often.</summary>
+    public string? Reason { get => Peer; init => Peer = value; }
 
     /// <summary>ChangeServers, Bootstrap: the wanted configuration. SnapshotReceived: the configuration in the snapshot.</summary>
     public ClusterConfiguration? Servers { get; init; }
@@ -113,6 +119,9 @@ public readonly record struct RaftEvent(RaftEventKind Kind, long NowMs)
 
     /// <summary>Requests a leadership transfer to a server, or to the one with the longest log.</summary>
     public static RaftEvent Transfer(long nowMs, string? peer) => new(RaftEventKind.Transfer, nowMs) { Peer = peer };
+
+    /// <summary>Makes a leader step down and campaign last.</summary>
+    public static RaftEvent GiveWay(long nowMs, string reason) => new(RaftEventKind.GiveWay, nowMs) { Reason = reason };
 
     /// <summary>Provides the first configuration, the same on all its servers.</summary>
     public static RaftEvent Bootstrap(long nowMs, ClusterConfiguration servers) => new(RaftEventKind.Bootstrap, nowMs) { Servers = servers };

@@ -9,7 +9,7 @@ namespace Praetor.Core.Consensus;
 /// <param name="TrailingEntries">Entries kept in the log after a snapshot, for followers that are slightly behind.</param>
 /// <param name="MaxAppendBytes">Maximum payload of one AppendEntries message; a larger entry is sent alone.</param>
 /// <param name="MaxInFlight">Maximum number of unanswered AppendEntries messages to one follower.</param>
-/// <param name="DiskStallMs">A leader whose disk does not answer for this long transfers its leadership.</param>
+/// <param name="DiskStallMs">A leader whose disk does not answer for this long hands over, if those of the others do.</param>
 /// <param name="PreVote">Ask whether an election could be won before starting it (Raft thesis 9.6).</param>
 /// <param name="LongestLeaseMs">After its start a server does not vote for this long. Before the restart it may have promised this much
 /// under other options.</param>

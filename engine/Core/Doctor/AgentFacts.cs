@@ -1,4 +1,5 @@
 using Praetor.Core.Codec;
+using Praetor.Core.Consensus;
 
 namespace Praetor.Core.Doctor;
 
@@ -109,6 +110,9 @@ public sealed partial record AgentFacts
 
     /// <summary>The silence of a leader after which this server calls an election. It travels after the pause.</summary>
     [Field(FieldStyle.Unstored)] public long ElectionTimeoutMs { get; init; }
+
+    /// <summary>How far the state of a server is behind, and why. It travels after the election timeout.</summary>
+    [Field(FieldStyle.Unstored)] public Holdup Holdup { get; init; }
 
     [Mapping]
     internal partial void Write(FieldWriter writer);

@@ -12,6 +12,7 @@ public static class Diagnosis
         var quorum = new Quorum(agents);
         quorum.Check(found);
         MemberChecks.Check(agents, quorum, found);
+        SickServers.Check(agents, found);
         ClockCheck.Check(agents, found);
         foreach (SeenAgent agent in agents)
         {

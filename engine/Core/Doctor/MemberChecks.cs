@@ -9,7 +9,8 @@ internal static class MemberChecks
         List<SeenAgent> alive = others.FindAll(static agent => !agent.HasFailed && !agent.IsForeign);
         bool HasMissedRotation(SeenAgent agent) =>
             quorum.Newest?.Facts?.Symptoms.Contains(new Symptom(SymptomKind.MissedRotation, agent.Name)) == true;
-        if (others.FindAll(agent => agent.HasFailed && !HasMissedRotation(agent)) is { Count: > 0 } failed)
+        List<SeenAgent> failed = others.FindAll(agent => agent.HasFailed && !SickServers.LacksGossip(agent) && !HasMissedRotation(agent));
+        if (failed.Count > 0)
         {
             found.Warn(Topics.Members, failed, $"{Words.Count(failed.Count, "agent has", "agents have")} failed in gossip.",
                 "Start them, and read their logs. If they run, open their gossip port (8301) for TCP and UDP. "

@@ -161,8 +161,8 @@ internal sealed class Quorum
         {
             found.Add(true, Topics.Quorum, _voters,
                 $"{figures}, which is enough.{(_missing.Count > 0 ? $" Missing: {Labels(_missing)}." : "")}",
-                "An election takes a few seconds. If this lasts, check that the servers reach each other's server port (8300), "
-                + "and look for certificate errors in their logs.");
+                $"An election takes a few seconds, and longer on slow disks ({SickServers.Runbook}). If this lasts, check that the servers "
+                + "reach each other's server port (8300), and look for certificate errors in their logs.");
         }
     }
 

@@ -16,13 +16,6 @@ internal static class ResourceChecks
                 "Free or add space, but delete nothing in the data directory. A server stops when it cannot write its log.");
         }
 
-        if (facts.SyncMs >= Thresholds.SyncWarningMs)
-        {
-            found.Add(facts.SyncMs >= Thresholds.SyncCriticalMs, Topics.Sync, [agent],
-                $"Half of the fsyncs of the Raft log take {Words.Number(facts.SyncMs)} ms or more. Writes wait for them.",
-                "Put data_dir on a faster disk, or move other work off this one.");
-        }
-
         if (facts.HeapLimitBytes > 0 && facts.HeapBytes >= facts.HeapLimitBytes / 100 * Thresholds.MemoryWarningPercent)
         {
             found.Add(facts.HeapBytes >= facts.HeapLimitBytes, Topics.Memory, [agent],

@@ -44,6 +44,7 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
         writer.Int(MinQuorum);
         writer.Int(Facts?.PauseMs ?? 0);
         writer.Int(Facts?.ElectionTimeoutMs ?? 0);
+        (Facts?.Holdup ?? default).Write(writer);
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -59,8 +60,12 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
             Facts = report.Facts with { Notes = reader.TextList() ?? [], Symptoms = reader.AtEnd ? [] : reader.List(3, ReadSymptom) ?? [] },
             MinQuorum = reader.AtEnd ? 0 : reader.Int32(),
         };
-        return reader.AtEnd ? report
-            : report with { Facts = report.Facts with { PauseMs = reader.Int(), ElectionTimeoutMs = reader.Int() } };
+        AgentFacts facts = report.Facts;
+        if (!reader.AtEnd)
+            facts = facts with { PauseMs = reader.Int(), ElectionTimeoutMs = reader.Int() };
+        if (!reader.AtEnd)
+            facts = facts with { Holdup = Holdup.Read(ref reader) };
+        return report with { Facts = facts };
     }
 
     private static Symptom ReadSymptom(ref FieldReader reader) => new((SymptomKind)reader.Byte(), reader.Text(), reader.Text());

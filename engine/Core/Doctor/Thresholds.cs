@@ -39,6 +39,15 @@ public static class Thresholds
     /// <summary>Writes queue up, and requests begin to time out.</summary>
     internal const long SyncCriticalMs = 1_000;
 
+    /// <summary>For each of the last writes to the log. Half of an election timeout, which three in a row do not take by chance.</summary>
+    internal const long SlowWritesMs = 300;
+
+    /// <summary>For a single write that has not ended. A leader hands over at this delay.</summary>
+    internal const long HungWriteMs = 2_000;
+
+    /// <summary>A server stands aside from this age of its state on.</summary>
+    internal const long BehindMs = 5_000;
+
     /// <summary>Of the memory at which a server refuses writes. The rest is time to act.</summary>
     internal const int MemoryWarningPercent = 80;
 

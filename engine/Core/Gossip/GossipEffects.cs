@@ -121,6 +121,9 @@ public sealed class GossipEffects
     /// <summary>Joins that have ended.</summary>
     public List<JoinEnd> Joins { get; } = [];
 
+    /// <summary>Names of the members that have answered <see cref="GossipPool.Reach"/>.</summary>
+    public List<string> Reached { get; } = [];
+
     /// <summary>Changes of the member list, in order.</summary>
     public List<MemberChange> Changes { get; } = [];
 
@@ -154,6 +157,7 @@ public sealed class GossipEffects
         Packets.Clear();
         Exchanges.Clear();
         Joins.Clear();
+        Reached.Clear();
         Changes.Clear();
         Events.Clear();
         Notes.Clear();

@@ -58,6 +58,12 @@ public sealed partial class GossipPool
             return;
         }
 
+        if (exchange.Purpose == ExchangePurpose.Reach)
+        {
+            OnReached(exchange.Peer!, effects);
+            return;
+        }
+
         string? error = TakeAnswer(nowUs, answer, exchange, effects);
         End(token, exchange, error, effects);
     }
@@ -262,12 +268,11 @@ public sealed partial class GossipPool
         effects.Exchanges.Add(new WantedExchange(token, suspect.EndPoint, request, _profile.ProbeIntervalMs));
     }
 
-    private long AskOverStream(Probe probe, GossipEffects effects)
+    private long AskOverStream(ExchangePurpose purpose, Peer target, int timeoutMs, GossipEffects effects)
     {
         long token = ++_lastToken;
-        _exchanges[token] = new Exchange(ExchangePurpose.Probe, probe.Target.EndPoint, probe.Target.Name);
-        int timeoutMs = (int)Math.Max(1, (probe.DeadlineUs - probe.SentUs) / 1000);
-        effects.Exchanges.Add(new WantedExchange(token, probe.Target.EndPoint, PoolExchange.EncodeProbe(probe.Target.NameBytes), timeoutMs));
+        _exchanges[token] = new Exchange(purpose, target.EndPoint, target.Name);
+        effects.Exchanges.Add(new WantedExchange(token, target.EndPoint, PoolExchange.EncodeProbe(target.NameBytes), timeoutMs));
         return token;
     }
 
@@ -286,6 +291,7 @@ public sealed partial class GossipPool
         Reconnect,
         Probe,
         LastCheck,
+        Reach,
     }
 
     private readonly record struct Exchange(ExchangePurpose Purpose, IPEndPoint To, string? Peer);

@@ -17,6 +17,9 @@ public sealed partial class GossipPool
     private readonly ProbeOrder _probeOrder;
     private readonly List<Peer> _drawn = [];
     private readonly List<Relay> _relays = [];
+
+    /// <summary>The sequence of the last call of <see cref="Reach"/> for each name that has not answered it.</summary>
+    private readonly Dictionary<string, uint> _reaching = new(StringComparer.Ordinal);
     private Probe? _probe;
     private long _nextProbeUs;
     private uint _sequence;
@@ -31,6 +34,22 @@ public sealed partial class GossipPool
                 next = Math.Min(next, relay.NackAtUs);
             return next;
         }
+    }
+
+    /// <summary>
+    /// Probes a member out of turn, in all three ways at once. An answer appears in <see cref="GossipEffects.Reached"/>. Silence has no
+    /// effect on the pool.
+    /// </summary>
+    public void Reach(string name, GossipEffects effects)
+    {
+        if (!_peers.TryFind(name, out Peer? target))
+            return;
+        uint sequence = _reaching[name] = ++_sequence;
+        var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
+        packet.Ping(sequence, target.NameBytes);
+        Finish(target.EndPoint, ref packet, effects);
+        AskHelpers(target, sequence, effects);
+        AskOverStream(ExchangePurpose.Reach, target, _profile.StreamTimeoutMs, effects);
     }
 
     private void TickProbes(long nowUs, GossipEffects effects)
@@ -94,18 +113,25 @@ public sealed partial class GossipPool
     {
         probe.IsHelped = true;
         probe.NextUs = probe.DeadlineUs;
+        probe.NacksDue = AskHelpers(probe.Target, probe.Sequence, effects);
+        int timeoutMs = (int)Math.Max(1, (probe.DeadlineUs - probe.SentUs) / 1000);
+        probe.StreamToken = AskOverStream(ExchangePurpose.Probe, probe.Target, timeoutMs, effects);
+    }
+
+    /// <summary>Asks other members to ping the target, and returns their number.</summary>
+    private int AskHelpers(Peer target, uint sequence, GossipEffects effects)
+    {
         _drawn.Clear();
-        _peers.Draw(_random, _profile.IndirectChecks, _drawn, (Self: _self, probe.Target), static (peer, state) =>
+        _peers.Draw(_random, _profile.IndirectChecks, _drawn, (Self: _self, Target: target), static (peer, state) =>
             peer != state.Self && peer != state.Target && peer.State == SwimState.Alive);
         foreach (Peer helper in _drawn)
         {
             var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
-            packet.PingRequest(probe.Sequence, probe.Target.NameBytes, probe.Target.EndPoint);
+            packet.PingRequest(sequence, target.NameBytes, target.EndPoint);
             Finish(helper.EndPoint, ref packet, effects);
         }
 
-        probe.NacksDue = _drawn.Count;
-        probe.StreamToken = AskOverStream(probe, effects);
+        return _drawn.Count;
     }
 
     private void EndProbe(long nowUs, Probe probe, GossipEffects effects)
@@ -193,6 +219,12 @@ public sealed partial class GossipPool
             return;
         }
 
+        foreach ((string name, uint awaited) in _reaching)
+        {
+            if (awaited == sequence)
+                OnReached(name, effects);
+        }
+
         for (int i = 0; i < _relays.Count; i++)
         {
             if (_relays[i].Sequence != sequence)
@@ -201,6 +233,12 @@ public sealed partial class GossipPool
             _relays.RemoveAt(i);
             return;
         }
+    }
+
+    private void OnReached(string name, GossipEffects effects)
+    {
+        if (_reaching.Remove(name))
+            effects.Reached.Add(name);
     }
 
     private void OnNack(ReadOnlySpan<byte> body)

@@ -55,21 +55,29 @@ internal enum DeliveryItem : byte
 
 /// <summary>What a server knows of the leader.</summary>
 /// <param name="IsKnown">True while it knows one.</param>
-/// <param name="AgeMs">Time since its last contact with one; 0 on a leader.</param>
+/// <param name="AgeMs">The age of its state: the time since the last heartbeat whose commit index it has applied.</param>
 public readonly record struct LeaderContact(bool IsKnown, long AgeMs)
 {
     /// <summary>A server has lost its leader after this time without contact. Most elections take less.</summary>
     public const int LostMs = 1000;
 
+    /// <summary>A server is behind from this age on. A burst of writes or a pause of a busy machine causes less.</summary>
+    public const int BehindMs = 5000;
+
+    /// <summary>True if a leader stands behind its state.</summary>
+    public bool IsCurrent => IsKnown && AgeMs < BehindMs;
+
     /// <summary>True if it has had no leader for longer than most elections take.</summary>
     public bool IsLost => !IsKnown && AgeMs >= LostMs;
 
-    /// <summary>True if it has just heard from a leader. The followers of a dead one still know it for a while.</summary>
+    /// <summary>True if its state was current just now. The followers of a dead one still know it for a while.</summary>
     public bool IsRecent => IsKnown && AgeMs < LostMs / 2;
 
     /// <summary>Returns the contact of a server. One that does not vote never forgets its leader, so silence counts, too.</summary>
-    public static LeaderContact Of(string? leaderId, TimeSpan silence) =>
-        new(leaderId is not null && silence.TotalMilliseconds < LostMs, (long)silence.TotalMilliseconds);
+    public static LeaderContact Of(string? leaderId, long silenceMs, long ageMs) => new(leaderId is not null && silenceMs < LostMs, ageMs);
+
+    /// <summary>Returns what a server that stands aside tells its agents. Those of all releases leave a server that says so.</summary>
+    public LeaderContact AsLost() => new(IsKnown: false, Math.Max(AgeMs, LostMs));
 
     /// <summary>Returns the contact that a delivery reports.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>

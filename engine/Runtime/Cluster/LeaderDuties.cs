@@ -44,6 +44,9 @@ public sealed record LeaderDutyDependencies
     /// <summary>True if other members report that a member has left which this server never saw.</summary>
     public Func<string, bool> HasLeft { get; init; } = static _ => false;
 
+    /// <summary>Returns false while this server's gossip is broken, so that no member may be marked as failed or gone.</summary>
+    public Func<CancellationToken, ValueTask<bool>> TrustsGossip { get; init; } = static _ => new(true);
+
     /// <summary>Updates the Raft configuration. Null if it is fixed.</summary>
     public IServerSetDuties? Servers { get; init; }
 
@@ -221,6 +224,12 @@ public sealed class LeaderDuties : IAsyncDisposable
             // A member that does not decide about the node still has its place in the Raft configuration, which goes by ids.
             bool decides = MemberReconciliation.Decides(member, members[member.Name], held.View);
             NodeView? node = decides ? held.View : null;
+            if (WouldMark(member, node) && (!await _parts.TrustsGossip(_duties.Stopping).ConfigureAwait(false) || IsPassOutdated))
+            {
+                _handled.Remove(member.Name);
+                return false;
+            }
+
             return member.Status switch
             {
                 MemberStatus.Alive when !await AdmitAsync(member, node).ConfigureAwait(false) => true,
@@ -239,6 +248,14 @@ public sealed class LeaderDuties : IAsyncDisposable
             return false;
         }
     }
+
+    /// <summary>True if the catalog would lose a node or its health. A member that has left may only have been reaped here.</summary>
+    private static bool WouldMark(Member member, NodeView? held) => member.Status switch
+    {
+        MemberStatus.Failed => MemberReconciliation.Failed(member, held) is not null,
+        MemberStatus.Left => held is not null,
+        _ => false,
+    };
 
     /// <summary>False for an unverified server. A client agent that has taken a server's name does not inherit its service.</summary>
     private async Task<bool> AdmitAsync(Member member, NodeView? held)

@@ -10,7 +10,7 @@ namespace Praetor.Runtime.Cluster;
 
 /// <summary>
 /// What a server does when it has lost its leader: it tells the agents that use it, gives them their requests back, and ends its blocking
-/// queries (gossip-raft 8). Thread-safe.
+/// queries (gossip-raft 8). For its agents, a server that stands aside has lost its leader, too. Thread-safe.
 /// </summary>
 /// <param name="server">The server.</param>
 /// <param name="holdTime">How long blocking queries go on waiting without a leader.</param>
@@ -27,7 +27,7 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
     /// <summary>While this number stays the same, no write of this server has got a result.</summary>
     public long WriteMark => server.Writes.Mark;
 
-    private LeaderContact Contact => LeaderContact.Of(server.LeaderId, server.SinceLeaderContact);
+    private LeaderContact Contact => server.Freshness.IsAside ? server.Freshness.Contact.AsLost() : server.Freshness.Contact;
 
     /// <summary>The error for a request that found no leader and has changed nothing. Its sender repeats it at another server.</summary>
     public static ServerErrorException Refusal() => new((byte)ServerError.NotLeader, new NoLeaderException().Message);
@@ -57,10 +57,10 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
         var pace = new LoopPace(time, cancellation);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
-            while (Contact is { IsLost: false } contact)
+            while (!Contact.IsLost)
             {
-                TimeSpan left = TimeSpan.FromMilliseconds(Math.Clamp(LeaderContact.LostMs - contact.AgeMs, 10, LeaderContact.LostMs));
-                await time.Delay(left, cancellation).ConfigureAwait(false);
+                double leftMs = Math.Max(LeaderContact.LostMs - server.Freshness.Silence.TotalMilliseconds, 10);
+                await time.Delay(TimeSpan.FromMilliseconds(leftMs), cancellation).ConfigureAwait(false);
             }
 
             _lost.Raise();

@@ -99,6 +99,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
             not (ServerMethod.HttpStream or ServerMethod.CopyKeys) =>
                 server.TakeStreamAsync(from, method, header, body, reply, cancellation),
             _ when server.IsLoading => throw Loading(),
+            _ when server.Freshness.IsAside => throw Behind(),
             _ => (method == ServerMethod.CopyKeys ? KeyStream : HttpStream)?.Invoke(header, body, reply, cancellation)
                 ?? throw new ServerErrorException((byte)ServerError.NotLeader, "the server is starting"),
         };
@@ -106,15 +107,16 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>The caller tries another server.</summary>
     private static ServerErrorException Loading() => new((byte)ServerError.NotLeader, "the server is loading a snapshot");
 
+    /// <summary>The caller tries another server. So no request is passed from server to server more than once.</summary>
+    private static ServerErrorException Behind() => new((byte)ServerError.NotLeader, "the server's state is behind");
+
     /// <summary>After a restart without a quorum. What an agent has kept is newer, and another server may be ready.</summary>
     private bool HasNoState => !server.HasHadLeader && server.LeaderId is null;
 
     private ValueTask<ReadOnlyMemory<byte>> DispatchAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation) => method switch
     {
-        ServerMethod.ReadNode or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.ResolveToken or ServerMethod.Http
-            or ServerMethod.Dns or ServerMethod.Views or ServerMethod.Doctor or ServerMethod.Replicate or ServerMethod.CopyKeys
-            or ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.AutoEncrypt
-            or ServerMethod.AutoConfig when server.IsLoading => throw Loading(),
+        _ when server.IsLoading && (method == ServerMethod.Doctor || NeedsState(method)) => throw Loading(),
+        _ when server.Freshness.IsAside && NeedsState(method) => throw Behind(),
         ServerMethod.ReadNode or ServerMethod.Write => UseCatalogAsync(new TokenCall("", method, request), cancellation),
         ServerMethod.WithToken => UseCatalogAsync(TokenCall.Decode(request), cancellation),
         ServerMethod.ResolveToken => ResolveAsync(TokenQuestion.Decode(request.Span), cancellation),
@@ -134,6 +136,11 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
             ForwardAsync(_served[(byte)method], request, cancellation),
         _ => server.AnswerAsync(from, method, request, cancellation),
     };
+
+    private static bool NeedsState(ServerMethod method) => method is ServerMethod.ReadNode or ServerMethod.Write or ServerMethod.WithToken
+        or ServerMethod.ResolveToken or ServerMethod.Http or ServerMethod.Dns or ServerMethod.Views or ServerMethod.Replicate
+        or ServerMethod.CopyKeys or ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways
+        or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig;
 
     private static ValueTask<ReadOnlyMemory<byte>> ForwardAsync(ForwardedAnswer? answer, ReadOnlyMemory<byte> request, CancellationToken cancellation) =>
         answer is not null ? answer(request, cancellation) : throw new ServerErrorException((byte)ServerError.NotLeader, "the server is starting");

@@ -40,6 +40,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     private readonly ITimer _timer;
     private readonly Channel<object> _happenings = Channel.CreateBounded<object>(new BoundedChannelOptions(MaxQueuedHappenings) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
     private readonly Dictionary<long, TaskCompletionSource<string?>> _joins = [];
+    private readonly Dictionary<string, TaskCompletionSource> _reaching = new(StringComparer.Ordinal);
     private readonly Duties _duties;
     private readonly IKeyRing? _keyRing;
     private readonly GossipMeters? _meters;
@@ -175,6 +176,18 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
         }
     }
 
+    /// <summary>Probes a member out of turn. The task completes with its answer, and never without one.</summary>
+    public Task ReachAsync(string name)
+    {
+        lock (_gate)
+        {
+            var answer = _reaching[name] = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _pool.Reach(name, _effects);
+            CarryOut();
+            return answer.Task;
+        }
+    }
+
     /// <summary>
     /// Leaves the pool. Announces first that this node is leaving, and then that it has left. Each announcement is repeated as often as
     /// necessary, for at most <paramref name="patience"/>. Finally waits for <paramref name="propagation"/>, so that it can spread.
@@ -293,6 +306,12 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
         {
             if (_joins.Remove(join.Token, out TaskCompletionSource<string?>? end))
                 end.TrySetResult(join.Error);
+        }
+
+        foreach (string name in _effects.Reached)
+        {
+            if (_reaching.Remove(name, out TaskCompletionSource? answer))
+                answer.SetResult();
         }
 
         if (_effects.WasHeldDead && NowUs >= _nextHeldDeadUs)

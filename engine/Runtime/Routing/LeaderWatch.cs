@@ -8,8 +8,8 @@ using Praetor.Core.Views.Following;
 namespace Praetor.Runtime.Routing;
 
 /// <summary>
-/// Moves a router away from a server that has lost its leader, as <see cref="LeaderSearch"/> decides (gossip-raft 8). One call waits at the
-/// server in use, so no kind of request has to notice the loss itself.
+/// Moves a router away from a server that has lost its leader or stands aside, as <see cref="LeaderSearch"/> decides (gossip-raft 8).
+/// One call waits at the server in use, so no kind of request has to notice the loss itself.
 /// </summary>
 /// <param name="router">The router.</param>
 /// <param name="calls">Sends the questions.</param>
@@ -76,25 +76,38 @@ public sealed class LeaderWatch(
         // Another datacenter may be far, and a new connection to it takes several round trips.
         int answerMs = server.Datacenter.Length > 0 ? 3 * LeaderSearch.AnswerMs : LeaderSearch.AnswerMs;
         TimeSpan timeout = TimeSpan.FromMilliseconds(answerMs + (waits ? LeaderSearch.WatchMs : 0));
+        if (server.HasLeaderWatch)
+            return await CallAsync(calls, server, question, timeout, cancellation).ConfigureAwait(false);
         try
         {
-            if (!server.HasLeaderWatch)
-            {
-                bool isKnown = await askOlder(server.Target, timeout, cancellation).ConfigureAwait(false);
-                return new LeaderContact(isKnown, isKnown ? 0 : LeaderContact.LostMs);
-            }
+            bool isKnown = await askOlder(server.Target, timeout, cancellation).ConfigureAwait(false);
+            return new LeaderContact(isKnown, isKnown ? 0 : LeaderContact.LostMs);
+        }
+        catch (Exception lost) when (IsNoAnswer(lost))
+        {
+            return null;
+        }
+    }
 
+    /// <summary>Asks a server about its leader. Returns null without an answer.</summary>
+    internal static async Task<LeaderContact?> CallAsync(
+        IRpcClient calls, DatacenterServer server, LeaderQuestion question, TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
             byte[] request = [(byte)question];
             ReadOnlyMemory<byte> answer =
                 await calls.CallAsync(server.Target, ServerMethod.Leader, request, timeout, cancellation).ConfigureAwait(false);
             var reader = new FieldReader(answer.Span);
             return LeaderContact.Read(ref reader);
         }
-        catch (Exception lost) when (lost is ServerCallException or ServerErrorException or InvalidDataException)
+        catch (Exception lost) when (IsNoAnswer(lost))
         {
             return null;
         }
     }
+
+    private static bool IsNoAnswer(Exception failure) => failure is ServerCallException or ServerErrorException or InvalidDataException;
 
     private sealed record Move(DatacenterServer From, DatacenterServer To);
 }

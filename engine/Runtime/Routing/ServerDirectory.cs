@@ -73,6 +73,9 @@ public sealed class ServerDirectory(Func<IReadOnlyList<Member>> members, string 
 {
     private Listing _listing = new([], []);
 
+    /// <summary>Selects the servers that it lists. It is asked again only when a member has changed.</summary>
+    public Func<DatacenterServer, bool> Includes { get; init; } = static _ => true;
+
     /// <summary>All servers, including failed ones, but not those that have left.</summary>
     public IReadOnlyList<DatacenterServer> All => Current.Servers;
 
@@ -100,7 +103,8 @@ public sealed class ServerDirectory(Func<IReadOnlyList<Member>> members, string 
             Listing listing = Volatile.Read(ref _listing);
             if (ReferenceEquals(listing.Members, now))
                 return listing;
-            listing = new Listing(now, [.. now.Where(IsListed).Select(DatacenterServer.Of).OfType<DatacenterServer>().Select(server => server with { Datacenter = datacenter })]);
+            IEnumerable<DatacenterServer> servers = now.Where(IsListed).Select(DatacenterServer.Of).OfType<DatacenterServer>();
+            listing = new Listing(now, [.. servers.Where(Includes).Select(server => server with { Datacenter = datacenter })]);
             Volatile.Write(ref _listing, listing);
             return listing;
         }

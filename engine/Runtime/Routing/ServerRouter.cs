@@ -182,6 +182,10 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             {
                 Failed(server.Id);
             }
+            catch (ServerErrorException refused) when (refused.Code == (byte)ServerError.NotLeader && isRead && left > 1)
+            {
+                Failed(server.Id);
+            }
             catch (Exception lost) when (lost is ServerCallException or ServerErrorException)
             {
                 Failed(server.Id);

@@ -48,7 +48,6 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     private readonly BootstrapPromises _promises;
     private readonly ITimer _abandon;
     private long _quietUntilMs;
-    private long _leaderContactMs;
     private long _announcedTerm;
     private int _disposed;
 
@@ -103,6 +102,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
             ForeignServer = server => LogThrottled(() => RuntimeLog.ForeignServer(_logger, server)),
         };
         _raftLoop = raftLoop = new RaftLoop(raft, stores.Log, time, sinks, Fail);
+        Freshness = new Freshness(_consensus, _raftLoop);
         _leader = new LeaderClient(_consensus, calls, options, time) { HoldsEnded = AbandonUnlessLeader };
         _writes = new ServerWrites(_consensus, _leader, _raftLoop, options, time);
         _reads = new ServerReads(_consensus, _leader, _raftLoop, recovered.Start.Log.LastIndex);
@@ -160,9 +160,8 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     /// <summary>The current term if <see cref="IsReadyLeader"/> holds; otherwise null.</summary>
     public long? ReadyTerm => _consensus.ReadyTerm;
 
-    /// <summary>Time since the last contact with a leader; zero on a leader.</summary>
-    public TimeSpan SinceLeaderContact =>
-        _consensus.Now.Role == RaftRole.Leader ? TimeSpan.Zero : TimeSpan.FromMilliseconds(_raftLoop.NowMs - Volatile.Read(ref _leaderContactMs));
+    /// <summary>How current the state is.</summary>
+    public Freshness Freshness { get; }
 
     /// <summary>True while this server asks for votes or pre-votes.</summary>
     public bool IsCandidate => _consensus.Now.Role is RaftRole.PreCandidate or RaftRole.Candidate;
@@ -290,6 +289,9 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     /// <exception cref="NoLeaderException">No leader was found within the hold time.</exception>
     public Task<string?> TransferLeadershipAsync(string? toServerId, CancellationToken cancellation) => _membership.TransferLeadershipAsync(toServerId, cancellation);
 
+    /// <summary>Steps down and campaigns last, if this server leads. The reason goes to the log.</summary>
+    public void GiveWay(string reason) => _raftLoop.Post(RaftEvent.GiveWay(_raftLoop.NowMs, reason));
+
     /// <summary>Gives an empty server its first configuration; all its servers must get the same one. Returns null on success, otherwise the reason.</summary>
     public Task<string?> BootstrapAsync(ClusterConfiguration servers) => _raftLoop.RequestAsync(RaftEvent.Bootstrap(_raftLoop.NowMs, servers));
 
@@ -394,8 +396,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
 
     private void OnTurn(Raft raft)
     {
-        // After it has stepped down, Raft reports the last contact before this server led. Its state is as new as its last turn as leader.
-        Volatile.Write(ref _leaderContactMs, Math.Max(_leaderContactMs, raft.LeaderContactMs));
+        Freshness.OnTurn(raft);
         _reads.Publish(ReadFacts.Of(raft));
         raft.ShellFaults = ShellFaultsAt(raft.CommitIndex);
         raft.IsLeaving = IsLeaving;

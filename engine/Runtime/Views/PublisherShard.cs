@@ -184,7 +184,7 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
                 return false;
             }
 
-            if (server.Stopped.IsCompleted)
+            if (server.Stopped.IsCompleted || server.Freshness.IsAside)
                 publisher.CloseAll();
             Advance(publisher, root, AgentsInTurn);
             while (quick-- > 0 && _quick.TryDequeue(out Arrival cheap))
@@ -210,8 +210,7 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
 
     private void Advance(Publisher publisher, StateRoot root, int maxAgents)
     {
-        LeaderContact leader = LeaderContact.Of(server.LeaderId, server.SinceLeaderContact);
-        var now = new ServerNow(root, server.ClusterId, leader, ViewMeters.NowMs(time), time.GetUtcNow());
+        var now = new ServerNow(root, server.ClusterId, server.Freshness.Contact, ViewMeters.NowMs(time), time.GetUtcNow());
         _index = now.Root.Index;
         publisher.Advance(now, maxAgents);
     }

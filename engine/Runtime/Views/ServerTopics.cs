@@ -28,7 +28,8 @@ public sealed class ServerTopics(ServerRuntime server, ICallerResolver? callers,
     /// <remarks>Without a leader, a server that has caught up once returns a watch that is not current.</remarks>
     public async ValueTask<ITopicWatch?> OpenAsync(string token, ViewTopic topic, string datacenter, CancellationToken cancellation)
     {
-        if (datacenter.Length > 0)
+        // The parts of a server that stands aside ask another one.
+        if (datacenter.Length > 0 || server.Freshness.IsAside)
             return null;
         bool isCurrent = server.IsFresh
             || ((!_hasCaughtUp || server.LeaderId is not null) && await CatchUpAsync(cancellation).ConfigureAwait(false));
@@ -105,7 +106,7 @@ public sealed class ServerTopics(ServerRuntime server, ICallerResolver? callers,
 
         public async ValueTask<bool> ChangeAsync(CancellationToken cancellation)
         {
-            while (true)
+            while (!server.Freshness.IsAside)
             {
                 // Nothing wakes it for a leader that is back, or a token that expires or changes in another datacenter.
                 WakeReason reason = await _first.WaitAsync(TimeSpan.FromSeconds(IsCurrent ? 60 : 1), cancellation).ConfigureAwait(false);
@@ -118,11 +119,14 @@ public sealed class ServerTopics(ServerRuntime server, ICallerResolver? callers,
                 lock (_gate)
                 {
                     (ulong bits, bool wasCurrent) = (_first.TakeChangedBits() | _missedBits, IsCurrent);
-                    (_missedBits, IsCurrent) = (0, !LeaderContact.Of(server.LeaderId, server.SinceLeaderContact).IsLost);
+                    _missedBits = 0;
+                    IsCurrent = !server.Freshness.Contact.IsLost;
                     if (IsCurrent != wasCurrent || !state.Holds(server.Root, bits))
                         return true;
                 }
             }
+
+            return false;
         }
 
         public void Dispose()

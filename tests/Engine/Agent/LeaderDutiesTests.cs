@@ -15,6 +15,8 @@ public sealed class LeaderDutiesTests
 
     private static readonly Member s_server = OwnMember.Lan(AgentHarness.Options, s_facts);
 
+    private static readonly SortedList<string, string> s_client = new() { ["role"] = "node", ["dc"] = "dc1" };
+
     private static async Task<(FakeCatalog Catalog, ManualTime Time, LeaderDuties Duties)> StartAsync(FakeCatalog? catalog = null)
     {
         var world = new World(catalog ?? new FakeCatalog());
@@ -38,6 +40,7 @@ public sealed class LeaderDutiesTests
                 HasLeft = Gone.Contains,
                 Registered = () => catalog.Tables.Checks().Where(static check => check.CheckId == "serfHealth").Select(static check => check.Node),
                 Servers = Set,
+                TrustsGossip = _ => new(TrustsGossip()),
             }, Time, Log);
         }
 
@@ -56,6 +59,8 @@ public sealed class LeaderDutiesTests
         public long Term { get; set; }
 
         public bool Leads { get; set; } = true;
+
+        public Func<bool> TrustsGossip { get; set; } = static () => true;
 
         public IReadOnlyList<Member> Members { get; set; } = [s_server];
 
@@ -111,6 +116,25 @@ public sealed class LeaderDutiesTests
 
         Assert.Equal("Agent not live or unreachable", world.Catalog.Tables.FindCheck("c1", "serfHealth")!.Output);
         Assert.Equal("10.0.0.9", world.Catalog.Tables.FindNode("c1")!.Address);
+    }
+
+    [Theory]
+    [InlineData(MemberStatus.Failed)]
+    [InlineData(MemberStatus.Left)]
+    public async Task A_member_is_marked_only_when_the_leader_trusts_its_gossip(MemberStatus status)
+    {
+        World world = await new World(new FakeCatalog()).StartedWithAsync(World.Client("c1", MemberStatus.Alive));
+        await using LeaderDuties end = world.Duties;
+        string? Health() => world.Catalog.Tables.FindCheck("c1", "serfHealth")?.Status;
+        world.TrustsGossip = static () => false;
+
+        world.Becomes(s_server, World.Client("c1", status), World.Client("c2", MemberStatus.Alive) with { Tags = s_client });
+        await AgentHarness.UntilAsync(() => world.Catalog.Tables.FindNode("c2") is not null, "living members are not registered");
+        Assert.Equal("passing", Health());
+
+        world.TrustsGossip = static () => true;
+        world.Duties.Trigger();
+        await AgentHarness.UntilAsync(() => Health() != "passing", "not marked");
     }
 
     [Fact]

@@ -32,6 +32,7 @@ public partial class RaftTests
         RaftEffects effects = Receive(raft, Reply(raft, "s2", 2) with { IsGranted = false, Round = 2 });
 
         Assert.Equal(new LostEntries("s2", Acknowledged: 3), effects.Loss);
+        effects = Receive(raft, Reply(raft, "s2", 1) with { Round = 2 });
         Assert.Equal((1, 2, DiskVerdict.Lost), effects.Messages.Select(static sent => (sent.Index, sent.Count, sent.Verdict)).Single());
         Assert.Equal(ServerFaults.Recovering, FaultsOf(raft, "s2"));
     }

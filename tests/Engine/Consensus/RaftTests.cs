@@ -316,7 +316,8 @@ public partial class RaftTests
         Raft raft = ElectedWithCompactedLog();
         RaftEffects effects = Step(raft, RaftEvent.Received(10_001, new RaftMessage(RaftMessageKind.AppendReply, "s2", "s1", raft.Term) { Index = 3 }));
         Assert.Equal(["s2"], effects.Snapshots);
-        effects = Step(raft, RaftEvent.SnapshotSent(10_002, "s2", 100, isOk: true));
+        Step(raft, RaftEvent.SnapshotSent(10_002, "s2", 100, isOk: true));
+        effects = Step(raft, RaftEvent.Received(10_003, Reply(raft, "s2", 100)));
         Assert.Equal([101L], effects.Messages.Where(message => message.To == "s2" && message.Count > 0).Select(message => message.Index + 1));
     }
 
@@ -360,20 +361,6 @@ public partial class RaftTests
         Raft raft = Start(s_alone, default, [.. Enumerable.Repeat(1L, 20_000)]);
         Assert.Null(Step(raft, RaftEvent.SnapshotPersisted(1000, 10_000)).CompactThrough);
         Assert.Equal(9_760, Step(raft, RaftEvent.SnapshotPersisted(1000, 20_000)).CompactThrough);
-    }
-
-    [Fact]
-    public void A_leader_with_a_stalled_disk_transfers_leadership()
-    {
-        Raft raft = Elected(s_three);
-        for (long now = 10_100; now <= 12_000; now += 100)
-        {
-            Step(raft, RaftEvent.Received(now, Reply(raft, "s2", 1)));
-            Step(raft, RaftEvent.Tick(now));
-        }
-
-        Assert.Equal(RaftMessageKind.TimeoutNow, _effects.Messages[0].Kind);
-        Assert.NotNull(_effects.SteppedDown);
     }
 
     [Fact]

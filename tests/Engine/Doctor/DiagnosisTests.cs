@@ -93,12 +93,23 @@ public sealed class DiagnosisTests
         ["a disk has damaged two files"] = (Damaged("s1", DiskDamage.DroppedWrite | DiskDamage.Snapshot),
             "warning disk s1: an acknowledged write may be lost|warning disk s1: one of its snapshots"),
         ["syncs are slow"] = (Facts("s2", s_well with { SyncMs = 1500 }), "critical sync s2: 1500 ms"),
+        ["a disk hangs"] = (Facts("s2", s_well with { Holdup = new(9000, 9000, 2, false) }),
+            "critical sync s2: waited 9s for its fsync|warning quorum s2: 9s old: its disk holds it up"),
+        ["a disk has turned slow, and there is no leader"] = (agent => Facts("s2", s_well with { Holdup = new(9000, 0, 400, false) })(
+            Reporting(report => report with { LeaderId = "" })(agent)!),
+            "critical quorum s1 s2 s3 s4 s5: which is enough|warning sync s2: each waited 400 ms"),
+        ["a server applies nothing"] = (Facts("s2", s_well with { Holdup = new(6000, 0, 2, true) }), "warning quorum s2: does not apply"),
+        ["a link loses entries"] = (Facts("s2", s_well with { Holdup = new(6000, 0, 2, false) }), "warning quorum s2: do not arrive"),
+        ["a server is busy"] = (Facts("s2", s_well with { Holdup = new(4000, 1500, 250, true) }), ""),
+        ["a server has no gossip"] = (Only("s2", static agent => agent with { HasFailed = true }), "warning members s2: not get through"),
+        ["the asked server has no gossip"] = (Only("s1 s2 s3 s4", static agent => agent with { HasFailed = true }),
+            "warning members s5: The gossip of the asked agent"),
         ["memory is full"] = (Facts("s2", s_well with { HeapBytes = 1000 }), "critical memory s2: takes no more data"),
         ["pauses are short"] = (Facts("s2", s_well with { PauseMs = 299, ElectionTimeoutMs = 600 }), ""),
         ["a pause nears the election timeout"] = (Facts("s2", s_well with { PauseMs = 300, ElectionTimeoutMs = 600 }),
             "warning memory s2: for 300 ms. A leader that is silent for the election timeout of 600 ms"),
         ["a client agent pauses"] = (Facts("c1", s_well with { PauseMs = 5000 }), ""),
-        ["a server of an older release tells no pause"] = (Reporting(report => ServerReport.Decode(report.Encode().AsSpan(..^2))), ""),
+        ["a server of an older release tells no pause"] = (Reporting(report => ServerReport.Decode(report.Encode().AsSpan(..^6))), ""),
         ["a certificate has a month"] = (Ending(CertificateUse.File, 31 * 24), ""),
         ["a certificate has weeks"] = (Ending(CertificateUse.File, 20 * 24), "warning certificates s1 s2: expires at 2027-01-21 00:00"),
         ["the CA has days"] = (Ending(CertificateUse.Authority, 48), "critical certificates s1 s2: The CA of tls.https expires"),
@@ -171,7 +182,7 @@ public sealed class DiagnosisTests
     {
         ServerReport report = Healthy().First().Report! with { Facts = Ending(CertificateUse.File, 1)(Healthy().First())!.Facts };
         report = report with { MinQuorum = 5, Facts = report.Facts! with { Symptoms = [new(SymptomKind.DeadToken, "c1", "dns")] } };
-        report = report with { Facts = report.Facts with { PauseMs = 7, ElectionTimeoutMs = 600 } };
+        report = report with { Facts = report.Facts with { PauseMs = 7, ElectionTimeoutMs = 600, Holdup = new(1, 2, 3, true) } };
 
         Assert.Equivalent(report, ServerReport.Decode([.. report.Encode(), 1, 2, 3]), strict: true);
     }

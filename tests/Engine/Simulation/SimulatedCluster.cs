@@ -419,6 +419,8 @@ internal sealed partial class SimulatedCluster
             return;
         if (_plan.Transfers && _random.Next(400) == 0)
             Step(server, RaftEvent.Transfer(server.ClockOf(_nowMs), null));
+        if (_plan.Transfers && _random.Next(1000) == 0)
+            Step(server, RaftEvent.GiveWay(server.ClockOf(_nowMs), "for no reason"));
         AddStranger(server);
         if (_plan.Spares > 0 && _random.Next(150) == 0)
             Step(server, RaftEvent.ChangeServers(server.ClockOf(_nowMs), _plan.NextServers(_random, server.Core.Servers, _servers)));

@@ -87,8 +87,8 @@ internal sealed class LiveEndpoint(IntentionDecision otherwise)
                 (bool isBehind, long begun) = (false, request.Services.Time.GetTimestamp());
                 foreach (Reader reader in readers)
                 {
-                    // The readers hold a state that must go before the next one is loaded. The page connects again.
-                    if (server.IsLoading)
+                    // The readers hold a state that is behind, or must go before the next one is loaded. The page connects again.
+                    if (server.IsLoading || server.Freshness.IsAside)
                         return;
                     StateRoot newest = server.Root;
                     StateRoot root = !reader.Topic.IsRenderedWhole ? newest
@@ -127,7 +127,7 @@ internal sealed class LiveEndpoint(IntentionDecision otherwise)
         for (TimeSpan waited = TimeSpan.Zero; waited < s_heartbeat; waited += s_leaderCheck)
         {
             if (await ticket.WaitAsync(s_leaderCheck, request.Aborted).ConfigureAwait(false) == WakeReason.Changed
-                || server.Status.LeaderAddress != leader || server.IsLoading)
+                || server.Status.LeaderAddress != leader || server.IsLoading || server.Freshness.IsAside)
                 return true;
         }
 

@@ -20,7 +20,7 @@ public sealed class CopyBarrier(ServerRuntime server, IReadOnlyList<ReplicationD
     public async Task WaitAsync(ReplicatedTable table)
     {
         // An election is worth the wait, a lost majority is not.
-        if (DutyOf(table.Name) is null || server.SinceLeaderContact > s_limit)
+        if (DutyOf(table.Name) is null || server.Freshness.Age > s_limit)
             return;
         using CancellationTokenSource limit = time.Deadline(s_limit);
         try

@@ -110,7 +110,8 @@ public sealed class LeaderWatchTests : IRpcClient, IDisposable
         if (question == LeaderQuestion.Watch && to.Id != _cut)
             return new(new TaskCompletionSource<ReadOnlyMemory<byte>>().Task.WaitAsync(cancellation));
         var answer = new ArrayBufferWriter<byte>();
-        LeaderContact.Of("leader", TimeSpan.FromSeconds(to.Id == _cut ? 1 : 0)).Write(new FieldWriter(answer));
+        long silenceMs = to.Id == _cut ? 1000 : 0;
+        LeaderContact.Of("leader", silenceMs, silenceMs).Write(new FieldWriter(answer));
         return new(answer.WrittenMemory);
     }
 

@@ -36,7 +36,9 @@ internal sealed class PublishingServer
 
     private bool IsCut => _world.NowMs < _cutUntilMs;
 
-    private LeaderContact Contact => LeaderContact.Of("leader", TimeSpan.FromMilliseconds(IsCut ? _world.NowMs - _cutAtMs : 0));
+    private long SilenceMs => IsCut ? _world.NowMs - _cutAtMs : 0;
+
+    private LeaderContact Contact => LeaderContact.Of("leader", SilenceMs, SilenceMs);
 
     private int Applied => (int)_machine.Root.Index;
 

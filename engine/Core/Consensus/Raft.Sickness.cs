@@ -1,0 +1,79 @@
+namespace Praetor.Core.Consensus;
+
+/// <summary>A leader that is alive, but cannot do its work: it hands over or gives way. The README has the reasons.</summary>
+public sealed partial class Raft
+{
+    /// <summary>A server that has given way campaigns last for this long.</summary>
+    public const int CampaignsLastMs = 60_000;
+
+    /// <summary>A server that is elected again although it gave way leads at least until this time has passed.</summary>
+    private const int GiveWayPauseMs = 10_000;
+
+    private long? _gaveWayMs;
+
+    /// <summary>How long its last writes to the log took.</summary>
+    public WriteTimes WriteTimes { get; } = new();
+
+    /// <summary>When the oldest write was requested that is not durable yet; null without one.</summary>
+    public long? WritingSinceMs => _openWrites.TryPeek(out OpenWrite open) ? open.StartedMs : null;
+
+    /// <summary>The time by which it lets the others campaign first. Their timeouts have all run out before its own.</summary>
+    private long ReluctanceMs => _nowMs - _gaveWayMs < CampaignsLastMs ? 2 * _options.ElectionTimeoutMs : 0;
+
+    private bool IsDiskSilentFor(int ms) => _nowMs - WritingSinceMs >= ms;
+
+    /// <summary>Steps down, and lets the others campaign first. The only voter has no successor.</summary>
+    private void GiveWay(string reason, RaftEffects effects)
+    {
+        if (Role != RaftRole.Leader || IsLoneVoter || _nowMs - _gaveWayMs < GiveWayPauseMs)
+            return;
+        _gaveWayMs = _nowMs;
+        StepDown($"{reason}, giving way to another server", effects);
+    }
+
+    /// <summary>One that has won its election and then committed nothing may win again and again: votes pass where entries do not.</summary>
+    private void LoseQuorum(RaftEffects effects)
+    {
+        if (CommitIndex < TermStartIndex)
+            _gaveWayMs = _nowMs;
+        StepDown("failed to contact quorum of nodes, stepping down", effects);
+    }
+
+    private void SicknessTick(RaftEffects effects)
+    {
+        if (IsDiskSilentFor(_options.DiskStallMs) && !IsTransferring && QuickSuccessor() is { } successor)
+        {
+            BeginTransfer(successor.Id, effects);
+            effects.SteppedDown = "the disk does not answer, handing leadership over";
+        }
+
+        if (CommitIndex < _log.LastIndex && ReachesNoMajority())
+            GiveWay("the followers answer, but entries do not reach them", effects);
+    }
+
+    /// <summary>
+    /// Returns the follower to hand over to, if a majority without this server has quickly stored the entry that its disk holds up.
+    /// Among disks that are all slow, an election would only cost time.
+    /// </summary>
+    private PeerProgress? QuickSuccessor()
+    {
+        long stalled = Math.Min(_durableIndex + 1, _log.LastIndex);
+        bool IsQuick(PeerProgress peer) => IsEligible(peer) && peer.Match >= stalled && peer.LagAt(_nowMs) <= _options.DiskStallMs / 4;
+        List<PeerProgress> quick = _peers.FindAll(IsQuick);
+        return quick.Count >= Servers.Majority ? quick.MaxBy(static peer => peer.Match) : null;
+    }
+
+    /// <summary>True if this server's entries get to no majority, and the other voters could elect a leader without it.</summary>
+    private bool ReachesNoMajority()
+    {
+        int others = 0;
+        int unreached = 0;
+        foreach (PeerProgress peer in _peers)
+        {
+            others += IsEligible(peer) ? 1 : 0;
+            unreached += peer.IsVoter && peer.IsUnreachedAt(_nowMs) ? 1 : 0;
+        }
+
+        return others >= Servers.Majority && Servers.VoterCount - unreached < Servers.Majority;
+    }
+}

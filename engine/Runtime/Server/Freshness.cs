@@ -1,0 +1,55 @@
+using Praetor.Core.Consensus;
+using Praetor.Core.Views;
+using Praetor.Runtime.Consensus;
+
+namespace Praetor.Runtime.Server;
+
+/// <summary>How current a server's state is. Headers, waits, views, DNS and the choice of a server all use this one age. Thread-safe.</summary>
+public sealed class Freshness
+{
+    private readonly ConsensusView _consensus;
+    private readonly RaftLoop _raftLoop;
+    private readonly CopyAge _age;
+    private volatile bool _isAside;
+
+    internal Freshness(ConsensusView consensus, RaftLoop raftLoop)
+    {
+        _consensus = consensus;
+        _raftLoop = raftLoop;
+        _age = new CopyAge(raftLoop.NowMs);
+    }
+
+    /// <summary>Time since the last heartbeat whose commit index is applied; zero on a leader that keeps up.</summary>
+    public TimeSpan Age => TimeSpan.FromMilliseconds(_age.AgeMs(_consensus.Published.Index, Leads, _raftLoop.NowMs));
+
+    /// <summary>Time since the last message of a leader; zero on a leader. It says nothing about the state.</summary>
+    public TimeSpan Silence => TimeSpan.FromMilliseconds(_age.SilenceMs(Leads, _raftLoop.NowMs));
+
+    /// <summary>Whether it knows a leader, and its <see cref="Age"/>.</summary>
+    public LeaderContact Contact
+    {
+        get
+        {
+            long nowMs = _raftLoop.NowMs;
+            bool leads = Leads;
+            long ageMs = _age.AgeMs(_consensus.Published.Index, leads, nowMs);
+            return LeaderContact.Of(_consensus.Now.LeaderId, _age.SilenceMs(leads, nowMs), ageMs);
+        }
+    }
+
+    /// <summary>True while other servers answer in place of this one (<see cref="AsideRule"/>).</summary>
+    public bool IsAside { get => _isAside; internal set => _isAside = value; }
+
+    private bool Leads => _consensus.Now.Role == RaftRole.Leader;
+
+    /// <summary>Returns what holds the state up.</summary>
+    public Task<Holdup> HoldupAsync() => _raftLoop.InspectAsync(raft =>
+    {
+        long nowMs = _raftLoop.NowMs;
+        bool hasBacklog = _consensus.Published.Index < raft.CommitIndex;
+        return new Holdup((long)Age.TotalMilliseconds, nowMs - raft.WritingSinceMs ?? 0, raft.WriteTimes.LeastAt(nowMs), hasBacklog);
+    });
+
+    /// <summary>Called by the Raft loop after each turn.</summary>
+    internal void OnTurn(Raft raft) => _age.Note(raft, _consensus.Published.Index);
+}
