@@ -96,7 +96,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
         {
             await FinishAsync(request, request.RepeatAsync(roomBytes: null, DispatchAsync).AsTask()).ConfigureAwait(false);
         }
-        catch (NoLeaderException) when (request is { Method: "GET", HasResponseStarted: false } && services.StandIns?.Takes(request) == true)
+        catch (NoLeaderException) when (request.Method == "GET" && !request.HasResponseStarted && services.StandIns?.Takes(request) == true)
         {
             await FinishAsync(request, request.RepeatAsync(roomBytes: null, DispatchAsync).AsTask()).ConfigureAwait(false);
         }

@@ -5,7 +5,7 @@ namespace Praetor.Core.Consensus;
 /// <summary>Leader election (Raft section 5.2), after a pre-vote (Raft thesis 9.6).</summary>
 public sealed partial class Raft
 {
-    /// <summary>The longest wait for the disks of other voters, in election timeouts. This server's own may have hung for an hour.</summary>
+    /// <summary>The longest wait for the disks of other voters, in election timeouts. This disk may have hung for an hour.</summary>
     private const int MaxDiskAllowance = 20;
 
     /// <summary>The votes for this server in the current term; null unless it has campaigned in it, and knows no winner.</summary>

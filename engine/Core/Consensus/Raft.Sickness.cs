@@ -31,7 +31,7 @@ public sealed partial class Raft
         StepDown($"{reason}, giving way to another server", effects);
     }
 
-    /// <summary>One that has won its election and then committed nothing may win again and again: votes pass where entries do not.</summary>
+    /// <summary>A leader that has committed nothing campaigns last. It may win again and again if only its votes get through.</summary>
     private void LoseQuorum(RaftEffects effects)
     {
         if (CommitIndex < TermStartIndex)

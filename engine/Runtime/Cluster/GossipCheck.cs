@@ -45,9 +45,11 @@ public sealed class GossipCheck(
 
     private async Task<GossipVerdict> JudgeAsync(CancellationToken cancellation)
     {
-        List<string> answering = await server.AnsweringAsync(RaftServer.ContactTime).ConfigureAwait(false);
-        List<string> voters = answering.FindAll(server.Consensus.Now.Servers.IsVoter);
-        Member?[] members = [.. voters.Select(id => servers().FirstOrDefault(member => member.Id == id))];
+        RaftConfiguration configuration = await server.ConfigurationAsync(isStale: true, cancellation).ConfigureAwait(false);
+        // For a new leader this includes those whose first answer is on its way. Dead ones among them are never most.
+        List<RaftServer> voters = [.. configuration.Servers.Where(static each =>
+            each is { Server.IsVoter: true, IsLeader: false } && each.SinceContact < RaftServer.ContactTime)];
+        Member?[] members = [.. voters.Select(voter => servers().FirstOrDefault(member => member.Id == voter.Server.Id))];
         // With fewer voters, no answer could change the verdict.
         bool isDecisive = GossipTrust.IsMost(voters.Count, voters.Count);
         Task?[] probes = Array.ConvertAll(members, member => isDecisive && member is not null ? reach(member.Name) : null);

@@ -4,7 +4,7 @@ using Praetor.Runtime.Consensus;
 
 namespace Praetor.Runtime.Server;
 
-/// <summary>How current a server's state is. Headers, waits, views, DNS and the choice of a server all use this one age. Thread-safe.</summary>
+/// <summary>How current a server's state is. Headers, waits, views, DNS and the choice of a server use this one age. Thread-safe.</summary>
 public sealed class Freshness
 {
     private readonly ConsensusView _consensus;

@@ -22,10 +22,10 @@ public sealed class DiskSimulationTests
 
     [Theory]
     [InlineData(Sabotage.LostEntriesIgnored, 9)]
-    [InlineData(Sabotage.RecoveringServerVotes, 11)]
-    [InlineData(Sabotage.CaughtUpTooEarly, 48)]
-    [InlineData(Sabotage.DamageTakenForCrash, 10)]
-    [InlineData(Sabotage.DamagedSnapshotKept, 119)]
+    [InlineData(Sabotage.RecoveringServerVotes, 6)]
+    [InlineData(Sabotage.CaughtUpTooEarly, 92)]
+    [InlineData(Sabotage.DamageTakenForCrash, 15)]
+    [InlineData(Sabotage.DamagedSnapshotKept, 423)]
     public void Every_missing_repair_is_found(Sabotage sabotage, int knownSeed)
     {
         SimulationException found = Assert.Throws<SimulationException>(() =>

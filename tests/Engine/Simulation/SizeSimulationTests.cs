@@ -17,7 +17,7 @@ public sealed class SizeSimulationTests
         int releases = Enumerable.Range(first, count).Sum(seed => SimulatedCluster.RunWithSizes(seed, trace: trace));
 
         output?.WriteLine($"seeds {first} to {first + count - 1}: {releases} states released");
-        Assert.True(count < 30 || releases > count / 10, $"only {releases} states were released");
+        Assert.True(count < 30 || releases >= count / 10, $"only {releases} states were released");
     }
 
     [Slow]

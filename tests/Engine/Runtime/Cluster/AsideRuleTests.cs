@@ -19,7 +19,7 @@ public sealed class AsideRuleTests
     [InlineData(false, 0L, 9000L, Silent, Silent)]
     public void A_server_that_is_behind_stands_aside_unless_most_are(bool expected, params long[] agesMs)
     {
-        LeaderContact?[] others = [.. agesMs.Select(static ageMs => ageMs == Silent ? null : (LeaderContact?)new LeaderContact(true, ageMs))];
+        LeaderContact?[] others = Array.ConvertAll(agesMs, static ms => ms == Silent ? null : (LeaderContact?)new LeaderContact(true, ms));
 
         Assert.Equal(expected, AsideRule.StandsAside(new LeaderContact(true, 5000), others));
     }

@@ -25,11 +25,17 @@ public class ServerRpcHandlerTests
     public async Task A_token_without_the_right_is_a_refusal(ServerMethod method) =>
         Assert.Equal(ServerError.Other, await ErrorAsync(method, new Praetor.Core.Acl.PermissionDeniedException()));
 
-    private static async Task<ServerError> ErrorAsync(ServerMethod method, Exception failure)
+    [Theory]
+    [MemberData(nameof(Methods))]
+    public async Task A_server_that_stands_aside_sends_the_caller_to_the_next_one(ServerMethod method) =>
+        Assert.Equal(ServerError.NotLeader, await ErrorAsync(method, new InvalidOperationException("it has answered"), isAside: true));
+
+    private static async Task<ServerError> ErrorAsync(ServerMethod method, Exception failure, bool isAside = false)
     {
         var options = new ServerOptions { ServerId = "s1", RpcAddress = "a:1" };
         var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore());
         await using var server = ServerRuntime.Start(options, stores, new ManualTime(), NullLogger.Instance);
+        server.Freshness.IsAside = isAside;
         var handler = new ServerRpcHandler(server);
         handler.Serve(method, (_, _) => throw failure);
         return (ServerError)(await Assert.ThrowsAsync<ServerErrorException>(() => handler.AnswerAsync(default, method, default, CancellationToken.None).AsTask())).Code;

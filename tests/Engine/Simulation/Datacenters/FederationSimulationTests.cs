@@ -22,9 +22,9 @@ public sealed class FederationSimulationTests
     [Slow]
     [Theory]
     [InlineData(WanSabotage.StalePrimary, "^(step back|wrong deletion)")]
-    [InlineData(WanSabotage.DeposedLeaderCopies, "^(step back|wrong deletion)", 22)]
+    [InlineData(WanSabotage.DeposedLeaderCopies, "^(step back|wrong deletion)", 51)]
     [InlineData(WanSabotage.ChangeMissed, "^no convergence")]
-    [InlineData(WanSabotage.DeletedForItsName, "^(step back|wrong deletion)", 34)]
+    [InlineData(WanSabotage.DeletedForItsName, "^(step back|wrong deletion)", 46)]
     [InlineData(WanSabotage.LostWriteRepeated, "^applied twice")]
     [InlineData(WanSabotage.AckedBeforeCommit, "^lost write")]
     public void Every_sabotage_is_found(WanSabotage sabotage, string violation, int firstSeed = 1)

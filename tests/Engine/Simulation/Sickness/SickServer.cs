@@ -102,11 +102,16 @@ internal sealed class SickServer
         NoteCommits();
         _age.Note(Core, Applied);
         foreach (RaftMessage message in _effects.Messages)
-            _world.Network.Send(this, message with { Entries = _log.GetRange(message.Count > 0 ? (int)message.Index : 0, message.Count).ToArray() });
+            _world.Network.Send(this, message with { Entries = EntriesOf(message) });
         Arm(_effects.NextTickMs ?? long.MaxValue);
         Sync();
         Apply();
     }
+
+    private EntryShape[] EntriesOf(in RaftMessage message) =>
+        message.Count == 0 ? [] : [.. _log.GetRange((int)message.Index, message.Count)];
+
+    private LeaderContact? Ask(SickServer other) => _world.Network.Connects(this, other) ? other.Reported : null;
 
     private bool IsTooLate(in RaftEvent happened) => _world.Missing == MissingRepair.FixedElectionDeadline
         && happened is { Kind: RaftEventKind.Message, Message.Kind: RaftMessageKind.VoteReply }
@@ -198,7 +203,7 @@ internal sealed class SickServer
         bool isAside = IsUp && AsideRule.IsBehind(Contact, IsAside);
         if (isAside)
         {
-            LeaderContact?[] answers = [.. others.Select(other => _world.Network.Connects(this, other) ? other.Reported : (LeaderContact?)null)];
+            LeaderContact?[] answers = [.. others.Select(Ask)];
             StandIn = others.ElementAtOrDefault(Array.FindIndex(answers, AsideRule.KeepsUp));
             isAside = _world.Missing == MissingRepair.AsideAmongEquals || AsideRule.StandsAside(Contact, answers);
         }

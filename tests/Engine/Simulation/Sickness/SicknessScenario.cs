@@ -3,7 +3,7 @@ using Praetor.Core.Views;
 
 namespace Praetor.Tests.Simulation.Sickness;
 
-/// <summary>A healthy cluster falls sick for a long time, and heals. Ten times a second the run demands progress (see the README).</summary>
+/// <summary>A healthy cluster falls sick for a long time, and heals. Ten times a second the run demands progress.</summary>
 internal sealed class SicknessScenario
 {
     private const int WatchMs = 10_000;
