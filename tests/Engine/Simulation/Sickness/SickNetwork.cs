@@ -15,6 +15,9 @@ internal sealed class SickNetwork(SickWorld world)
 
     private readonly Dictionary<(SickServer From, SickServer To, bool IsAhead), Connection> _connections = [];
 
+    /// <summary>The time until all that was sent so far has arrived. A message keeps the speed that it had when it was sent.</summary>
+    public long BusyMs => _connections.Values.Select(connection => connection.FreeAtMs - world.NowMs).Append(0).Max();
+
     /// <summary>True if a short call and its answer get through.</summary>
     public bool Connects(SickServer one, SickServer other) =>
         other.IsUp && !Has(Ailment.StuckLink, one, other) && !Has(Ailment.StuckLink, other, one);

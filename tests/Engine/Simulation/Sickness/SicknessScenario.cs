@@ -61,7 +61,7 @@ internal sealed class SicknessScenario
         Demand(_marks.HasMarkedDead, "members: a dead host is not marked");
         _world.Trace("all heal");
         _world.Servers.ForEach(static server => server.Suffer(Ailment.None));
-        _world.Pass(WriteMs);
+        _world.Pass(_world.Network.BusyMs + WriteMs);
         foreach (SickServer server in _world.Servers.Where(static server => server.IsUp))
             Demand(!server.IsAside && _world.LagOf(server) < LeaderContact.LostMs, $"healing: {server.Id} has not caught up");
         Demand(_writers.TrueForAll(writer => _world.NowMs - writer.WritingSinceMs < 1000), "healing: writes still wait");
