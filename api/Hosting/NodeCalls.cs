@@ -4,6 +4,7 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Routing;
 using Praetor.Transport.Rpc;
 
@@ -44,6 +45,7 @@ internal static class NodeCalls
     public static RpcOptions OptionsOf(AgentConfig config) => new()
     {
         MaxConnectionsPerClient = config.Limits.RpcMaxConnsPerClient,
+        LookUp = SystemResolver.ResolveAsync,
         UseEventLoops = config.Http.UseEventLoops,
         HandshakeTimeout = config.Limits.RpcHandshakeTimeout.OrLongest(),
         SourceAddress = config.Addresses.Bind.Equals(IPAddress.Any) || config.Addresses.Bind.Equals(IPAddress.IPv6Any) ? null : config.Addresses.Bind,

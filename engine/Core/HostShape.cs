@@ -89,6 +89,9 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     /// <summary>Most gRPC connections without a successful request. Each takes about 30 KB, and what its window allows.</summary>
     public int GrpcUnprovenConnections => (int)Math.Min(memoryBytes / (512 * KiB), int.MaxValue);
 
+    /// <summary>Most threads for lookups of names that have answered, and again for new names. They exist only while they wait.</summary>
+    public int LookupThreads => (int)Math.Clamp(memoryBytes / MiB, 16, 512);
+
     /// <summary>The processors that the process may use.</summary>
     public int Cores => cores;
 

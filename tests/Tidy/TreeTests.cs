@@ -55,13 +55,11 @@ public partial class TreeTests
         Assert.Equal(needsProgram, ProjectsBehind(Repository.PathOf(project)).Contains(Repository.PathOf("api/Praetor.Api.csproj")));
 
     [Fact]
-    public void Only_the_check_runners_of_the_runtime_use_sockets()
+    public void Only_the_check_runners_and_outbound_calls_of_the_runtime_use_sockets()
     {
         string[] offenders = [.. Sources("engine/Runtime")
             .Where(path => !path.Contains("/Agent/Checks/", StringComparison.Ordinal))
-            // These use only the exception of sockets.
-            .Where(path => !path.EndsWith("/Outbound/SystemResolver.cs", StringComparison.Ordinal))
-            .Where(path => !path.EndsWith("/Outbound/HttpClientFactory.cs", StringComparison.Ordinal))
+            .Where(path => !path.Contains("/Outbound/", StringComparison.Ordinal))
             .Where(path => File.ReadAllText(path).Contains("System.Net.Sockets", StringComparison.Ordinal))];
         Assert.Empty(offenders);
     }

@@ -10,7 +10,9 @@ using Praetor.Transport.Rpc;
 namespace Praetor.Transport.Peering;
 
 /// <summary>Connects to servers of other clusters. Thread-safe.</summary>
-public sealed class PeeringDialer(TimeProvider time)
+/// <param name="time">Clock.</param>
+/// <param name="lookUp">Finds the servers that are known by a name. Null: only addresses can be dialed.</param>
+public sealed class PeeringDialer(TimeProvider time, NameLookup? lookUp = null)
 {
     /// <inheritdoc cref="DialPeer"/>
     public async Task<IPeeringConnection> DialAsync(string address, string serverName, IReadOnlyList<string> roots, CancellationToken cancellation)
@@ -24,7 +26,7 @@ public sealed class PeeringDialer(TimeProvider time)
             options.TargetHost = serverName;
             options.ApplicationProtocols = [PeeringConnection.Protocol];
             (options.AllowRenegotiation, options.AllowTlsResume) = (false, false);
-            var endPoint = await Dialer.ResolveAsync(address, cancellation).ConfigureAwait(false);
+            var endPoint = await Dialer.ResolveAsync(address, lookUp, cancellation).ConfigureAwait(false);
             stream = new SslStream(await Dialer.ConnectAsync(endPoint, source: null, cancellation).ConfigureAwait(false));
             await stream.AuthenticateAsClientAsync(options, cancellation).ConfigureAwait(false);
             // Every service of the peer has a certificate of the same root. Only servers get this exact name.

@@ -49,7 +49,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
         {
             // A mesh gateway of another datacenter has no route back to the address that this server has in its LAN.
             IPAddress? source = serverName is null ? options.SourceAddress : null;
-            IPEndPoint endPoint = await ResolveAsync(to.Address, either.Token).ConfigureAwait(false);
+            IPEndPoint endPoint = await ResolveAsync(to.Address, options.LookUp, either.Token).ConfigureAwait(false);
             Stream plain = await ConnectAsync(endPoint, source, either.Token, options.UnacknowledgedTimeoutOf(lane), loop)
                 .ConfigureAwait(false);
             using (either.Token.Register(plain.Dispose))
@@ -123,7 +123,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
             "Remote DC has no server currently reachable: no mesh gateway is known that leads there", mayHaveRun: false);
     }
 
-    public static async ValueTask<IPEndPoint> ResolveAsync(string address, CancellationToken cancellation)
+    public static async ValueTask<IPEndPoint> ResolveAsync(string address, NameLookup? lookUp, CancellationToken cancellation)
     {
         if (GoAddress.TryParseEndPoint(address, out IPEndPoint? endPoint))
             return endPoint;
@@ -132,9 +132,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
             throw new FormatException($"{(address.Length == 0 ? "no address is known" : "the address is not host:port")}");
         if (GoAddress.Ambiguity(address) is { } reason)
             throw new FormatException(reason);
-#pragma warning disable RS0030 // This project cannot see SystemResolver, and has just made its check.
-        IPAddress[] found = await Dns.GetHostAddressesAsync(address[..colon], cancellation).ConfigureAwait(false);
-#pragma warning restore RS0030
+        IPAddress[] found = lookUp is null ? [] : await lookUp(address[..colon], cancellation).ConfigureAwait(false);
         return found.Length > 0 ? new IPEndPoint(found[0], port) : throw new FormatException("the name has no address");
     }
 

@@ -41,6 +41,9 @@ public sealed record RpcOptions
     /// <summary>limits.rpc_max_conns_per_client: maximum connections of one source address; 0 means no limit.</summary>
     public int MaxConnectionsPerClient { get; init; } = 100;
 
+    /// <summary>Finds the servers that are known by a name. Null: only addresses can be dialed.</summary>
+    public NameLookup? LookUp { get; init; }
+
     /// <summary>limits.rpc_handshake_timeout: close a connection whose handshake takes longer.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
 

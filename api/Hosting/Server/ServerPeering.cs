@@ -5,6 +5,7 @@ using Praetor.Core.Mesh.Exports;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Mesh;
+using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Peering;
 using Praetor.Runtime.Server;
 using Praetor.Transport.Peering;
@@ -37,7 +38,7 @@ internal static class ServerPeering
         string? cannotAccept = !config.Mesh.ConnectEnabled ? "connect.enabled must be set to true in the server's configuration when generating peering tokens"
             : PortOf(config) == 0 ? "TLS for gRPC must be enabled when generating peering tokens"
             : grpc.ListenForPeers(listener, () => PeerAddresses.IsThroughGateways(server.Root));
-        var calls = new PeerCalls(() => server.Root, new PeeringDialer(context.Time).DialAsync, context.Time);
+        var calls = new PeerCalls(() => server.Root, new PeeringDialer(context.Time, SystemResolver.ResolveAsync).DialAsync, context.Time);
         context.Duties.Loop("peering", new PeeringDuty(server, calls, streams, config.Mesh.PeerCriticalAfter, context.Time).RunAsync);
         return new Peerings(server, calls, streams, context.Time, context.Meter) { CannotAccept = cannotAccept };
     }

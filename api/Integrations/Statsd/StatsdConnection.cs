@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Net.Sockets;
 using Praetor.Runtime.Outbound;
 
@@ -15,10 +14,26 @@ internal static class StatsdConnection
     /// <exception cref="FormatException">The address is not host:port.</exception>
     public static async Task<Socket> OpenAsync(StatsdOptions sink, CancellationToken cancellation)
     {
-        (EndPoint target, Socket socket) = Target(sink);
+        if (UnixTarget(sink) is { } path)
+            return await OpenAsync(path, cancellation).ConfigureAwait(false);
+        (string host, int port) = Split(sink.Address);
+        SocketType type = sink.Dialect == StatsdDialect.Statsite ? SocketType.Stream : SocketType.Dgram;
+        return await SystemResolver.ConnectAsync(host, port, type, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Throws as <see cref="OpenAsync(StatsdOptions, CancellationToken)"/> does for an address that can never work.</summary>
+    public static void Check(StatsdOptions sink)
+    {
+        if (UnixTarget(sink) is null)
+            _ = SystemResolver.AddressOf(Split(sink.Address).Host);
+    }
+
+    private static async Task<Socket> OpenAsync(UnixDomainSocketEndPoint path, CancellationToken cancellation)
+    {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
+            await socket.ConnectAsync(path, cancellation).ConfigureAwait(false);
             return socket;
         }
         catch
@@ -28,15 +43,17 @@ internal static class StatsdConnection
         }
     }
 
-    internal static (EndPoint Target, Socket Socket) Target(StatsdOptions sink)
+    private static UnixDomainSocketEndPoint? UnixTarget(StatsdOptions sink) =>
+        sink.Dialect == StatsdDialect.Dogstatsd && sink.Address.StartsWith(UnixPrefix, StringComparison.Ordinal)
+            ? new UnixDomainSocketEndPoint(sink.Address[UnixPrefix.Length..])
+            : null;
+
+    private static (string Host, int Port) Split(string address)
     {
-        if (sink.Dialect == StatsdDialect.Dogstatsd && sink.Address.StartsWith(UnixPrefix, StringComparison.Ordinal))
-            return (new UnixDomainSocketEndPoint(sink.Address[UnixPrefix.Length..]), new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified));
-        int colon = sink.Address.LastIndexOf(':');
-        if (colon < 0 || !ushort.TryParse(sink.Address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
-            throw new FormatException($"{sink.Address} is not host:port");
-        string host = sink.Address[..colon].Trim('[', ']');
-        EndPoint target = SystemResolver.EndPointOf(host.Length == 0 ? "localhost" : host, port);
-        return (target, sink.Dialect == StatsdDialect.Statsite ? new Socket(SocketType.Stream, ProtocolType.Tcp) : new Socket(SocketType.Dgram, ProtocolType.Udp));
+        int colon = address.LastIndexOf(':');
+        if (colon < 0 || !ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
+            throw new FormatException($"{address} is not host:port");
+        string host = address[..colon].Trim('[', ']');
+        return (host.Length == 0 ? "localhost" : host, port);
     }
 }

@@ -78,7 +78,7 @@ public sealed class StatsdSink : IAsyncDisposable
     {
         try
         {
-            StatsdConnection.Target(sink).Socket.Dispose();
+            StatsdConnection.Check(sink);
             return null;
         }
         catch (Exception malformed) when (IsFailure(malformed))

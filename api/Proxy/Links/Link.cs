@@ -29,9 +29,10 @@ internal sealed class Link(Socket socket, LoopStream? onLoop) : IDisposable
     /// <summary>Connects to the first address of a host that answers. With port 0, the host is the path of a Unix socket.</summary>
     public static async Task<Link> DialAsync(string host, int port, bool useLoops, CancellationToken cancellation)
     {
-        EndPoint target = port == 0 ? new UnixDomainSocketEndPoint(host) : SystemResolver.EndPointOf(host, port);
-        if (target is not DnsEndPoint)
-            return await DialAsync(target, useLoops, cancellation).ConfigureAwait(false);
+        if (port == 0)
+            return await DialAsync(new UnixDomainSocketEndPoint(host), useLoops, cancellation).ConfigureAwait(false);
+        if (SystemResolver.AddressOf(host) is { } literal)
+            return await DialAsync(new IPEndPoint(literal, port), useLoops, cancellation).ConfigureAwait(false);
         var failure = new SocketException((int)SocketError.HostNotFound);
         foreach (IPAddress address in await SystemResolver.ResolveAsync(host, cancellation).ConfigureAwait(false))
         {

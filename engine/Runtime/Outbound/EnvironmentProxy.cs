@@ -10,6 +10,8 @@ namespace Praetor.Runtime.Outbound;
 /// </summary>
 public sealed class EnvironmentProxy : IWebProxy, ICredentials
 {
+    internal const string Socks4 = "socks4";
+
     private readonly Server? _http;
     private readonly Server? _https;
     private readonly Exemption[] _exemptions;
@@ -26,6 +28,9 @@ public sealed class EnvironmentProxy : IWebProxy, ICredentials
 
     /// <summary>The proxies of this process.</summary>
     public static EnvironmentProxy OfProcess { get; } = new(Environment.GetEnvironmentVariable);
+
+    /// <summary>True if a proxy speaks SOCKS 4.</summary>
+    internal bool HasSocks4 => _http?.Url.Scheme == Socks4 || _https?.Url.Scheme == Socks4;
 
     /// <inheritdoc/>
     public ICredentials? Credentials
@@ -62,7 +67,7 @@ public sealed class EnvironmentProxy : IWebProxy, ICredentials
             string scheme = parts.Length == 1 ? "http" : parts[0].ToLowerInvariant().Replace("5h", "5", StringComparison.Ordinal);
             int at = parts[^1].LastIndexOf('@');
             string place = parts[^1][(at + 1)..].Split('/')[0];
-            if (scheme is not ("http" or "https" or "socks4" or "socks4a" or "socks5") || GoAddress.Ambiguity(place) is not null
+            if (scheme is not ("http" or "https" or Socks4 or "socks4a" or "socks5") || GoAddress.Ambiguity(place) is not null
                 || !Uri.TryCreate($"{scheme}://{place}", UriKind.Absolute, out Uri? url) || url.Host.Length == 0)
                 return null;
             if (url.Port < 0)

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Praetor.Core;
@@ -62,7 +63,7 @@ public sealed class HttpClientFactory(ProxyUse proxyUse)
             AllowAutoRedirect = FollowsRedirects,
             UseCookies = KeepsCookies,
             ActivityHeadersPropagator = null,
-            ConnectCallback = Connect,
+            ConnectCallback = Connect ?? ConnectAsync,
         };
 #pragma warning restore RS0030
 #pragma warning disable CA5359 // The operator asked for exactly this.
@@ -70,7 +71,29 @@ public sealed class HttpClientFactory(ProxyUse proxyUse)
             handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
 #pragma warning restore CA5359
         Tune?.Invoke(handler);
-        return new ResetWrapper(Connect is null ? new AddressGuard(handler) : handler);
+        HttpMessageHandler guarded = handler;
+        if (handler.Proxy is EnvironmentProxy { HasSocks4: true } proxy)
+            guarded = new Socks4Guard(proxy, handler);
+        return new ResetWrapper(Connect is null ? new AddressGuard(guarded) : guarded);
+    }
+
+    /// <summary>Without a callback, the handler would look the name up on the shared pool.</summary>
+    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    {
+        DnsEndPoint target = context.DnsEndPoint;
+        Socket socket = await SystemResolver.ConnectAsync(target.Host, target.Port, SocketType.Stream, cancellation).ConfigureAwait(false);
+        return new NetworkStream(socket, ownsSocket: true);
+    }
+
+    /// <summary>SOCKS 4 takes no names, so the handler looks them up itself, on the shared pool. It gets only those that answer.</summary>
+    private sealed class Socks4Guard(EnvironmentProxy proxy, HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (request.RequestUri is { } url && proxy.GetProxy(url)?.Scheme == EnvironmentProxy.Socks4)
+                await SystemResolver.ResolveAsync(url.IdnHost, cancellationToken).ConfigureAwait(false);
+            return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary><see cref="Uri"/> reads a leading zero as octal, so the host is checked as it was written.</summary>

@@ -1,24 +1,81 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core;
 using Praetor.Core.Codec;
 
 namespace Praetor.Runtime.Outbound;
 
-#pragma warning disable RS0030 // The one place that gives host names to .NET.
-
-/// <summary>Gives hosts to the resolver of the system, except those that it would misread (<see cref="GoAddress.Ambiguity"/>).</summary>
+/// <summary>
+/// Gives hosts to the resolver of the system, except those that it would misread (<see cref="GoAddress.Ambiguity"/>). Every lookup of the
+/// product passes here, because .NET would make it on a thread of the shared pool.
+/// </summary>
 public static class SystemResolver
 {
-    /// <summary>Returns the addresses of a host.</summary>
+    /// <summary>Each of the two wide lanes may take this part of the tasks that the process is allowed.</summary>
+    private const int ShareOfTasks = 8;
+
+    /// <summary>The lookups of this process.</summary>
+    public static NameLookups Lookups { get; } = Create(new SystemFiles());
+
+    /// <summary>Returns the addresses of a host. One that is an address never waits.</summary>
     /// <exception cref="SocketException">It has none.</exception>
     public static Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation) =>
-        Dns.GetHostAddressesAsync(Checked(host), cancellation);
+        AddressOf(host) is { } address ? Task.FromResult<IPAddress[]>([address]) : Lookups.ResolveAsync(host, cancellation);
 
-    /// <summary>Returns what a socket connects to. A name is resolved at each connection.</summary>
+    /// <summary>Returns the address that a host is; null for a name.</summary>
     /// <exception cref="SocketException">The host would be misread.</exception>
-    public static EndPoint EndPointOf(string host, int port) =>
-        GoAddress.TryParse(host, out IPAddress? address) ? new IPEndPoint(address, port) : new DnsEndPoint(Checked(host), port);
+    public static IPAddress? AddressOf(string host)
+    {
+        if (GoAddress.TryParse(host, out IPAddress? address))
+            return address;
+        return GoAddress.Ambiguity(host) is { } reason ? throw new SocketException((int)SocketError.HostNotFound, reason) : null;
+    }
 
-    private static string Checked(string host) =>
-        GoAddress.Ambiguity(host) is { } reason ? throw new SocketException((int)SocketError.HostNotFound, reason) : host;
+    /// <summary>Connects by TCP or UDP to the first address of a host that accepts. An address may be in brackets.</summary>
+    /// <exception cref="SocketException">None does.</exception>
+    public static async Task<Socket> ConnectAsync(string host, int port, SocketType type, CancellationToken cancellation)
+    {
+        SocketException? failure = null;
+        foreach (IPAddress address in await ResolveAsync(host.Trim('[', ']'), cancellation).ConfigureAwait(false))
+        {
+            try
+            {
+                var target = new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port);
+                return await ConnectAsync(target, type, cancellation).ConfigureAwait(false);
+            }
+            catch (SocketException error)
+            {
+                // That this machine lacks a family says nothing about the host.
+                if (failure is null || error.SocketErrorCode != SocketError.AddressFamilyNotSupported)
+                    failure = error;
+            }
+        }
+
+        throw failure ?? new SocketException((int)SocketError.HostNotFound);
+    }
+
+    private static async Task<Socket> ConnectAsync(IPEndPoint target, SocketType type, CancellationToken cancellation)
+    {
+        var socket = new Socket(target.AddressFamily, type, type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
+        try
+        {
+            if (type == SocketType.Stream)
+                socket.NoDelay = true;
+            await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    private static NameLookups Create(SystemFiles files)
+    {
+        int threads = Math.Clamp(files.MaxTasks() / ShareOfTasks, 1, HostShape.Current.LookupThreads);
+#pragma warning disable RS0030 // The one place that gives host names to .NET.
+        return new NameLookups(Dns.GetHostAddresses, files.ListsHost, threads, TimeProvider.System);
+#pragma warning restore RS0030
+    }
 }

@@ -66,5 +66,5 @@ public class GoAddressTests
 
     [Fact]
     public void No_socket_gets_an_address_with_a_leading_zero_as_a_name() =>
-        Assert.Throws<SocketException>(static () => SystemResolver.EndPointOf("127.0.0.010", 80));
+        Assert.Throws<SocketException>(static () => SystemResolver.AddressOf("127.0.0.010"));
 }

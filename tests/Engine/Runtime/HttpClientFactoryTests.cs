@@ -22,6 +22,9 @@ public class HttpClientFactoryTests
     });
 
     [Fact]
+    public void A_client_looks_no_name_up_by_itself() => Inspect(ProxyUse.Never, handler => Assert.NotNull(handler.ConnectCallback));
+
+    [Fact]
     public async Task A_url_whose_address_would_be_read_as_octal_is_not_asked()
     {
         using HttpClient client = new HttpClientFactory(ProxyUse.Never).CreateClient(Timeout.InfiniteTimeSpan);

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using Praetor.Api.Cli.Flags;
 using Praetor.Core.Background;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Cli.Commands.Troubleshoot;
 
@@ -72,10 +73,9 @@ internal sealed class TroubleshootPortsCommand : CliCommand
             return false;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.SetDeadline(s_patience);
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(host, number, patience.Token).ConfigureAwait(false);
+            using Socket socket = await SystemResolver.ConnectAsync(host, number, SocketType.Stream, patience.Token).ConfigureAwait(false);
             return true;
         }
         catch (Exception closed) when (closed is SocketException or OperationCanceledException)

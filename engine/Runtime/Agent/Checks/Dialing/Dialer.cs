@@ -14,7 +14,6 @@ internal sealed class Dialer(TimeProvider time)
 {
     private const int StaggerMs = 300;
     private const int MaxAddresses = 16;
-    private const string HostsFile = "/etc/hosts";
 
     /// <summary>Connects to "host:port". At the deadline it fails with "i/o timeout".</summary>
     public Task<Socket> ConnectAsync(string address, CancellationToken deadline) => ConnectAsync(HostPort.Parse("tcp", address), deadline);
@@ -61,20 +60,7 @@ internal sealed class Dialer(TimeProvider time)
         literal.Equals(IPAddress.IPv6Any) ? [literal, IPAddress.Any] : [literal.IsIPv4MappedToIPv6 ? literal.MapToIPv4() : literal];
 
     /// <summary>Go finds a name with a final dot in the hosts file, and the system does not. Other names keep their dot.</summary>
-    private static string AsInHostsFile(string host)
-    {
-        try
-        {
-            return host is [.. var name, '.'] && File.ReadLines(HostsFile).Any(line => Lists(line, name)) ? name : host;
-        }
-        catch (Exception missing) when (missing is IOException or UnauthorizedAccessException)
-        {
-            return host;
-        }
-
-        static bool Lists(string line, string name) =>
-            line.Split('#')[0].Split(' ', '\t').Contains(name, StringComparer.OrdinalIgnoreCase);
-    }
+    private static string AsInHostsFile(string host) => host is [.. var name, '.'] && new SystemFiles().ListsHost(name) ? name : host;
 
     private static async Task<Socket> ConnectOneAsync(IPEndPoint target, CancellationToken deadline)
     {
