@@ -45,25 +45,10 @@ public static class RetryJoin
     /// <summary>Longest interval at which an agent that has joined checks that it still has its servers.</summary>
     private static readonly TimeSpan s_watchInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>Tries all addresses concurrently.</summary>
-    public static async Task<JoinResult> JoinAsync(GossipLoop pool, IReadOnlyList<string> addresses, int defaultPort, HostResolver resolve, CancellationToken cancellation)
-    {
-        var errors = new List<string>();
-        var seeds = new HashSet<IPEndPoint>();
-        foreach (string address in addresses)
-        {
-            try
-            {
-                seeds.UnionWith(await SeedAddress.ResolveAsync(address, defaultPort, resolve, cancellation).ConfigureAwait(false));
-            }
-            catch (Exception bad) when (bad is FormatException or IOException)
-            {
-                errors.Add($"Failed to resolve {address}: {bad.Message}");
-            }
-        }
-
-        return await JoinAsync(pool, seeds, errors, cancellation).ConfigureAwait(false);
-    }
+    /// <summary>Tries all addresses concurrently. None waits for the lookup of another.</summary>
+    public static Task<JoinResult> JoinAsync(
+        GossipLoop pool, IReadOnlyList<string> addresses, int defaultPort, HostResolver resolve, CancellationToken cancellation) =>
+        new JoinRound(pool.JoinAsync, defaultPort, resolve).JoinAsync(addresses, cancellation);
 
     /// <summary>Tries all end points concurrently.</summary>
     public static async Task<JoinResult> JoinAsync(GossipLoop pool, IReadOnlyCollection<IPEndPoint> seeds, List<string> errors, CancellationToken cancellation)
@@ -161,30 +146,9 @@ public static class RetryJoin
         pool.Members.Any(member => member.Name == pool.Name && member.Status == MemberStatus.Alive);
 
     /// <summary>Makes one attempt with the configured addresses and those from the sources.</summary>
-    private static async Task<JoinResult> JoinAllAsync(GossipLoop pool, RetryJoinOptions options, HostResolver resolve, ILogger log, CancellationToken cancellation)
-    {
-        var addresses = new List<string>(options.Addresses);
-        var errors = new List<string>();
-        foreach (ISeedSource source in options.Sources)
-        {
-            try
-            {
-                IReadOnlyList<string> found = await source.FindAsync(cancellation).ConfigureAwait(false);
-                JoinLog.Discovered(log, source.Name, string.Join(' ', found));
-                addresses.AddRange(found);
-            }
-            catch (IOException failed)
-            {
-                JoinLog.CannotDiscover(log, source.Name, failed.Message);
-                errors.Add($"Cannot discover address: {source.Name}");
-            }
-        }
-
-        if (addresses.Count == 0 && errors.Count == 0)
-            errors.Add("No servers to join");
-        JoinResult joined = await JoinAsync(pool, addresses, options.DefaultPort, resolve, cancellation).ConfigureAwait(false);
-        return joined with { Errors = [.. errors, .. joined.Errors] };
-    }
+    private static Task<JoinResult> JoinAllAsync(
+        GossipLoop pool, RetryJoinOptions options, HostResolver resolve, ILogger log, CancellationToken cancellation) =>
+        new JoinRound(pool.JoinAsync, options.DefaultPort, resolve).JoinAsync(options.Addresses, options.Sources, log, cancellation);
 }
 
 /// <summary>Log events of joining.</summary>
