@@ -64,6 +64,9 @@ public sealed class DnsServer : IDnsListener
     /// <summary>Number of open TCP connections.</summary>
     public int ConnectionCount => _listeners.ConnectionCount;
 
+    /// <inheritdoc/>
+    public IEnumerable<string> DeadRecursors => _answers.DeadRecursors;
+
     /// <summary>Binds all addresses and starts to answer.</summary>
     /// <param name="options">Settings of the server.</param>
     /// <param name="state">Provides the state to answer from.</param>

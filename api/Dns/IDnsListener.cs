@@ -7,6 +7,9 @@ namespace Praetor.Api.Dns;
 /// <summary>Answers DNS queries until disposed. Thread-safe.</summary>
 public interface IDnsListener : IAsyncDisposable
 {
+    /// <summary>The configured recursors that give no answer.</summary>
+    IEnumerable<string> DeadRecursors => [];
+
     /// <summary>Applies new options from the next query on.</summary>
     void Reload(DnsOptions options);
 

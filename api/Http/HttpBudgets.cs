@@ -33,7 +33,7 @@ internal sealed class HttpBudgets(HttpOptions options)
     public OutputBudget LongTransactions { get; } = new(LongTransactionBytes);
 
     /// <summary>Limits the large requests that are passed on at a time. Each needs a connection; a server allows 100 by default.</summary>
-    public SemaphoreSlim LargeRequests { get; } = new(32);
+    public PlacesByDatacenter LargeRequests { get; } = new(32, share: 12);
 
     /// <summary>The same for large answers. They are apart, because a client needs no token to begin a request and never end it.</summary>
     public UnreadAnswers LargeAnswers { get; } = new(Math.Min(32 * PassedAnswerBytes, HostShape.Current.UnreadBytes));

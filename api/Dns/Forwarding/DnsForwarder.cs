@@ -58,6 +58,9 @@ public sealed class DnsForwarder : IDnsListener
         _settings = DnsQueryCodec.EncodeSettings(options.Domain, options.AltDomain, options.Options);
     }
 
+    /// <inheritdoc/>
+    public IEnumerable<string> DeadRecursors => _answers.DeadRecursors;
+
     /// <summary>Binds all addresses and starts to answer. <paramref name="callerOf"/> gives the rights for <see cref="LastReplies"/>.</summary>
     /// <exception cref="SocketException">An address cannot be bound.</exception>
     /// <exception cref="ArgumentException">A domain or the datacenter cannot be written as DNS labels.</exception>

@@ -28,6 +28,9 @@ internal sealed class DeferredAnswers(AnswerOnce once, ResponderPool responders,
     {
     }
 
+    /// <inheritdoc cref="Recursors.Dead"/>
+    public IEnumerable<string> DeadRecursors => recursors.Dead;
+
     /// <inheritdoc/>
     public ValueTask<(byte[]? Frame, int Length)> FrameAsync(
         ReadOnlyMemory<byte> packet, DnsTransport transport, IPAddress? client, CancellationToken cancellation) =>

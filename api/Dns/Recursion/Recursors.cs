@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -16,7 +17,7 @@ namespace Praetor.Api.Dns.Recursion;
 
 /// <summary>
 /// Forwards queries to the configured recursors (dns 9), one after the other, each with a timeout, over the client's transport. Caches
-/// nothing. Thread-safe.
+/// nothing. A recursor is skipped only while it answers nothing and enough queries wait for it. Thread-safe.
 /// </summary>
 /// <param name="options">Returns the current options.</param>
 /// <param name="time">Clock for timeouts.</param>
@@ -27,35 +28,39 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
     private const int MaxHostRecords = 64;
 
     /// <summary>
-    /// Maximum number of concurrent queries. More are answered with SERVFAIL at once, so that they do not occupy sockets.
+    /// Most queries that wait for one recursor over one transport. While it is only busy, more get SERVFAIL at once: the next recursor
+    /// may not know its zones, and would deny names that exist.
     /// </summary>
-    private const int MaxUnderWay = 1024;
+    private const int MaxUnderWay = TargetWaits.MaxWhileSilent;
 
-    private int _underWay;
+    /// <summary>Only a reload adds names.</summary>
+    private readonly ConcurrentDictionary<(string Recursor, DnsTransport Transport), TargetWaits> _waits = new();
+
+    /// <summary>The configured recursors that give no answer.</summary>
+    public IEnumerable<string> Dead => options().Recursors.Where(recursor =>
+        _waits.GetValueOrDefault((recursor, DnsTransport.Udp))?.IsDead == true
+        || _waits.GetValueOrDefault((recursor, DnsTransport.Tcp))?.IsDead == true);
 
     /// <summary>Forwards a request unchanged. Returns the reply of the first recursor that knows the answer, or null.</summary>
     public async ValueTask<byte[]?> ForwardAsync(ReadOnlyMemory<byte> request, DnsTransport transport, CancellationToken cancellation)
     {
-        try
+        string[] recursors = InOrder();
+        for (int i = 0; i < recursors.Length; i++)
         {
-            if (Interlocked.Increment(ref _underWay) > MaxUnderWay)
+            TargetWaits waits = _waits.GetOrAdd((recursors[i], transport), static (_, clock) => new TargetWaits(clock), time);
+            if (i < recursors.Length - 1 && waits.IsClogged)
+                continue;
+            if (waits.Count >= MaxUnderWay)
                 return null;
-            foreach (string recursor in InOrder())
-            {
-                byte[]? reply = await AskAsync(recursor, request, transport, cancellation).ConfigureAwait(false);
-                // NXDOMAIN is a valid answer. Other codes are errors of this recursor.
-                if (reply is not null && CodeOf(reply) is ResponseCode.NoError or ResponseCode.NameError)
-                    return reply;
-            }
+            byte[]? reply = await AskAsync(recursors[i], waits, request, transport, cancellation).ConfigureAwait(false);
+            // NXDOMAIN is a valid answer. Other codes are errors of this recursor.
+            if (reply is not null && CodeOf(reply) is ResponseCode.NoError or ResponseCode.NameError)
+                return reply;
+        }
 
-            if (DnsRequestParser.Parse(request.Span, out DnsRequest question) == RequestVerdict.Question)
-                DnsLog.AllRecursorsFailed(log, NameText.ToText(question.Name), (ushort)question.Type);
-            return null;
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _underWay);
-        }
+        if (DnsRequestParser.Parse(request.Span, out DnsRequest question) == RequestVerdict.Question)
+            DnsLog.AllRecursorsFailed(log, NameText.ToText(question.Name), (ushort)question.Type);
+        return null;
     }
 
     /// <summary>Resolves a host outside the served domains to its addresses and aliases (dns 5). Empty if it is unknown.</summary>
@@ -85,21 +90,31 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
     private static bool IsTruncated(byte[] reply) => (reply[2] & 0x02) != 0;
 
     /// <summary>Queries one recursor; null if it does not answer in time.</summary>
-    private async ValueTask<byte[]?> AskAsync(string recursor, ReadOnlyMemory<byte> request, DnsTransport transport, CancellationToken cancellation)
+    private async ValueTask<byte[]?> AskAsync(
+        string recursor, TargetWaits waits, ReadOnlyMemory<byte> request, DnsTransport transport, CancellationToken cancellation)
     {
         using var timeout = time.Deadline(options().RecursorTimeout);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        WaitEnd end = WaitEnd.Abandoned;
+        long mark = waits.Begin();
         try
         {
             IPEndPoint target = await ResolveAsync(recursor, either.Token).ConfigureAwait(false);
-            return transport == DnsTransport.Udp
+            byte[] reply = transport == DnsTransport.Udp
                 ? await AskByUdpAsync(target, request, either.Token).ConfigureAwait(false)
                 : await AskByTcpAsync(target, request, either.Token).ConfigureAwait(false);
+            end = WaitEnd.Answered;
+            return reply;
         }
         catch (Exception failed) when (failed is SocketException or FormatException || (failed is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
             DnsLog.RecursorFailed(log, recursor, failed is OperationCanceledException ? "i/o timeout" : failed.Message);
+            end = WaitEnd.Failed;
             return null;
+        }
+        finally
+        {
+            waits.End(mark, end);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Http.Pipeline;
@@ -28,7 +29,13 @@ internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Fu
     /// <summary>One that is silent must not delay the others for longer.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
+    /// <summary>A datacenter is silent if a call fails after this time.</summary>
+    private static readonly TimeSpan s_silence = TimeSpan.FromSeconds(1);
+
     private readonly SemaphoreSlim _turns = new(4);
+
+    /// <summary>The other datacenters that were silent at their last call. True while a read waits for one again.</summary>
+    private readonly ConcurrentDictionary<string, bool> _silent = new();
 
     /// <summary>Answers a read.</summary>
     public async ValueTask AnswerAsync(ApiRequest request)
@@ -70,7 +77,8 @@ internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Fu
     private async Task AnswerInTurnAsync(ApiRequest request)
     {
         string[] names = [.. datacenters()];
-        Part[] parts = await Task.WhenAll(names.Select(name => AskAsync(request, name, request.RawTarget))).ConfigureAwait(false);
+        Part[] parts = await Task.WhenAll(names.Select((name, i) =>
+            i == 0 ? AskAsync(request, name, request.RawTarget) : AskOtherAsync(request, name))).ConfigureAwait(false);
         try
         {
             if (parts[0].Rows is not { } own)
@@ -92,9 +100,32 @@ internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Fu
         }
     }
 
+    /// <summary>Only one read at a time waits for a silent datacenter, or those waits would hold all turns.</summary>
+    private async Task<Part> AskOtherAsync(ApiRequest request, string datacenter)
+    {
+        bool isProbe = _silent.TryUpdate(datacenter, true, comparisonValue: false);
+        if (!isProbe && _silent.ContainsKey(datacenter))
+            return new Part(null, 500, "no answer");
+        try
+        {
+            Part part = await AskAsync(request, datacenter, request.RawTarget).ConfigureAwait(false);
+            if (part.IsLate)
+                _silent.TryAdd(datacenter, false);
+            else
+                _silent.TryRemove(datacenter, out _);
+            return part;
+        }
+        finally
+        {
+            if (isProbe)
+                _silent.TryUpdate(datacenter, false, comparisonValue: true);
+        }
+    }
+
     /// <summary>Whatever another datacenter does wrong is its own fault alone.</summary>
     private async Task<Part> AskAsync(ApiRequest request, string datacenter, string target)
     {
+        long begun = time.GetTimestamp();
         using var timer = time.Deadline(s_patience);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, request.Aborted);
         try
@@ -105,7 +136,7 @@ internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Fu
         }
         catch (Exception lost) when (lost is IOException or InvalidDataException or JsonException or OverloadedException || (lost is OperationCanceledException && !request.Aborted.IsCancellationRequested))
         {
-            return new Part(null, 500, lost.Message);
+            return new Part(null, 500, lost.Message, IsLate: time.GetElapsedTime(begun) >= s_silence);
         }
     }
 
@@ -133,5 +164,5 @@ internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Fu
     }
 
     /// <summary>What a datacenter answered; without rows, why.</summary>
-    private sealed record Part(JsonDocument? Rows, int Status, string Error);
+    private sealed record Part(JsonDocument? Rows, int Status, string Error, bool IsLate = false);
 }

@@ -143,18 +143,14 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
             await forwarder.ForwardAsync(request, new PassedAnswer(request, place)).ConfigureAwait(false);
     }
 
-    private static async ValueTask StreamRequestAsync(ApiRequest request, StreamForwarder forwarder)
+    private static Task StreamRequestAsync(ApiRequest request, StreamForwarder forwarder)
     {
-        SemaphoreSlim places = request.Services.Budgets.LargeRequests;
-        await places.WaitAsync(request.Aborted).ConfigureAwait(false);
-        try
+        return request.Services.Budgets.LargeRequests.RunAsync(CommonParameters.OtherDatacenterOf(request), PassOnAsync, request.Aborted);
+
+        async Task PassOnAsync()
         {
             using ITimer limit = request.LimitTransfer();
             await forwarder.ForwardAsync(request).ConfigureAwait(false);
-        }
-        finally
-        {
-            places.Release();
         }
     }
 

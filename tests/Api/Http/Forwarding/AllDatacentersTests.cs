@@ -42,6 +42,36 @@ public sealed class AllDatacentersTests
     }
 
     [Fact]
+    public async Task Only_one_read_at_a_time_waits_for_a_silent_datacenter_and_finds_its_return()
+    {
+        var time = new ManualTime();
+        var returned = new TaskCompletionSource<DatacenterAnswer>();
+        int asked = 0;
+        var all = new AllDatacenters(static () => ["dc1", "dc2"], (_, datacenter, _, _) =>
+        {
+            if (datacenter == "dc1")
+                return Answered("[1]");
+            Interlocked.Increment(ref asked);
+            return new(returned.Task);
+        }, time);
+        await using TestServer server = await TestServer.StartAsync(
+            new TestServerOptions { Map = (routes, _) => routes.Map("GET", "/v1/all", all.AnswerAsync, RouteRules.None) });
+        Task<Reply> first = server.GetAsync("/v1/all?dc=*");
+        await Transport.Wire.UntilAsync(() => Volatile.Read(ref asked) == 1);
+        time.Advance(TimeSpan.FromSeconds(5));
+        await first;
+        Task<Reply> probe = server.GetAsync("/v1/all?dc=*");
+        await Transport.Wire.UntilAsync(() => Volatile.Read(ref asked) == 2);
+
+        Reply beside = await server.GetAsync("/v1/all?dc=*");
+        returned.SetResult(await Answered("[2]"));
+
+        Assert.Equal(("[1]", "dc2"), (beside.Body, beside.Header("X-Praetor-Missing-Datacenters")));
+        Assert.Equal("[1,2]", (await probe).Body);
+        Assert.Equal("[1,2]", (await server.GetAsync("/v1/all?dc=*")).Body);
+    }
+
+    [Fact]
     public void An_answer_of_another_datacenter_cannot_run_scripts_or_set_cookies()
     {
         var headers = TestExchange.HeadersOf(
