@@ -13,7 +13,7 @@ public sealed class AgentLog : ILoggerFactory, ILoggerProvider
 
     private readonly TimeProvider _time;
     private readonly bool _json;
-    private readonly LogQueue _queue;
+    private readonly LogQueues _queues;
     private readonly SyslogSocket? _syslog;
     private readonly Lock _gate = new();
     private volatile LogMonitor[] _monitors = [];
@@ -32,8 +32,8 @@ public sealed class AgentLog : ILoggerFactory, ILoggerProvider
         _time = time;
         _json = json;
         _level = _least = level;
-        _queue = new LogQueue(sinks, lost => Render(
-            new LogRecord(_time.GetLocalNow(), LogLevel.Warning, "agent", "Log lines dropped", [new("count", lost)])));
+        _queues = new LogQueues(sinks, lost => Render(
+            new LogRecord(_time.GetLocalNow(), LogLevel.Warning, "agent", "Log lines dropped", [new("count", lost)])), time);
     }
 
     /// <summary>The log that the settings describe.</summary>
@@ -72,8 +72,20 @@ public sealed class AgentLog : ILoggerFactory, ILoggerProvider
         return monitor;
     }
 
+    /// <summary>Queues text for standard output alone, such as the banner.</summary>
+    public void Announce(byte[] text) => _queues.AddToFirst(text);
+
+    /// <summary>The destinations that take no lines now, as operators call them.</summary>
+    public List<string> BlockedSinks()
+    {
+        List<string> blocked = [.. _queues.Blocked.Select(static sink => sink is RotatingFile ? "log_file" : "standard output")];
+        if (_syslog is { IsBlocked: true })
+            blocked.Add("syslog");
+        return blocked;
+    }
+
     /// <summary>Starts writing, first the lines that waited.</summary>
-    public void Start() => _queue.Start();
+    public void Start() => _queues.Start();
 
     /// <summary>
     /// A logger of that name; names outside <c>agent</c> are put below it. What the platform's own parts log counts as the HTTP layer's and is shown from WARN on: its details mean nothing to
@@ -89,7 +101,7 @@ public sealed class AgentLog : ILoggerFactory, ILoggerProvider
     /// <inheritdoc/>
     public void Dispose()
     {
-        _queue.Dispose();
+        _queues.Dispose();
         _syslog?.Dispose();
     }
 
@@ -117,7 +129,7 @@ public sealed class AgentLog : ILoggerFactory, ILoggerProvider
     {
         if (record.Level >= _level)
         {
-            _queue.Add(Render(record));
+            _queues.Add(Render(record));
             _syslog?.Send(record);
         }
 

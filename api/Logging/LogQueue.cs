@@ -4,7 +4,7 @@ namespace Praetor.Api.Logging;
 /// Takes finished lines from any thread and writes them on a thread of its own, so that a slow reader of standard output never stalls the agent.
 /// Bounded: when it is full, new lines are dropped and counted. Lines queued before <see cref="Start"/> wait for it. Thread-safe.
 /// </summary>
-/// <param name="sinks">Get every line. The writer enumerates them for each batch.</param>
+/// <param name="sinks">At most one. The writer enumerates it for each batch, so it may be opened late.</param>
 /// <param name="describeLoss">Renders the line that tells how many were dropped.</param>
 /// <param name="onFailure">Called when a sink cannot be written; null for the agent's own log, which has nowhere to tell it.</param>
 internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> describeLoss, Action<IOException>? onFailure = null)
@@ -16,8 +16,13 @@ internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> desc
     /// <summary>No line is added to so many bytes. The writer may hold as much again.</summary>
     private const int MaxBytes = 4 * 1024 * 1024;
 
+    private const long NotWriting = long.MinValue;
+
     /// <summary>How long the process waits at exit for a reader that does not read.</summary>
     private static readonly TimeSpan s_drainLimit = TimeSpan.FromSeconds(2);
+
+    /// <summary>A sink is blocked if one write takes so long.</summary>
+    private static readonly TimeSpan s_blockedAfter = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private readonly SemaphoreSlim _signal = new(0);
@@ -27,6 +32,16 @@ internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> desc
     private int _lost;
     private bool _closed;
     private Thread? _writer;
+
+    /// <summary>When the write under way began.</summary>
+    private long _writingSince = NotWriting;
+
+    /// <summary>The clock of <see cref="IsBlocked"/>.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>True while a write has waited for some seconds.</summary>
+    public bool IsBlocked =>
+        Volatile.Read(ref _writingSince) is not NotWriting and var since && Time.GetElapsedTime(since) >= s_blockedAfter;
 
     /// <summary>True once the sinks are no longer written.</summary>
     public bool HasEnded => _closed && _writer?.IsAlive != true;
@@ -85,8 +100,10 @@ internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> desc
         {
             _signal.Wait();
             var (lines, lost, closed) = Take();
+            Volatile.Write(ref _writingSince, Time.GetTimestamp());
             if (TryJoin(lines, lost, batch))
                 WriteToSinks(batch.GetBuffer().AsSpan(0, (int)batch.Length));
+            Volatile.Write(ref _writingSince, NotWriting);
             if (closed)
                 return;
         }
@@ -138,7 +155,7 @@ internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> desc
             }
             catch (Exception failure)
             {
-                // A closed pipe or a full disk must not take the agent down; the other sinks go on.
+                // A closed pipe or a full disk must not take the agent down.
                 onFailure?.Invoke(failure as IOException ?? new IOException(failure.Message, failure));
             }
         }

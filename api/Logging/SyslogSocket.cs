@@ -33,6 +33,9 @@ public sealed class SyslogSocket : IDisposable
     private Socket? _socket;
     private bool _isDisposed;
 
+    /// <summary>True if the daemon had no room for the last line.</summary>
+    private bool _wasFull;
+
     /// <summary>The end of a line that a stream took only in part. It goes first, so that lines never mix.</summary>
     private byte[] _unsent = [];
 
@@ -44,6 +47,16 @@ public sealed class SyslogSocket : IDisposable
 
     /// <summary>Where daemons listen.</summary>
     public static IReadOnlyList<string> StandardPaths => s_paths;
+
+    /// <summary>True if the last line was lost for lack of room, and the daemon still has none.</summary>
+    internal bool IsBlocked
+    {
+        get
+        {
+            lock (_gate)
+                return _wasFull && _socket?.Poll(0, SelectMode.SelectWrite) == false;
+        }
+    }
 
     /// <summary>Returns the error for a facility that does not exist, or null.</summary>
     public static string? Refusal(string facility) => facility.Length > 0 && Array.IndexOf(s_facilities, facility.ToUpperInvariant()) >= 0
@@ -113,11 +126,13 @@ public sealed class SyslogSocket : IDisposable
                 _unsent = _unsent[_socket.Send(_unsent)..];
             if (_unsent.Length == 0)
                 _unsent = line[_socket.Send(line)..].ToArray();
+            _wasFull = _unsent.Length > 0;
             return true;
         }
         catch (SocketException full) when (full.SocketErrorCode is SocketError.WouldBlock or SocketError.NoBufferSpaceAvailable)
         {
             // Lost: whoever logs must not wait for the daemon.
+            _wasFull = true;
             return true;
         }
         catch (SocketException)

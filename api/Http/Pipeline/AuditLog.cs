@@ -15,7 +15,7 @@ namespace Praetor.Api.Http.Pipeline;
 /// </summary>
 internal sealed class AuditLog : IDisposable
 {
-    private readonly LogQueue _queue;
+    private readonly LogQueues _queues;
     private readonly RotatingFile[] _files;
     private readonly TimeProvider _time;
     private readonly LogPace _unknownTokens = new(1);
@@ -29,12 +29,12 @@ internal sealed class AuditLog : IDisposable
         foreach (RotatingFile file in _files)
             file.Write([]);
         var failures = new LogPace(1);
-        _queue = new LogQueue(_files, lost => Line("lost", json => json.Member("count"u8, lost)), failure =>
+        _queues = new LogQueues(_files, lost => Line("lost", json => json.Member("count"u8, lost)), time, failure =>
         {
             if (failures.MayWrite(0, Environment.TickCount64, out long leftOut))
                 HttpLog.AuditFailed(log, failure.Message + LogPace.More(leftOut));
         });
-        _queue.Start();
+        _queues.Start();
     }
 
     /// <summary>Adds the line of a request that has been answered.</summary>
@@ -45,7 +45,7 @@ internal sealed class AuditLog : IDisposable
         if (ReferenceEquals(request.Caller, Caller.Unknown) && !_unknownTokens.MayWrite(0, Environment.TickCount64, out leftOut))
             return;
         int status = request.AnsweredStatus;
-        _queue.Add(Line("audit", json =>
+        _queues.Add(Line("audit", json =>
         {
             json.Member("version"u8, "1");
             json.Member("type"u8, "HTTPEvent");
@@ -72,7 +72,7 @@ internal sealed class AuditLog : IDisposable
     /// <summary>Writes what is queued.</summary>
     public void Dispose()
     {
-        _queue.Dispose();
+        _queues.Dispose();
         foreach (RotatingFile file in _files)
             file.Dispose();
     }

@@ -150,6 +150,45 @@ public partial class AgentLogTests
         Assert.Matches(@"\[WARN\]  agent: Log lines dropped: count=\d+", output.Text);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_blocked_sink_stops_neither_the_other_nor_a_monitor(bool isFirst)
+    {
+        using var blocked = new StuckStream();
+        using var other = new StuckStream();
+        other.Release();
+        using var log = new AgentLog(isFirst ? [blocked, other] : [other, blocked], LogLevel.Information, false, TimeProvider.System);
+        using LogMonitor monitor = log.Monitor(LogLevel.Information, json: false);
+        log.Start();
+        Elected(log.CreateLogger("agent"), "n1");
+        await Transport.Wire.UntilAsync(() => blocked.IsEntered);
+
+        Elected(log.CreateLogger("agent"), "n2");
+
+        await Transport.Wire.UntilAsync(() => other.Text.Contains("payload=n2", StringComparison.Ordinal));
+        Assert.Equal(2, monitor.Lines.Count);
+        blocked.Release();
+    }
+
+    [Fact]
+    public async Task A_sink_is_blocked_after_five_seconds_and_until_its_write_ends()
+    {
+        var time = new ManualTime();
+        using var output = new StuckStream();
+        using var log = new AgentLog([output], LogLevel.Information, false, time);
+        log.Announce("banner\n"u8.ToArray());
+        log.Start();
+        await Transport.Wire.UntilAsync(() => output.IsEntered);
+        Assert.Empty(log.BlockedSinks());
+
+        time.Advance(TimeSpan.FromSeconds(5));
+        Assert.Equal(["standard output"], log.BlockedSinks());
+
+        output.Release();
+        await Transport.Wire.UntilAsync(() => log.BlockedSinks().Count == 0);
+    }
+
     [Fact]
     public void A_long_field_is_cut()
     {
@@ -233,21 +272,6 @@ public partial class AgentLogTests
         file.Write("second"u8);
 
         Assert.Equal(files, Directory.GetFiles(directory.Path).Length);
-    }
-
-    private sealed class StuckStream : MemoryStream
-    {
-        private readonly ManualResetEventSlim _released = new();
-
-        public string Text { get; private set; } = "";
-
-        public void Release() => _released.Set();
-
-        public override void Write(ReadOnlySpan<byte> buffer)
-        {
-            _released.Wait();
-            Text += Encoding.UTF8.GetString(buffer);
-        }
     }
 
     private sealed class FailingStream : MemoryStream

@@ -108,6 +108,22 @@ public sealed class SyslogSocketTests : IDisposable
         Assert.All(lines[..^1], static line => Assert.Matches("^<133>[^<]*agent: x{4000}$", line));
     }
 
+    [Fact]
+    public async Task A_daemon_that_does_not_read_is_blocked_until_it_has_room()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux tells whether the other side of a datagram socket has room");
+        using Socket daemon = Listen();
+        using AgentLog log = await OpenAsync();
+        for (int i = 0; i < 5000; i++)
+            log.CreateLogger("agent").LogInformation("unread");
+        Assert.Equal(["syslog"], log.BlockedSinks());
+
+        while (daemon.Available > 0)
+            await ReceiveAsync(daemon);
+
+        Assert.Empty(log.BlockedSinks());
+    }
+
     private async Task<AgentLog> OpenAsync()
     {
         (SyslogSocket? socket, _) = await SyslogSocket.OpenAsync("LOCAL0", [DaemonPath], _time, Assert.Fail, CancellationToken.None);
