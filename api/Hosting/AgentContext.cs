@@ -75,6 +75,9 @@ internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
     /// <summary>Returns why the catalog does not say what was registered here. Set with the local services.</summary>
     public Func<List<LocalTrouble>> Troubles { get; set; } = static () => [];
 
+    /// <summary>Returns the recursors that give no answer. Set with DNS.</summary>
+    public Func<IEnumerable<string>> DeadRecursors { get; set; } = static () => [];
+
     /// <summary>The reports of proxies, which a leader keeps.</summary>
     public LiveProxyEndpoints LiveProxies => field ??= new(Config.DefaultIntention);
 

@@ -5,6 +5,7 @@ using Praetor.Api.Hosting.Handover;
 using Praetor.Api.Hosting.Move;
 using Praetor.Api.Http.Doctor;
 using Praetor.Api.Logging;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Hosting;
 
@@ -34,6 +35,9 @@ public sealed record AgentSetup(AgentConfig Config, ILoggerFactory Loggers, Time
 
     /// <summary>Takes the failures of the whole process. Null if the agent shares its process.</summary>
     internal AgentFailures? Failures { get; init; }
+
+    /// <summary>The lookups of names that the doctor judges. Null if the agent shares its process.</summary>
+    internal NameLookups? Lookups { get; init; }
 
     /// <summary>What the doctor measures with.</summary>
     internal DoctorGauges Gauges { get; init; } = new();

@@ -34,6 +34,7 @@ internal static class DnsApi
         {
             IDnsListener listener = context.Keep(datacenter.ListenDns(options));
             context.OnReload(_ => listener.Reload(OptionsOf(context)));
+            context.DeadRecursors = () => listener.DeadRecursors;
             return listener;
         }
         catch (SocketException cause)

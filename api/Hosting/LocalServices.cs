@@ -48,7 +48,11 @@ internal sealed class LocalServices : IAsyncDisposable
         };
         Agent = new LocalAgent(IdentityOf(_config), parts);
         context.Troubles = Agent.Troubles;
-        _publishTroubles = () => RegistrationTroubles.Publish(context, Agent, datacenter.Pools);
+        _publishTroubles = () =>
+        {
+            RegistrationTroubles.Publish(context, Agent, datacenter.Pools);
+            DeadTargets.Publish(context, datacenter.Pools);
+        };
         context.Tokens.Changed += Agent.TriggerFullSync;
         context.OnReload(config => checks.DiscardOutput = config.Checks.DiscardOutput);
     }

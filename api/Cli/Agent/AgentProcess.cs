@@ -7,6 +7,7 @@ using Praetor.Api.Hosting.Move;
 using Praetor.Api.Hosting.Server;
 using Praetor.Api.Logging;
 using Praetor.Core.Background;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Cli.Agent;
 
@@ -45,7 +46,7 @@ internal sealed class AgentProcess
             return io.Fail("==> " + refusal);
         using var log = AgentLog.Open(start.Config.Log, start.Level, io.StandardOutput, TimeProvider.System, syslog);
         if (!start.Config.Log.Json)
-            io.Out.Write(StartupBanner.Render(start.Config));
+            log.Announce(BannerOf(start.Config));
         log.Start();
         var process = new AgentProcess(start, log, signals, io);
         ProcessLog.Starting(process._log, BuildStamp.Current.Release);
@@ -69,6 +70,14 @@ internal sealed class AgentProcess
         int code = await process.ServeAsync(host, CancellationToken.None).ConfigureAwait(false);
         ProcessLog.Exit(process._log, code);
         return code;
+    }
+
+    /// <summary>It goes through the log, so that a blocked standard output does not hold up the start.</summary>
+    private static byte[] BannerOf(AgentConfig config)
+    {
+        using var text = new MemoryStream();
+        new CliOutput(text).Write(StartupBanner.Render(config));
+        return text.ToArray();
     }
 
     private static async Task<(SyslogSocket?, string?)> OpenSyslogAsync(LogSettings log, CliIo io, CancellationToken cancellation) =>
@@ -125,6 +134,7 @@ internal sealed class AgentProcess
             ConfigPaths = _start.ConfigPaths,
             Failures = _failures,
             Joined = _systemd.Ready,
+            Lookups = _ownsProcess ? SystemResolver.Lookups : null,
             StartAdvanced = _systemd.ExtendStart,
             Systemd = _ownsProcess ? _systemd : null,
         };

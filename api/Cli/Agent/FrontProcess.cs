@@ -9,6 +9,7 @@ using Praetor.Api.Logging;
 using Praetor.Api.Move;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
+using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Api.Cli.Agent;
@@ -49,6 +50,7 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
             ConfigPaths = input.Paths,
             Failures = failures,
             Joined = new Systemd(io.Environment).Ready,
+            Lookups = SystemResolver.Lookups,
         };
         try
         {

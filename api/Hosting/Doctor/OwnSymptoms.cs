@@ -40,7 +40,8 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
     {
         string name = rights.NodeRead(context.Config.NodeName) ? context.Config.NodeName : "";
         return [.. OfGossip(name, rights), .. await OfTokensAsync(name).ConfigureAwait(false), .. context.Watches?.Symptoms(name) ?? [],
-            .. RegistrationTroubles.Own(context, name, rights), .. context.Kubernetes.Symptoms(name, rights)];
+            .. RegistrationTroubles.Own(context, name, rights), .. context.Kubernetes.Symptoms(name, rights),
+            .. DeadTargets.Own(context, name, rights)];
     }
 
     public async Task<List<Symptom>> OfServerAsync(ServerRuntime server, TlsContext tls, Authorizer rights)
@@ -49,6 +50,7 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
         List<Symptom> found =
             [.. OfGossip(name, rights), .. RegistrationTroubles.Own(context, name, rights), .. context.Kubernetes.Symptoms(name, rights)];
         found.AddRange(context.Watches?.Symptoms(name) ?? []);
+        found.AddRange(DeadTargets.Own(context, name, rights));
         foreach (Member member in _pools.Lan.Loop.Servers)
         {
             if (_pools.Verified!.FailureOf(member) is { } failure)
@@ -70,6 +72,7 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
             .Concat(server.IsReadyLeader ? JudgeMembers(server.Root, tls) : [])
             .Concat(server.IsReadyLeader
                 ? RegistrationTroubles.OfClients(_pools.LanMembers, server.Root.Catalog, rights).Take(MaxOfClients) : [])
+            .Concat(server.IsReadyLeader ? DeadTargets.OfClients(_pools.LanMembers) : [])
             .Concat(server.IsReadyLeader ? OfProxies(server, rights).Take(MaxOfClients) : []);
         return [.. found, .. ofClients.Select(each => rights.NodeRead(each.Node) ? each : each with { Node = "" })];
     }

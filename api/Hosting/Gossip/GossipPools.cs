@@ -36,6 +36,7 @@ internal sealed class GossipPools
     private UsedSecrets? _secrets;
     private string _clusterChanged = "";
     private string _troubles = "";
+    private string _deadTargets = "";
 
     private GossipPools(AgentContext context, string clusterId, GossipService lan, GossipService? wan)
     {
@@ -137,6 +138,13 @@ internal sealed class GossipPools
             PublishInLan();
     }
 
+    /// <summary>Publishes the tag of <see cref="DeadTargets"/>.</summary>
+    public void PublishDeadTargets(string kinds)
+    {
+        if (Interlocked.Exchange(ref _deadTargets, kinds) != kinds)
+            PublishInLan();
+    }
+
     private void PublishInLan()
     {
         lock (_tags)
@@ -155,6 +163,8 @@ internal sealed class GossipPools
                 OwnMember.WithIfRoom(tags, RegistrationTroubles.Tag, _troubles);
             if (_secrets is { Held: [_, ..] held })
                 AddHoldings(tags, held);
+            if (_deadTargets.Length > 0)
+                OwnMember.WithIfRoom(tags, DeadTargets.Tag, _deadTargets);
             Lan.Loop.SetTags(tags);
         }
     }

@@ -83,6 +83,15 @@ public enum SymptomKind : byte
 
     /// <summary>A token that the chart's Secret no longer has still works. The detail names it.</summary>
     ReplacedToken = 26,
+
+    /// <summary>Lookups of names get no answer at the node. The detail says which.</summary>
+    SilentResolver = 27,
+
+    /// <summary>A recursor of the node gives no answer. The detail says which.</summary>
+    DeadRecursor = 28,
+
+    /// <summary>A destination of the node's log takes no lines. The detail says which.</summary>
+    BlockedLog = 29,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

@@ -2,7 +2,7 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Core.Doctor;
 
-/// <summary>Findings about dead secrets, hosts that pass for servers, hosts of an earlier cluster, registrations and Envoys.</summary>
+/// <summary>Findings about dead secrets, false servers, hosts of an earlier cluster, registrations, Envoys and dead targets.</summary>
 internal static class SymptomChecks
 {
     public const string RepairTrust = $"Restart no agent yet. {Sync} Otherwise correct ca_file and cert_file, and reload.";
@@ -122,6 +122,19 @@ internal static class SymptomChecks
                 found.Warn(Topics.Duties, node, $"The background task {GoQuote.Quote(symptom.Detail)} keeps failing.",
                     "The agent tries it again, and its log has the cause. Unless that is the host's disk or memory, report it as a bug.");
                 break;
+            case SymptomKind.SilentResolver:
+                found.Warn(Topics.Settings, node, $"The host's resolver does not answer lookups of names: {symptom.Detail}.",
+                    "Checks and connections that need such a name fail. Repair the name servers in /etc/resolv.conf, or the way to "
+                    + "them. Remove the checks of names that are gone.");
+                break;
+            case SymptomKind.DeadRecursor:
+                found.Warn(Topics.Settings, node, $"A DNS recursor does not answer: {symptom.Detail}.",
+                    "Queries for other domains wait for it, or go to the next one. Repair it, or take it out of recursors and reload.");
+                break;
+            case SymptomKind.BlockedLog:
+                found.Warn(Topics.Settings, node, $"A destination of the log is blocked, and may lose lines: {symptom.Detail}.",
+                    "Repair the program that reads it, or the disk of log_file. `praetor monitor` still shows the log.");
+                break;
             case SymptomKind.KubernetesDuty:
                 found.Warn(Topics.Kubernetes, node, $"{symptom.Detail.TrimEnd('.')}.",
                     "Correct what is named; it tries again by itself. If a right is missing, Reference/kubernetes.md lists those that its "
@@ -150,8 +163,9 @@ internal static class SymptomChecks
         }
     }
 
-    /// <summary>True for what a leader has learned by gossip about the registrations of a client agent that has answered itself.</summary>
+    /// <summary>True for what a leader has learned by gossip about a client agent that has answered itself.</summary>
     public static bool IsHearsay(Symptom symptom, SeenAgent teller, IReadOnlyList<SeenAgent> agents) =>
         symptom.Kind is SymptomKind.RefusedRegistration or SymptomKind.LeftHealthy or SymptomKind.RepeatedId
+            or SymptomKind.SilentResolver or SymptomKind.DeadRecursor or SymptomKind.BlockedLog
         && symptom.Node != teller.Name && agents.Any(agent => agent.Name == symptom.Node && agent.Facts is not null);
 }
