@@ -1,5 +1,6 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.State.Mesh;
 
@@ -40,8 +41,11 @@ public static class MeshCertificates
     }
 
     /// <summary>True if this authority has issued the certificate to an agent of the datacenter.</summary>
-    public static bool IsAgent(X509Certificate2 certificate, X509Chain? sent, CertificateAuthority authority, string datacenter)
+    /// <remarks>If it has, but the dates of the chain are wrong, <paramref name="outOfDate"/> says so.</remarks>
+    public static bool IsAgent(
+        X509Certificate2 certificate, X509Chain? sent, CertificateAuthority authority, string datacenter, out CertificateFault? outOfDate)
     {
+        outOfDate = null;
         if (UriOf(certificate) is not { } uri || !SpiffeId.TryParse(uri, out SpiffeId? id, out _)
             || id.Kind != IdentityKind.Agent || !id.Datacenter.Equals(datacenter, StringComparison.OrdinalIgnoreCase))
             return false;
@@ -51,7 +55,9 @@ public static class MeshCertificates
             // Several meshes can share a root. A datacenter that has moved to another mesh still has roots of its former trust domain.
             foreach (AuthorityRoot root in authority.Roots.Where(root => id.TrustDomain == authority.TrustDomain || id.TrustDomain == $"{root.ExternalTrustDomain}.consul"))
                 roots.Add(X509Certificate2.CreateFromPem(root.Certificate));
-            return TlsMaterial.FaultOf(roots, certificate, sent, TlsMaterial.ClientPurpose, out _) is null;
+            CertificateFault? fault = TlsMaterial.FaultOf(roots, certificate, sent, TlsMaterial.ClientPurpose, out _);
+            outOfDate = fault?.Alert == TlsAlert.CertificateExpired ? fault : null;
+            return fault is null;
         }
         finally
         {

@@ -172,8 +172,10 @@ public sealed class TlsContext
             return (CallerRole.Newcomer, fault);
         if (certificate is null)
             return (CallerRole.Newcomer, null);
-        bool isAgent = certificate is X509Certificate2 leaf && MeshCertificates.IsAgent(leaf, sent, AgentAuthority(), settings.Datacenter);
-        return isAgent ? (CallerRole.Client, null) : (CallerRole.Newcomer, fault);
+        CertificateFault? outOfDate = null;
+        bool isAgent = certificate is X509Certificate2 leaf
+            && MeshCertificates.IsAgent(leaf, sent, AgentAuthority(), settings.Datacenter, out outOfDate);
+        return isAgent ? (CallerRole.Client, null) : (CallerRole.Newcomer, outOfDate ?? fault);
     }
 
     private void Combine(TlsMaterial files, ReceivedTls? received)

@@ -42,6 +42,22 @@ public sealed class MeshCertificateTests : IDisposable
     [Fact]
     public async Task An_agent_certificate_of_another_root_is_refused() => Assert.Equal("", await AllowedAsync(Server(_files.Ca), Holder(_files.OtherCa, Agent)));
 
+    [Theory]
+    [InlineData(Agent, "has expired or is not yet valid")]
+    [InlineData(Service, "signed by unknown authority")]
+    public async Task Only_the_certificate_of_an_agent_is_refused_as_expired(string uri, string reason)
+    {
+        (string certificate, string key) = _files.OtherCa.Issue("localhost", "holder", uri, isExpired: true);
+        var settings = new TlsSettings { CaFile = _files.Ca.CaFile, CertFile = certificate, KeyFile = key, VerifyOutgoing = true };
+        await using RpcPair pair =
+            await RpcPair.StartAsync(new RpcPairOptions { ServerTls = Server(_files.OtherCa), ClientTls = TlsContext.Load(settings) });
+
+        Exception refused = await Assert.ThrowsAnyAsync<Exception>(
+            async () => await pair.Client.CallAsync(pair.To, ServerMethod.Http, default, TimeSpan.FromSeconds(30), default));
+
+        Assert.Contains(reason, refused.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_server_certificate_may_have_an_identity_of_another_system() =>
         Assert.Equal("Http Propose", await AllowedAsync(Server(_files.OtherCa), Holder(_files.Ca, "spiffe://example.org/server")));

@@ -75,8 +75,8 @@ public sealed class CompanyRootTests : IAsyncLifetime
         await UseAsync(_root, _root.Pem + _company.Pem);
         X509Extension identity = CertificateForm.Identity($"spiffe://{Now.TrustDomain}/agent/client/dc/dc1/id/n2");
 
-        Assert.True(MeshCertificates.IsAgent(TestCertificate.Make("n2", _root, [identity]).Certificate, null, Now, "dc1"));
-        Assert.False(MeshCertificates.IsAgent(TestCertificate.Make("n2", _company, [identity]).Certificate, null, Now, "dc1"));
+        Assert.True(MeshCertificates.IsAgent(TestCertificate.Make("n2", _root, [identity]).Certificate, null, Now, "dc1", out _));
+        Assert.False(MeshCertificates.IsAgent(TestCertificate.Make("n2", _company, [identity]).Certificate, null, Now, "dc1", out _));
     }
 
     [Fact]
