@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Proxy;
 using Praetor.Core;
 using Praetor.Core.Background;
@@ -131,35 +130,38 @@ internal sealed class Followers(
     /// <param name="identity">The identity.</param>
     /// <param name="hosts">DNS names.</param>
     /// <param name="signingKeyId">The key that is expected to sign.</param>
-    /// <param name="held">The certificate of another key, which serves until then. Optional.</param>
-    /// <param name="spread">A held certificate is replaced at a random moment within this time.</param>
+    /// <param name="held">The certificate that the proxy has in use. It stays if the new one is not valid. Optional.</param>
+    /// <param name="spread">After a change of the root: the held one serves until a random moment within this time.</param>
     /// <param name="gauges">Show the certificate while it is followed. Optional.</param>
     public Follower<ProxyCertificate> Leaf(SpiffeId identity, IReadOnlyList<string> hosts, string signingKeyId, ProxyCertificate? held,
-        TimeSpan spread, LeafGauges? gauges = null) => async (publish, stopping) =>
+        TimeSpan? spread, LeafGauges? gauges = null) => async (publish, stopping) =>
     {
         var requests = new LeafRequests(AskAsync);
-        using var renewal = new LeafRenewal(
-            identity.Kind == IdentityKind.MeshGateway ? "mesh-gateway" : identity.Name, new RenewalTimes(Random.Shared), gauges);
-        if (held is not null)
+        using var gauge = new LeafGauge(identity.Kind == IdentityKind.MeshGateway ? "mesh-gateway" : identity.Name, gauges);
+        ProxyLeaf? former = ProxyLeaf.Of(held, identity);
+        ProxyLeaf? current = spread is null ? null : former;
+        await using var renewal = new CertificateRenewal<ProxyLeaf>(new RenewalTimes(Random.Shared), time, stopping)
         {
-            publish(new(held));
-            renewal.Due = Moment.Of(time) + (spread * Random.Shared.NextDouble());
-        }
+            Sign = async cancellation => ProxyLeaf.In(await requests.SignAsync(identity, hosts, "", 0, cancellation).ConfigureAwait(false)),
+            Use = leaf => current = leaf,
+            Report = Report,
+            Pause = PauseAfter,
+        };
+        if (former is not null)
+            renewal.Hold(former, (spread ?? TimeSpan.Zero) * Random.Shared.NextDouble());
+        if (current is not null)
+            publish(new(current.Pair));
+        renewal.Expect(signingKeyId, spread ?? TimeSpan.Zero);
+        renewal.Start();
+        await time.Delay(Timeout.InfiniteTimeSpan, stopping).ConfigureAwait(false);
 
-        while (!stopping.IsCancellationRequested)
+        void Report(DatacenterFailure? failure)
         {
-            // Certificates expire by the wall clock, and timers stand still while a machine sleeps.
-            while (Moment.Of(time).UntilEither(renewal.Due) is { TotalMilliseconds: >= 1 } left)
-                await time.Delay(left < s_wait ? left : s_wait, stopping).ConfigureAwait(false);
-            DatacenterAnswer<LeafCertificate> signed = await requests.SignAsync(identity, hosts, "", 0, stopping).ConfigureAwait(false);
-            LeafCertificate? leaf = signed.Value;
-            held = leaf is null ? held : new ProxyCertificate(leaf.Chain, leaf.PrivateKey);
-            renewal.End ??= leaf is null && gauges is not null ? EndOf(held) : null;
-            renewal.Take(leaf, Moment.Of(time), PauseAfter);
-            // A server that lags may still have signed with the key before.
-            if (leaf is not null && leaf.SigningKeyId != signingKeyId)
-                renewal.Due = Moment.Of(time) + RenewalTimes.Window;
-            publish(new(held, signed.Failure));
+            if (current is not null)
+                gauge.Show(current.ValidBefore, hasFailed: failure is not null);
+            // Another proxy may share this leaf, and have none.
+            ProxyLeaf? shown = current ?? (failure is { IsFinal: false } ? former : null);
+            publish(new(shown?.Pair, failure));
         }
     };
 
@@ -222,20 +224,6 @@ internal sealed class Followers(
             }
 
             (index, failures) = answer.Failure is null ? (answer.Index, 0) : (0, failures + 1);
-        }
-    }
-
-    private static DateTimeOffset? EndOf(ProxyCertificate? held)
-    {
-        try
-        {
-            using X509Certificate2? certificate = held is null ? null : X509Certificate2.CreateFromPem(held.ChainPem);
-            return certificate?.NotAfter.ToUniversalTime();
-        }
-        catch (CryptographicException)
-        {
-            // It comes from a damaged file, and the proxy reports that.
-            return null;
         }
     }
 

@@ -34,6 +34,7 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
     {
         bool isRotation = _roots?.TrustDomain == roots.TrustDomain && _roots.SigningKeyId != roots.SigningKeyId;
         (_roots, isPending) = (roots, false);
+        TimeSpan? spread = isRotation ? source.RootChangeSpread : null;
         var found = new SortedList<string, ProxyCertificate>(StringComparer.Ordinal);
         foreach (string name in NamesOf(plan))
         {
@@ -42,8 +43,10 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
             ProxyCertificate? held = inUse?.Certificates.GetValueOrDefault(name);
             Followed<ProxyCertificate> input = name.Split('/', 2) switch
             {
-                ["leaf", string service] => Leaf(name, SpiffeId.OfService(plan.TrustDomain, plan.Datacenter, service), hosts, roots, isRotation ? held : null),
-                [ServiceKinds.MeshGateway] => Leaf(name, SpiffeId.OfMeshGateway(plan.TrustDomain, plan.Datacenter), [], roots, isRotation ? held : null),
+                ["leaf", string service] =>
+                    Leaf(name, SpiffeId.OfService(plan.TrustDomain, plan.Datacenter, service), hosts, roots, held, spread),
+                [ServiceKinds.MeshGateway] =>
+                    Leaf(name, SpiffeId.OfMeshGateway(plan.TrustDomain, plan.Datacenter), [], roots, held, spread),
                 ["inline-certificate", _] => Entry(name),
                 ["file-system-certificate", _] => Files(name, Entry(name)),
                 _ => Refused(name, "the built-in proxy has no such source of certificates"),
@@ -67,9 +70,9 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
         inputs.Get(name, key, follower, ProblemKind.Certificate);
 
     private Followed<ProxyCertificate> Leaf(
-        string name, SpiffeId identity, IReadOnlyList<string> hosts, TrustedRoots roots, ProxyCertificate? held)
+        string name, SpiffeId identity, IReadOnlyList<string> hosts, TrustedRoots roots, ProxyCertificate? held, TimeSpan? spread)
     {
-        (string key, TimeSpan spread) = ($"{identity} {roots.SigningKeyId} {string.Join(' ', hosts)}", source.RootChangeSpread);
+        string key = $"{identity} {roots.SigningKeyId} {string.Join(' ', hosts)}";
         AclRight needed = identity.Kind == IdentityKind.MeshGateway
             ? new AclRight(AclResource.Mesh, AclLevel.Write)
             : new AclRight(AclResource.Service, AclLevel.Write, identity.Name);

@@ -20,7 +20,7 @@ public class DroppedTaskTests
         "AgentProxies._draining", "Expectation._answer", "FeatureLevelDuty._raising",
         "HeldLock.<Lost>k__BackingField", "HistoryDuty._setting", "Http1Body._filling", "Http1Call._sending", "Http1Output._interim",
         "KeyCache._fetching", "KeyStream._receiving", "MemoryGuard._collection", "OsServiceProbe._asking",
-        "PeeringCertificate._current", "InboundStream._next", "Slot.Reading", "SocketHandover._next", "StateCallers._compiling",
+        "InboundStream._next", "Slot.Reading", "SocketHandover._next", "StateCallers._compiling",
         "Sampler.Settled", "UdpLoop._begun", "Upload._copying", "Upload._reported",
         "ChildRestart._restoring",
         "AbandonedRestores._abort", "ConsulChild._exit", "InertAgent._comparing", "MovingHost._checking", "SwitchRun._action",

@@ -12,16 +12,17 @@ using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Hosting.Enrollment;
 
-/// <summary>The client agent's side of auto_encrypt and auto_config (datacenters 7). Used by the start, then only by the renewal.</summary>
+/// <summary>The client agent's side of auto_encrypt and auto_config (datacenters 7). Thread-safe.</summary>
 internal sealed class ClientEnrollment : IEnrolledAgent
 {
     private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30)) { Jitter = (1, 1.25) };
 
+    private readonly Lock _gate = new();
     private readonly AgentContext _context;
     private readonly AgentCertificates _certificates;
     private readonly EnrollmentCalls _calls;
     private readonly ILogger _log;
-    private Credentials? _credentials;
+    private volatile Credentials? _credentials;
     private ServerDirectory? _servers;
 
     private ClientEnrollment(AgentContext context, AgentCertificates certificates)
@@ -78,7 +79,11 @@ internal sealed class ClientEnrollment : IEnrolledAgent
         _context.Duties.Loop("agent certificate", renewal.RunAsync);
     }
 
-    public void Use(AgentCertificate certificate) => Keep(_credentials! with { Certificate = certificate });
+    public void Use(AgentCertificate certificate)
+    {
+        lock (_gate)
+            Keep(_credentials! with { Certificate = certificate });
+    }
 
     public async Task<bool> TryEnrollAsync(CancellationToken cancellation)
     {
@@ -97,7 +102,8 @@ internal sealed class ClientEnrollment : IEnrolledAgent
             return false;
         }
 
-        Keep(received);
+        lock (_gate)
+            Keep(received);
         return true;
     }
 

@@ -10,6 +10,7 @@ using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Gossip;
+using Praetor.Runtime.Mesh.Local;
 using Praetor.Transport.Rpc;
 using Praetor.Transport.Tls;
 
@@ -20,7 +21,10 @@ internal sealed class EnrollmentCalls(AgentContext context, TlsContext tls, Agen
 {
     private readonly EnrollmentSettings _settings = context.Config.Enrollment;
 
-    /// <summary>Returns the first answer.</summary>
+    /// <summary>
+    /// Returns the first answer whose certificate is valid now. If those of two servers are not, this host's clock is the wrong one, and
+    /// the second counts.
+    /// </summary>
     /// <param name="known">Addresses of the servers that gossip knows.</param>
     /// <param name="cancellation">Cancels the calls.</param>
     /// <exception cref="IOException">There is none.</exception>
@@ -37,6 +41,7 @@ internal sealed class EnrollmentCalls(AgentContext context, TlsContext tls, Agen
         var newcomer = new NodeIdentity(context.Config.NodeId, names.Node, Datacenter: "", IsServer: false);
         // A server would end the handshake at an expired certificate.
         var client = new RpcClient(newcomer, NodeCalls.OptionsOf(context.Config), tls.WithoutCertificate(), context.Time, log);
+        Credentials? misdated = null;
         await using (client.ConfigureAwait(false))
         {
             foreach (string server in servers.Distinct())
@@ -44,7 +49,12 @@ internal sealed class EnrollmentCalls(AgentContext context, TlsContext tls, Agen
                 try
                 {
                     (string key, byte[] csr) = names.NewRequest((await CallAsync(client, server, request, cancellation).ConfigureAwait(false)).TrustDomain);
-                    return Credentials.Of(await CallAsync(client, server, request with { Csr = csr }, cancellation).ConfigureAwait(false), key);
+                    EnrollmentAnswer answer =
+                        await CallAsync(client, server, request with { Csr = csr }, cancellation).ConfigureAwait(false);
+                    var received = Credentials.Of(answer, key);
+                    if (misdated is not null || RenewalTimes.IsFresh(received.Certificate, context.Time.GetUtcNow()))
+                        return received;
+                    misdated = received;
                 }
                 catch (Exception failure) when (failure is ServerCallException or ServerErrorException or InvalidDataException or CryptographicException or ArgumentException)
                 {
@@ -55,7 +65,9 @@ internal sealed class EnrollmentCalls(AgentContext context, TlsContext tls, Agen
             }
         }
 
-        throw new IOException(_settings.AutoConfig ? "No server successfully responded to the auto-config request" : "No servers successfully responded to the auto-encrypt request");
+        return misdated ?? throw new IOException(_settings.AutoConfig
+            ? "No server successfully responded to the auto-config request"
+            : "No servers successfully responded to the auto-encrypt request");
     }
 
     /// <summary>The agent is no member yet and has no API, so the doctor has no other way to learn of it. Only its name is sent.</summary>

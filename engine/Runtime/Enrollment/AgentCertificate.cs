@@ -3,11 +3,12 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Mesh;
+using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Runtime.Enrollment;
 
 /// <summary>The certificate of a client agent with its key. Immutable.</summary>
-public sealed class AgentCertificate
+public sealed class AgentCertificate : IRenewable
 {
     /// <summary>Reads a certificate and its key, both in PEM.</summary>
     /// <exception cref="CryptographicException">One is malformed, or they do not belong together.</exception>

@@ -8,7 +8,7 @@ using Praetor.Runtime.Views;
 
 namespace Praetor.Runtime.Enrollment;
 
-/// <summary>A client agent that has its certificate from the servers.</summary>
+/// <summary>A client agent that has its certificate from the servers. Thread-safe.</summary>
 public interface IEnrolledAgent
 {
     /// <summary>The names in its certificate.</summary>
@@ -27,7 +27,7 @@ public interface IEnrolledAgent
     Task<bool> TryEnrollAsync(CancellationToken cancellation);
 }
 
-/// <summary>Keeps the certificate of a client agent valid (datacenters 7). Not thread-safe.</summary>
+/// <summary>Has the certificate of a client agent renewed, and enrolls again if it has expired or is refused (datacenters 7).</summary>
 /// <param name="agent">The agent.</param>
 /// <param name="ask">Asks the datacenter, with the current certificate.</param>
 /// <param name="time">Clock.</param>
@@ -37,7 +37,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
 {
     private static readonly TimeSpan s_afterExpiry = TimeSpan.FromSeconds(10);
 
-    /// <summary>Pause between enrollments. Also the longest wait, because timers stand still while the machine sleeps.</summary>
+    /// <summary>Pause between enrollments.</summary>
     private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
 
     /// <summary>
@@ -49,12 +49,16 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
     /// <summary>Short at first: an agent that starts knows no server yet, and must not miss a change of the roots.</summary>
     private static readonly Backoff s_withoutRoots = new(TimeSpan.FromMilliseconds(100), RenewalTimes.Window);
 
-    private readonly RenewalTimes _times = new(new Random(seed));
-    private TrustedRoots? _roots;
-    private long _rootsIndex;
-    private int _rootsFailures;
+    private static readonly DatacenterFailure s_leftToEnrollment = new("it has expired");
 
-    /// <summary>The first refusal since the last answer; null for none. The query in the background writes it.</summary>
+    private readonly RenewalTimes _times = new(new Random(seed));
+    private readonly TaskCompletionSource _firstRoots = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Raised by a first refusal, and by other roots.</summary>
+    private readonly ChangeSignal _news = new();
+    private volatile TrustedRoots? _roots;
+
+    /// <summary>The first refusal since the last answer; null for none.</summary>
     private Moment? _refusedSince;
 
     /// <summary>Null on an agent without views.</summary>
@@ -64,27 +68,38 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
     public async Task RunAsync(CancellationToken cancellation)
     {
         var answers = new WatchedAnswers(AskAsync, time, new Random(seed + 1), log) { Topics = Topics };
-        await using (answers.ConfigureAwait(false))
+        var duties = new Duties(time);
+        var renewal = new CertificateRenewal<AgentCertificate>(_times, time, duties.Stopping)
         {
+            Sign = SignAsync,
+            Use = agent.Use,
+            Report = Log,
+        };
+        await using (answers.ConfigureAwait(false))
+        await using (renewal.ConfigureAwait(false))
+        await using (duties.ConfigureAwait(false))
+        {
+            renewal.Hold(agent.Certificate);
+            renewal.Start();
+            _ = duties.Loop("agent certificate", stopping => FollowRootsAsync(answers, renewal, stopping), beginsHere: true);
             while (true)
             {
-                if (!await RenewInTimeAsync(answers, cancellation).ConfigureAwait(false))
-                    await EnrollAsync(cancellation).ConfigureAwait(false);
-
-                // Also after a success: with a wrong clock, every new certificate is due at once.
+                await UntilUselessAsync(cancellation).ConfigureAwait(false);
+                if (await EnrollAsync(cancellation).ConfigureAwait(false))
+                    renewal.Hold(agent.Certificate);
+                // Also after a success: by a clock far ahead, every new certificate has expired.
                 await time.Delay(s_period, cancellation).ConfigureAwait(false);
             }
         }
     }
 
-    /// <summary>True if the cluster that has signed the certificate now signs with another key.</summary>
-    private bool HasNewSigner => _roots is not null && _roots.SigningKeyId != agent.Certificate.SigningKeyId;
-
     /// <summary>An ordinary rotation keeps the former root in the list.</summary>
-    private bool MayHaveLostRoot => HasNewSigner && _roots!.Pems.Count == 1;
+    private bool MayHaveLostRoot => _roots is { Pems.Count: 1 } roots && roots.SigningKeyId != agent.Certificate.SigningKeyId;
 
-    private bool IsRefused(Moment now) =>
-        Volatile.Read(ref _refusedSince) is { } since && (MayHaveLostRoot || now - since >= s_afterRefusal);
+    private TimeSpan UntilEnrollment(DateTimeOffset now) => agent.Certificate.ValidBefore + s_afterExpiry - now;
+
+    private bool IsRefused(Moment now) => Volatile.Read(ref _refusedSince) is { } since
+        && (MayHaveLostRoot || now.Wall < agent.Certificate.ValidAfter || now - since >= s_afterRefusal);
 
     private async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
     {
@@ -101,77 +116,83 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
 
         if (answer.Failure is null)
             Volatile.Write(ref _refusedSince, null);
-        else if (answer.Failure.Kind == FailureKind.AgentRefused)
-            Interlocked.CompareExchange(ref _refusedSince, Moment.Of(time), null);
+        else if (answer.Failure.Kind == FailureKind.AgentRefused
+            && Interlocked.CompareExchange(ref _refusedSince, Moment.Of(time), null) is null)
+            _news.Raise();
         return answer;
     }
 
-    private async Task EnrollAsync(CancellationToken cancellation)
+    private async Task<bool> EnrollAsync(CancellationToken cancellation)
     {
         if (IsRefused(Moment.Of(time)))
             EnrollmentLog.Refused(log);
         else
             EnrollmentLog.Expired(log);
-        if (await agent.TryEnrollAsync(cancellation).ConfigureAwait(false))
-            Volatile.Write(ref _refusedSince, null);
-    }
-
-    /// <summary>Waits until the certificate is due and renews it. False if it expires first, or the servers refuse it.</summary>
-    private async Task<bool> RenewInTimeAsync(WatchedAnswers answers, CancellationToken cancellation)
-    {
-        AgentCertificate current = agent.Certificate;
-        DateTimeOffset end = current.ValidBefore + s_afterExpiry;
-        Moment due = Moment.Of(time).At(_times.Regular(current.ValidAfter, current.ValidBefore));
-        int failures = 0;
-        for (var now = Moment.Of(time); now.Wall < end && !IsRefused(now); now = Moment.Of(time))
-        {
-            if (failures == 0 && HasNewSigner)
-                due = now + Shorter(now.UntilEither(due), _times.AfterRootChange());
-            TimeSpan left = now.UntilEither(due), wait = Shorter(end - now.Wall, s_period);
-            // No timer waits for less than a millisecond.
-            bool isDue = left.TotalMilliseconds < 1;
-            if (!isDue || _roots is null)
-                await FollowRootsAsync(answers, isDue ? wait : Shorter(left, wait), cancellation).ConfigureAwait(false);
-            else if (await TryRenewAsync(_roots.TrustDomain, cancellation).ConfigureAwait(false))
-                return true;
-            else
-                due = Moment.Of(time) + _times.AfterFailures(++failures);
-        }
-
-        return false;
-    }
-
-    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
-
-    /// <summary>Waits until the roots change, at most for the given time.</summary>
-    private async Task FollowRootsAsync(WatchedAnswers answers, TimeSpan wait, CancellationToken cancellation)
-    {
-        DatacenterAnswer<TrustedRoots> answer =
-            (await answers.ReadAsync(TrustedRoots.Question, "", _rootsIndex, wait, cancellation).ConfigureAwait(false)).Answer;
-        // The first roots may come from a view, after queries that were refused.
-        if (answer.Value is not null && answer.Index != _rootsIndex)
-            Volatile.Write(ref _refusedSince, null);
-        if (answer.Value is { } roots)
-            (_roots, _rootsIndex, _rootsFailures) = (roots, answer.Index, 0);
-        else
-            await time.Delay(Shorter(wait, s_withoutRoots.After(++_rootsFailures)), cancellation).ConfigureAwait(false);
-    }
-
-    private async Task<bool> TryRenewAsync(string trustDomain, CancellationToken cancellation)
-    {
-        try
-        {
-            (string key, byte[] csr) = agent.Names.NewRequest(trustDomain);
-            var request = new WantedCertificate(csr) { Token = agent.Token };
-            DatacenterAnswer answer = await AskAsync(request, cancellation).ConfigureAwait(false);
-            using JsonDocument json = answer.Failure is null ? JsonDocument.Parse(answer.Body) : throw new IOException(answer.Text);
-            agent.Use(new AgentCertificate(json.RootElement.GetProperty("CertPEM").GetString() ?? "", key));
-            return true;
-        }
-        catch (Exception failure) when (!cancellation.IsCancellationRequested)
-        {
-            EnrollmentLog.NotRenewed(log, failure.Message);
+        if (!await agent.TryEnrollAsync(cancellation).ConfigureAwait(false))
             return false;
+        Volatile.Write(ref _refusedSince, null);
+        return true;
+    }
+
+    /// <summary>Waits until the certificate has expired, or the servers refuse it.</summary>
+    private async Task UntilUselessAsync(CancellationToken cancellation)
+    {
+        var pace = new LoopPace(time, cancellation);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
+        {
+            Task news = _news.Next;
+            var now = Moment.Of(time);
+            TimeSpan left = UntilEnrollment(now.Wall);
+            if (left <= TimeSpan.Zero || IsRefused(now))
+                return;
+            await news.WithinAsync(left < RenewalTimes.LongestWait ? left : RenewalTimes.LongestWait, time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    private async Task FollowRootsAsync(WatchedAnswers answers, CertificateRenewal<AgentCertificate> renewal, CancellationToken stopping)
+    {
+        long index = 0;
+        int failures = 0;
+        var pace = new LoopPace(time, stopping);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
+        {
+            DatacenterAnswer<TrustedRoots> answer =
+                (await answers.ReadAsync(TrustedRoots.Question, "", index, s_period, stopping).ConfigureAwait(false)).Answer;
+            if (answer.Value is not { } roots)
+            {
+                await time.Delay(s_withoutRoots.After(++failures), stopping).ConfigureAwait(false);
+                continue;
+            }
+
+            // The first roots may come from a view, after queries that were refused.
+            if (answer.Index != index)
+                Volatile.Write(ref _refusedSince, null);
+            index = answer.Index;
+            failures = 0;
+            _roots = roots;
+            _firstRoots.TrySetResult();
+            renewal.Expect(roots.SigningKeyId, _times.AfterRootChange());
+            _news.Raise();
+        }
+    }
+
+    private async Task<DatacenterAnswer<AgentCertificate>> SignAsync(CancellationToken cancellation)
+    {
+        if (UntilEnrollment(time.GetUtcNow()) <= TimeSpan.Zero)
+            return new(s_leftToEnrollment);
+        await _firstRoots.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        (string key, byte[] csr) = agent.Names.NewRequest(_roots!.TrustDomain);
+        DatacenterAnswer answer = await AskAsync(new WantedCertificate(csr) { Token = agent.Token }, cancellation).ConfigureAwait(false);
+        if (answer.Failure is { } failure)
+            return new(failure);
+        using JsonDocument json = JsonDocument.Parse(answer.Body);
+        return new(new AgentCertificate(json.RootElement.GetProperty("CertPEM").GetString() ?? "", key));
+    }
+
+    private void Log(DatacenterFailure? failure)
+    {
+        if (failure is not null && failure != s_leftToEnrollment)
+            EnrollmentLog.NotRenewed(log, failure.Text);
     }
 }

@@ -6,6 +6,7 @@ using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Mesh;
+using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Mesh;
@@ -90,6 +91,8 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
             }
             else
                 failures = 0;
+            if (failures == 0 && NextRoot is not null && server.IsReadyLeader && HasEarlySigner())
+                wait = RenewalTimes.LongestWait;
             await WaitAsync(leadershipChange, restore, wait, cancellation).ConfigureAwait(false);
         }
     }
@@ -128,6 +131,10 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
             return server.IsReadyLeader ? lost.Message : null;
         }
     }
+
+    /// <summary>True if a wrong clock has dated the intermediate of this secondary datacenter in the future.</summary>
+    private bool HasEarlySigner() => server.Root.CertificateAuthority.ActiveRoot is { Intermediates: [.., var signer] }
+        && time.GetUtcNow() < SignerDates.Of(signer).Begin;
 
     private void Warn()
     {

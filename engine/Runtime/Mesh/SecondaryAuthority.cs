@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core.Background;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.State.Mesh;
 
@@ -23,7 +24,13 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
     private static readonly TimeSpan s_wait = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a new root waits for a valid intermediate. After that, this server's clock is more likely the wrong one.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(10);
+
     private PrimaryRoot? _known;
+
+    /// <summary>When the first intermediate for a new root was refused; null if none was.</summary>
+    private Moment? _refusedSince;
 
     /// <summary>False while the primary seems to have lost its data. Its new trust domain would break all connections of the mesh.</summary>
     public Func<bool> MayChangeTrustDomain { get; init; } = static () => true;
@@ -38,11 +45,25 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
         _known = root;
         if (current.ActiveRoot is not null && current.ClusterId != root.ClusterId && !MayChangeTrustDomain())
             throw new AuthorityRefusedException("the primary datacenter is a new cluster, and its root is not taken before its tables are");
-        if (current.ClusterId == root.ClusterId && Signer.IsOfSecondary(current) && current.ActiveRoot is { } active && active.Certificate == root.Certificate && HasLongToLive(active.Intermediates[^1]))
-            return new AuthorityKeys(root.Certificate, [active.Intermediates[^1]], current.SigningKey) { ClusterId = root.ClusterId };
+        bool hasSigner = current.ClusterId == root.ClusterId && Signer.IsOfSecondary(current);
+        SignerDates? inUse = hasSigner ? SignerDates.Of(current.ActiveRoot!.Intermediates[^1]) : null;
+        AuthorityKeys? kept = hasSigner && current.ActiveRoot!.Certificate == root.Certificate
+            ? new AuthorityKeys(root.Certificate, [current.ActiveRoot.Intermediates[^1]], current.SigningKey) { ClusterId = root.ClusterId }
+            : null;
+        if (kept is not null && inUse!.IsWithin(0.5, time.GetUtcNow()))
+            return kept;
         using var key = SigningKey.Create(settings.KeyType, settings.KeyBits);
         var request = new AuthorityRequest(token(), 0, TimeSpan.Zero, RequestFor(key, root.ClusterId));
         string signed = PemOf(await SendAsync(request, cancellation).ConfigureAwait(false));
+        var offered = SignerDates.Of(signed);
+        if (inUse?.IsBetterThan(offered, time.GetUtcNow()) == true)
+        {
+            if (kept is not null)
+                return kept;
+            RefuseForAWhile(offered);
+        }
+
+        _refusedSince = null;
         return new AuthorityKeys(root.Certificate, [signed], key.Export()) { ClusterId = root.ClusterId };
     }
 
@@ -102,11 +123,15 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
         }
     }
 
-    private bool HasLongToLive(string pem)
+    /// <summary>The former root is not trusted for ever, so its intermediate cannot stay as long as it is valid.</summary>
+    private void RefuseForAWhile(SignerDates offered)
     {
-        using X509Certificate2 certificate = X509Certificate2.CreateFromPem(pem);
-        (DateTime begin, DateTime end) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
-        return time.GetUtcNow().UtcDateTime < begin + ((end - begin) / 2);
+        var now = Moment.Of(time);
+        if (now - (_refusedSince ??= now) < s_patience)
+        {
+            throw new AuthorityRefusedException($"the new intermediate certificate is valid from {GoTime.Format(offered.Begin)} to "
+                + $"{GoTime.Format(offered.End)}: the clock of this server, or of one in the primary datacenter, is wrong");
+        }
     }
 
     private async Task<PrimaryRoot> AskAsync(PrimaryRoot? known, TimeSpan wait, CancellationToken cancellation)

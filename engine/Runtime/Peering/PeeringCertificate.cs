@@ -5,12 +5,17 @@ using Praetor.Core;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.State.Mesh;
 using Praetor.Core.State.Peering;
+using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh;
+using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Peering;
 
-/// <summary>The certificate by which peers recognize this server (mesh 1). It is signed at the first connection, and again after half its life or a change of the roots. Thread-safe.</summary>
+/// <summary>
+/// The certificate by which peers recognize this server (mesh 1). It is signed for the first connection, and again for one that finds it
+/// overdue. Thread-safe.
+/// </summary>
 public sealed class PeeringCertificate(ServerRuntime server, CertificateIssuer issuer, TimeProvider time)
 {
     internal const string NoAuthority = "Connect CA is not yet initialized";
@@ -19,29 +24,38 @@ public sealed class PeeringCertificate(ServerRuntime server, CertificateIssuer i
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
-    private Task<SslStreamCertificateContext>? _current;
-    private long _rootsIndex;
-    private Moment _renewAt = Moment.Of(time);
+    private volatile string _failure = NoAuthority;
 
-    /// <summary>Returns the certificate with its key and chain. The task fails if the authority cannot sign.</summary>
-    public Task<SslStreamCertificateContext> GetAsync()
+    private CertificateRenewal<Signed> Renewal
     {
-        CertificateAuthority authority = server.Root.CertificateAuthority;
-        lock (_gate)
+        get
         {
-            var now = Moment.Of(time);
-            bool isDue = _rootsIndex != authority.RootsIndex || now.UntilEither(_renewAt) <= TimeSpan.Zero;
-            if (_current is not null && !(_current.IsCompleted && isDue))
-                return _current;
-            (_rootsIndex, _renewAt) = (authority.RootsIndex, now + s_retryPause);
-            return _current = Task.Run(() => SignAsync(authority));
+            lock (_gate)
+            {
+                return field ??= new(new RenewalTimes(Random.Shared), time, CancellationToken.None)
+                {
+                    Sign = _ => Task.Run(SignAsync, CancellationToken.None),
+                    Report = failure => _failure = failure?.Text ?? NoAuthority,
+                    Pause = static _ => s_retryPause,
+                };
+            }
         }
     }
 
-    private async Task<SslStreamCertificateContext> SignAsync(CertificateAuthority authority)
+    /// <summary>Returns the certificate with its key and chain. The last one stays in use while the authority cannot sign.</summary>
+    /// <exception cref="PeeringException">There is none.</exception>
+    public async Task<SslStreamCertificateContext> GetAsync()
     {
+        string signingKeyId = server.Root.CertificateAuthority.ActiveRoot?.SigningKeyId ?? throw new PeeringException(NoAuthority);
+        await Renewal.RenewIfOverdueAsync(signingKeyId).ConfigureAwait(false);
+        return Renewal.Held?.Context ?? throw new PeeringException(_failure);
+    }
+
+    private async Task<DatacenterAnswer<Signed>> SignAsync()
+    {
+        CertificateAuthority authority = server.Root.CertificateAuthority;
         string trustDomain = authority.TrustDomain;
-        if (trustDomain.Length == 0)
+        if (trustDomain.Length == 0 || authority.ActiveRoot is not { } active)
             throw new PeeringException(NoAuthority);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         string name = new PeerFacts { Datacenter = server.Datacenter, TrustDomain = trustDomain }.ServerName;
@@ -49,11 +63,14 @@ public sealed class PeeringCertificate(ServerRuntime server, CertificateIssuer i
         IssuedCertificate issued = await issuer.SignOwnAsync(request.CreateSigningRequest(), CancellationToken.None).ConfigureAwait(false);
         var chain = new X509Certificate2Collection();
         chain.ImportFromPem(issued.Chain);
-        lock (_gate)
-            _renewAt = Moment.Of(time).At(issued.ValidAfter + ((issued.ValidBefore - issued.ValidAfter) / 2));
         var roots = new X509Certificate2Collection();
         foreach (AuthorityRoot root in authority.Roots)
             roots.ImportFromPem(root.Certificate);
-        return KeyPair.ContextOf(chain[0].CopyWithPrivateKey(key), chain, KeyPair.RootsIn(roots));
+        SslStreamCertificateContext context = KeyPair.ContextOf(chain[0].CopyWithPrivateKey(key), chain, KeyPair.RootsIn(roots));
+        return new(new Signed(context, issued.Chain, issued.ValidAfter, issued.ValidBefore, active.SigningKeyId));
     }
+
+    private sealed record Signed(
+        SslStreamCertificateContext Context, string Chain, DateTimeOffset ValidAfter, DateTimeOffset ValidBefore, string SigningKeyId)
+        : IRenewable;
 }

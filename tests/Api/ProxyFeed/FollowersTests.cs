@@ -3,6 +3,7 @@ using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Mesh.Local;
 using Praetor.Tests.Runtime.Mesh.Local;
 using Praetor.Tests.Support;
 
@@ -60,6 +61,31 @@ public sealed class FollowersTests
         await Task.WhenAny(signed.Task, running).WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
         Assert.Single(datacenter.Signed);
         await stop.CancelAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_leaf_in_use_stays_while_the_signer_is_ahead(bool hasNewRoot)
+    {
+        var datacenter = new SigningDatacenter(_time);
+        var identity = SpiffeId.OfService("td.consul", "dc1", "web");
+        using var stop = new CancellationTokenSource();
+        var requests = new LeafRequests(datacenter.AskAsync);
+        ProxyCertificate held = ProxyLeaf.In(await requests.SignAsync(identity, [], "", 0, stop.Token)).Value!.Pair;
+        if (hasNewRoot)
+            datacenter.Rotate();
+        datacenter.Ahead = TimeSpan.FromDays(1);
+        var seen = new List<Followed<ProxyCertificate>>();
+        Follower<ProxyCertificate> leaf =
+            new Followers(datacenter.AskAsync, _time).Leaf(identity, [], datacenter.SigningKeyId, held, hasNewRoot ? TimeSpan.Zero : null);
+
+        Task running = leaf(seen.Add, stop.Token);
+
+        Assert.Same(held, seen[^1].Value);
+        Assert.Contains("one of the clocks is wrong", seen[^1].Failure?.Text, StringComparison.Ordinal);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     }
 
     [Fact]

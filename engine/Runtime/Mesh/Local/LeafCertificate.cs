@@ -1,7 +1,7 @@
 namespace Praetor.Runtime.Mesh.Local;
 
 /// <summary>The certificate of a service with its private key. Only this agent has the key. Immutable.</summary>
-public sealed class LeafCertificate
+public sealed class LeafCertificate : IRenewable
 {
     /// <summary>Name of the service.</summary>
     public required string Service { get; init; }

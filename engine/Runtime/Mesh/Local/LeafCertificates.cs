@@ -33,6 +33,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private Task? _watching;
+    private string? _signingKeyId;
 
     /// <summary>Creates an empty set. It does nothing before the first read.</summary>
     /// <param name="ask">Asks the datacenter.</param>
@@ -83,10 +84,11 @@ public sealed class LeafCertificates : IAsyncDisposable
         {
             LeafCertificate? before = leaf.Certificate;
             bool isWaiting = before is not null && index > 0;
-            DatacenterFailure? refusal = isWaiting || !IsRenewalDue(leaf, trusted) ? null
-                : await RenewAsync(leaf, before).WaitAsync(cancellation).ConfigureAwait(false);
+            DatacenterFailure? refusal = null;
             if (isWaiting)
                 await WaitAsync(leaf, index, wait, cancellation).ConfigureAwait(false);
+            else if (before is null || before.SigningKeyId != trusted.SigningKeyId || !RenewalTimes.IsFresh(before, _time.GetUtcNow()))
+                refusal = await leaf.Renewal.RenewIfOverdueAsync(trusted.SigningKeyId).WaitAsync(cancellation).ConfigureAwait(false);
             LeafCertificate? current = leaf.Certificate;
             return current is not null && current.ValidBefore > _time.GetUtcNow()
                 ? new(new(current), before is not null && (isWaiting || ReferenceEquals(before, current)), roots.Age)
@@ -102,11 +104,11 @@ public sealed class LeafCertificates : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _duties.DisposeAsync().ConfigureAwait(false);
-        Task[] running;
+        ManagedLeaf[] all;
         lock (_gate)
-            running = [.. _leaves.Values.Select(static leaf => leaf.Renewal).OfType<Task>()];
-
-        await Task.WhenAll(running).ConfigureAwait(false);
+            all = [.. _leaves.Values];
+        foreach (ManagedLeaf leaf in all)
+            await leaf.Renewal.DisposeAsync().ConfigureAwait(false);
     }
 
     private ValueTask<WatchedRead<TrustedRoots>> RootsAsync(long index, CancellationToken cancellation) =>
@@ -121,7 +123,9 @@ public sealed class LeafCertificates : IAsyncDisposable
             {
                 if (_leaves.Count >= MaxLeaves)
                     MakeRoom();
-                _leaves[service] = leaf = new ManagedLeaf(service, _times, Gauges);
+                _leaves[service] = leaf = new ManagedLeaf(service, Gauges, RenewalOf);
+                if (_signingKeyId is not null)
+                    leaf.Renewal.Expect(_signingKeyId, RenewalTimes.Window);
                 _watching ??= _duties.Loop("leaf certificates", _ => WatchRootsAsync());
             }
 
@@ -144,34 +148,33 @@ public sealed class LeafCertificates : IAsyncDisposable
 
     private void MakeRoom()
     {
-        ManagedLeaf oldest = _leaves.Values.Where(static leaf => leaf is { Readers: 0, Renewal: null }).MinBy(static leaf => leaf.LastRead) ?? throw new TooManyWaitersException();
+        ManagedLeaf oldest = _leaves.Values.Where(static leaf => leaf.IsUnused).MinBy(static leaf => leaf.LastRead)
+            ?? throw new TooManyWaitersException();
         Drop(oldest);
     }
 
     /// <summary>A name that never gets a certificate must not stay in memory.</summary>
     private void DropIfEmpty(ManagedLeaf leaf)
     {
-        if (leaf is { Certificate: null, Readers: 0, Renewal: null })
+        if (leaf is { Certificate: null, IsUnused: true })
             Drop(leaf);
     }
 
     private void Drop(ManagedLeaf leaf)
     {
-        leaf.Timer?.Dispose();
-        leaf.Dispose();
+        leaf.Renewal.Dispose();
+        leaf.Gauge.Dispose();
         if (_leaves.GetValueOrDefault(leaf.Service) == leaf)
             _leaves.Remove(leaf.Service);
     }
 
-    /// <summary>True if a reader must not get the certificate as it is. After a failure, the next attempt has its time.</summary>
-    private bool IsRenewalDue(ManagedLeaf leaf, TrustedRoots roots)
+    private void DropIfIdle(ManagedLeaf leaf)
     {
-        if (leaf.Certificate is not { } certificate)
-            return true;
-        if (certificate.SigningKeyId == roots.SigningKeyId && _time.GetUtcNow() < RenewalTimes.Latest(certificate))
-            return false;
         lock (_gate)
-            return leaf.Renewal is not null || leaf.Failures == 0 || Moment.Of(_time).UntilEither(leaf.Due) <= TimeSpan.Zero;
+        {
+            if (leaf.IsUnused && _time.GetElapsedTime(0) - leaf.LastRead >= WatchedAnswers.IdleTime)
+                Drop(leaf);
+        }
     }
 
     private async Task WaitAsync(ManagedLeaf leaf, long index, TimeSpan wait, CancellationToken cancellation)
@@ -180,62 +183,59 @@ public sealed class LeafCertificates : IAsyncDisposable
         while (true)
         {
             Task changed = leaf.Changed;
+            // After a suspend, the renewal may not have looked at the clock yet.
+            if (leaf.Certificate!.ValidBefore <= _time.GetUtcNow())
+                await leaf.Renewal.RenewIfOverdueAsync(signingKeyId: null).WaitAsync(cancellation).ConfigureAwait(false);
             TimeSpan left = wait - _time.GetElapsedTime(begun);
-            if (leaf.Certificate!.Index > index || left <= TimeSpan.Zero)
+            if (leaf.Certificate.Index > index || left <= TimeSpan.Zero)
                 return;
             await changed.WithinAsync(left, _time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
         }
     }
 
-    /// <summary>Renews a certificate unless it was replaced, or joins the attempt that runs. Returns null or the refusal.</summary>
-    private Task<DatacenterFailure?> RenewAsync(ManagedLeaf leaf, LeafCertificate? seen)
+    private CertificateRenewal<LeafCertificate> RenewalOf(ManagedLeaf leaf) => new(_times, _time, _duties.Stopping)
+    {
+        Sign = stopping => RequestAsync(leaf, stopping),
+        Use = leaf.Replace,
+        Report = failure => OnAttempt(leaf, failure),
+        // Only readers ask for a first certificate, and each gets its own answer.
+        Pause = failures => leaf.Certificate is null ? TimeSpan.Zero : _times.AfterFailures(failures),
+        BeforeLook = () => DropIfIdle(leaf),
+    };
+
+    private async Task<DatacenterAnswer<LeafCertificate>> RequestAsync(ManagedLeaf leaf, CancellationToken stopping)
     {
         lock (_gate)
+            leaf.IsAsking = true;
+        // Making a key takes too long for the thread of a reader.
+        await _turns.WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
         {
-            return ReferenceEquals(leaf.Certificate, seen) ? leaf.Renewal ??= Task.Run(() => RequestAsync(leaf))
-                : Task.FromResult<DatacenterFailure?>(null);
+            return await RequestInTurnAsync(leaf).ConfigureAwait(false);
+        }
+        finally
+        {
+            _turns.Release();
         }
     }
 
-    private async Task<DatacenterFailure?> RequestAsync(ManagedLeaf leaf)
+    private void OnAttempt(ManagedLeaf leaf, DatacenterFailure? failure)
     {
-        DatacenterAnswer<LeafCertificate> result;
-        try
-        {
-            await _turns.WaitAsync(_duties.Stopping).ConfigureAwait(false);
-            try
-            {
-                result = await RequestInTurnAsync(leaf).ConfigureAwait(false);
-            }
-            finally
-            {
-                _turns.Release();
-            }
-        }
-        catch (Exception failure)
-        {
-            result = new(new DatacenterFailure(_duties.Stopping.IsCancellationRequested ? "agent is shutting down" : failure.Message));
-        }
-
         lock (_gate)
         {
-            leaf.Renewal = null;
-            if (_duties.Stopping.IsCancellationRequested)
-                return result.Failure;
-            if (result.Value is { } renewed)
-                leaf.Replace(renewed);
-            leaf.Take(result.Value, Moment.Of(_time), _times.AfterFailures);
-            if (leaf.Certificate is not null)
-                Arm(leaf);
+            leaf.IsAsking = false;
             DropIfEmpty(leaf);
         }
 
+        if (leaf.Certificate is not { } certificate)
+            return;
+        leaf.Renewal.Start();
+        leaf.Gauge.Show(certificate.ValidBefore, hasFailed: failure is not null);
         // Limits are usual when thousands of certificates are renewed.
-        if (result.Failure is { Rejection: not Rejection.Busy } refusal && leaf.Certificate is not null
+        if (failure is { Rejection: not Rejection.Busy }
             && _pace.MayWrite(0, (long)_time.GetElapsedTime(0).TotalMilliseconds, out long more))
-            LeafLog.NotRenewed(_log, GoQuote.Quote(leaf.Service), refusal.Status, refusal.Text + LogPace.More(more));
-        return result.Failure;
+            LeafLog.NotRenewed(_log, GoQuote.Quote(leaf.Service), failure.Status, failure.Text + LogPace.More(more));
     }
 
     private async Task<DatacenterAnswer<LeafCertificate>> RequestInTurnAsync(ManagedLeaf leaf)
@@ -248,34 +248,6 @@ public sealed class LeafCertificates : IAsyncDisposable
             token = leaf.Token;
         var identity = SpiffeId.OfService(trusted.TrustDomain, _datacenter, leaf.Service);
         return await _requests.SignAsync(identity, [], token, leaf.Certificate?.Index ?? 0, _duties.Stopping).ConfigureAwait(false);
-    }
-
-    /// <summary>Sets the timer to the next renewal, or to the end of the idle time if that is earlier.</summary>
-    private void Arm(ManagedLeaf leaf)
-    {
-        var now = Moment.Of(_time);
-        TimeSpan idle = WatchedAnswers.IdleTime - (leaf.Readers > 0 ? TimeSpan.Zero : now.Monotonic - leaf.LastRead);
-        var due = TimeSpan.FromTicks(Math.Max(0, Math.Min(idle.Ticks, now.UntilEither(leaf.Due).Ticks)));
-        if (leaf.Timer is null)
-            leaf.Timer = _duties.Timer("leaf renewal", () => OnDue(leaf)).After(due);
-        else
-            leaf.Timer.Change(due, Timeout.InfiniteTimeSpan);
-    }
-
-    private void OnDue(ManagedLeaf leaf)
-    {
-        lock (_gate)
-        {
-            if (_duties.Stopping.IsCancellationRequested)
-                return;
-            var now = Moment.Of(_time);
-            if (leaf is { Readers: 0, Renewal: null } && now.Monotonic - leaf.LastRead >= WatchedAnswers.IdleTime)
-                Drop(leaf);
-            else if (now.UntilEither(leaf.Due) > TimeSpan.Zero)
-                Arm(leaf);
-            else
-                _duties.Track("leaf renewal", RenewAsync(leaf, leaf.Certificate));
-        }
     }
 
     /// <summary>Renews all certificates when another key signs.</summary>
@@ -298,17 +270,11 @@ public sealed class LeafCertificates : IAsyncDisposable
     {
         lock (_gate)
         {
-            var now = Moment.Of(_time);
+            if (signingKeyId == _signingKeyId)
+                return;
+            _signingKeyId = signingKeyId;
             foreach (ManagedLeaf leaf in _leaves.Values)
-            {
-                if (leaf.Certificate is not { } certificate || certificate.SigningKeyId == signingKeyId)
-                    continue;
-                TimeSpan soon = _times.AfterRootChange();
-                if (now.UntilEither(leaf.Due) <= soon)
-                    continue;
-                leaf.Due = now + soon;
-                Arm(leaf);
-            }
+                leaf.Renewal.Expect(signingKeyId, _times.AfterRootChange());
         }
     }
 }

@@ -6,7 +6,7 @@ namespace Praetor.Runtime.Mesh.Local;
 public sealed class LeafGauges
 {
     private readonly Lock _gate = new();
-    private readonly HashSet<LeafRenewal> _leaves = [];
+    private readonly HashSet<LeafGauge> _leaves = [];
 
     /// <summary>Adds the gauges. Where a service has several certificates, the worst counts.</summary>
     public void Observe(Meter meter, string datacenter, TimeProvider time)
@@ -20,37 +20,41 @@ public sealed class LeafGauges
     }
 
     /// <summary>Sets the state of a certificate, and shows it until <see cref="Remove"/>.</summary>
-    internal void Set(LeafRenewal leaf, DateTimeOffset end, bool hasFailed)
+    internal void Set(LeafGauge leaf, DateTimeOffset end, bool hasFailed)
     {
         lock (_gate)
         {
             leaf.Shown = (end, hasFailed);
-            _leaves.Add(leaf);
+            if (!leaf.IsRemoved)
+                _leaves.Add(leaf);
         }
     }
 
     /// <summary>The certificate is no longer renewed.</summary>
-    internal void Remove(LeafRenewal leaf)
+    internal void Remove(LeafGauge leaf)
     {
         lock (_gate)
+        {
+            leaf.IsRemoved = true;
             _leaves.Remove(leaf);
+        }
     }
 
     /// <summary>With the sign 1 the highest value of a service counts, with -1 the lowest.</summary>
-    private Measurement<long>[] Measure(string datacenter, Func<LeafRenewal, long> value, int sign)
+    private Measurement<long>[] Measure(string datacenter, Func<LeafGauge, long> value, int sign)
     {
-        var worst = new Dictionary<string, LeafRenewal>(StringComparer.Ordinal);
+        var worst = new Dictionary<string, LeafGauge>(StringComparer.Ordinal);
         lock (_gate)
         {
-            foreach (LeafRenewal leaf in _leaves)
+            foreach (LeafGauge leaf in _leaves)
             {
-                if (!worst.TryGetValue(leaf.Service, out LeafRenewal? other) || sign * value(leaf) > sign * value(other))
+                if (!worst.TryGetValue(leaf.Service, out LeafGauge? other) || sign * value(leaf) > sign * value(other))
                     worst[leaf.Service] = leaf;
             }
 
             var all = new Measurement<long>[worst.Count];
             int count = 0;
-            foreach (LeafRenewal leaf in worst.Values)
+            foreach (LeafGauge leaf in worst.Values)
             {
                 all[count++] = new Measurement<long>(value(leaf), KeyValuePair.Create<string, object?>("datacenter", datacenter),
                     KeyValuePair.Create<string, object?>("namespace", "default"),

@@ -1,12 +1,22 @@
-using Praetor.Runtime.Datacenters;
-
 namespace Praetor.Runtime.Mesh.Local;
 
-/// <summary>The certificate of one service, with its readers and its next renewal. The lock of <see cref="LeafCertificates"/> guards everything that changes.</summary>
-internal sealed class ManagedLeaf(string service, RenewalTimes times, LeafGauges? gauges) : LeafRenewal(service, times, gauges)
+/// <summary>The certificate of one service, with its readers. The lock of <see cref="LeafCertificates"/> guards what changes.</summary>
+internal sealed class ManagedLeaf
 {
     private readonly ChangeSignal _changed = new();
     private volatile LeafCertificate? _certificate;
+
+    public ManagedLeaf(string service, LeafGauges? gauges, Func<ManagedLeaf, CertificateRenewal<LeafCertificate>> renew)
+    {
+        Gauge = new LeafGauge(service, gauges);
+        Renewal = renew(this);
+    }
+
+    public string Service => Gauge.Service;
+
+    public LeafGauge Gauge { get; }
+
+    public CertificateRenewal<LeafCertificate> Renewal { get; }
 
     /// <summary>The certificate; null before the first one is signed. Readable without the lock.</summary>
     public LeafCertificate? Certificate => _certificate;
@@ -17,13 +27,13 @@ internal sealed class ManagedLeaf(string service, RenewalTimes times, LeafGauges
     /// <summary>Token of the last reader, for the next renewal. Secret.</summary>
     public string Token { get; set; } = "";
 
-    /// <summary>Fires at the next renewal, or when the certificate may be dropped.</summary>
-    public ITimer? Timer { get; set; }
-
-    /// <summary>The attempt that runs; null if none does.</summary>
-    public Task<DatacenterFailure?>? Renewal { get; set; }
+    /// <summary>True while a certificate is asked for.</summary>
+    public bool IsAsking { get; set; }
 
     public int Readers { get; set; }
+
+    /// <summary>True if neither a reader nor a request needs it now.</summary>
+    public bool IsUnused => Readers == 0 && !IsAsking;
 
     /// <summary>On the monotonic clock.</summary>
     public TimeSpan LastRead { get; set; }

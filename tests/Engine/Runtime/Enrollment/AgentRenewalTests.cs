@@ -7,6 +7,7 @@ using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Tests.Runtime.Datacenters;
+using Praetor.Tests.Runtime.Mesh.Local;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Runtime.Enrollment;
@@ -65,11 +66,42 @@ public sealed class AgentRenewalTests
         Task running = renewal.RunAsync(stop.Token);
 
         (await datacenter.NextAsync()).Fail("No known Consul servers");
-        while (_time.ActiveTimers == 0)
+        while (!_time.TimesLeft.Any(static left => left <= TimeSpan.FromSeconds(1)))
             await Task.Delay(5, TestContext.Current.CancellationToken);
         _time.Advance(TimeSpan.FromSeconds(1));
 
         Assert.Equal(TrustedRoots.Path, (await datacenter.NextAsync()).Target);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    [Fact]
+    public async Task An_agent_whose_certificate_from_the_future_is_refused_enrolls_at_once()
+    {
+        _formerRoot = """,{"Active":false}""";
+        var agent = new EnrolledAgent(_time.GetUtcNow().AddDays(1));
+        using var stop = new CancellationTokenSource();
+        Task running = new AgentRenewal(agent, AskAsync, _time, 1, NullLogger.Instance).RunAsync(stop.Token);
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await agent.Enrolled.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    [Fact]
+    public async Task An_agent_keeps_its_certificate_while_the_signer_is_ahead()
+    {
+        var datacenter = new SigningDatacenter(_time) { Ahead = TimeSpan.FromDays(1) };
+        var log = new RecordedLog();
+        using var stop = new CancellationTokenSource();
+        var agent = new EnrolledAgent(_time.GetUtcNow().AddHours(-70));
+        Task running = new AgentRenewal(agent, datacenter.AskAsync, _time, 1, log).RunAsync(stop.Token);
+
+        _time.Advance(RenewalTimes.Window);
+
+        await log.UntilAsync("one of the clocks is wrong");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     }

@@ -80,6 +80,68 @@ public sealed class SecondaryAuthorityTests : IAsyncLifetime
         Assert.Equal(_primary.Authority.Now.ActiveRoot!.Id, Assert.Single(_second.Authority.Now.Roots).Id);
     }
 
+    [Theory]
+    [InlineData(200, 201, false)]
+    [InlineData(200, -200, false)]
+    [InlineData(200, 200, true)]
+    [InlineData(340, 341, true)]
+    public async Task An_intermediate_that_is_not_valid_replaces_only_one_near_its_end(int day, int dayOfPrimary, bool isReplaced)
+    {
+        using AuthorityControl control = ControlOf(AskAsync);
+        string before = Intermediate;
+        _second.Time.StepWallClock(TimeSpan.FromDays(day));
+        _primary.Time.StepWallClock(TimeSpan.FromDays(dayOfPrimary));
+
+        await control.MaintainAsync(CancellationToken.None);
+
+        Assert.Equal(isReplaced, Intermediate != before);
+    }
+
+    [Theory]
+    [InlineData(-1, true)]
+    [InlineData(1, false)]
+    public async Task An_intermediate_from_the_future_is_replaced_only_by_an_earlier_one(int dayOfPrimary, bool isReplaced)
+    {
+        using AuthorityControl control = ControlOf(AskAsync);
+        string before = Intermediate;
+        _second.Time.StepWallClock(TimeSpan.FromDays(-1));
+        _primary.Time.StepWallClock(TimeSpan.FromDays(dayOfPrimary));
+
+        await control.MaintainAsync(CancellationToken.None);
+
+        Assert.Equal(isReplaced, Intermediate != before);
+    }
+
+    [Fact]
+    public async Task The_leader_looks_at_an_intermediate_from_the_future_every_minute()
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        _second.Time.StepWallClock(TimeSpan.FromDays(-1000));
+
+        while (!_second.Time.TimesLeft.Contains(TimeSpan.FromMinutes(1)))
+        {
+            if (_second.Time.TimesLeft.Contains(TimeSpan.FromHours(1)))
+                _second.Time.Advance(TimeSpan.FromHours(1));
+            await Task.Delay(1, limit.Token);
+        }
+    }
+
+    [Fact]
+    public async Task A_new_root_waits_ten_minutes_for_an_intermediate_that_is_valid()
+    {
+        using AuthorityControl control = ControlOf(AskAsync);
+        await _primary.Authority.ConfigureAsync("""{"PrivateKeyType":"ec","PrivateKeyBits":384}""");
+        _primary.Time.StepWallClock(TimeSpan.FromDays(1));
+        await Assert.ThrowsAsync<AuthorityRefusedException>(() => control.MaintainAsync(CancellationToken.None));
+
+        _second.Time.Advance(TimeSpan.FromMinutes(10));
+        await control.MaintainAsync(CancellationToken.None);
+
+        Assert.Equal(_primary.Authority.Now.ActiveRoot!.Id, _second.Authority.Now.ActiveRoot!.Id);
+    }
+
+    private string Intermediate => _second.Authority.Now.ActiveRoot!.Intermediates[^1];
+
     private AuthorityControl ControlOf(PrimaryAuthorityCall ask)
     {
         var secondary = new SecondaryAuthority(_second.Authority.Providers[BuiltInAuthority.Name], ask, static () => "", _second.Time);

@@ -80,14 +80,66 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_certificate_is_renewed_in_time_after_the_wall_clock_was_set_back()
+    public async Task A_certificate_from_the_future_is_replaced_when_the_clock_of_the_signer_is_right()
     {
-        await ReadAsync("web");
-        _time.StepWallClock(-_datacenter.Lifetime);
+        _datacenter.Ahead = TimeSpan.FromDays(1);
+        LeafCertificate early = (await ReadAsync("web")).Answer.Value!;
+        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: early.Index);
+        _datacenter.Ahead = TimeSpan.Zero;
 
-        _time.Advance(_datacenter.Lifetime * 0.9);
+        _time.Advance(TimeSpan.FromSeconds(1));
 
-        await UntilAsync(() => _datacenter.Signed.Length == 2);
+        await UntilAsync(() => waiting.IsCompleted);
+        Assert.True((await waiting).Answer.Value!.ValidAfter <= _time.GetUtcNow());
+    }
+
+    [Fact]
+    public async Task A_reader_keeps_getting_the_valid_certificate_while_the_signer_is_ahead()
+    {
+        LeafCertificate first = (await ReadAsync("web")).Answer.Value!;
+        _datacenter.Ahead = TimeSpan.FromMinutes(10);
+        _time.StepWallClock(_datacenter.Lifetime * 0.91);
+
+        Assert.Same(first, (await ReadAsync("web")).Answer.Value);
+        Assert.Equal(2, _datacenter.Signed.Length);
+    }
+
+    [Theory]
+    [InlineData(-24)]
+    [InlineData(70)]
+    public async Task Readers_cause_no_further_requests_at_an_agent_whose_clock_is_off(int hours)
+    {
+        _datacenter.Ahead = TimeSpan.FromHours(-hours);
+
+        for (int i = 0; i < 5; i++)
+            Assert.NotNull((await ReadAsync("web")).Answer.Value);
+
+        Assert.Single(_datacenter.Signed);
+    }
+
+    [Fact]
+    public async Task A_waiting_reader_gets_a_new_certificate_within_a_minute_after_a_suspend()
+    {
+        LeafCertificate first = (await ReadAsync("web")).Answer.Value!;
+        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
+        _time.StepWallClock(TimeSpan.FromDays(4));
+
+        _time.Advance(TimeSpan.FromMinutes(1));
+
+        await UntilAsync(() => waiting.IsCompleted);
+        Assert.True((await waiting).Answer.Value!.ValidBefore > _time.GetUtcNow());
+    }
+
+    [Fact]
+    public async Task A_reader_that_begins_to_wait_after_a_suspend_gets_a_new_certificate_at_once()
+    {
+        LeafCertificate first = (await ReadAsync("web")).Answer.Value!;
+        _time.StepWallClock(TimeSpan.FromDays(4));
+
+        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
+
+        await UntilAsync(() => waiting.IsCompleted);
+        Assert.True((await waiting).Answer.Value!.ValidBefore > _time.GetUtcNow());
     }
 
     [Fact]
@@ -196,13 +248,12 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     {
         await ReadAsync("web");
         // A renewal on the way is no read.
-        await UntilAsync(() => _time.TimesLeft.Any(left => left.TotalHours is > 24 and < 70));
-        TimeSpan renewal = _time.TimesLeft.Single(left => left.TotalHours is > 24 and < 70), rest = TimeSpan.FromHours(72) - renewal;
-        _time.Advance(renewal);
-        await UntilAsync(() => _datacenter.Signed.Length == 2 && _time.TimesLeft.Contains(rest));
+        _time.Advance(TimeSpan.FromHours(71));
+        await UntilAsync(() => _datacenter.Signed.Length == 2 && TimersWithin(60) == 1);
+        _time.Advance(TimeSpan.FromMinutes(59));
         Assert.Equal(1, _mesh.Leaves.Count);
 
-        _time.Advance(rest);
+        _time.Advance(TimeSpan.FromMinutes(2));
 
         Assert.Equal(0, _mesh.Leaves.Count);
     }

@@ -19,6 +19,9 @@ internal sealed class SigningDatacenter(TimeProvider time)
     /// <summary>Lifetime of the certificates.</summary>
     public TimeSpan Lifetime { get; init; } = TimeSpan.FromHours(72);
 
+    /// <summary>What its clock is ahead of the test's.</summary>
+    public TimeSpan Ahead { get; set; }
+
     /// <summary>Answers all requests with one certificate of the root, which takes less time.</summary>
     public bool SignsOnce { get; init; }
 
@@ -71,7 +74,7 @@ internal sealed class SigningDatacenter(TimeProvider time)
     private DatacenterAnswer Sign(DatacenterRequest request)
     {
         Root root = _root;
-        DateTimeOffset now = time.GetUtcNow();
+        DateTimeOffset now = time.GetUtcNow() + Ahead;
         int number;
         lock (_gate)
         {
