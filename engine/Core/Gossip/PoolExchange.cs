@@ -15,6 +15,9 @@ public enum ExchangeKind : byte
 
     /// <summary>A key ring operation. The pool itself does not handle it.</summary>
     KeyRing = 3,
+
+    /// <summary>Asks for the time of day. The pool itself does not handle it, and release 0.5.0 refuses it.</summary>
+    Clock = 4,
 }
 
 /// <summary>The full state of a pool, as one member sends it to another.</summary>

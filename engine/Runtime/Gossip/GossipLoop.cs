@@ -152,7 +152,10 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask<ReadOnlyMemory<byte>> OnExchangeAsync(IPEndPoint from, ReadOnlyMemory<byte> request, bool isSealed, CancellationToken cancellation)
     {
-        if (PoolExchange.KindOf(request.Span, out _) == ExchangeKind.KeyRing)
+        ExchangeKind kind = PoolExchange.KindOf(request.Span, out _);
+        if (kind == ExchangeKind.Clock)
+            return new(ClockExchange.Answer(_time.GetUtcNow()));
+        if (kind == ExchangeKind.KeyRing)
             return KeyExchange.AnswerAsync(from.Address.ToString(), request, isSealed, cancellation);
         _meters?.Accepted(Kind);
         lock (_gate)
