@@ -1,5 +1,7 @@
+using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http.Doctor;
 using Praetor.Core.Ports;
+using Praetor.Runtime.Gossip;
 using Praetor.Transport.Rpc;
 
 namespace Praetor.Api.Hosting.Doctor;
@@ -13,6 +15,13 @@ internal static class AgentDoctor
         DoctorGauges gauges = context.Setup.Gauges;
         var facts = new OwnFacts(context, certificates, datacenter.Pools, reload, gauges);
         ServerReporter? reporter = datacenter.ServeDoctor(facts.For, certificates.Rpc);
+        GossipPools pools = datacenter.Pools;
+        var clock = new ClockWatch(context.Config.NodeName, () => pools.Lan.Loop.Servers,
+            (server, cancellation) => ClockExchange.AskAsync(pools.Lan.Port, server, cancellation), pools.PublishClockSkew, context.Time)
+        {
+            CountMembers = () => pools.LanMembers.Count,
+        };
+        context.Duties.Loop("clock watch", clock.RunAsync);
         string id = context.Config.NodeId;
         return new DoctorEndpoint(() => new Examination(id, () => datacenter.Pools.LanMembers, CallAsync, rights => facts.For(rights, null),
             new PortProbes(context.Config.NodeName, NodeCalls.OptionsOf(context.Config).SourceAddress, gauges, context.Time),

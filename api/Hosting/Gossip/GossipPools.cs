@@ -36,6 +36,7 @@ internal sealed class GossipPools
     private UsedSecrets? _secrets;
     private string _clusterChanged = "";
     private string _troubles = "";
+    private string _clockSkew = "";
 
     private GossipPools(AgentContext context, string clusterId, GossipService lan, GossipService? wan)
     {
@@ -137,6 +138,13 @@ internal sealed class GossipPools
             PublishInLan();
     }
 
+    /// <summary>Publishes the tag of <see cref="ClockWatch"/>.</summary>
+    public void PublishClockSkew(string seconds)
+    {
+        if (Interlocked.Exchange(ref _clockSkew, seconds) != seconds)
+            PublishInLan();
+    }
+
     private void PublishInLan()
     {
         lock (_tags)
@@ -153,6 +161,8 @@ internal sealed class GossipPools
                 OwnMember.WithIfRoom(tags, KnownCluster.Tag, _clusterChanged);
             if (_troubles.Length > 0)
                 OwnMember.WithIfRoom(tags, RegistrationTroubles.Tag, _troubles);
+            if (_clockSkew.Length > 0)
+                OwnMember.WithIfRoom(tags, Core.Doctor.ClockSkew.Tag, _clockSkew);
             if (_secrets is { Held: [_, ..] held })
                 AddHoldings(tags, held);
             Lan.Loop.SetTags(tags);

@@ -33,6 +33,9 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
     /// <summary>Returns why a new connection to a server is refused, or null. Open ones hide a broken trust. Optional.</summary>
     public Func<ServerAddress, CancellationToken, Task<string?>>? Handshake { get; init; }
 
+    /// <summary>What this agent's clock is ahead of those of the servers; 0 if that is little or unknown.</summary>
+    public long OwnSkewMs => Present().Find(member => member.Id == ownId) is { } self ? ClockSkew.MsIn(self.Tags) : 0;
+
     /// <summary>Lets the ports be tried while the servers are asked.</summary>
     public void BeginProbes() => Duties.OfProcess.Track("port probes", ports.ClosedAsync(Present()));
 
@@ -88,6 +91,7 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
         HasFailed = !IsAlive(member),
         Release = GoQuote.Printable(OwnMember.ReleaseOf(member.Tags)),
         HasAcls = member.Tags.GetValueOrDefault("acls") != "0",
+        SkewMs = ClockSkew.MsIn(member.Tags),
     };
 
     /// <summary>This server's cluster; for a client agent the one with the most alive servers, as for its other calls.</summary>

@@ -12,7 +12,7 @@ public static class Diagnosis
         var quorum = new Quorum(agents);
         quorum.Check(found);
         MemberChecks.Check(agents, quorum, found);
-        ClockCheck.Check(agents, found);
+        HashSet<string> wrongClocks = ClockCheck.Check(agents, found);
         foreach (SeenAgent agent in agents)
         {
             if (agent.Facts is not { } facts)
@@ -20,6 +20,8 @@ public static class Diagnosis
             ResourceChecks.Check(agent, facts, found);
             SettingChecks.Check(agent, facts, found);
             Expiries.CheckCertificates(agent, facts, found);
+            if (!wrongClocks.Contains(agent.Name))
+                Expiries.CheckBeginOfRoot(facts, found);
             foreach (Symptom symptom in facts.Symptoms.Where(symptom => !SymptomChecks.IsHearsay(symptom, agent, agents)))
                 SymptomChecks.Check(symptom, found);
         }
@@ -38,10 +40,13 @@ public static class Diagnosis
     }
 
     /// <summary>For a token that no server can check: only the quorum, with addresses in place of names.</summary>
-    public static List<Finding> WithoutRights(IReadOnlyList<SeenAgent> agents)
+    /// <param name="agents">The servers.</param>
+    /// <param name="ownSkewMs">See <see cref="SeenAgent.SkewMs"/>. A wrong clock may be why the asked agent reaches no server.</param>
+    public static List<Finding> WithoutRights(IReadOnlyList<SeenAgent> agents, long ownSkewMs = 0)
     {
         var found = new FindingList();
         new Quorum([.. agents.Select(static agent => agent with { IsHidden = true })]).Check(found);
+        ClockCheck.CheckAsked(ownSkewMs, found);
         found.Warn(Topics.Acl, [], "No server can check the token now, so only the quorum was examined.",
             "Bring back the servers, or in a secondary datacenter the connection to the primary, and ask again.");
         return found.WorstFirst();

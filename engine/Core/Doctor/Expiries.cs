@@ -72,6 +72,18 @@ public static class Expiries
         }
     }
 
+    /// <summary>A root is never replaced by itself, because a leader whose clock is behind would take a good one for such a one.</summary>
+    internal static void CheckBeginOfRoot(AgentFacts facts, FindingList found)
+    {
+        foreach (CertificateFacts root in facts.Certificates.Where(static each => each.Use == CertificateUse.MeshRoot))
+        {
+            if ((root.Begin - facts.Now).TotalMilliseconds < Thresholds.SkewCriticalMs)
+                continue;
+            found.Add(true, Topics.Certificates, [], $"The root certificate of the mesh is not valid before {Words.Minute(root.Begin)}.",
+                "Set the clocks of all servers. If the finding stays, make a new root: `praetor rotate mesh-ca` (runbooks/rotate.md).");
+        }
+    }
+
     private static string RemedyOf(CertificateUse use) => use switch
     {
         CertificateUse.MeshRoot => "Run `praetor connect ca set-config` in the primary datacenter with a long RootCertTTL and other "

@@ -26,6 +26,9 @@ public sealed record SeenAgent(string Name, string Id)
     /// <summary>It has ACLs enabled.</summary>
     public bool HasAcls { get; init; }
 
+    /// <summary>What its clock is ahead of those of the servers, as it tells in gossip; 0 if it tells nothing.</summary>
+    public long SkewMs { get; init; }
+
     /// <summary>Its bootstrap_expect.</summary>
     public int Expect { get; init; }
 
