@@ -37,6 +37,7 @@ internal sealed class GossipPools
     private string _clusterChanged = "";
     private string _troubles = "";
     private string _deadTargets = "";
+    private string _clockSkew = "";
 
     private GossipPools(AgentContext context, string clusterId, GossipService lan, GossipService? wan)
     {
@@ -145,6 +146,13 @@ internal sealed class GossipPools
             PublishInLan();
     }
 
+    /// <summary>Publishes the tag of <see cref="ClockWatch"/>.</summary>
+    public void PublishClockSkew(string seconds)
+    {
+        if (Interlocked.Exchange(ref _clockSkew, seconds) != seconds)
+            PublishInLan();
+    }
+
     private void PublishInLan()
     {
         lock (_tags)
@@ -161,6 +169,8 @@ internal sealed class GossipPools
                 OwnMember.WithIfRoom(tags, KnownCluster.Tag, _clusterChanged);
             if (_troubles.Length > 0)
                 OwnMember.WithIfRoom(tags, RegistrationTroubles.Tag, _troubles);
+            if (_clockSkew.Length > 0)
+                OwnMember.WithIfRoom(tags, Core.Doctor.ClockSkew.Tag, _clockSkew);
             if (_secrets is { Held: [_, ..] held })
                 AddHoldings(tags, held);
             if (_deadTargets.Length > 0)
