@@ -50,7 +50,7 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
     public async Task RunAsync(CancellationToken stopping)
     {
         var identity = new NodeIdentity(Guid.NewGuid().ToString(), $"light-{address}", "dc1", IsServer: false);
-        var dialer = new Dialer(identity, new RpcOptions { SourceAddress = address }, tls, TimeProvider.System);
+        var dialer = new Dialer(identity, new RpcOptions { SourceAddress = address, UsePieces = false }, tls, TimeProvider.System);
         while (true)
         {
             long before = Stopwatch.GetTimestamp();

@@ -43,6 +43,12 @@ public enum FrameType : byte
 
     /// <summary>A part of a running call that has <see cref="FrameFlags.Parts"/>, in either direction.</summary>
     Part = 13,
+
+    /// <summary>
+    /// The next bytes of a long frame, which begin with its header. An empty piece withdraws that frame. Needs
+    /// <see cref="Features.Pieces"/>.
+    /// </summary>
+    Piece = 14,
 }
 
 /// <summary>Properties of a frame's body.</summary>
@@ -101,7 +107,7 @@ public readonly record struct FrameHeader(int Length, FrameType Type, FrameFlags
     {
         header = new FrameHeader(BinaryPrimitives.ReadInt32LittleEndian(from), (FrameType)from[4], (FrameFlags)from[5], from[6],
             BinaryPrimitives.ReadUInt32LittleEndian(from[8..]));
-        return header.Type is >= FrameType.Hello and <= FrameType.Part && header.Flags <= (FrameFlags.Compressed | FrameFlags.Parts)
+        return header.Type is >= FrameType.Hello and <= FrameType.Piece && header.Flags <= (FrameFlags.Compressed | FrameFlags.Parts)
             && from[7] == 0;
     }
 }

@@ -38,6 +38,9 @@ public enum Features : uint
 
     /// <summary>Understands <see cref="FrameType.Part"/>.</summary>
     Parts = 4,
+
+    /// <summary>Understands <see cref="FrameType.Piece"/> on the lane of calls.</summary>
+    Pieces = 8,
 }
 
 /// <summary>

@@ -14,7 +14,8 @@ namespace Praetor.Transport.Rpc;
 internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions options, TimeProvider time, ILogger log)
 #pragma warning restore CA1001
 {
-    private readonly FrameSender _sender = new();
+    private readonly FrameSender _sender = new() { Transfer = new SlowTransfer(time) };
+    private readonly SlowTransfer _receiving = new(time);
     private readonly CancellationTokenSource _closing = new();
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
@@ -39,6 +40,9 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     /// <summary>True after the connection has ended.</summary>
     public bool IsClosed => Volatile.Read(ref _closed) is not null;
 
+    /// <summary>True while answers arrive over a slow link.</summary>
+    public bool IsReceiving => _receiving.IsRunning && _receiving.Stillness < options.UnacknowledgedTimeout;
+
     /// <summary>Establishes the connection and serves it until it ends. Never throws.</summary>
     public async Task RunAsync(Dialer dialer, EpollLoop? loop)
     {
@@ -50,6 +54,9 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
             // The wait on a loop takes no token.
             using CancellationTokenRegistration closing = dialed.Plain is NodeStream own ? _closing.Token.Register(own.Dispose) : default;
             (_loop, _hasParts) = (loop, dialed.Welcome.Features.HasFlag(Features.Parts));
+            _sender.SendsPieces = dialed.Input.TakesPieces = options.HasPieces(lane, dialed.Welcome.Features);
+            if (_sender.SendsPieces)
+                NodeStream.KeepQueueShort(dialed.Plain);
             RpcLog.Connected(log, to.Address, lane);
             WasOpened = true;
             _sender.Attach(dialed.Output, options.Compress && dialed.Welcome.Features.HasFlag(Features.Compression),
@@ -57,7 +64,7 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
             using ITimer? watch = _silence is null ? null
                 : new DutyTimer(time, "silent server", () => Watch(_silence)).Every(SilenceWatch.Period);
             _opened.TrySetResult();
-            dialed.Input.OnWait = _silence is null ? null : NoteHeard;
+            dialed.Input.OnWait = bytesHere => NoteHeard(bytesHere > -FrameHeader.SizeBytes || dialed.Input.Joining is not null);
             CancellationToken ended = dialed.Plain is NodeStream ? default : _closing.Token;
             while (await dialed.Input.NextAsync(options.MaxFrameBytes, ended).ConfigureAwait(false))
                 Take(dialed.Input);
@@ -86,20 +93,26 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
         return (isOpen || message.Length <= room) && _sender.TryAppend(FrameType.Message, method, 0, message, room) != FrameSender.NotAppended;
     }
 
-    /// <summary>Sends a call and waits for its answer until <paramref name="dueAt"/>, a timestamp.</summary>
+    /// <summary>
+    /// Sends a call and waits for its answer until <paramref name="dueAt"/>, a timestamp. Parts and slow transfers move that by up to
+    /// <paramref name="timeout"/>, which has the same unit.
+    /// </summary>
     /// <exception cref="ServerCallException">No answer arrived.</exception>
     /// <exception cref="ServerErrorException">The server answered with an error.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> CallAsync(
-        byte method, ReadOnlyMemory<byte> request, PartReceiver? receiver, long dueAt, CancellationToken cancellation)
+        byte method, ReadOnlyMemory<byte> request, PartReceiver? receiver, long dueAt, long timeout, CancellationToken cancellation)
     {
-        long timeout = receiver is null ? 0 : dueAt - time.GetTimestamp();
         if (request.Length > FrameInput.MaxLoopBytes && EventLoop.Current is not null)
             await Task.Yield();
         if (!_opened.Task.IsCompletedSuccessfully)
-            await WaitAsync(_opened.Task, dueAt, cancellation).ConfigureAwait(false);
+            await WaitAsync(_opened.Task, dueAt, timeout, cancellation).ConfigureAwait(false);
         PendingCall call;
         while ((call = Start(method, request.Span, dueAt, receiver, timeout)) is { SentAt: FrameSender.NotAppended })
-            await WaitAsync(_sender.WhenRoomAsync(request.Length, options.MaxQueuedCallBytes), dueAt, cancellation).ConfigureAwait(false);
+        {
+            Task room = _sender.WhenRoomAsync(request.Length, options.MaxQueuedCallBytes);
+            await WaitAsync(room, dueAt, timeout, cancellation).ConfigureAwait(false);
+        }
+
         using (cancellation.UnsafeRegister(Cancel, call))
             return await new ValueTask<ReadOnlyMemory<byte>>(call, 0).ConfigureAwait(false);
     }
@@ -157,9 +170,9 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
             do
                 _lastStreamId = _lastStreamId == SilenceWatch.PingStreamId - 1 ? 1 : _lastStreamId + 1;
             while (_calls.ContainsKey(_lastStreamId));
-            call = new PendingCall(_lastStreamId, request.Length, dueAt);
+            call = new PendingCall(_lastStreamId, request.Length, dueAt, timeout);
             if (receiver is not null && _hasParts)
-                call.Parts = (new OpenCall(_sender, call.StreamId, _loop, options, null) { Receiver = receiver }, timeout);
+                call.Parts = new OpenCall(_sender, call.StreamId, _loop, options, null) { Receiver = receiver };
             _silence?.Called();
             underWay = _calls.Count;
             _calls.Add(call.StreamId, call);
@@ -175,10 +188,13 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
         return call;
     }
 
-    private void NoteHeard(long bytes)
+    private void NoteHeard(bool isWithinFrame)
     {
+        _receiving.Note(isWithinFrame);
+        if (_silence is null)
+            return;
         lock (_gate)
-            _silence!.Heard();
+            _silence.Heard();
     }
 
     /// <summary>A frame may find no call: that was cancelled while the frame was on its way.</summary>
@@ -213,8 +229,8 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
         {
             if (!_calls.TryGetValue(streamId, out PendingCall? call) || call.Parts is not { } parts)
                 return null;
-            call.DueAt = time.GetTimestamp() + parts.Timeout;
-            return parts.Call;
+            call.DueAt = time.GetTimestamp() + call.Timeout;
+            return parts;
         }
     }
 
@@ -230,21 +246,39 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     {
         if (Remove(call.StreamId) is null)
             return;
+        _sender.Withdraw(call.StreamId);
         _sender.TryAppend(FrameType.Cancel, 0, call.StreamId, default, int.MaxValue);
         call.Fail(reason);
     }
 
-    private async ValueTask WaitAsync(Task task, long dueAt, CancellationToken cancellation)
+    private async ValueTask WaitAsync(Task task, long dueAt, long timeout, CancellationToken cancellation)
     {
-        try
+        TimeSpan left = time.GetElapsedTime(time.GetTimestamp(), dueAt);
+        while (true)
         {
-            TimeSpan left = time.GetElapsedTime(time.GetTimestamp(), dueAt);
-            await task.WithinAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time, cancellation).ConfigureAwait(false);
+            try
+            {
+                await task.WithinAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time, cancellation).ConfigureAwait(false);
+                return;
+            }
+            catch (TimeoutException)
+            {
+                left = GraceOf(timeout);
+                if (left <= TimeSpan.Zero)
+                    throw new ServerCallException($"server {to.Id} at {to.Address} could not be asked in time", mayHaveRun: false);
+            }
         }
-        catch (TimeoutException)
-        {
-            throw new ServerCallException($"server {to.Id} at {to.Address} could not be asked in time", mayHaveRun: false);
-        }
+    }
+
+    /// <summary>
+    /// Returns the time that an overdue call still gets. A slow transfer may carry its request or answer, or hold them up. So the call
+    /// lasts until that has been still for the call's timeout, or for as long as a connection may be.
+    /// </summary>
+    private TimeSpan GraceOf(long timeout)
+    {
+        long patience = Math.Min(time.GetElapsedTime(0, timeout).Ticks, options.UnacknowledgedTimeout.Ticks);
+        long stillness = Math.Min(_receiving.Stillness.Ticks, _sender.Transfer!.Stillness.Ticks);
+        return TimeSpan.FromTicks(stillness < patience ? patience - stillness : 0);
     }
 
     private void Watch(SilenceWatch silence)
@@ -268,6 +302,8 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
         lock (_gate)
         {
             long now = time.GetTimestamp();
+            foreach (PendingCall call in _calls.Values.Where(call => call.DueAt <= now))
+                call.DueAt = now + (long)(GraceOf(call.Timeout).TotalSeconds * time.TimestampFrequency);
             expired = [.. _calls.Values.Where(call => call.DueAt <= now)];
             _armedFor = long.MaxValue;
             foreach (PendingCall call in _calls.Values.Where(call => call.DueAt > now && call.DueAt < _armedFor))

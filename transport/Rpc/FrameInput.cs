@@ -25,6 +25,8 @@ internal sealed class FrameInput(Stream stream, KeptMemory? kept = null)
     private ReadOnlySequence<byte> _rest;
     private ReadOnlySequence<byte> _body;
     private FrameHeader _header;
+    private JoinedFrame? _pieces;
+    private bool _isJoined;
     private bool _hasRead;
     private int _framesInRow;
 
@@ -39,6 +41,12 @@ internal sealed class FrameInput(Stream stream, KeptMemory? kept = null)
 
     /// <summary>Called before each wait, with the bytes of the next body that have arrived. It may throw. Optional.</summary>
     public Action<long>? OnWait { get; set; }
+
+    /// <summary>True to join pieces. Otherwise a piece is a frame like any other.</summary>
+    public bool TakesPieces { get; set; }
+
+    /// <summary>The long frame of which only some pieces have arrived; otherwise null.</summary>
+    public JoinedFrame? Joining => _isJoined ? null : _pieces;
 
     private bool IsCompressed => (_header.Flags & FrameFlags.Compressed) != 0;
 
@@ -55,7 +63,7 @@ internal sealed class FrameInput(Stream stream, KeptMemory? kept = null)
     public async ValueTask<bool> NextAsync(int maxBodyBytes, CancellationToken cancellation = default)
     {
         FrameRead found;
-        while ((found = FrameReader.TryRead(ref _rest, maxBodyBytes, out _header, out _body)) == FrameRead.Incomplete)
+        while ((found = TryRead(maxBodyBytes)) == FrameRead.Incomplete)
         {
             OnWait?.Invoke(_rest.Length - FrameHeader.SizeBytes);
             if (_hasRead)
@@ -95,6 +103,51 @@ internal sealed class FrameInput(Stream stream, KeptMemory? kept = null)
 
     /// <summary>Returns the exception for a current frame that has no place here.</summary>
     public RpcDropException Unexpected() => new(RpcDrop.UnexpectedFrame, $"a frame has no place here ({_header.Type})");
+
+    private FrameRead TryRead(int maxBodyBytes)
+    {
+        FrameRead found = FrameReader.TryRead(ref _rest, maxBodyBytes, out _header, out _body);
+        return _pieces is null && _header.Type != FrameType.Piece ? found : Join(found, maxBodyBytes);
+    }
+
+    /// <summary>Takes pieces until a frame is complete, or more bytes are needed.</summary>
+    private FrameRead Join(FrameRead found, int maxBodyBytes)
+    {
+        if (_isJoined)
+            DropPieces();
+        while (found == FrameRead.Frame && _header.Type == FrameType.Piece && TakesPieces)
+        {
+            if (_body.IsEmpty)
+            {
+                DropPieces();
+            }
+            else
+            {
+                _pieces ??= new JoinedFrame();
+                found = _pieces.Add(_body, maxBodyBytes, out ReadOnlySequence<byte> body);
+                if (found != FrameRead.Incomplete)
+                {
+                    _header = _pieces.Header;
+                    _body = body;
+                    _isJoined = true;
+                    return found;
+                }
+            }
+
+            found = FrameReader.TryRead(ref _rest, maxBodyBytes, out _header, out _body);
+        }
+
+        if (found == FrameRead.Frame)
+            _pieces?.BytesBetween += FrameHeader.SizeBytes + _header.Length;
+        return found;
+    }
+
+    private void DropPieces()
+    {
+        _pieces?.Release();
+        _pieces = null;
+        _isJoined = false;
+    }
 
     private static StreamPipeReaderOptions OptionsWith(KeptMemory? memory) =>
         new(memory, bufferSize: 16 * 1024, leaveOpen: true, useZeroByteReads: true);

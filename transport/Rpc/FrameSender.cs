@@ -7,7 +7,8 @@ namespace Praetor.Transport.Rpc;
 
 /// <summary>
 /// The sending side of a connection. All threads append frames to one buffer. While that buffer is written to the network, new frames fill
-/// a second one and leave together. The calls and answers of an event loop leave at the end of its turn. Thread-safe.
+/// a second one and leave together. The calls and answers of an event loop leave at the end of its turn. Long calls and
+/// answers may wait in a queue of their own, from which each write takes one piece. Thread-safe.
 /// </summary>
 /// <param name="unsent">Budget for long frames that the network has not accepted yet. Optional.</param>
 internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkItem
@@ -25,6 +26,7 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
     private Action<Exception>? _onBroken;
     private bool _compress;
     private FrameBuffer _writing = new(unsent);
+    private LongFrames? _long;
     private TaskCompletionSource? _room;
     private bool _isClosed;
     private bool _isRunning;
@@ -35,9 +37,15 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
     public const long NotAppended = -1;
 
     /// <summary>
-    /// Number of appended bytes that the network has received. A frame that begins at or beyond this position has certainly not left.
+    /// Number of appended bytes that may have gone to the network. A frame that begins at or beyond this position has certainly not left.
     /// </summary>
     public long HandedOverBytes => Volatile.Read(ref _handedOverBytes);
+
+    /// <summary>True to send long calls and answers in pieces. Set it before the first of them.</summary>
+    public bool SendsPieces { get; set; }
+
+    /// <summary>Learns of writes that had to wait for the network. Optional.</summary>
+    public SlowTransfer? Transfer { get; init; }
 
     /// <summary>Starts to write frames to <paramref name="output"/>, beginning with the queued ones. Call it at most once.</summary>
     /// <param name="output">The stream. The writing loop uses it alone and does not close it.</param>
@@ -70,7 +78,7 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
         if (!_compress || body.Length < CompressedBody.MinBodyBytes)
             return TryAppend(type, flags, method, streamId, body, maxQueuedBytes, callsUnderWay);
         // Compression costs time. Do not compress a frame that finds no room now and comes again later.
-        if (!WhenRoomAsync(body.Length, maxQueuedBytes).IsCompleted)
+        if (!WhenRoomAsync(body.Length, maxQueuedBytes, type).IsCompleted)
             return NotAppended;
         // LZ4 reads from one place.
         byte[] joined = body.Head.Length == body.Length ? [] : SpareArrays.Rent(body.Length);
@@ -100,9 +108,45 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
         return at;
     }
 
-    /// <summary>Completes when the queue has room for a body of this length, or the sender is closed.</summary>
-    public Task WhenRoomAsync(int bodyBytes, int maxQueuedBytes)
+    /// <summary>Appends an empty frame that must not overtake long ones.</summary>
+    public long TryAppendInOrder(FrameType type, byte method, uint streamId)
     {
+        lock (_gate)
+        {
+            // While long frames wait, the writing loop runs.
+            if (_long is { IsEmpty: false })
+                return _long.TryAdd(type, FrameFlags.None, method, streamId, default) ? _appendedBytes : NotAppended;
+        }
+
+        return TryAppend(type, method, streamId, default, int.MaxValue);
+    }
+
+    /// <summary>Drops what has not left of a call's long request or answer.</summary>
+    public void Withdraw(uint streamId)
+    {
+        lock (_gate)
+        {
+            // The writing loop has a piece in hand, so it will come back for this one.
+            if (_long?.Withdraw(streamId) == true)
+                _pending.Append(FrameType.Piece, FrameFlags.None, 0, 0, default);
+        }
+    }
+
+    /// <summary>Returns a task to wait for while more than so many bytes of long frames wait their turn; otherwise null.</summary>
+    public Task? NextLongRoom(long maxWaitingBytes)
+    {
+        if (_long is null)
+            return null;
+        lock (_gate)
+            return _long?.HasRoom(maxWaitingBytes) == false ? _long.NextRoom : null;
+    }
+
+    /// <summary>Completes when the queue may have room for a body of this length, or the sender is closed.</summary>
+    public Task WhenRoomAsync(int bodyBytes, int maxQueuedBytes, FrameType type = FrameType.Call)
+    {
+        // Compression may still make it a short frame, so both queues need room.
+        if (IsLong(type, bodyBytes))
+            return NextLongRoom((long)maxQueuedBytes - bodyBytes) ?? WhenRoomAsync(LongFrames.ShortBodyBytes, maxQueuedBytes);
         // A loop asks after each frame, and must not wait while another thread copies a long answer. Appending checks again.
         if (HasRoom(bodyBytes, maxQueuedBytes))
             return Task.CompletedTask;
@@ -124,6 +168,7 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
             _room?.TrySetResult();
             // The writing loop may still use the other buffer and returns it itself.
             _pending.Release();
+            _long?.Clear();
         }
     }
 
@@ -138,9 +183,21 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
         lock (_gate)
         {
             int size = FrameHeader.SizeBytes + body.Length;
-            if (_isClosed || !HasRoom(body.Length, maxQueuedBytes) || !_pending.TryReserve(size, type == FrameType.Part))
+            if (_isClosed)
                 return NotAppended;
-            _pending.Append(type, flags, method, streamId, body);
+            if (IsLong(type, body.Length))
+            {
+                _long ??= new LongFrames(unsent);
+                if (!_long.HasRoom((long)maxQueuedBytes - body.Length) || !_long.TryAdd(type, flags, method, streamId, body))
+                    return NotAppended;
+            }
+            else
+            {
+                if (!HasRoom(body.Length, maxQueuedBytes) || !_pending.TryReserve(size, type == FrameType.Part))
+                    return NotAppended;
+                _pending.Append(type, flags, method, streamId, body);
+            }
+
             at = _appendedBytes;
             _appendedBytes += size;
             if (_isRunning || _output is null)
@@ -159,6 +216,9 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
         return at;
     }
 
+    /// <summary>Parts never are, because they keep their order.</summary>
+    private bool IsLong(FrameType type, int bodyBytes) => bodyBytes > LongFrames.ShortBodyBytes && SendsPieces && type != FrameType.Part;
+
     /// <summary>An empty queue accepts a frame of any length. Exact only under the lock.</summary>
     private bool HasRoom(int bodyBytes, int maxQueuedBytes) => _pending.Length == 0 || _pending.Length + (long)FrameHeader.SizeBytes + bodyBytes <= maxQueuedBytes;
 
@@ -172,7 +232,10 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
                 // Neither a long write nor the frames of other threads may keep a loop.
                 if ((buffer.Length > FrameInput.MaxLoopBytes || writes > TurnWrites) && !Thread.CurrentThread.IsThreadPoolThread)
                     await Task.Yield();
-                await _output!.WriteAsync(buffer.Memory).ConfigureAwait(false);
+                ValueTask written = _output!.WriteAsync(buffer.Memory);
+                if (!written.IsCompleted)
+                    Transfer?.Note(isUnfinished: true);
+                await written.ConfigureAwait(false);
             }
         }
 #pragma warning disable CA1031 // The owner of the connection receives every error.
@@ -191,8 +254,13 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
         {
             // An idle connection holds no buffer: a server has thousands that once had a long answer.
             _writing.Release();
+            if (_long is { IsEmpty: false })
+                _long.MovePiece(_pending);
+            else
+                _long = null;
             if (_isClosed || _pending.Length == 0)
             {
+                Transfer?.Note(isUnfinished: false);
                 _isRunning = false;
                 return null;
             }

@@ -75,7 +75,13 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
     }
 
     /// <summary>Cancels a call, whose handler learns it on the thread pool. The call may have ended already.</summary>
-    public void Cancel(uint streamId) => Duties.OfProcess.Track("end of an RPC call", Take(streamId)?.CancelAsync());
+    public void Cancel(uint streamId)
+    {
+        if (Take(streamId) is { } call)
+            Duties.OfProcess.Track("end of an RPC call", call.CancelAsync());
+        else
+            sender.Withdraw(streamId);
+    }
 
     /// <summary>Cancels all calls, after the last frame of the connection.</summary>
     public void CancelAll()
@@ -140,8 +146,13 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
         // Return the budget only now, not when the caller cancels: the handler may use the request until it ends.
         held.Return(request.Length);
         // A call that is no longer in the table was cancelled and gets no answer.
-        if (Take(streamId) is null
-            || sender.TryAppendAnswer(answer.Type, answer.Code, streamId, answer.Body, Count) != FrameSender.NotAppended)
+        if (Take(streamId) is null)
+            return;
+        // The empty answer to a call with parts ends a stream. What the stream has sent on other calls must arrive first.
+        long sentAt = parts is not null && answer.Body.IsEmpty
+            ? sender.TryAppendInOrder(answer.Type, answer.Code, streamId)
+            : sender.TryAppendAnswer(answer.Type, answer.Code, streamId, answer.Body, Count);
+        if (sentAt != FrameSender.NotAppended)
             return;
         // The queue is full, or the connection is closed. Short frames always fit into the queue.
         if (sender.TryAppend(FrameType.Error, 0, streamId, "too many answers wait to be read"u8, int.MaxValue,

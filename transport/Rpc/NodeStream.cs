@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+using Praetor.Transport.Framing;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Transport.Rpc;
@@ -6,6 +8,19 @@ namespace Praetor.Transport.Rpc;
 internal sealed class NodeStream(AcceptedSocket socket) : SocketStream(socket)
 {
     private byte? _peeked;
+
+    /// <summary>
+    /// Lets the kernel take no more than a piece beyond what is on its way. It would queue megabytes, which no short frame can pass.
+    /// </summary>
+    /// <param name="plain">A connection between nodes, below TLS.</param>
+    public static void KeepQueueShort(Stream plain)
+    {
+        // Values from Linux, netinet/tcp.h.
+        const int TcpLevel = 6, NotSentLowWater = 25;
+        Socket? own = (plain as NodeStream)?.Connection.Socket ?? (plain as NetworkStream)?.Socket;
+        if (OperatingSystem.IsLinux())
+            own?.SetRawSocketOption(TcpLevel, NotSentLowWater, BitConverter.GetBytes(LongFrames.ShortBodyBytes));
+    }
 
     /// <summary>Returns the first byte, and leaves it for the next read.</summary>
     public async Task<byte?> PeekAsync()

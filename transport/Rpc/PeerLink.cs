@@ -29,6 +29,9 @@ internal sealed class PeerLink(
     private bool _isClosed;
     private int _calls;
 
+    /// <inheritdoc cref="ClientConnection.IsReceiving"/>
+    public bool IsReceiving => _connection is { IsClosed: false, IsReceiving: true };
+
     /// <summary>Counts a call, roughly. Under load it connects, and returns the connection once that is open; otherwise null.</summary>
     public ClientConnection? TryGetIfBusy() => ++_calls > BusyCalls && TryGet() is { WasOpened: true } open ? open : null;
 

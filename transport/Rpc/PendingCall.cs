@@ -4,7 +4,7 @@ using Praetor.Core.Ports;
 namespace Praetor.Transport.Rpc;
 
 /// <summary>A call that waits for its answer. The thread that takes it from its connection's table ends it, once.</summary>
-internal sealed class PendingCall(uint streamId, int requestBytes, long dueAt) : IValueTaskSource<ReadOnlyMemory<byte>>
+internal sealed class PendingCall(uint streamId, int requestBytes, long dueAt, long timeout) : IValueTaskSource<ReadOnlyMemory<byte>>
 {
     private readonly EventLoop? _loop = EventLoop.Current;
     private ManualResetValueTaskSourceCore<ReadOnlyMemory<byte>> _end = new() { RunContinuationsAsynchronously = true };
@@ -17,8 +17,11 @@ internal sealed class PendingCall(uint streamId, int requestBytes, long dueAt) :
     /// <summary>Timestamp of the deadline.</summary>
     public long DueAt { get; set; } = dueAt;
 
-    /// <summary>For a call that takes parts: its side, and the time from a part to the new deadline.</summary>
-    public (OpenCall Call, long Timeout)? Parts { get; set; }
+    /// <summary>The time that it was given, in ticks of timestamps.</summary>
+    public long Timeout => timeout;
+
+    /// <summary>Its side of a call that takes parts.</summary>
+    public OpenCall? Parts { get; set; }
 
     /// <summary>
     /// Position of the call's frame among all bytes that the connection sends. Until it is known, the call counts as sent, because it may
@@ -29,7 +32,7 @@ internal sealed class PendingCall(uint streamId, int requestBytes, long dueAt) :
     /// <summary>The caller continues on its loop if it has one and the answer is short, otherwise on the thread pool.</summary>
     public void Answer(byte[] answer)
     {
-        Parts?.Call.End();
+        Parts?.End();
         _end.RunContinuationsAsynchronously = _loop is null || answer.Length > FrameInput.MaxLoopBytes;
         if (_end.RunContinuationsAsynchronously || _loop == EventLoop.Current)
             _end.SetResult(answer);
@@ -39,7 +42,7 @@ internal sealed class PendingCall(uint streamId, int requestBytes, long dueAt) :
 
     public void Fail(Exception failure)
     {
-        Parts?.Call.End();
+        Parts?.End();
         _end.SetException(failure);
     }
 

@@ -79,7 +79,8 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
         int maxBytes = Math.Min(_options.MaxFrameBytes, CallerRights.MaxRequestBytes(method) ?? int.MaxValue);
         if (request.Length > maxBytes)
             throw new ServerCallException($"the request has {request.Length} bytes, more than {maxBytes}", mayHaveRun: false);
-        long dueAt = _time.GetTimestamp() + (long)(timeout.TotalSeconds * _time.TimestampFrequency);
+        long ticks = (long)(timeout.TotalSeconds * _time.TimestampFrequency);
+        long dueAt = _time.GetTimestamp() + ticks;
         for (int attempt = 1; ; attempt++)
         {
             // A call with parts lasts, and would keep a further connection open after the load has ended.
@@ -90,7 +91,7 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
                 ?? LinkTo(to, Lane.Calls).TryGet() ?? throw new ServerCallException("this node stops", mayHaveRun: false);
             try
             {
-                return await connection.CallAsync((byte)method, request, receiver, dueAt, cancellation).ConfigureAwait(false);
+                return await connection.CallAsync((byte)method, request, receiver, dueAt, ticks, cancellation).ConfigureAwait(false);
             }
             catch (ServerCallException lost) when (attempt == 1 && !lost.MayHaveRun && connection is { WasOpened: true, IsClosed: true })
             {
@@ -98,6 +99,10 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
             }
         }
     }
+
+    /// <inheritdoc/>
+    public bool IsReceiving(ServerAddress from) =>
+        Enumerable.Range(0, _maxCallLinks).Any(number => _links.GetValueOrDefault(new(from, Lane.Calls, number))?.IsReceiving == true);
 
     /// <inheritdoc/>
     public async Task SendStreamAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream? reply, CancellationToken cancellation)

@@ -124,6 +124,9 @@ public sealed record RpcOptions
     /// <summary>True to compress large bodies if the other side supports it.</summary>
     public bool Compress { get; init; } = true;
 
+    /// <summary>True to send long calls and answers in pieces if the other side supports it, and to ask for the same.</summary>
+    public bool UsePieces { get; init; } = true;
+
     /// <summary>False for the sockets of the runtime also where there are event loops.</summary>
     public bool UseEventLoops { get; init; } = true;
 
@@ -139,5 +142,10 @@ public sealed record RpcOptions
     /// <summary>Interval of the empty frames that a server sends while it answers a stream.</summary>
     internal TimeSpan PulseInterval => UnacknowledgedTimeout / 3;
 
-    internal Features Features => Features.Pulse | Features.Parts | (Compress ? Features.Compression : Features.None);
+    internal Features Features => Features.Pulse | Features.Parts
+        | (Compress ? Features.Compression : Features.None)
+        | (UsePieces ? Features.Pieces : Features.None);
+
+    /// <summary>True if long frames travel in pieces on this lane, with a peer that has these abilities.</summary>
+    internal bool HasPieces(Lane lane, Features ofPeer) => UsePieces && lane == Lane.Calls && ofPeer.HasFlag(Features.Pieces);
 }

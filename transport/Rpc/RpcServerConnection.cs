@@ -19,6 +19,7 @@ internal sealed class RpcServerConnection(
     TimeProvider time, Drops<RpcDrop> drops, ILogger log)
 {
     private readonly Lock _gate = new();
+    private readonly SlowTransfer _sending = new(time);
     private InboundCalls? _calls;
     private ArrivingFrame? _arriving;
     private InboundStream? _stream;
@@ -37,6 +38,8 @@ internal sealed class RpcServerConnection(
             if ((_accepted = await GreetAsync(handshake).ConfigureAwait(false)) is null)
                 return;
             plain.ReadsOnLoop = _accepted.Hello.Lane is Lane.Calls or Lane.Messages;
+            if (options.HasPieces(_accepted.Hello.Lane, _accepted.Hello.Features))
+                NodeStream.KeepQueueShort(plain);
             await (plain.ReadsOnLoop ? ServeFramesAsync(_accepted) : ServeStreamAsync(_accepted)).ConfigureAwait(false);
         }
         catch (RpcDropException wrong)
@@ -69,10 +72,11 @@ internal sealed class RpcServerConnection(
     /// </summary>
     public void CloseIfStill()
     {
-        if (_arriving is { } arriving && arriving.IsStalled())
+        if (_arriving is { } arriving && arriving.IsStalled(isPaused: _isUnread))
             Close(RpcDrop.FrameTooSlow, "a frame does not go on");
         TimeSpan silent = time.GetElapsedTime(Volatile.Read(ref _lastFrameAt));
-        if (_calls is { Count: 0 } && silent > options.ServerIdleTimeout)
+        bool isMoving = _arriving is { IsOpen: true } || _sending.Stillness <= options.ServerIdleTimeout;
+        if (_calls is { Count: 0 } && silent > options.ServerIdleTimeout && !isMoving)
             Close(RpcDrop.Idle, "idle");
         else if (_stream is { IsWaiting: true } && silent > options.StreamStallTimeout)
             Close(RpcDrop.Idle, "the stream does not move");
@@ -130,17 +134,20 @@ internal sealed class RpcServerConnection(
     {
         HeldShare share = held.Of(accepted.Role, socket.Client?.Address ?? IPAddress.None);
         void OnBroken(Exception cause) => Close(_isUnread ? RpcDrop.NotRead : null, "the caller does not read its answers");
-        var sender = new FrameSender(share.Answers);
+        bool hasPieces = options.HasPieces(accepted.Hello.Lane, accepted.Hello.Features);
+        var sender = new FrameSender(share.Answers) { SendsPieces = hasPieces, Transfer = _sending };
         sender.Attach(accepted.Output, options.Compress && accepted.Hello.Features.HasFlag(Features.Compression), OnBroken);
         _arriving = new ArrivingFrame(share.Arriving);
         _calls = new InboundCalls(accepted, callee, sender, share.Requests, options, drops, log);
         FrameInput input = accepted.Hello.Lane == Lane.Messages ? accepted.Input.Keeping() : accepted.Input;
+        input.TakesPieces = hasPieces;
         input.OnWait = bytesHere =>
         {
-            // Refuse a frame by its header, before the rest arrives.
-            if (input.Header.Length > options.MaxBodyBytes(input.Header))
-                throw new RpcDropException(RpcDrop.FrameTooLong);
-            if (!_arriving.TryGrow(input.Header.Length, bytesHere))
+            long frameBytes = AllowedBytes(input.Header);
+            bool hasRoom = input.Joining is { } joining
+                ? _arriving.TryGrow(frameBytes + AllowedBytes(joining.Header), bytesHere + joining.Bytes, joining.BytesBetween)
+                : _arriving.TryGrow(frameBytes, bytesHere);
+            if (!hasRoom)
                 throw new RpcDropException(RpcDrop.TooManyBytes);
         };
         try
@@ -148,11 +155,15 @@ internal sealed class RpcServerConnection(
             while (!_isClosed && await input.NextAsync(options.MaxFrameBytes).ConfigureAwait(false))
             {
                 Volatile.Write(ref _lastFrameAt, time.GetTimestamp());
-                _arriving.End();
+                if (input.Joining is null)
+                    _arriving.End();
                 Take(accepted, _calls, input);
-                Task room = sender.WhenRoomAsync(0, options.MaxQueuedCallBytes);
+                // Long answers may take half of the caller's budget, so that short calls still pass beside a few of them.
+                Task room = sender.NextLongRoom(options.MaxUnsentBytesPerAddress / 2)
+                    ?? sender.WhenRoomAsync(0, options.MaxQueuedCallBytes);
                 _isUnread = !room.IsCompleted;
                 await room.ConfigureAwait(false);
+                _isUnread = false;
             }
         }
         catch (InvalidDataException malformed)
@@ -167,6 +178,10 @@ internal sealed class RpcServerConnection(
             sender.Close();
         }
     }
+
+    /// <summary>Refuses a frame by its header, before the rest arrives.</summary>
+    private int AllowedBytes(in FrameHeader header) =>
+        header.Length <= options.MaxBodyBytes(header) ? header.Length : throw new RpcDropException(RpcDrop.FrameTooLong);
 
     private void Take(AcceptedConnection accepted, InboundCalls calls, FrameInput input)
     {

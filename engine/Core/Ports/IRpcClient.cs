@@ -171,7 +171,10 @@ public interface IRpcClient
     /// </summary>
     void SendAhead(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message);
 
-    /// <summary>Sends a request and returns the answer.</summary>
+    /// <summary>
+    /// Sends a request and returns the answer. The timeout does not end the call while a long request or answer still moves on its
+    /// connection.
+    /// </summary>
     /// <exception cref="ServerCallException">No answer arrived.</exception>
     /// <exception cref="ServerErrorException">The server answered with an error.</exception>
     ValueTask<ReadOnlyMemory<byte>> CallAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation);
@@ -183,6 +186,9 @@ public interface IRpcClient
     ValueTask<ReadOnlyMemory<byte>> CallAsync(
         ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, PartReceiver? receiver, TimeSpan timeout,
         CancellationToken cancellation) => CallAsync(to, method, request, timeout, cancellation);
+
+    /// <summary>True while a long answer of this server is arriving over a slow link.</summary>
+    bool IsReceiving(ServerAddress from) => false;
 
     /// <summary>
     /// Sends a header and a stream of any length, at the receiver's pace. Completes when the receiver has accepted all of it. Data that the

@@ -58,7 +58,7 @@ public class FramingTests
 
     [Theory]
     [InlineData(4, 0)]
-    [InlineData(4, 14)]
+    [InlineData(4, 15)]
     [InlineData(4, 255)]
     [InlineData(5, 4)]
     [InlineData(5, 0x80)]

@@ -63,7 +63,8 @@ public class HandshakeTests
         await raw.WriteAsync(Wire.Opening(Wire.NewHello(lane) with { IsServer = isServer, Datacenter = datacenter, WantedServerId = "id-1" }));
         (FrameHeader header, byte[] body) = (await Wire.ReadFrameAsync(raw))!.Value;
         Assert.Equal(FrameType.Welcome, header.Type);
-        Assert.Equal(new Welcome(Features.Compression | Features.Pulse | Features.Parts, "id-1", "n1"), Welcome.Decode(body));
+        const Features All = Features.Compression | Features.Pulse | Features.Parts | Features.Pieces;
+        Assert.Equal(new Welcome(All, "id-1", "n1"), Welcome.Decode(body));
     }
 
     [Theory]
