@@ -76,6 +76,11 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
     /// <summary>Begins a view. It may have ended at once.</summary>
     public View Follow(string token, ViewTopic topic, long nowMs) => _views.Add(this, token, topic, nowMs);
 
+    /// <summary>True if a call has asked for the rows of this view, and its answer has not arrived.</summary>
+    public bool IsUnanswered(View view) => _stream is { Asking: { } asking } stream
+        && asking.Follows.Any(follow => follow.Id == view.Id)
+        && !stream.Early.Exists(static early => !early.Call.Waits);
+
     /// <summary>Notes a write that later reads must not miss.</summary>
     public void NoteWrite() => Volatile.Write(ref _writeBarrier, _nextBarrier);
 
@@ -120,7 +125,7 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
             return;
         _stream = null;
         Want(stream.Asking?.Barrier ?? BarrierKind.None);
-        // A snapshot that cannot arrive in time would make every further stream fail, too.
+        // A snapshot that a server cannot send would make every further stream fail, too.
         if (stream.Asking is { } asking && nowMs - stream.AskedMs > Publisher.PulseMs)
             _views.EndNew(asking.Follows, ViewEnd.Late);
         _views.LeaveAll();

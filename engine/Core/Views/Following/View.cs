@@ -82,6 +82,9 @@ public readonly struct ViewContent
     /// <summary>The same object for as long as head and rows are the same.</summary>
     public object Version => _held.Rows;
 
+    /// <summary>An estimate of its memory.</summary>
+    public long Bytes => _held.Rows.Bytes;
+
     internal ViewRows Rows => _held.Rows;
 
     /// <summary>Finds a row by its key without building <see cref="Root"/>, or returns null.</summary>

@@ -18,6 +18,9 @@ internal sealed class AgentStreams(IFeedSource source, int shards = 1)
 
     private const int KeptBufferBytes = 64 * 1024;
 
+    /// <summary>The slowest link for which a stream outlasts a long delivery: 64 kbit/s.</summary>
+    private const int SlowBytesPerMs = 8;
+
     private readonly Dictionary<string, Subscriber> _subscribers = new(StringComparer.Ordinal);
     private ArrayBufferWriter<byte> _output = new();
     private ArrayBufferWriter<byte> _rows = new();
@@ -100,7 +103,7 @@ internal sealed class AgentStreams(IFeedSource source, int shards = 1)
         {
             if (Now.NowMs >= subscriber.PulseAtMs && subscriber is { Waiting: not null, Push: null })
                 AnswerWaiting(subscriber);
-            else if (Now.NowMs - subscriber.LastCallMs > Publisher.SilenceMs)
+            else if (Now.NowMs - Math.Max(subscriber.LastCallMs, subscriber.ReceivingUntilMs) > Publisher.SilenceMs)
                 Close(subscriber, subscriber.Push is null ? null : StreamDrop.NoCredit);
             else if (Now.NowMs >= subscriber.PulseAtMs)
                 AnswerWaiting(subscriber);
@@ -187,6 +190,8 @@ internal sealed class AgentStreams(IFeedSource source, int shards = 1)
             WriteSnapshot(writer, subscriber, follow, Math.Min(call!.MaxViewBytes, Publisher.MaxViewBytes), ref work);
         // Only refused snapshots have added something since.
         subscriber.Due.Clear();
+        if (_output.WrittenCount > Credit.MaxPushBytes)
+            subscriber.ReceivingUntilMs = Math.Max(subscriber.ReceivingUntilMs, Now.NowMs + (_output.WrittenCount / SlowBytesPerMs));
         return _output.WrittenSpan;
     }
 

@@ -32,6 +32,9 @@ internal sealed class Subscriber(string agent, ulong stream)
 
     public long LastCallMs { get; set; }
 
+    /// <summary>Until then, its long deliveries may still be on their way. It grants nothing meanwhile.</summary>
+    public long ReceivingUntilMs { get; set; }
+
     /// <summary>Number of deliveries so far.</summary>
     public long Deliveries { get; set; }
 }
