@@ -194,6 +194,9 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     public bool HasViews => ChooseForViews() is { } server && FeedsViews(server);
 
     /// <inheritdoc/>
+    public bool IsReceiving => ChooseForViews() is { } server && calls.IsReceiving(server);
+
+    /// <inheritdoc/>
     /// <remarks>These calls do not count for the rate: they follow changes and pulses, not the requests of programs.</remarks>
     public async ValueTask<ReadOnlyMemory<byte>> CallViewsAsync(
         ReadOnlyMemory<byte> request, PartReceiver? pushed, TimeSpan timeout, CancellationToken cancellation)

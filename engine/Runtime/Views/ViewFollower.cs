@@ -19,6 +19,7 @@ public sealed class ViewFollower : IDisposable
     private const int MaxOtherDatacenters = 64;
 
     private static readonly TimeSpan s_tick = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_readCheck = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<ViewKey, View> _views = new();
@@ -33,6 +34,8 @@ public sealed class ViewFollower : IDisposable
     private readonly TimeProvider _time;
     private readonly ViewMeters _meters;
     private readonly ITimer _retry;
+    private readonly ITimer _readCheck;
+    private bool _isReadCheckSet;
     private EventLoop? _sendingLoop;
     private long _pastResets;
     private long _pastStreams;
@@ -48,6 +51,7 @@ public sealed class ViewFollower : IDisposable
         Watches = new WatchHub(time);
         _duties.Timer("views", () => Run(_own, () => _followers.ForEach(each => each.Tick(NowMs)))).Every(s_tick);
         _retry = _duties.Timer("views", () => Run(_own, static () => { }));
+        _readCheck = _duties.Timer("views", CheckReads);
     }
 
     /// <summary>Wakes the readers of a view when it changes, ends, or is no longer current.</summary>
@@ -143,15 +147,23 @@ public sealed class ViewFollower : IDisposable
         }
     }
 
-    /// <summary>Waits for the first snapshot of a view. Returns null if it does not come in time.</summary>
+    /// <summary>Waits for the first snapshot of a view. Returns null if it has not begun to arrive in time.</summary>
     public async ValueTask<ViewContent?> BeginAsync(View view, TimeSpan limit)
     {
         Task late = _time.Delay(limit);
         while (true)
         {
             Task next = _progress.Next;
-            if (view.Content is not null || view.End != ViewEnd.None || view.Follower.IsDown || late.IsCompleted)
+            if (view.Content is not null || view.End != ViewEnd.None || view.Follower.IsDown)
                 return view.Content;
+            if (late.IsCompleted)
+            {
+                // A forwarded read would fetch the same rows again, over the same slow link.
+                if (!IsUnanswered(view) || !_servers.IsReceiving)
+                    return view.Content;
+                late = _time.Delay(limit);
+            }
+
             await Task.WhenAny(next, late).ConfigureAwait(false);
         }
     }
@@ -167,6 +179,8 @@ public sealed class ViewFollower : IDisposable
                 return default;
             // Every call ends in time, with an answer or a failure.
             _reads.Add(read = new BarrierRead(view, view.Follower.AskBarrier(barrier), loop));
+            if (!_isReadCheckSet)
+                SetReadCheck();
             if (loop is not null && loop == _sendingLoop)
                 return new(read.Task);
             _sendingLoop = loop;
@@ -203,6 +217,32 @@ public sealed class ViewFollower : IDisposable
         _duties.Dispose();
         Run(_own, static () => { });
         Watches.Dispose();
+    }
+
+    private bool IsUnanswered(View view)
+    {
+        lock (_gate)
+            return view.Follower.IsUnanswered(view);
+    }
+
+    private void SetReadCheck()
+    {
+        _isReadCheckSet = true;
+        _readCheck.Change(s_readCheck, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Deliveries count in their order, so a long one holds up all barriers. A forwarded read passes it.</summary>
+    private void CheckReads()
+    {
+        bool isHeldUp = _servers.IsReceiving;
+        lock (_gate)
+        {
+            if (isHeldUp)
+                _reads.RemoveAll(static read => read.TryGiveUp());
+            _isReadCheckSet = false;
+            if (_reads.Count > 0)
+                SetReadCheck();
+        }
     }
 
     private void SendBarriers() => Run(_own, () => _sendingLoop = null);
