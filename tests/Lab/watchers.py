@@ -11,10 +11,11 @@ from Lab.report import spawn
 class Watcher:
     """Follows a question as a client library does. The wait is long, so that a lost wake-up shows."""
 
-    def __init__(self, agent, path, digest):
+    def __init__(self, agent, path, digest, pause_seconds=1.5):
         """The path has a `?`. `seen` is the digest of the last answer."""
         self.path = path
         self.digest = digest
+        self.pause_seconds = pause_seconds
         self.seen = []
         self.connection = http.client.HTTPConnection(agent.address, 8500, timeout=700)
         spawn(self.follow)
@@ -28,7 +29,7 @@ class Watcher:
             except FAILURES:
                 self.connection.close()
                 index = 0
-            time.sleep(1.5)
+            time.sleep(self.pause_seconds)
 
     def ask(self, index):
         self.connection.request("GET", f"/v1/{self.path}&index={index}&wait=10m", headers={"X-Consul-Token": ROOT})

@@ -4,7 +4,7 @@ import itertools
 import random
 
 from clients import Clients
-from deeds import Deeds
+from deeds import WEIGHTS, Deeds
 from deployment import Deployment
 from Lab.backends import start_backends
 from Lab.report import age_seconds, guard, say, spawn, violations
@@ -14,6 +14,7 @@ from losses import play_losses
 from off_loopback import OffLoopback
 from outages import outage, silence_a_callee
 from rest import Rest
+from sicknesses import Sicknesses
 from stock import Stock
 from usage import demand_idle
 
@@ -26,13 +27,18 @@ def draw_hosts(options):
     return hosts
 
 
+def deeds_of(options) -> list[str]:
+    """A life without any plays only its sicknesses."""
+    return [name for name in options.deeds or WEIGHTS if name in WEIGHTS]
+
+
 def live(options):
     start_backends()
     if options.losses:
         play_losses(options.praetor, options.seed)
         return
     world = Deployment(options.praetor, draw_hosts(options))
-    trials = [spawn(OffLoopback(options.praetor, version).play) for version in (4, 6)]
+    trials = [spawn(OffLoopback(options.praetor, version).play) for version in (4, 6) if deeds_of(options)]
     if options.minutes > 0:
         trials.append(spawn(play_losses, options.praetor, options.seed))
     guard(play_deployment, world, options)
@@ -57,18 +63,22 @@ def play_rounds(world, options):
     stock = Stock(world, options.seed)
     rest = Rest(world, stock)
     clients = Clients(world, options.seed)
-    deeds = Deeds(world, options.seed, options.deeds)
+    deeds = Deeds(world, options.seed, deeds_of(options))
+    sicknesses = Sicknesses(world, options.seed, options.deeds)
     dice = random.Random(f"{options.seed} outages")
     stock.start()
     with stock.still:
         rest.converge("started")
-    silence_a_callee(world)
+    if deeds.names:
+        silence_a_callee(world)
     first_rest = None
     for number in itertools.count(1):
         say(f"round {number}")
-        clients.active.set()
-        deeds.play(options.trouble)
-        clients.pause()
+        seconds_left = sicknesses.play(options.trouble)
+        if deeds.names:
+            clients.active.set()
+            deeds.play(seconds_left)
+            clients.pause()
         if number % 2 == 0:
             with outage(world, dice) as survivors, stock.still:
                 demand_idle(survivors)
@@ -79,4 +89,5 @@ def play_rounds(world, options):
         world.judge_logs()
         if age_seconds() >= options.minutes * 60:
             break
-    say(f"{number} rounds, {stock.acknowledged} changes of the catalog, {clients.visits.total()} visits, deeds: {dict(deeds.done)}")
+    done = dict(deeds.done + sicknesses.done)
+    say(f"{number} rounds, {stock.acknowledged} changes of the catalog, {clients.visits.total()} visits, deeds: {done}")

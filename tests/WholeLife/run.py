@@ -10,6 +10,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from deeds import WEIGHTS
 from Lab.isolation import play
 from life import draw_hosts, live
+from sicknesses import SICKNESSES
 
 
 def parse_options():
@@ -18,7 +19,8 @@ def parse_options():
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--minutes", type=float, default=0, help="no round begins after this time; the default plays one")
     parser.add_argument("--trouble", type=int, default=90, help="the seconds of trouble in a round")
-    parser.add_argument("--deeds", nargs="+", choices=WEIGHTS, default=list(WEIGHTS), help="only these, to reduce a violation")
+    parser.add_argument("--deeds", nargs="+", choices=[*WEIGHTS, *SICKNESSES], metavar="NAME",
+                        help=f"only these deeds and sicknesses, to reduce a violation: {' '.join([*WEIGHTS, *SICKNESSES])}")
     parser.add_argument("--previous", type=os.path.abspath, default=os.environ.get("PRAETOR_PREVIOUS") or None,
                         help="the program of the last release; the default is PRAETOR_PREVIOUS")
     parser.add_argument("--losses", action="store_true", help="only lose a datacenter and a peer, as a life with --minutes does, too")
