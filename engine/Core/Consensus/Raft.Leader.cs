@@ -10,9 +10,6 @@ public sealed partial class Raft
     /// <summary>Limits the memory that one message takes on a follower.</summary>
     private const int MaxAppendEntries = 4096;
 
-    /// <summary>A probe is repeated in each heartbeat round. Copies of a longer one would pile up on a slow link.</summary>
-    private const int MaxProbeBytes = 4096;
-
     private readonly List<PeerProgress> _peers = [];
     private long[] _ranking = [];
     private long _heartbeatDueMs;
@@ -168,8 +165,6 @@ public sealed partial class Raft
             }
 
             long last = _log.LastWithin(peer.Next, _options.MaxAppendBytes, MaxAppendEntries);
-            if (peer.State == PeerState.Probe && _log.BaseWithin(peer.Next - 1, last, MaxProbeBytes) >= peer.Next)
-                last = peer.Next - 1;
             SendAppend(peer, peer.Next - 1, (int)(last - peer.Next + 1), effects);
             peer.Sent(last);
             sent = true;
