@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.IO.Pipelines;
 
 namespace Praetor.Transport.Framing;
@@ -25,9 +26,9 @@ internal sealed class JoinedFrame
         foreach (ReadOnlyMemory<byte> bytes in piece)
             _pieces.Writer.Write(bytes.Span);
         Bytes += piece.Length;
-        // Without a threshold, a flush never waits.
-        _ = _pieces.Writer.FlushAsync().AsTask();
-        _pieces.Reader.TryRead(out ReadResult read);
+        ValueTask<FlushResult> flush = _pieces.Writer.FlushAsync();
+        if (!flush.IsCompletedSuccessfully || !_pieces.Reader.TryRead(out ReadResult read))
+            throw new UnreachableException("a pipe without a threshold never waits");
         ReadOnlySequence<byte> rest = read.Buffer;
         FrameRead found = FrameReader.TryRead(ref rest, maxBodyBytes, out FrameHeader header, out body);
         Header = header;
