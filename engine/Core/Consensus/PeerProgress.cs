@@ -32,7 +32,7 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     private bool _isFarBehind;
     private long _answersSinceMs = nowMs;
 
-    /// <summary>True if a message to it was lost since <see cref="Match"/> last rose.</summary>
+    /// <summary>True if a message to it was lost since it last stored an entry, or had all.</summary>
     private bool _hasMissed;
 
     // An earlier end of the leader's log, and its time. The time that the follower needs to get there is its lag.
@@ -169,13 +169,9 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     /// <summary>Records that the follower's log matches up to an index.</summary>
     public void Matched(long index, long lastIndex, long round)
     {
+        _hasMissed &= index <= Match && index < lastIndex;
         if (index > Match)
-        {
-            Match = index;
-            MatchRound = round;
-            _hasMissed = false;
-        }
-
+            (Match, MatchRound) = (index, round);
         while (_inFlight.Count > 0 && _inFlight.Peek() <= Match)
             _inFlight.Dequeue();
         if (State == PeerState.Snapshot)

@@ -4,12 +4,13 @@ namespace Praetor.Core.Consensus;
 public sealed partial class Raft
 {
     /// <summary>A server that has given way campaigns last for this long.</summary>
-    public const int CampaignsLastMs = 60_000;
+    private const int CampaignsLastMs = 60_000;
 
     /// <summary>A server that is elected again although it gave way leads at least until this time has passed.</summary>
     private const int GiveWayPauseMs = 10_000;
 
     private long? _gaveWayMs;
+    private long _campaignsLastUntilMs;
 
     /// <summary>How long its last writes to the log took.</summary>
     public WriteTimes WriteTimes { get; } = new();
@@ -18,7 +19,7 @@ public sealed partial class Raft
     public long? WritingSinceMs => _openWrites.TryPeek(out OpenWrite open) ? open.StartedMs : null;
 
     /// <summary>The time by which it lets the others campaign first. Their timeouts have all run out before its own.</summary>
-    private long ReluctanceMs => _nowMs - _gaveWayMs < CampaignsLastMs ? 2 * _options.ElectionTimeoutMs : 0;
+    private long ReluctanceMs => _nowMs < _campaignsLastUntilMs ? 2 * _options.ElectionTimeoutMs : 0;
 
     private bool IsDiskSilentFor(int ms) => _nowMs - WritingSinceMs >= ms;
 
@@ -28,6 +29,7 @@ public sealed partial class Raft
         if (Role != RaftRole.Leader || IsLoneVoter || _nowMs - _gaveWayMs < GiveWayPauseMs)
             return;
         _gaveWayMs = _nowMs;
+        _campaignsLastUntilMs = _nowMs + CampaignsLastMs;
         StepDown($"{reason}, giving way to another server", effects);
     }
 
@@ -35,7 +37,7 @@ public sealed partial class Raft
     private void LoseQuorum(RaftEffects effects)
     {
         if (CommitIndex < TermStartIndex)
-            _gaveWayMs = _nowMs;
+            _campaignsLastUntilMs = _nowMs + CampaignsLastMs;
         StepDown("failed to contact quorum of nodes, stepping down", effects);
     }
 

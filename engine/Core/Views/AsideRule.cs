@@ -1,3 +1,5 @@
+using Praetor.Core.Codec;
+
 namespace Praetor.Core.Views;
 
 /// <summary>
@@ -19,18 +21,38 @@ public static class AsideRule
     public static bool IsBehind(LeaderContact own, bool isAside) => own.AgeMs >= (isAside ? LeaderContact.LostMs : LeaderContact.BehindMs);
 
     /// <summary>True if another server may get the requests of this one.</summary>
-    public static bool KeepsUp(LeaderContact? other) => other is { AgeMs: < LaggingMs };
+    public static bool KeepsUp(LeaderAnswer? other) => other?.Contact is { IsKnown: true, AgeMs: < LaggingMs };
 
     /// <summary>True if a server that <see cref="IsBehind"/> stands aside.</summary>
     /// <param name="own">Its own contact.</param>
-    /// <param name="others">The answers of the other servers; null for one that gave none.</param>
-    public static bool StandsAside(LeaderContact own, IReadOnlyList<LeaderContact?> others)
+    /// <param name="isAside">True if it does already. An election then does not bring it back.</param>
+    /// <param name="hasBacklog">True if it has committed entries that it has not applied.</param>
+    /// <param name="others">The answers of the other living servers; null for one that gave none.</param>
+    public static bool StandsAside(LeaderContact own, bool isAside, bool hasBacklog, IReadOnlyList<LeaderAnswer?> others)
     {
+        bool Counts(LeaderAnswer? other) => KeepsUp(other) || (isAside && other?.Contact.AgeMs < LaggingMs);
+        // A burst of writes gives all servers a backlog. So the others must prove that they have none: silence may be overload.
+        if (hasBacklog)
+            return 2 * others.Count(other => other is { CountsApplied: true } && Counts(other)) > others.Count;
+        // It lacks entries that a majority has stored. If it hears a leader and gets no answer at all, its own link is the cause.
         int answering = others.Count(static other => other is not null);
-        // If it hears a leader and gets no answer at all, its own link is the likely cause.
-        if (answering == 0)
-            return own.IsKnown && others.Count > 0;
-        int keepingUp = others.Count(KeepsUp);
-        return 2 * keepingUp >= answering + 1;
+        return answering == 0 ? own.IsKnown && others.Count > 0 : 2 * others.Count(Counts) > answering;
+    }
+}
+
+/// <summary>A server's answer to a question about its leader. Wire format.</summary>
+/// <param name="Contact">What it knows of the leader.</param>
+/// <param name="CountsApplied">False for 0.5.0 and earlier, whose age counts from any heartbeat.</param>
+public readonly record struct LeaderAnswer(LeaderContact Contact, bool CountsApplied = true)
+{
+    /// <summary>Reads what <see cref="Write"/> wrote.</summary>
+    /// <exception cref="InvalidDataException">Malformed.</exception>
+    public static LeaderAnswer Read(ref FieldReader reader) => new(LeaderContact.Read(ref reader), !reader.AtEnd && reader.Bool());
+
+    /// <summary>Writes it. Older agents read only the contact.</summary>
+    public void Write(FieldWriter writer)
+    {
+        Contact.Write(writer);
+        writer.Bool(CountsApplied);
     }
 }

@@ -48,7 +48,7 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
             server.Writes.EndHolds();
         }
 
-        return FieldWriter.ToBytes(writer => Contact.Write(writer));
+        return FieldWriter.ToBytes(writer => new LeaderAnswer(Contact).Write(writer));
     }
 
     /// <summary>Runs until cancelled.</summary>

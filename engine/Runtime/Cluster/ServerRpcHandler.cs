@@ -107,7 +107,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>The caller tries another server.</summary>
     private static ServerErrorException Loading() => new((byte)ServerError.NotLeader, "the server is loading a snapshot");
 
-    /// <summary>The caller tries another server. So no request is passed from server to server more than once.</summary>
+    /// <summary>The caller goes to another server. So no request is passed from server to server more than once.</summary>
     private static ServerErrorException Behind() => new((byte)ServerError.NotLeader, "the server's state is behind");
 
     /// <summary>After a restart without a quorum. What an agent has kept is newer, and another server may be ready.</summary>

@@ -44,13 +44,13 @@ public sealed class StandIns(ServerRuntime server, ServerRouter others, IRpcClie
     private async Task<bool> FindAsync(CancellationToken cancellation)
     {
         List<DatacenterServer> living = others.Living();
-        LeaderContact?[] answers = await Task.WhenAll(living.Select(
+        LeaderAnswer?[] answers = await Task.WhenAll(living.Select(
             other => LeaderWatch.CallAsync(calls, other, LeaderQuestion.Now, s_answerTime, cancellation))).ConfigureAwait(false);
         if (Array.FindIndex(answers, AsideRule.KeepsUp) is >= 0 and int place)
             others.Use(living[place].Id);
         // It may have caught up meanwhile, for example after a pause of its process.
         LeaderContact own = Own.Contact;
-        return AsideRule.IsBehind(own, Own.IsAside) && AsideRule.StandsAside(own, answers);
+        return AsideRule.IsBehind(own, Own.IsAside) && AsideRule.StandsAside(own, Own.IsAside, Own.HasBacklog, answers);
     }
 
     private void Take(bool isAside)

@@ -77,7 +77,7 @@ public sealed class LeaderWatch(
         int answerMs = server.Datacenter.Length > 0 ? 3 * LeaderSearch.AnswerMs : LeaderSearch.AnswerMs;
         TimeSpan timeout = TimeSpan.FromMilliseconds(answerMs + (waits ? LeaderSearch.WatchMs : 0));
         if (server.HasLeaderWatch)
-            return await CallAsync(calls, server, question, timeout, cancellation).ConfigureAwait(false);
+            return (await CallAsync(calls, server, question, timeout, cancellation).ConfigureAwait(false))?.Contact;
         try
         {
             bool isKnown = await askOlder(server.Target, timeout, cancellation).ConfigureAwait(false);
@@ -90,7 +90,7 @@ public sealed class LeaderWatch(
     }
 
     /// <summary>Asks a server about its leader. Returns null without an answer.</summary>
-    internal static async Task<LeaderContact?> CallAsync(
+    internal static async Task<LeaderAnswer?> CallAsync(
         IRpcClient calls, DatacenterServer server, LeaderQuestion question, TimeSpan timeout, CancellationToken cancellation)
     {
         try
@@ -99,7 +99,7 @@ public sealed class LeaderWatch(
             ReadOnlyMemory<byte> answer =
                 await calls.CallAsync(server.Target, ServerMethod.Leader, request, timeout, cancellation).ConfigureAwait(false);
             var reader = new FieldReader(answer.Span);
-            return LeaderContact.Read(ref reader);
+            return LeaderAnswer.Read(ref reader);
         }
         catch (Exception lost) when (IsNoAnswer(lost))
         {

@@ -10,6 +10,7 @@ public sealed class Freshness
     private readonly ConsensusView _consensus;
     private readonly RaftLoop _raftLoop;
     private readonly CopyAge _age;
+    private long _commitIndex;
     private volatile bool _isAside;
 
     internal Freshness(ConsensusView consensus, RaftLoop raftLoop)
@@ -40,16 +41,22 @@ public sealed class Freshness
     /// <summary>True while other servers answer in place of this one (<see cref="AsideRule"/>).</summary>
     public bool IsAside { get => _isAside; internal set => _isAside = value; }
 
+    /// <summary>True while it has committed entries that it has not applied.</summary>
+    internal bool HasBacklog => _consensus.Published.Index < Volatile.Read(ref _commitIndex);
+
     private bool Leads => _consensus.Now.Role == RaftRole.Leader;
 
     /// <summary>Returns what holds the state up.</summary>
     public Task<Holdup> HoldupAsync() => _raftLoop.InspectAsync(raft =>
     {
         long nowMs = _raftLoop.NowMs;
-        bool hasBacklog = _consensus.Published.Index < raft.CommitIndex;
-        return new Holdup((long)Age.TotalMilliseconds, nowMs - raft.WritingSinceMs ?? 0, raft.WriteTimes.LeastAt(nowMs), hasBacklog);
+        return new Holdup((long)Age.TotalMilliseconds, nowMs - raft.WritingSinceMs ?? 0, raft.WriteTimes.LeastAt(nowMs), HasBacklog);
     });
 
     /// <summary>Called by the Raft loop after each turn.</summary>
-    internal void OnTurn(Raft raft) => _age.Note(raft, _consensus.Published.Index);
+    internal void OnTurn(Raft raft)
+    {
+        Volatile.Write(ref _commitIndex, raft.CommitIndex);
+        _age.Note(raft, _consensus.Published.Index);
+    }
 }

@@ -1,6 +1,6 @@
 namespace Praetor.Core.Views.Following;
 
-/// <summary>What an agent asks a server about its leader. The answer is a <see cref="LeaderContact"/>. Wire format.</summary>
+/// <summary>What an agent asks a server about its leader. The answer is a <see cref="LeaderAnswer"/>. Wire format.</summary>
 public enum LeaderQuestion : byte
 {
     /// <summary>The server answers at once.</summary>
@@ -44,7 +44,8 @@ public sealed class LeaderSearch
     /// <param name="servers">Number of living servers.</param>
     public bool OnAnswer(LeaderContact? contact, int servers)
     {
-        if (Place > 0 && contact is { IsRecent: true })
+        // Under many writes all servers may lag a little. From the second round on, such a one will do.
+        if (Place > 0 && (contact is { IsRecent: true } || (_rounds > 0 && contact is { IsCurrent: true })))
             return true;
         if (Place == 0 && contact is not { IsLost: true })
         {

@@ -1,32 +1,57 @@
+using Praetor.Core.Codec;
 using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
 
 namespace Praetor.Tests.Runtime.Cluster;
 
 /// <summary>When a server lets others answer in its place (gossip-raft 8.2).</summary>
 public sealed class AsideRuleTests
 {
-    private const long Silent = -1;
+    private static readonly LeaderContact s_behind = new(true, 5000);
 
     [Theory]
-    [InlineData(true, 0L)]
-    [InlineData(true, 0L, 100L)]
-    [InlineData(true, 0L, Silent)]
-    [InlineData(true, Silent, Silent)]
-    [InlineData(true, 0L, 0L, 0L, 9000L)]
-    [InlineData(false)]
-    [InlineData(false, 0L, 3000L)]
-    [InlineData(false, 0L, 0L, 9000L, 9000L)]
-    [InlineData(false, 0L, 9000L, Silent, Silent)]
-    public void A_server_that_is_behind_stands_aside_unless_most_are(bool expected, params long[] agesMs)
+    [InlineData("current", true, true)]
+    [InlineData("current current", true, true)]
+    [InlineData("current current current lagging", true, true)]
+    [InlineData("", false, false)]
+    [InlineData("current lagging", false, false)]
+    [InlineData("current current lagging lagging", false, false)]
+    [InlineData("current silent", false, true)]
+    [InlineData("silent silent", false, true)]
+    [InlineData("old old", false, true)]
+    [InlineData("leaderless", false, false)]
+    public void A_server_that_is_behind_stands_aside_unless_most_may_be(string others, bool withBacklog, bool withoutEntries)
     {
-        LeaderContact?[] others = Array.ConvertAll(agesMs, static ms => ms == Silent ? null : (LeaderContact?)new LeaderContact(true, ms));
+        bool StandsAside(bool hasBacklog) => AsideRule.StandsAside(s_behind, isAside: false, hasBacklog, Answers(others));
 
-        Assert.Equal(expected, AsideRule.StandsAside(new LeaderContact(true, 5000), others));
+        Assert.Equal((withBacklog, withoutEntries), (StandsAside(hasBacklog: true), StandsAside(hasBacklog: false)));
     }
 
     [Fact]
+    public void An_election_does_not_bring_a_server_back() =>
+        Assert.True(AsideRule.StandsAside(s_behind, isAside: true, hasBacklog: true, Answers("leaderless leaderless")));
+
+    [Fact]
     public void A_server_that_is_cut_off_from_all_goes_on_answering_stale_reads() =>
-        Assert.False(AsideRule.StandsAside(new LeaderContact(false, 60_000), [null, null]));
+        Assert.False(AsideRule.StandsAside(new LeaderContact(false, 60_000), isAside: false, hasBacklog: false, Answers("silent silent")));
+
+    [Fact]
+    public void The_answer_of_an_older_release_proves_no_age()
+    {
+        var reader = new FieldReader(FieldWriter.ToBytes(static writer => s_behind.Write(writer)));
+
+        Assert.Equal(new LeaderAnswer(s_behind, CountsApplied: false), LeaderAnswer.Read(ref reader));
+    }
+
+    [Fact]
+    public void An_agent_takes_a_server_that_lags_a_little_only_in_its_second_round()
+    {
+        var search = new LeaderSearch();
+        var lagging = new LeaderContact(true, 900);
+        LeaderContact[] answers = [s_behind.AsLost(), lagging, s_behind.AsLost(), lagging];
+
+        Assert.Equal([false, false, false, true], answers.Select(answer => search.OnAnswer(answer, servers: 2)));
+    }
 
     [Theory]
     [InlineData(4999, false, false)]
@@ -43,4 +68,15 @@ public sealed class AsideRuleTests
 
         Assert.Equal((true, false, false), (behind.IsKnown, behind.IsLost, behind.IsCurrent));
     }
+
+    private static LeaderAnswer?[] Answers(string kinds) => [.. kinds.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Answer)];
+
+    private static LeaderAnswer? Answer(string kind) => kind switch
+    {
+        "current" => new LeaderAnswer(new LeaderContact(true, 100)),
+        "lagging" => new LeaderAnswer(new LeaderContact(true, 3000)),
+        "leaderless" => new LeaderAnswer(new LeaderContact(false, 1200)),
+        "old" => new LeaderAnswer(new LeaderContact(true, 100), CountsApplied: false),
+        _ => null,
+    };
 }

@@ -111,7 +111,7 @@ internal sealed class SickServer
     private EntryShape[] EntriesOf(in RaftMessage message) =>
         message.Count == 0 ? [] : [.. _log.GetRange((int)message.Index, message.Count)];
 
-    private LeaderContact? Ask(SickServer other) => _world.Network.Connects(this, other) ? other.Reported : null;
+    private LeaderAnswer? Ask(SickServer other) => _world.Network.Connects(this, other) ? new LeaderAnswer(other.Reported) : null;
 
     private bool IsTooLate(in RaftEvent happened) => _world.Missing == MissingRepair.FixedElectionDeadline
         && happened is { Kind: RaftEventKind.Message, Message.Kind: RaftMessageKind.VoteReply }
@@ -203,9 +203,10 @@ internal sealed class SickServer
         bool isAside = IsUp && AsideRule.IsBehind(Contact, IsAside);
         if (isAside)
         {
-            LeaderContact?[] answers = [.. others.Select(Ask)];
+            LeaderAnswer?[] answers = [.. others.Select(Ask)];
             StandIn = others.ElementAtOrDefault(Array.FindIndex(answers, AsideRule.KeepsUp));
-            isAside = _world.Missing == MissingRepair.AsideAmongEquals || AsideRule.StandsAside(Contact, answers);
+            isAside = _world.Missing == MissingRepair.AsideAmongEquals
+                || AsideRule.StandsAside(Contact, IsAside, hasBacklog: Applied < Core.CommitIndex, answers);
         }
 
         if (isAside != IsAside)
