@@ -17,7 +17,7 @@ namespace Praetor.Api.Dns.Recursion;
 
 /// <summary>
 /// Forwards queries to the configured recursors (dns 9), one after the other, each with a timeout, over the client's transport. Caches
-/// nothing. A recursor is skipped only while it answers nothing and enough queries wait for it. Thread-safe.
+/// nothing. A recursor is skipped only while it answers nothing and is full. Thread-safe.
 /// </summary>
 /// <param name="options">Returns the current options.</param>
 /// <param name="time">Clock for timeouts.</param>
@@ -48,10 +48,14 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
         for (int i = 0; i < recursors.Length; i++)
         {
             TargetWaits waits = _waits.GetOrAdd((recursors[i], transport), static (_, clock) => new TargetWaits(clock), time);
-            if (i < recursors.Length - 1 && waits.IsClogged)
-                continue;
+            // One that fails for all other names may still answer its own zone, so none is skipped while it has room.
             if (waits.Count >= MaxUnderWay)
+            {
+                if (waits.IsClogged)
+                    continue;
                 return null;
+            }
+
             byte[]? reply = await AskAsync(recursors[i], waits, request, transport, cancellation).ConfigureAwait(false);
             // NXDOMAIN is a valid answer. Other codes are errors of this recursor.
             if (reply is not null && CodeOf(reply) is ResponseCode.NoError or ResponseCode.NameError)

@@ -72,7 +72,7 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
             .Concat(server.IsReadyLeader ? JudgeMembers(server.Root, tls) : [])
             .Concat(server.IsReadyLeader
                 ? RegistrationTroubles.OfClients(_pools.LanMembers, server.Root.Catalog, rights).Take(MaxOfClients) : [])
-            .Concat(server.IsReadyLeader ? DeadTargets.OfClients(_pools.LanMembers) : [])
+            .Concat(server.IsReadyLeader || server.LeaderId is null ? DeadTargets.OfClients(_pools.LanMembers) : [])
             .Concat(server.IsReadyLeader ? OfProxies(server, rights).Take(MaxOfClients) : []);
         return [.. found, .. ofClients.Select(each => rights.NodeRead(each.Node) ? each : each with { Node = "" })];
     }

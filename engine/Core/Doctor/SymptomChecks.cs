@@ -163,7 +163,7 @@ internal static class SymptomChecks
         }
     }
 
-    /// <summary>True for what a leader has learned by gossip about a client agent that has answered itself.</summary>
+    /// <summary>True for what a server has learned by gossip about a client agent that has answered itself.</summary>
     public static bool IsHearsay(Symptom symptom, SeenAgent teller, IReadOnlyList<SeenAgent> agents) =>
         symptom.Kind is SymptomKind.RefusedRegistration or SymptomKind.LeftHealthy or SymptomKind.RepeatedId
             or SymptomKind.SilentResolver or SymptomKind.DeadRecursor or SymptomKind.BlockedLog

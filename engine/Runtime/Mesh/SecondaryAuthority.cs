@@ -50,6 +50,8 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
         AuthorityKeys? kept = hasSigner && current.ActiveRoot!.Certificate == root.Certificate
             ? new AuthorityKeys(root.Certificate, [current.ActiveRoot.Intermediates[^1]], current.SigningKey) { ClusterId = root.ClusterId }
             : null;
+        if (kept is not null)
+            _refusedSince = null;
         if (kept is not null && inUse!.IsWithin(0.5, time.GetUtcNow()))
             return kept;
         using var key = SigningKey.Create(settings.KeyType, settings.KeyBits);

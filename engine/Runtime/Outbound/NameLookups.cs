@@ -28,6 +28,9 @@ public sealed class NameLookups
     /// <summary>When the last lookup of each name ended. A name is in one of the two at most.</summary>
     private readonly Dictionary<string, long> _answered = [], _dead = [];
 
+    /// <summary>The dead names that no name server has denied. A long search list makes a denial slow, too.</summary>
+    private readonly HashSet<string> _unanswered = [];
+
     private readonly LookupLane _ofAnswered, _ofNew, _ofDead, _ofListed;
     private readonly Func<string, IPAddress[]> _lookUp;
     private readonly Func<string, bool> _isListed;
@@ -57,9 +60,8 @@ public sealed class NameLookups
         {
             lock (_gate)
             {
-                return _dead.Count == 0 ? null
-                    : _dead.Where(each => _time.GetElapsedTime(each.Value) < s_reported).Select(static each => each.Key)
-                        .Min(StringComparer.Ordinal);
+                return _unanswered.Count == 0 ? null
+                    : _unanswered.Where(name => _time.GetElapsedTime(_dead[name]) < s_reported).Min(StringComparer.Ordinal);
             }
         }
     }
@@ -134,9 +136,9 @@ public sealed class NameLookups
             Remember(name, isDead: false);
             return found;
         }
-        catch (SocketException)
+        catch (SocketException failure)
         {
-            Remember(name, isDead: _time.GetElapsedTime(begun) >= s_silence);
+            Remember(name, isDead: _time.GetElapsedTime(begun) >= s_silence, isDenied: failure.SocketErrorCode != SocketError.TryAgain);
             throw;
         }
     }
@@ -150,15 +152,18 @@ public sealed class NameLookups
         _ = result.Task.Exception;
     }
 
-    private void Remember(string name, bool isDead)
+    private void Remember(string name, bool isDead, bool isDenied = false)
     {
         lock (_gate)
         {
             _answered.Remove(name);
             _dead.Remove(name);
+            _unanswered.Remove(name);
             Dictionary<string, long> names = isDead ? _dead : _answered;
             if (names.Count < MaxRemembered)
                 names[name] = _time.GetTimestamp();
+            if (!isDenied && _dead.ContainsKey(name))
+                _unanswered.Add(name);
             _forgetting ??= new DutyTimer(_time, "unused names", Forget).Every(s_remembered);
         }
     }
@@ -169,6 +174,8 @@ public sealed class NameLookups
         {
             ForgetOld(_answered);
             ForgetOld(_dead);
+            _unanswered.RemoveWhere(name => !_dead.ContainsKey(name));
+            _unanswered.TrimExcess();
             _underWay.TrimExcess();
             if (_answered.Count + _dead.Count > 0)
                 return;

@@ -55,24 +55,15 @@ public sealed class DeadRecursorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Only_a_few_queries_wait_for_a_dead_recursor()
+    public async Task A_recursor_that_fails_for_other_names_is_still_asked_for_its_own_zone()
     {
         await LetFirstDieAsync();
-        Ask(64);
+        Ask(100);
         _time.Advance(s_silence);
 
-        Assert.Equal(OfSecond, await AskAsync());
-    }
+        _isFirstWell = true;
 
-    [Fact]
-    public async Task The_last_recursor_is_never_skipped()
-    {
-        await LetFirstDieAsync();
-        _options = _options with { Recursors = [_first.Address] };
-        Ask(64);
-        _time.Advance(s_silence);
-
-        Assert.False(AskAsync().IsCompleted);
+        Assert.Equal(OfFirst, await AskAsync());
     }
 
     [Fact]

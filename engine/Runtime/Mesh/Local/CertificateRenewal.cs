@@ -6,7 +6,7 @@ namespace Praetor.Runtime.Mesh.Local;
 
 /// <summary>
 /// Keeps one certificate valid, as its <see cref="RenewalPlan{T}"/> says: that of a service, a proxy, a client agent or a server. One
-/// attempt runs at a time, and no callback under a lock. Thread-safe.
+/// attempt runs at a time, and only <see cref="Pause"/> is called under a lock. Thread-safe.
 /// </summary>
 /// <param name="times">The schedule.</param>
 /// <param name="time">Clock.</param>

@@ -111,7 +111,9 @@ internal sealed class RenewalPlan<T>(RenewalTimes times) where T : class, IRenew
     public void Fail(Moment now, Func<int, TimeSpan> pause)
     {
         _hasFailed = true;
-        _pauseEnd = now + pause(++_setbacks);
+        TimeSpan wanted = pause(++_setbacks);
+        // Early certificates count as setbacks, too, and would lengthen this pause beyond the correction of the clock.
+        _pauseEnd = now + (_held?.IsEarly(now) == true ? Shorter(wanted, times.AfterEarlyOnes(_setbacks)) : wanted);
     }
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;

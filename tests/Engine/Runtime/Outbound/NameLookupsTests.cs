@@ -20,6 +20,7 @@ public sealed class NameLookupsTests : IDisposable
     private readonly NameLookups _lookups;
     private volatile TaskCompletionSource _timeout = new();
     private volatile bool _isSilent = true;
+    private volatile SocketError _failure = SocketError.TryAgain;
     private volatile bool _hasUsedPool;
 
     public NameLookupsTests() => _lookups = new NameLookups(LookUp, static name => name == "listed", Threads, _time);
@@ -176,6 +177,16 @@ public sealed class NameLookupsTests : IDisposable
         Assert.Null(_lookups.DeadName);
     }
 
+    [Fact]
+    public async Task A_name_that_is_denied_slowly_is_not_reported()
+    {
+        _failure = SocketError.HostNotFound;
+
+        await LetDieAsync(1);
+
+        Assert.Null(_lookups.DeadName);
+    }
+
     private Task<IPAddress[]> ResolveAsync(string name) => _lookups.ResolveAsync(name, Cancellation).WaitAsync(s_patience, Cancellation);
 
     private Task<IPAddress[]>[] AskForDead(int count) =>
@@ -201,6 +212,6 @@ public sealed class NameLookupsTests : IDisposable
         if (!isSilent)
             return s_found;
         _timeout.Task.Wait();
-        throw new SocketException((int)SocketError.TryAgain);
+        throw new SocketException((int)_failure);
     }
 }
