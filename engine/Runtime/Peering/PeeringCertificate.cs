@@ -32,7 +32,8 @@ public sealed class PeeringCertificate(ServerRuntime server, CertificateIssuer i
         {
             lock (_gate)
             {
-                return field ??= new(new RenewalTimes(Random.Shared), time, CancellationToken.None)
+                // The few servers need not spread their renewals, so any seed does.
+                return field ??= new(new RenewalTimes(new Random(1)), time, CancellationToken.None)
                 {
                     Sign = _ => Task.Run(SignAsync, CancellationToken.None),
                     Report = failure => _failure = failure?.Text ?? NoAuthority,
