@@ -28,7 +28,10 @@ public sealed class NameLookups
     /// <summary>When the last lookup of each name ended. A name is in one of the two at most.</summary>
     private readonly Dictionary<string, long> _answered = [], _dead = [];
 
-    private readonly LookupLane _ofAnswered, _ofNew, _ofDead, _ofListed;
+    /// <summary>When each lookup that is under way in <see cref="_ofAnswered"/> was asked for.</summary>
+    private readonly Dictionary<string, long> _askedAgain = [];
+
+    private readonly LookupLane _ofAnswered, _ofSurvivors, _ofNew, _ofDead, _ofListed;
     private readonly Func<string, IPAddress[]> _lookUp;
     private readonly Func<string, bool> _isListed;
     private readonly TimeProvider _time;
@@ -37,7 +40,7 @@ public sealed class NameLookups
     /// <summary>Starts no thread yet.</summary>
     /// <param name="lookUp">Returns the addresses of a name. It may block.</param>
     /// <param name="isListed">True for a name in the hosts file.</param>
-    /// <param name="threads">Most threads for names that have answered, and again for new ones. Dead ones get a quarter.</param>
+    /// <param name="threads">Most threads for names that have answered, and again for new ones. Two more lanes get a quarter.</param>
     /// <param name="time">Clock.</param>
     public NameLookups(Func<string, IPAddress[]> lookUp, Func<string, bool> isListed, int threads, TimeProvider time)
     {
@@ -46,6 +49,7 @@ public sealed class NameLookups
         _time = time;
         _ofAnswered = new LookupLane(threads);
         _ofNew = new LookupLane(threads);
+        _ofSurvivors = new LookupLane(Math.Max(threads / 4, 1));
         _ofDead = new LookupLane(Math.Max(threads / 4, 1));
         _ofListed = new LookupLane(2);
     }
@@ -65,7 +69,7 @@ public sealed class NameLookups
     }
 
     /// <summary>The threads that exist now.</summary>
-    internal int Threads => _ofAnswered.Threads + _ofNew.Threads + _ofDead.Threads + _ofListed.Threads;
+    internal int Threads => _ofAnswered.Threads + _ofSurvivors.Threads + _ofNew.Threads + _ofDead.Threads + _ofListed.Threads;
 
     /// <summary>Returns the addresses of a name, which the caller must not change. A cancellation ends only the wait.</summary>
     /// <exception cref="SocketException">It has none.</exception>
@@ -82,6 +86,8 @@ public sealed class NameLookups
             result = new(TaskCreationOptions.RunContinuationsAsynchronously);
             _underWay.Add(name, result.Task);
             lane = LaneOf(name);
+            if (lane == _ofAnswered)
+                _askedAgain[name] = _time.GetTimestamp();
         }
 
         try
@@ -102,9 +108,20 @@ public sealed class NameLookups
 
     private LookupLane LaneOf(string name)
     {
-        if (_answered.ContainsKey(name))
-            return _ofAnswered;
-        return _dead.ContainsKey(name) ? _ofDead : _ofNew;
+        if (!_answered.TryGetValue(name, out long answeredAt))
+            return _dead.ContainsKey(name) ? _ofDead : _ofNew;
+        // A name that has answered while another already waited in vain has not died together with that one.
+        bool hasSurvived = _ofAnswered.IsFull && !_ofSurvivors.IsFull && _askedAgain.Values.Any(askedAt => askedAt < answeredAt);
+        return hasSurvived ? _ofSurvivors : _ofAnswered;
+    }
+
+    private void End(string name)
+    {
+        lock (_gate)
+        {
+            _underWay.Remove(name);
+            _askedAgain.Remove(name);
+        }
     }
 
     private void Run(string name, TaskCompletionSource<IPAddress[]> result)
@@ -112,8 +129,7 @@ public sealed class NameLookups
         try
         {
             IPAddress[] found = LookUp(name);
-            lock (_gate)
-                _underWay.Remove(name);
+            End(name);
             result.SetResult(found);
         }
 #pragma warning disable CA1031 // The callers get it.
@@ -143,8 +159,7 @@ public sealed class NameLookups
 
     private void Fail(string name, TaskCompletionSource<IPAddress[]> result, Exception failure)
     {
-        lock (_gate)
-            _underWay.Remove(name);
+        End(name);
         result.SetException(failure);
         // Reading it marks it as observed: all callers may have gone.
         _ = result.Task.Exception;
@@ -170,6 +185,7 @@ public sealed class NameLookups
             ForgetOld(_answered);
             ForgetOld(_dead);
             _underWay.TrimExcess();
+            _askedAgain.TrimExcess();
             if (_answered.Count + _dead.Count > 0)
                 return;
             _forgetting?.Dispose();

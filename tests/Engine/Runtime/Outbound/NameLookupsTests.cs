@@ -83,6 +83,20 @@ public sealed class NameLookupsTests : IDisposable
     }
 
     [Fact]
+    public async Task Names_that_die_together_do_not_delay_one_that_has_answered_since_the_first_fell_silent()
+    {
+        _isSilent = false;
+        await Task.WhenAll(AskForDead(500));
+        _isSilent = true;
+        AskForDead(1);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await ResolveAsync("living");
+        AskForDead(500);
+
+        Assert.Equal(s_found, await ResolveAsync("living"));
+    }
+
+    [Fact]
     public async Task A_dead_name_that_returns_waits_for_its_turn_among_the_dead()
     {
         await LetDieAsync(3);
