@@ -44,8 +44,7 @@ public sealed class LeaderSearch
     /// <param name="servers">Number of living servers.</param>
     public bool OnAnswer(LeaderContact? contact, int servers)
     {
-        // Under many writes all servers may lag a little. From the second round on, such a one will do.
-        if (Place > 0 && (contact is { IsRecent: true } || (_rounds > 0 && contact is { IsCurrent: true })))
+        if (Place > 0 && contact is { IsRecent: true })
             return true;
         if (Place == 0 && contact is not { IsLost: true })
         {

@@ -1,6 +1,5 @@
 using Praetor.Core.Codec;
 using Praetor.Core.Views;
-using Praetor.Core.Views.Following;
 
 namespace Praetor.Tests.Runtime.Cluster;
 
@@ -41,16 +40,6 @@ public sealed class AsideRuleTests
         var reader = new FieldReader(FieldWriter.ToBytes(static writer => s_behind.Write(writer)));
 
         Assert.Equal(new LeaderAnswer(s_behind, CountsApplied: false), LeaderAnswer.Read(ref reader));
-    }
-
-    [Fact]
-    public void An_agent_takes_a_server_that_lags_a_little_only_in_its_second_round()
-    {
-        var search = new LeaderSearch();
-        var lagging = new LeaderContact(true, 900);
-        LeaderContact[] answers = [s_behind.AsLost(), lagging, s_behind.AsLost(), lagging];
-
-        Assert.Equal([false, false, false, true], answers.Select(answer => search.OnAnswer(answer, servers: 2)));
     }
 
     [Theory]
