@@ -5,11 +5,12 @@ import http.client
 import os
 import time
 
+from cluster import CURRENT_SECONDS
 from Lab.calls import FAILURES, ROOT
 from Lab.disks import hung_disk, slow_disk
 from Lab.links import broken_link
 from Lab.programs import dead
-from Lab.report import say, violation
+from Lab.report import say, spawn, violation
 from Lab.waits import demand_within, insist, until
 
 # More writes than a leader sends to a follower that acknowledges none.
@@ -29,13 +30,22 @@ def follower_with_hung_disk(cluster):
                 insist(leader.put, f"kv/filler/{number}", b"1")
             cluster.change(leader)
             changed = time.monotonic()
+            reading = spawn(demand_late_read, sick, changed)
             cluster.demand_current(cluster.agents, changed)
+            reading.join()
             cluster.demand_writes(cluster.agents, changed)
             demand_honest_stale_read(cluster, sick)
             cluster.demand_finding(cluster.clients[0], sick, "its disk holds it up")
         if cluster.term(leader) != term:
             violation("a sick follower has caused an election")
         cluster.rest()
+
+
+def demand_late_read(sick, changed):
+    """It begins just before the server stands aside, and must not wait there for its whole hold time."""
+    time.sleep(4)
+    sick.get("kv/version")
+    demand_within(CURRENT_SECONDS, f"a read that waited at {sick.name} is answered", changed, time.monotonic())
 
 
 def demand_honest_stale_read(cluster, sick):

@@ -65,6 +65,7 @@ public sealed class StandIns(ServerRuntime server, ServerRouter others, IRpcClie
         {
             StandInLog.Aside(log, (long)Own.Age.TotalSeconds);
             server.Watches.ReleaseAll();
+            server.Consensus.InterruptWaits();
         }
         else
         {

@@ -37,6 +37,7 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
 
     private ConsensusPosition _now = start;
     private volatile ServerSetUp? _setUp;
+    private int _interruptions;
 
     public ConsensusPosition Now => Volatile.Read(ref _now);
 
@@ -75,6 +76,16 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
     /// <summary>True while Consul is the authority.</summary>
     public bool IsCopy => Root.Move?.IsCopy ?? options.BeginsAsCopy;
 
+    /// <summary>Rises with each call of <see cref="InterruptWaits"/>.</summary>
+    public int Interruptions => Volatile.Read(ref _interruptions);
+
+    /// <summary>Ends the current waits for the state, as if their time had passed. Later ones have all of theirs.</summary>
+    public void InterruptWaits()
+    {
+        Interlocked.Increment(ref _interruptions);
+        Applied.Raise();
+    }
+
     /// <summary>Publishes a new position and returns the previous one. Called only by the Raft loop.</summary>
     public ConsensusPosition Publish(ConsensusPosition next) => Interlocked.Exchange(ref _now, next);
 
@@ -97,6 +108,7 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
     /// <exception cref="ServerStoppedException">The server has stopped.</exception>
     public async Task<bool> WaitForStateAsync<T>(Func<StateRoot, T, bool> isReached, T wanted, HoldTime hold, CancellationToken cancellation)
     {
+        int interruptions = Interruptions;
         while (!IsReached(isReached, wanted))
         {
             Task applied = Applied.Next;
@@ -104,7 +116,7 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
                 break;
             ThrowIfStopped();
             TimeSpan left = hold.Left;
-            if (left <= TimeSpan.Zero)
+            if (left <= TimeSpan.Zero || Interruptions != interruptions)
                 return false;
             try
             {

@@ -95,6 +95,7 @@ internal sealed class ServerReads
     {
         using TraceSpan? span = TraceSpan.Current?.Child("wait for read index");
         HoldTime hold = _consensus.Hold();
+        int interruptions = _consensus.Interruptions;
         long begun = Stopwatch.GetTimestamp();
         do
         {
@@ -119,7 +120,7 @@ internal sealed class ServerReads
                 // A read changes nothing, so it is always safe to retry.
             }
         }
-        while (await _leader.WaitForChangeAsync(hold, cancellation).ConfigureAwait(false));
+        while (_consensus.Interruptions == interruptions && await _leader.WaitForChangeAsync(hold, cancellation).ConfigureAwait(false));
         throw new NoLeaderException();
     }
 

@@ -22,7 +22,7 @@ public sealed class FederationSimulationTests
     [Slow]
     [Theory]
     [InlineData(WanSabotage.StalePrimary, "^(step back|wrong deletion)")]
-    [InlineData(WanSabotage.DeposedLeaderCopies, "^(step back|wrong deletion)", 51)]
+    [InlineData(WanSabotage.DeposedLeaderCopies, "^(step back|wrong deletion|applied twice)", 50)]
     [InlineData(WanSabotage.ChangeMissed, "^no convergence")]
     [InlineData(WanSabotage.DeletedForItsName, "^(step back|wrong deletion)", 46)]
     [InlineData(WanSabotage.LostWriteRepeated, "^applied twice")]
