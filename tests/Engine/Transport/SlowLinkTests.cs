@@ -128,7 +128,7 @@ public sealed class SlowLinkTests
         await using Way way = await Way.OpenAsync(holdsRequests: isRequest);
         byte[] request = isRequest ? s_long : [(byte)Wanted.LongAnswer];
         using var caller = new CancellationTokenSource();
-        Task cancelled = way.CallAsync(request, caller.Token);
+        Task cancelled = way.CallAsync(request, cancellation: caller.Token);
         await way.Link.PassAsync(Megabyte);
 
         await caller.CancelAsync();
@@ -256,7 +256,7 @@ public sealed class SlowLinkTests
             return way;
         }
 
-        public async Task<byte[]> CallAsync(byte[] request, CancellationToken cancellation = default, PartReceiver? receiver = null) =>
+        public async Task<byte[]> CallAsync(byte[] request, PartReceiver? receiver = null, CancellationToken cancellation = default) =>
             (await _client.CallAsync(To, ServerMethod.Http, request, receiver, s_timeout, cancellation)).ToArray();
 
         /// <summary>Lets a long answer move until a second before the timeout.</summary>
