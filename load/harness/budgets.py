@@ -30,8 +30,9 @@ from generators import dns_question
 from lab import HTTP_PORT, PATIENCE_SECONDS, Answer, Failure, Lab, Server, acl_config, choose_network, create_token, open_lab, run
 from speed import HEALTH
 
-# Threads meet differently in each sample, which adds up to a few percent. The least of three is seldom affected.
-REQUESTS, SAMPLES = 400, 3
+REQUESTS = 400
+# Single samples differ by a few percent, so the least of several counts.
+SAMPLES = 3
 # A thread gets counters of its own only after a thousand requests.
 WARM_UP = 1100
 KEYS, SERVICES = data.KEYS[:100], data.SERVICES[:2]
