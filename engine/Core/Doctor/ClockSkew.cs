@@ -9,9 +9,9 @@ public static class ClockSkew
     public const string Tag = "clock_skew";
 
     /// <summary>Returns the skew that one answer proves. The time that it took never counts.</summary>
-    /// <param name="asked">The own clock before the question.</param>
+    /// <param name="asked">This agent's clock before the question.</param>
     /// <param name="told">The clock of the server.</param>
-    /// <param name="answered">The own clock after the answer. It may have been set in between.</param>
+    /// <param name="answered">This agent's clock after the answer. It may have been set in between.</param>
     public static long MsOf(DateTimeOffset asked, DateTimeOffset told, DateTimeOffset answered)
     {
         long before = (long)(asked - told).TotalMilliseconds;

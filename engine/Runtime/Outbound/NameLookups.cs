@@ -16,10 +16,10 @@ public sealed class NameLookups
     /// <summary>A lookup that fails after this time has had no answer. The shortest timeout in resolv.conf is one second.</summary>
     private static readonly TimeSpan s_silence = TimeSpan.FromMilliseconds(900);
 
-    /// <summary>How long a dead name is reported if nobody asks for it again.</summary>
+    /// <summary>How long a dead name is reported after its last lookup.</summary>
     private static readonly TimeSpan s_reported = TimeSpan.FromMinutes(1);
 
-    /// <summary>A name that nobody asks for is forgotten after once to twice this time.</summary>
+    /// <summary>An unused name is forgotten after this time, or at most twice as long.</summary>
     private static readonly TimeSpan s_remembered = TimeSpan.FromMinutes(5);
 
     private readonly Lock _gate = new();

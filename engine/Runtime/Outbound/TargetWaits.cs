@@ -29,7 +29,7 @@ public sealed class TargetWaits(TimeProvider time)
 
     private static readonly TimeSpan s_silence = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a target counts as dead if nobody calls it again.</summary>
+    /// <summary>How long a target counts as dead after its last call.</summary>
     private static readonly TimeSpan s_remembered = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
@@ -44,7 +44,7 @@ public sealed class TargetWaits(TimeProvider time)
     /// <summary>The calls that wait now.</summary>
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>True until the next answer, or until nobody has called for a minute.</summary>
+    /// <summary>True until the next answer, or until a minute has passed without a call.</summary>
     public bool IsDead
     {
         get
@@ -72,7 +72,7 @@ public sealed class TargetWaits(TimeProvider time)
     {
         lock (_gate)
         {
-            // A target that nobody has asked was not silent.
+            // A target without calls was not silent.
             if (_silentSince is null || (_count == 0 && time.GetElapsedTime(_endedAt) >= s_silence))
                 _silentSince = time.GetTimestamp();
             _count++;
