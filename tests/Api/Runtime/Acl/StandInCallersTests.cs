@@ -1,0 +1,73 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Core.Acl;
+using Praetor.Runtime.Acl;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.Runtime.Acl;
+
+/// <summary>How a server that stands aside resolves tokens (gossip-raft 8.2).</summary>
+public sealed class StandInCallersTests
+{
+    private readonly ManualTime _time = new();
+    private readonly StandInCallers _callers;
+    private Task<TokenAnswer> _answer = Task.FromResult(new TokenAnswer(new ResolvedToken("other", null, [])));
+    private bool _isAside = true;
+
+    public StandInCallersTests() =>
+        _callers = new StandInCallers(new OwnState(), () => _isAside, _ => _answer, allowsByDefault: false, _time, NullLogger.Instance);
+
+    [Theory]
+    [InlineData(false, "own")]
+    [InlineData(true, "other")]
+    public async Task Another_server_decides_only_while_this_one_stands_aside(bool isAside, string expected)
+    {
+        _isAside = isAside;
+
+        Assert.Equal(expected, await AccessorAsync());
+    }
+
+    [Fact]
+    public async Task A_deleted_token_is_refused_after_a_second()
+    {
+        await AccessorAsync();
+        _answer = Task.FromResult(new TokenAnswer(null, "ACL not found"));
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await Assert.ThrowsAsync<UnknownTokenException>(AccessorAsync);
+    }
+
+    [Fact]
+    public async Task Its_own_state_counts_if_the_call_fails()
+    {
+        _answer = Task.FromException<TokenAnswer>(new IOException("no server answers"));
+
+        Assert.Equal("own", await AccessorAsync());
+    }
+
+    [Fact]
+    public async Task Its_own_state_counts_after_a_second_of_silence()
+    {
+        _answer = new TaskCompletionSource<TokenAnswer>().Task;
+
+        Task<string> accessor = AccessorAsync();
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal("own", await accessor);
+    }
+
+    [Fact]
+    public async Task A_server_without_access_control_grants_nothing()
+    {
+        _answer = Task.FromResult(new TokenAnswer(null, TokenAnswer.Disabled));
+
+        Assert.Equal(["own", "own"], [await AccessorAsync(), await AccessorAsync()]);
+    }
+
+    private async Task<string> AccessorAsync() => (await _callers.ResolveAsync("secret", default)).AccessorId;
+
+    private sealed class OwnState : ICallerResolver
+    {
+        public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
+            new(new Caller("own", new Authorizer([], allowsByDefault: false)));
+    }
+}
