@@ -5,8 +5,8 @@ import http.client
 import os
 import time
 
-from cluster import CURRENT_SECONDS
-from Lab.calls import FAILURES, ROOT
+from cluster import CURRENT_SECONDS, WRITE_SECONDS
+from Lab.calls import FAILURES, ROOT, exchange
 from Lab.disks import hung_disk, slow_disk
 from Lab.links import broken_link
 from Lab.programs import dead
@@ -15,6 +15,7 @@ from Lab.waits import demand_within, insist, until
 
 # More writes than a leader sends to a follower that acknowledges none.
 FILLING_WRITES = 20
+MANAGER = {"Policies": [{"Name": "global-management"}]}
 
 
 def follower_with_hung_disk(cluster):
@@ -25,6 +26,8 @@ def follower_with_hung_disk(cluster):
             until("another server leads", lambda sick=sick: cluster.leader() is not sick)
         leader = cluster.leader()
         term = cluster.term(leader)
+        old_token = insist(leader.put, "acl/token", MANAGER)
+        until("the token works", lambda sick=sick, token=old_token: statuses_at(sick, token) == {200})
         with hung_disk(sick.host):
             for number in range(FILLING_WRITES):
                 insist(leader.put, f"kv/filler/{number}", b"1")
@@ -35,6 +38,7 @@ def follower_with_hung_disk(cluster):
             reading.join()
             cluster.demand_writes(cluster.agents, changed)
             demand_honest_stale_read(cluster, sick)
+            demand_current_tokens(leader, sick, old_token)
             cluster.demand_finding(cluster.clients[0], sick, "its disk holds it up")
         if cluster.term(leader) != term:
             violation("a sick follower has caused an election")
@@ -60,6 +64,20 @@ def demand_honest_stale_read(cluster, sick):
         violation(f"a stale read at {sick.name} gives version {version} of {cluster.version}, with {dict(headers)}")
     if read("stale&max_stale=1s")[0] != cluster.version:
         violation(f"max_stale does not help at {sick.name}")
+
+
+def statuses_at(server, token):
+    """Of requests that a server answers itself, also while it stands aside."""
+    return {exchange(server.address, 8500, "GET", f"/v1/{path}", token=token["SecretID"])[0] for path in ("agent/self", "kv/version?stale")}
+
+
+def demand_current_tokens(leader, sick, old_token):
+    insist(leader.call, "DELETE", f"acl/token/{old_token['AccessorID']}")
+    new_token = insist(leader.put, "acl/token", MANAGER)
+    changed = time.monotonic()
+    until("the deleted token is refused", lambda: statuses_at(sick, old_token) == {403})
+    until("the new token works", lambda: statuses_at(sick, new_token) == {200})
+    demand_within(CURRENT_SECONDS, f"the tokens at {sick.name} are current", changed, time.monotonic())
 
 
 def leader_with_hung_disk(cluster):
@@ -153,6 +171,74 @@ def follower_without_large_packets(cluster):
     cluster.rest()
 
 
+def leader_that_cannot_be_called(cluster):
+    """No large entry gets into its log, so its own messages all pass. Only one follower has a reason to notice."""
+    sick = cluster.leader()
+    others = [server for server in cluster.servers if server is not sick]
+    with broken_link(sick.host, above_bytes=1200):
+        demand_large_writes(cluster.clients[:1])
+        term = cluster.term(others[0])
+        demand_large_writes(cluster.clients + others)
+        cluster.change(others[0])
+        cluster.demand_current(cluster.clients + others, time.monotonic())
+        cluster.demand_finding(sick, sick, "cannot call it")
+        if cluster.term(others[0]) != term:
+            violation("leadership circles")
+    cluster.rest()
+
+
+def follower_that_cannot_call(cluster):
+    """It gets all entries, and so stays current. Each follower in turn, so that the client agents have to leave theirs."""
+    leader = cluster.leader()
+    term = cluster.term(leader)
+    for sick in [server for server in cluster.servers if server is not leader]:
+        with broken_link(sick.host, peers=[leader.host], directions=["output"], above_bytes=1200):
+            writing = spawn(try_large_write, sick)
+            demand_large_writes(cluster.clients)
+            writing.join()
+            cluster.demand_finding(leader, sick, "cannot call it")
+        cluster.rest()
+    if cluster.term(leader) != term:
+        violation("a sick follower has caused an election")
+
+
+def followers_that_cannot_call_anyone(cluster):
+    """No other leader would do better."""
+    leader = cluster.leader()
+    term = cluster.term(leader)
+    followers = [server for server in cluster.servers if server is not leader]
+    with contextlib.ExitStack() as faults:
+        for server in cluster.servers:
+            faults.enter_context(broken_link(server.host, peers=[each.host for each in cluster.servers], above_bytes=1200))
+        for writing in [spawn(try_large_write, follower) for follower in followers]:
+            writing.join()
+        for follower in followers:
+            cluster.demand_finding(follower, follower, "cannot call it")
+        cluster.demand_writes(cluster.clients, time.monotonic())
+        if cluster.term(leader) != term:
+            violation("a fault of all links has caused an election")
+    cluster.rest()
+
+
+def try_large_write(agent):
+    try:
+        return agent.put(f"kv/large/{agent.name}", os.urandom(4000))
+    except FAILURES:
+        return False
+
+
+def demand_large_writes(agents):
+    def write(agent):
+        while not try_large_write(agent) and time.monotonic() - begun < 2 * WRITE_SECONDS:
+            time.sleep(0.1)
+
+    begun = time.monotonic()
+    for writing in [spawn(write, agent) for agent in agents]:
+        writing.join()
+    demand_within(WRITE_SECONDS, "the wait for large writes ends", begun, time.monotonic())
+
+
 CASES = {case.__name__: case for case in (
     follower_with_hung_disk, leader_with_hung_disk, killed_leader, leader_without_gossip, leader_without_large_packets,
-    follower_without_large_packets, slow_disks)}
+    follower_without_large_packets, leader_that_cannot_be_called, follower_that_cannot_call, followers_that_cannot_call_anyone,
+    slow_disks)}

@@ -30,7 +30,7 @@ public class FrozenEnumTests
         + " NotRestored=8 AwaitedAgent=9 RefusedRegistration=10 LeftHealthy=11 RepeatedId=12 OutdatedEnvoy=13"
         + " LacksAuthority=14 UnknownIssuer=15 RefusedFiles=16 MissedRotation=17 UnfinishedChange=18"
         + " KubernetesDuty=19 KubernetesService=20 StuckWatch=21 FailingDuty=22 MissingAuthorizer=23"
-        + " DeadHolding=24 PinnedRoot=25 ReplacedToken=26 SilentResolver=27 DeadRecursor=28 BlockedLog=29",
+        + " DeadHolding=24 PinnedRoot=25 ReplacedToken=26 SilentResolver=27 DeadRecursor=28 BlockedLog=29 CannotCallLeader=30",
         Values<Core.Doctor.SymptomKind>());
 
     [Fact]
@@ -71,7 +71,7 @@ public class FrozenEnumTests
         + " Authority=19 PeeringStreams=20 AutoEncrypt=24 AutoConfig=25 CopyKeys=27 ReportGateways=28 SyncTime=30 WanPacket=31"
         + " WanExchange=32 ProposeTraced=46 Views=47 Doctor=48 Backups=52 Leader=56"
         + " MoveReport=60 MoveServerReport=61 MoveControl=62 Identify=63 ConfirmKeyChange=64 ReportClock=65"
-        + " CatchUpCopy=66", Values<ServerMethod>());
+        + " CatchUpCopy=66 ProbeLink=67", Values<ServerMethod>());
 
     [Fact]
     public void Views_keep_their_values_on_the_wire()

@@ -9,12 +9,12 @@ namespace Praetor.Transport.Rpc;
 
 /// <summary>
 /// One lane to one server. Creates a connection on demand and replaces it after it has ended. Failed attempts on the message lane are
-/// followed by a pause; calls retry at once, because they are rare after a failure. <c>onLost</c> reports whether an open connection broke;
-/// false means that it was never established or was closed as idle. Thread-safe.
+/// followed by a pause; calls retry at once, because they are rare after a failure. <c>onLost</c> gets each connection that has ended,
+/// or was never established. Thread-safe.
 /// </summary>
 internal sealed class PeerLink(
     Dialer dialer, ServerAddress to, Lane lane, int number, RpcOptions options, TimeProvider time, ILogger log,
-    Action<ServerAddress, Lane, bool>? onLost)
+    Action<ServerAddress, Lane, ClientConnection>? onLost)
 {
     /// <summary>With more calls than this between two sweeps, a loop deserves a connection of its own.</summary>
     internal const int BusyCalls = 500;
@@ -100,6 +100,6 @@ internal sealed class PeerLink(
                 return;
         }
 
-        onLost?.Invoke(to, lane, connection is { WasOpened: true, WasIdle: false });
+        onLost?.Invoke(to, lane, connection);
     }
 }

@@ -45,6 +45,9 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     /// </summary>
     public Action<string>? Unreachable { get; set; }
 
+    /// <summary>The same for a connection for calls, unless it was closed as idle.</summary>
+    public Action<string>? CallsLost { get; set; }
+
     /// <summary>Connects to other datacenters only through mesh gateways. Call it before the first call.</summary>
     public void UseGateways(IGatewayRoutes routes) => _dialer.Gateways = routes;
 
@@ -142,16 +145,19 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
             return link;
         // The connection for overtaking messages is mostly idle. Its end tells nothing about the server.
         link = _links.GetOrAdd(new(to, lane, number),
-            new PeerLink(_dialer, to, lane, number, _options, _time, _log, number > 0 ? null : OnLost));
+            new PeerLink(_dialer, to, lane, number, _options, _time, _log, lane == Lane.Messages && number > 0 ? null : OnLost));
         if (_duties.Stopping.IsCancellationRequested)
             link.Close();
         return link;
     }
 
-    private void OnLost(ServerAddress to, Lane lane, bool isBroken)
+    private void OnLost(ServerAddress to, Lane lane, ClientConnection ended)
     {
+        if (lane == Lane.Calls && !ended.WasIdle)
+            CallsLost?.Invoke(to.Id);
         if (lane != Lane.Messages)
             return;
+        bool isBroken = ended is { WasOpened: true, WasIdle: false };
         // Both connections use the same network path. After a partition, TCP may delay the calls for minutes, so a new connection is
         // faster.
         for (int number = 0; isBroken && number < _maxCallLinks; number++)

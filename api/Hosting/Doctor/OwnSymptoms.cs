@@ -6,6 +6,7 @@ using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
+using Praetor.Core.Consensus;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
 using Praetor.Core.State;
@@ -44,13 +45,15 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
             .. DeadTargets.Own(context, name, rights)];
     }
 
-    public async Task<List<Symptom>> OfServerAsync(ServerRuntime server, TlsContext tls, Authorizer rights)
+    public async Task<List<Symptom>> OfServerAsync(ServerRuntime server, CallFault calls, TlsContext tls, Authorizer rights)
     {
         string name = context.Config.NodeName;
         List<Symptom> found =
             [.. OfGossip(name, rights), .. RegistrationTroubles.Own(context, name, rights), .. context.Kubernetes.Symptoms(name, rights)];
         found.AddRange(context.Watches?.Symptoms(name) ?? []);
         found.AddRange(DeadTargets.Own(context, name, rights));
+        if (calls != CallFault.None && server.Status.LeaderAddress is { Length: > 0 } leader)
+            found.Add(new(SymptomKind.CannotCallLeader, name, leader));
         foreach (Member member in _pools.Lan.Loop.Servers)
         {
             if (_pools.Verified!.FailureOf(member) is { } failure)

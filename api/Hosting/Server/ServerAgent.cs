@@ -41,6 +41,7 @@ internal sealed class ServerAgent : IDatacenter
     private readonly ServerRpcHandler _callee;
     private readonly ServerDuties _duties;
     private readonly LeadershipWatch _leadership;
+    private readonly CallCheck _callCheck;
     private readonly LeaderLoss _loss;
     private readonly ServerStandIns _standIns;
     private readonly ServerDeparture _departure;
@@ -74,9 +75,12 @@ internal sealed class ServerAgent : IDatacenter
         server.StateReleased += _changes.ForgetState;
         server.StateReleased += () => tokens.InState?.ForgetState();
         _leadership = new LeadershipWatch(context, server, directory, pools, _duties.Leader, _changes);
-        _loss = new LeaderLoss(server, context.Config.Raft.RpcHoldTimeout, context.Time);
+        _callCheck = new CallCheck(server, calls, context.Time, context.LogOf("agent.server"));
+        callee.Probes = _callCheck.Probes;
+        _loss = new LeaderLoss(server, context.Config.Raft.RpcHoldTimeout, context.Time) { Calls = _callCheck };
         callee.Serve(ServerMethod.Leader, _loss.AnswerAsync);
         _standIns = new ServerStandIns(context, server, pools, calls);
+        tokens.StandIns = _standIns;
         _departure = new ServerDeparture(context, server);
         _disks = new DiskTimes(callee.Syncs, context.Config.NodeId, directory, calls, context.Time) { Commits = callee.Commits };
         _meters = new HttpMeters(context.Meter, context.Config.NodeName, isServer: true);
@@ -128,7 +132,7 @@ internal sealed class ServerAgent : IDatacenter
         calls.Unreachable = server.OnPeerUnreachable;
         if (AgentCertificates.UnprovenServers(context.Config) is { } warning)
             HostLog.ConfigWarning(context.Log, warning);
-        var tokens = new ServerTokens(context, () => server.Root);
+        var tokens = new ServerTokens(context, server);
         var callee = new ServerRpcHandler(server, tokens.InState, tokens.Callers, context.Meter) { Syncs = syncs, Commits = commits, AskPrimary = context.Config.IsPrimary ? null : tokens.AskPrimaryAsync };
         if (context.Config.Enrollment is { AllowsAutoEncrypt: true } or { AllowsAutoConfig: true })
             certificates.Rpc.AgentAuthority = () => server.Authority;
@@ -139,6 +143,7 @@ internal sealed class ServerAgent : IDatacenter
         callee.Serve(ServerMethod.Identify, (_, _) => new(pools.Verified.Identify()));
         KeyChangeCalls.SetUp(context, pools, certificates.Rpc, calls, callee);
         var agent = new ServerAgent(context, server, tokens, directory, calls, callee, pools);
+        calls.CallsLost = agent._callCheck.OnCallsLost;
         new ServerEnrollment(context, certificates.Rpc, agent, new AgentSigning(server, agent._duties.Authority.Issuer, context.Time)).Serve(callee);
         agent._bind = () =>
         {
@@ -176,6 +181,7 @@ internal sealed class ServerAgent : IDatacenter
         _context.Duties.Loop("changes", _changes.RunAsync);
         _context.Duties.Loop("disk times", _disks.RunAsync);
         _context.Duties.Loop("stand-ins", _standIns.RunAsync);
+        _context.Duties.Loop("calls to the leader", _callCheck.RunAsync);
         _federation.Start();
         if (_callee.Views is null)
             StartReads();
@@ -243,7 +249,7 @@ internal sealed class ServerAgent : IDatacenter
         var reporter = new ServerReporter(_server, _tokens.Callers, _callee.Syncs, () => _duties.Backups.Status, own, _context.Time)
         {
             Symptoms = rights => new OwnSymptoms(_context, this) { HasCopiedTokens = _federation.HasCopiedTokens }
-                .OfServerAsync(_server, tls, rights),
+                .OfServerAsync(_server, _callCheck.Fault, tls, rights),
         };
         _callee.Serve(ServerMethod.Doctor, reporter.AnswerAsync);
         return reporter;

@@ -3,6 +3,7 @@ using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
+using Praetor.Runtime.Acl;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
@@ -42,6 +43,15 @@ internal sealed class ServerStandIns
     public Task RunAsync(CancellationToken cancellation) => _duty.RunAsync(cancellation);
 
     public void OnMember(MemberChange change) => _others.OnMember(change);
+
+    /// <summary>Asks another server for a token.</summary>
+    /// <exception cref="IOException">None answers.</exception>
+    public async Task<TokenAnswer> AskForTokenAsync(string secret)
+    {
+        ReadOnlyMemory<byte> answer = await _others.AskAsync(ServerMethod.ResolveToken, new TokenQuestion(secret).Encode(), isRead: true,
+            wait: TimeSpan.Zero, _context.CallTimeout, CancellationToken.None).ConfigureAwait(false);
+        return TokenAnswer.Decode(answer.Span);
+    }
 
     private ValueTask<ReadOnlyMemory<byte>> AskAsync(ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, CancellationToken ended) =>
         _others.AskAsync(ServerMethod.Http, request, isRead, wait, _context.CallTimeout, ended);

@@ -1,9 +1,9 @@
 using Praetor.Api.Config;
 using Praetor.Core.Ports;
-using Praetor.Core.State;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Hosting.Server;
 
@@ -20,21 +20,27 @@ internal sealed class ServerTokens
     private readonly TokenBucket _asked;
     private readonly RemoteCallers? _ofPrimary;
 
-    public ServerTokens(AgentContext context, Func<StateRoot> root)
+    public ServerTokens(AgentContext context, ServerRuntime server)
     {
         _context = context;
         _asked = new TokenBucket(AskedPerSecond, AskedPerSecond, context.Time);
         (AgentConfig config, AclSettings acl) = (context.Config, context.Config.Acl);
         if (!acl.Enabled)
             return;
-        InState = new StateCallers(root, config.Datacenter, acl.DefaultPolicy == "allow", context.Time);
+        bool allowsByDefault = acl.DefaultPolicy == "allow";
+        InState = new StateCallers(() => server.Root, config.Datacenter, allowsByDefault, context.Time);
         _ofPrimary = config.IsPrimary ? null : RemoteTokens.Of(context, AskPrimaryAsync);
-        Callers = _ofPrimary is null ? InState : new SecondaryCallers(InState, _ofPrimary);
+        ICallerResolver own = _ofPrimary is null ? InState : new SecondaryCallers(InState, _ofPrimary);
+        Callers = new StandInCallers(own, () => server.Freshness.IsAside, secret => StandIns!.AskForTokenAsync(secret), allowsByDefault,
+            context.Time, context.LogOf("agent.acl"));
         DnsCallers = _ofPrimary is null ? InState : new SecondaryCallers(InState, _ofPrimary.Within(s_dnsPatience));
     }
 
     /// <summary>The other datacenters. Set it before the server answers requests.</summary>
     public Federation? Federation { get; set; }
+
+    /// <summary>The other servers of this datacenter. Set it before the server can stand aside.</summary>
+    public ServerStandIns? StandIns { get; set; }
 
     /// <summary>The tokens in the state; null while access control is off.</summary>
     public StateCallers? InState { get; }
@@ -42,7 +48,7 @@ internal sealed class ServerTokens
     /// <summary>Resolves all tokens; null while access control is off.</summary>
     public ICallerResolver? Callers { get; }
 
-    /// <summary>The same, but it gives a silent primary up before a resolver does.</summary>
+    /// <summary>For DNS from this server's state. It gives a silent primary up before a resolver does.</summary>
     public ICallerResolver? DnsCallers { get; }
 
     /// <summary>Makes this server ask the primary again for the tokens that it has cached.</summary>

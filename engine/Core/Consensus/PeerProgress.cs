@@ -88,6 +88,9 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     /// <summary>Since when its answers say that it is leaving; otherwise null.</summary>
     public long? LeavingSinceMs { get; set; }
 
+    /// <summary>True if its last answer says that a majority cannot call this leader.</summary>
+    public bool BlamesLeader { get; set; }
+
     /// <summary>True while a probe waits for its answer. The next heartbeat clears it, because the probe may be lost.</summary>
     public bool IsProbing { get; set; }
 

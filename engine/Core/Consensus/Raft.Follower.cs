@@ -132,6 +132,7 @@ public sealed partial class Raft
             IsGranted = true,
             Index = Math.Min(_durableIndex, _acknowledgeThrough),
             Round = _acknowledgeRound,
+            BlamesLeader = _blamedTerm == Term,
             PromiseMs = _options.LeaseMs,
         }, effects);
     }

@@ -213,6 +213,7 @@ public sealed partial class Raft
             peer.CameBack(_nowMs);
         peer.Heard(message.Round, message.PromiseMs, _nowMs);
         peer.LeavingSinceMs = message.IsLeaving ? peer.LeavingSinceMs ?? _nowMs : null;
+        peer.BlamesLeader = message.BlamesLeader;
         if (message.IsGranted)
         {
             peer.Matched(message.Index, _log.LastIndex, _round);

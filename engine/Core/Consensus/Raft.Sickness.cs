@@ -12,14 +12,20 @@ public sealed partial class Raft
     private long? _gaveWayMs;
     private long _campaignsLastUntilMs;
 
+    /// <summary>The term whose leader this follower asks to give way; 0 for none.</summary>
+    private long _blamedTerm;
+
     /// <summary>How long its last writes to the log took.</summary>
     public WriteTimes WriteTimes { get; } = new();
 
     /// <summary>When the oldest write was requested that is not durable yet; null without one.</summary>
     public long? WritingSinceMs => _openWrites.TryPeek(out OpenWrite open) ? open.StartedMs : null;
 
+    /// <summary>True for a while after it could not do the work of a leader.</summary>
+    public bool CampaignsLast => _nowMs < _campaignsLastUntilMs;
+
     /// <summary>The time by which it lets the others campaign first. Their timeouts have all run out before its own.</summary>
-    private long ReluctanceMs => _nowMs < _campaignsLastUntilMs ? 2 * _options.ElectionTimeoutMs : 0;
+    private long ReluctanceMs => CampaignsLast ? 2 * _options.ElectionTimeoutMs : 0;
 
     private bool IsDiskSilentFor(int ms) => _nowMs - WritingSinceMs >= ms;
 
@@ -49,8 +55,10 @@ public sealed partial class Raft
             effects.SteppedDown = "the disk does not answer, handing leadership over";
         }
 
-        if (CommitIndex < _log.LastIndex && ReachesNoMajority())
+        if (CommitIndex < _log.LastIndex && ReachesNoMajority() && OthersCanElect())
             GiveWay("the followers answer, but entries do not reach them", effects);
+        if (IsBlamed() && OthersCanElect())
+            GiveWay("the followers answer, but most cannot call it", effects);
     }
 
     /// <summary>
@@ -65,17 +73,26 @@ public sealed partial class Raft
         return quick.Count >= Servers.Majority ? quick.MaxBy(static peer => peer.Match) : null;
     }
 
-    /// <summary>True if this server's entries get to no majority, and the other voters could elect a leader without it.</summary>
+    /// <summary>True if this server's entries get to no majority.</summary>
     private bool ReachesNoMajority()
     {
-        int others = 0;
         int unreached = 0;
         foreach (PeerProgress peer in _peers)
-        {
-            others += IsEligible(peer) ? 1 : 0;
             unreached += peer.IsVoter && peer.IsUnreachedAt(_nowMs) ? 1 : 0;
+        return Servers.VoterCount - unreached < Servers.Majority;
+    }
+
+    /// <summary>A follower that has fallen silent cannot take its blame back, so that no longer counts.</summary>
+    private bool IsBlamed()
+    {
+        foreach (PeerProgress peer in _peers)
+        {
+            if (peer.BlamesLeader && _nowMs - peer.LastContactMs < _options.ElectionTimeoutMs)
+                return true;
         }
 
-        return others >= Servers.Majority && Servers.VoterCount - unreached < Servers.Majority;
+        return false;
     }
+
+    private bool OthersCanElect() => _peers.FindAll(IsEligible).Count >= Servers.Majority;
 }

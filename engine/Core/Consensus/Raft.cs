@@ -215,6 +215,9 @@ public sealed partial class Raft
             case RaftEventKind.GiveWay:
                 GiveWay(happened.Reason!, effects);
                 break;
+            case RaftEventKind.BlameLeader:
+                _blamedTerm = happened.Term;
+                break;
             case RaftEventKind.Bootstrap:
                 OnBootstrap(happened.Servers!, effects);
                 break;

@@ -43,6 +43,9 @@ public enum RaftEventKind : byte
 
     /// <summary>This leader cannot do its work, for a reason that only the shell sees.</summary>
     GiveWay,
+
+    /// <summary>This follower has found out whether a majority cannot call its leader.</summary>
+    BlameLeader,
 }
 
 /// <summary>One event. Times are milliseconds of a monotonic clock that the shell owns.</summary>
@@ -57,7 +60,7 @@ public readonly record struct RaftEvent(RaftEventKind Kind, long NowMs)
     /// <summary>Snapshots: last index. Writes: number of the write. ConfirmRead: token of the read.</summary>
     public long Number { get; init; }
 
-    /// <summary>SnapshotReceived: term of the last index.</summary>
+    /// <summary>SnapshotReceived: term of the last index. BlameLeader: term of that leader.</summary>
     public long Term { get; init; }
 
     /// <summary>SnapshotPersisted: true to keep older entries only for followers that are there and need them.</summary>
@@ -122,6 +125,9 @@ public readonly record struct RaftEvent(RaftEventKind Kind, long NowMs)
 
     /// <summary>Makes a leader step down and campaign last.</summary>
     public static RaftEvent GiveWay(long nowMs, string reason) => new(RaftEventKind.GiveWay, nowMs) { Reason = reason };
+
+    /// <summary>Asks the leader of a term to give way, with each answer from now on. Term 0 ends that.</summary>
+    public static RaftEvent BlameLeader(long nowMs, long term) => new(RaftEventKind.BlameLeader, nowMs) { Term = term };
 
     /// <summary>Provides the first configuration, the same on all its servers.</summary>
     public static RaftEvent Bootstrap(long nowMs, ClusterConfiguration servers) => new(RaftEventKind.Bootstrap, nowMs) { Servers = servers };

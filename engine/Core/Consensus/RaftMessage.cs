@@ -80,6 +80,9 @@ public readonly record struct RaftMessage(RaftMessageKind Kind, string From, str
     /// <summary>AppendReply: true if the sender is about to stop, and asks to give up its vote.</summary>
     public bool IsLeaving { get; init; }
 
+    /// <summary>AppendReply: true if the sender has found that a majority cannot call the leader (<see cref="CallRule"/>).</summary>
+    public bool BlamesLeader { get; init; }
+
     /// <summary>Append: what the leader knows of the receiver's disk.</summary>
     public DiskVerdict Verdict { get; init; }
 

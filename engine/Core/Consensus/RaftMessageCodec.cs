@@ -25,6 +25,9 @@ public static class RaftMessageCodec
     private const int FaultsShift = 2;
     private const int VerdictShift = 5;
 
+    /// <summary>An answer to an append has no verdict, and uses the first bit of that. Older releases ignore it there.</summary>
+    private const int BlamesLeader = 1 << VerdictShift;
+
     /// <summary>
     /// The vote of a recovering server. A candidate of an older release would count it in full, so it sees a refusal. Such a pre-vote has
     /// the candidate's current term on the wire, because a refusal with the next term would end its campaign.
@@ -37,10 +40,11 @@ public static class RaftMessageCodec
         var writer = new FieldWriter(output);
         bool isWeakVote = message.Kind != RaftMessageKind.AppendReply && (message.Faults & ServerFaults.Recovering) != 0;
         int granted = !message.IsGranted ? 0 : isWeakVote ? GrantedIfAll : Granted;
-        int disk = ((int)message.Faults << FaultsShift) | ((int)message.Verdict << VerdictShift);
+        int verdictOrBlame = message.BlamesLeader ? BlamesLeader : (int)message.Verdict << VerdictShift;
+        int health = ((int)message.Faults << FaultsShift) | verdictOrBlame;
         // A number below 128 is one byte, as the version and the kinds are.
         writer.UInts(Version, (ulong)message.Kind);
-        writer.Byte((byte)(granted | (message.IsTransfer || message.IsLeaving ? TransferOrLeaving : 0) | disk));
+        writer.Byte((byte)(granted | (message.IsTransfer || message.IsLeaving ? TransferOrLeaving : 0) | health));
         long commitOrPromise = message.Kind == RaftMessageKind.AppendReply ? message.PromiseMs : message.CommitIndex;
         writer.UInts((ulong)(message.Term - TermOffset(message.Kind, granted)), (ulong)message.Index, (ulong)message.LogTerm,
             (ulong)commitOrPromise, (ulong)message.Round, (ulong)entries.Length);
@@ -77,7 +81,8 @@ public static class RaftMessageCodec
             Round = Number(ref reader),
             IsGranted = (flags & (Granted | GrantedIfAll)) != 0,
             Faults = (ServerFaults)((flags >> FaultsShift) & 7),
-            Verdict = (DiskVerdict)((flags >> VerdictShift) & 3),
+            Verdict = kind == RaftMessageKind.AppendReply ? default : (DiskVerdict)((flags >> VerdictShift) & 3),
+            BlamesLeader = kind == RaftMessageKind.AppendReply && (flags & BlamesLeader) != 0,
             IsTransfer = kind != RaftMessageKind.AppendReply && (flags & TransferOrLeaving) != 0,
             IsLeaving = kind == RaftMessageKind.AppendReply && (flags & TransferOrLeaving) != 0,
         };

@@ -92,6 +92,9 @@ public enum SymptomKind : byte
 
     /// <summary>A destination of the node's log takes no lines. The detail says which.</summary>
     BlockedLog = 29,
+
+    /// <summary>The server hears its leader, but cannot call it. The detail is the leader's address.</summary>
+    CannotCallLeader = 30,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

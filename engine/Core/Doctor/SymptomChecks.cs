@@ -135,6 +135,11 @@ internal static class SymptomChecks
                 found.Warn(Topics.Settings, node, $"A destination of the log is blocked, and may lose lines: {symptom.Detail}.",
                     "Repair the program that reads it, or the disk of log_file. `praetor monitor` still shows the log.");
                 break;
+            case SymptomKind.CannotCallLeader:
+                found.Warn(Topics.Quorum, node,
+                    $"A server hears the leader at {symptom.Detail}, but cannot call it: new connections or large packets fail.",
+                    $"Check the MTU and the firewalls between them, and their certificates ({SickServers.Runbook}).");
+                break;
             case SymptomKind.KubernetesDuty:
                 found.Warn(Topics.Kubernetes, node, $"{symptom.Detail.TrimEnd('.')}.",
                     "Correct what is named; it tries again by itself. If a right is missing, Reference/kubernetes.md lists those that its "

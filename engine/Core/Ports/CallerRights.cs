@@ -55,6 +55,7 @@ public static class CallerRights
 
         ServerMethod.Backups or ServerMethod.MoveServerReport or ServerMethod.CatchUpCopy =>
             form == MethodForm.Call && role == CallerRole.Server,
+        ServerMethod.ProbeLink => form == MethodForm.Stream && role == CallerRole.Server,
 
         // Only servers may use Raft, write commands to its log, and change the configuration.
         ServerMethod.Raft => form == MethodForm.Message && role == CallerRole.Server,

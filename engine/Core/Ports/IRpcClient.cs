@@ -125,6 +125,9 @@ public enum ServerMethod : byte
 
     /// <summary>Sends the name of a table to the leader of a secondary, which answers when it has compared it with the primary's.</summary>
     CatchUpCopy = 66,
+
+    /// <summary>A stream with padding in both directions. Its header may name a further server, which the receiver probes.</summary>
+    ProbeLink = 67,
 }
 
 /// <summary>Address of another server.</summary>

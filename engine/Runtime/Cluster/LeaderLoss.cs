@@ -1,5 +1,6 @@
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
+using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
@@ -10,7 +11,7 @@ namespace Praetor.Runtime.Cluster;
 
 /// <summary>
 /// What a server does when it has lost its leader: it tells the agents that use it, gives them their requests back, and ends its blocking
-/// queries (gossip-raft 8). For its agents, a server that stands aside has lost its leader, too. Thread-safe.
+/// queries (gossip-raft 8). For its agents, a server has also lost it while it stands aside, or cannot call it. Thread-safe.
 /// </summary>
 /// <param name="server">The server.</param>
 /// <param name="holdTime">How long blocking queries go on waiting without a leader.</param>
@@ -27,7 +28,12 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
     /// <summary>While this number stays the same, no write of this server has got a result.</summary>
     public long WriteMark => server.Writes.Mark;
 
-    private LeaderContact Contact => server.Freshness.IsAside ? server.Freshness.Contact.AsLost() : server.Freshness.Contact;
+    /// <summary>Tells whether this server can call its leader. Optional.</summary>
+    public CallCheck? Calls { get; init; }
+
+    private bool SendsAgentsAway => server.Freshness.IsAside || Calls?.Fault == CallFault.Follower;
+
+    private LeaderContact Contact => SendsAgentsAway ? server.Freshness.Contact.AsLost() : server.Freshness.Contact;
 
     /// <summary>The error for a request that found no leader and has changed nothing. Its sender repeats it at another server.</summary>
     public static ServerErrorException Refusal() => new((byte)ServerError.NotLeader, new NoLeaderException().Message);

@@ -48,6 +48,9 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>Sends large values to datacenters that copy keys; null until it is ready.</summary>
     public StreamedAnswer? KeyStream { get; set; }
 
+    /// <summary>Answers the probes of other servers; null until it is ready.</summary>
+    public LinkProbes? Probes { get; set; }
+
     /// <summary>Feeds the views of client agents; null until it is ready.</summary>
     public ViewPublisher? Views { get; set; }
 
@@ -96,6 +99,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     public Task TakeStreamAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream reply, CancellationToken cancellation) =>
         method switch
         {
+            ServerMethod.ProbeLink when Probes is { } probes => probes.AnswerAsync(header, body, reply, cancellation),
             not (ServerMethod.HttpStream or ServerMethod.CopyKeys) =>
                 server.TakeStreamAsync(from, method, header, body, reply, cancellation),
             _ when server.IsLoading => throw Loading(),

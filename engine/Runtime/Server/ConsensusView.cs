@@ -12,8 +12,14 @@ internal sealed record ConsensusPosition(RaftRole Role, long Term, string? Leade
 {
     public bool IsRecovering { get; private init; }
 
-    public static ConsensusPosition Of(Raft raft) =>
-        new(raft.Role, raft.Term, raft.LeaderId, raft.Servers, raft.TermStartIndex) { IsRecovering = raft.IsRecovering };
+    /// <summary><see cref="Raft.CampaignsLast"/> at the time of this change.</summary>
+    public bool CampaignsLast { get; private init; }
+
+    public static ConsensusPosition Of(Raft raft) => new(raft.Role, raft.Term, raft.LeaderId, raft.Servers, raft.TermStartIndex)
+    {
+        IsRecovering = raft.IsRecovering,
+        CampaignsLast = raft.CampaignsLast,
+    };
 }
 
 /// <summary>The remaining hold time of a request.</summary>

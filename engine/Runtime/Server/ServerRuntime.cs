@@ -292,6 +292,9 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     /// <summary>Steps down and campaigns last, if this server leads. The reason goes to the log.</summary>
     public void GiveWay(string reason) => _raftLoop.Post(RaftEvent.GiveWay(_raftLoop.NowMs, reason));
 
+    /// <inheritdoc cref="RaftEvent.BlameLeader"/>
+    internal void BlameLeader(long term) => _raftLoop.Post(RaftEvent.BlameLeader(_raftLoop.NowMs, term));
+
     /// <summary>Gives an empty server its first configuration; all its servers must get the same one. Returns null on success, otherwise the reason.</summary>
     public Task<string?> BootstrapAsync(ClusterConfiguration servers) => _raftLoop.RequestAsync(RaftEvent.Bootstrap(_raftLoop.NowMs, servers));
 

@@ -47,6 +47,14 @@ public class RaftMessageCodecTests
     }
 
     [Fact]
+    public void An_answer_blames_the_leader()
+    {
+        var answer = new RaftMessage(RaftMessageKind.AppendReply, "a", "b", 7) { BlamesLeader = true };
+
+        Assert.Equal(answer, RaftMessageCodec.Decode(s_sender, "b", Encode(answer), new ReceivedEntries()) with { Entries = default });
+    }
+
+    [Fact]
     public void Another_version_is_refused_and_named()
     {
         byte[] bytes = Encode(s_full);

@@ -118,6 +118,32 @@ public partial class RaftTests
         Assert.Equal(expected, raft.Role);
     }
 
+    [Theory]
+    [InlineData(false, RaftRole.Follower)]
+    [InlineData(true, RaftRole.Leader)]
+    public void A_blamed_leader_gives_way_if_the_others_can_elect_a_successor(bool isOneLeaving, RaftRole expected)
+    {
+        Raft raft = Elected(s_three);
+        Persist(raft);
+
+        Lead(raft, 200, (id, _) => Reply(raft, id, 1) with { BlamesLeader = id == "s2", IsLeaving = isOneLeaving && id == "s3" });
+
+        Assert.Equal(expected, raft.Role);
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(1, false)]
+    public void A_follower_blames_only_the_leader_that_it_has_probed(long probedTerm, bool blames)
+    {
+        Raft raft = Start(s_three, new HardState(2, null), 1);
+        Step(raft, RaftEvent.BlameLeader(1000, probedTerm));
+
+        RaftEffects effects = Step(raft, RaftEvent.Received(1000, Append(2, 1, 1, 1)));
+
+        Assert.Equal(blames, Assert.Single(effects.Messages).BlamesLeader);
+    }
+
     [Fact]
     public void A_leader_that_gives_way_campaigns_after_the_timeouts_of_all_others()
     {

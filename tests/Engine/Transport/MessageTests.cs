@@ -155,6 +155,19 @@ public class MessageTests
     }
 
     [Fact]
+    public async Task A_broken_connection_for_calls_is_reported_although_no_call_waits()
+    {
+        await using RpcPair pair = await RpcPair.StartAsync(new RpcPairOptions { Time = new ManualTime() });
+        var lost = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        pair.Client.CallsLost = id => lost.TrySetResult(id);
+        await pair.Client.CallAsync(pair.To, ServerMethod.Propose, default, TimeSpan.FromSeconds(30), default);
+
+        await pair.Server.DisposeAsync();
+
+        Assert.Equal(pair.To.Id, await lost.Task);
+    }
+
+    [Fact]
     public async Task When_the_message_connection_breaks_the_call_connection_is_closed_too()
     {
         var started = new SemaphoreSlim(0);

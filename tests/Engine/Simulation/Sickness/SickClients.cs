@@ -14,10 +14,21 @@ internal sealed class WatchingAgent(SickWorld world)
     /// <summary>Called when it leaves a living server.</summary>
     public required Action<SickServer> Left { get; init; }
 
+    public bool Shuffles { get; init; }
+
     public void Start()
     {
         world.Repeat(Search);
-        world.Repeat(Shuffle);
+        if (Shuffles)
+            world.Repeat(Shuffle);
+    }
+
+    /// <summary>As the router does after a failed call, puts that server last.</summary>
+    public void Failed(SickServer server)
+    {
+        if (_order.Remove(server))
+            _order.Add(server);
+        _search = new LeaderSearch();
     }
 
     private long Search()
@@ -51,12 +62,13 @@ internal sealed class WatchingAgent(SickWorld world)
     }
 }
 
-/// <summary>A program that writes one value after the other at the leader, and tries again after each error.</summary>
+/// <summary>A program that writes one value after the other, and tries again after each error.</summary>
 internal sealed class PatientWriter(SickWorld world)
 {
     private const int RetryMs = 25;
 
     private (SickServer At, long Index, long Term)? _proposed;
+    private HungCall? _hung;
     private int _bytes = 100;
 
     /// <summary>When its current write began.</summary>
@@ -64,6 +76,9 @@ internal sealed class PatientWriter(SickWorld world)
 
     /// <summary>One of the writers sends values of any allowed length.</summary>
     public bool SendsLargeValues { get; init; }
+
+    /// <summary>Its client agent; null on the leader's host.</summary>
+    public WatchingAgent? Agent { get; init; }
 
     public long Step()
     {
@@ -77,7 +92,7 @@ internal sealed class PatientWriter(SickWorld world)
         }
 
         bool isUnderWay = _proposed is { At.Leads: true } waiting && waiting.At.Core.Term == waiting.Term;
-        if (!isUnderWay && world.Leader is { IsReadyLeader: true } leader)
+        if (!isUnderWay && ReachLeader() is { IsReadyLeader: true } leader)
         {
             long before = leader.Core.LastIndex;
             leader.Step(RaftEvent.Propose(world.NowMs, new[] { _bytes }));
@@ -86,4 +101,30 @@ internal sealed class PatientWriter(SickWorld world)
 
         return RetryMs;
     }
+
+    /// <summary>Returns the leader if the write gets there now. A call that hangs ends with its connection, or with that leader.</summary>
+    private SickServer? ReachLeader()
+    {
+        if (Agent is null)
+            return world.Leader;
+        if (_hung is { } hung && world.NowMs < hung.BreaksMs && (hung.Caller is null || hung.Caller.Core.LeaderId == hung.Called.Id))
+            return null;
+        _hung = null;
+        SickServer server = Agent.Server;
+        if (!Call(caller: null, server, Agent.Failed) || server.IsAside || server.Core.LeaderId is not { } id)
+            return null;
+        SickServer leader = world.Find(id);
+        return leader == server || Call(server, leader, server.Calls.Doubt) ? leader : null;
+    }
+
+    private bool Call(SickServer? caller, SickServer called, Action<SickServer> broken)
+    {
+        if (world.Network.Carries(caller, called, _bytes))
+            return true;
+        _hung = new HungCall(caller, called, world.NowMs + SickNetwork.BreaksAfterMs);
+        world.After(SickNetwork.BreaksAfterMs, () => broken(called));
+        return false;
+    }
+
+    private sealed record HungCall(SickServer? Caller, SickServer Called, long BreaksMs);
 }

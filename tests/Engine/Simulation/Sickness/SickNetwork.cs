@@ -9,7 +9,7 @@ namespace Praetor.Tests.Simulation.Sickness;
 internal sealed class SickNetwork(SickWorld world)
 {
     /// <summary>The transport's limit for bytes without an acknowledgement.</summary>
-    private const int BreaksAfterMs = 5000;
+    public const int BreaksAfterMs = 5000;
 
     private const int LongestShortMessage = 1400;
 
@@ -18,9 +18,9 @@ internal sealed class SickNetwork(SickWorld world)
     /// <summary>The time until all that was sent so far has arrived. A message keeps the speed that it had when it was sent.</summary>
     public long BusyMs => _connections.Values.Select(connection => connection.FreeAtMs - world.NowMs).Append(0).Max();
 
-    /// <summary>True if a short call and its answer get through.</summary>
-    public bool Connects(SickServer one, SickServer other) =>
-        other.IsUp && !Has(Ailment.StuckLink, one, other) && !Has(Ailment.StuckLink, other, one);
+    /// <summary>True if a call and its answer get through. The caller is null for a client agent.</summary>
+    public bool Carries(SickServer? caller, SickServer called, int requestBytes = 0, int answerBytes = 0) => called.IsUp
+        && !Has(Ailment.NoCalls, caller, called) && !Blocks(caller, called, requestBytes) && !Blocks(called, caller, answerBytes);
 
     public void Send(SickServer from, RaftMessage message)
     {
@@ -32,7 +32,7 @@ internal sealed class SickNetwork(SickWorld world)
         bool isLost = Has(Ailment.OnlySomeKinds, from, to) && (world.Sickness.LostKinds & (1 << (int)message.Kind)) != 0;
         if (connection.IsBlocked || isLost)
             return;
-        if (Has(Ailment.StuckLink, from, to) || (bytes > LongestShortMessage && Has(Ailment.OnlyShortMessages, from, to)))
+        if (Blocks(from, to, bytes))
         {
             Block(connection, isAhead ? null : from, to);
             return;
@@ -55,8 +55,11 @@ internal sealed class SickNetwork(SickWorld world)
         });
     }
 
-    private bool Has(Ailment ailment, SickServer from, SickServer to) =>
-        (from.Ailment == ailment && world.Sickness.AffectsOutput) || (to.Ailment == ailment && world.Sickness.AffectsInput);
+    private bool Blocks(SickServer? from, SickServer? to, long bytes) =>
+        Has(Ailment.StuckLink, from, to) || (bytes > LongestShortMessage && Has(Ailment.OnlyShortMessages, from, to));
+
+    private bool Has(Ailment ailment, SickServer? from, SickServer? to) =>
+        (from?.Ailment == ailment && world.Sickness.AffectsOutput) || (to?.Ailment == ailment && world.Sickness.AffectsInput);
 
     private sealed class Connection
     {

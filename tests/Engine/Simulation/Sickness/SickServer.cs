@@ -32,6 +32,7 @@ internal sealed class SickServer
         _world = world;
         Id = id;
         _pace = 0.95 + (world.Random.NextDouble() / 10);
+        Calls = new SickCalls(world, this);
         _age = new CopyAge(world.NowMs);
         var start = new RaftStart(id, servers, [], new HardState(1, null), new LogMetadata(), SnapshotIndex: 0);
         Core = new Raft(start, s_options, new Random(world.Random.Next()), world.NowMs);
@@ -40,6 +41,8 @@ internal sealed class SickServer
     public string Id { get; }
 
     public Raft Core { get; }
+
+    public SickCalls Calls { get; }
 
     public Ailment Ailment { get; private set; }
 
@@ -67,7 +70,7 @@ internal sealed class SickServer
     }
 
     /// <summary>What it answers agents and other servers.</summary>
-    public LeaderContact Reported => IsAside ? Contact.AsLost() : Contact;
+    public LeaderContact Reported => IsAside || Calls.SendsAgentsAway ? Contact.AsLost() : Contact;
 
     public void Start()
     {
@@ -111,7 +114,7 @@ internal sealed class SickServer
     private EntryShape[] EntriesOf(in RaftMessage message) =>
         message.Count == 0 ? [] : [.. _log.GetRange((int)message.Index, message.Count)];
 
-    private LeaderAnswer? Ask(SickServer other) => _world.Network.Connects(this, other) ? new LeaderAnswer(other.Reported) : null;
+    private LeaderAnswer? Ask(SickServer other) => _world.Network.Carries(this, other) ? new LeaderAnswer(other.Reported) : null;
 
     private bool IsTooLate(in RaftEvent happened) => _world.Missing == MissingRepair.FixedElectionDeadline
         && happened is { Kind: RaftEventKind.Message, Message.Kind: RaftMessageKind.VoteReply }
@@ -135,6 +138,8 @@ internal sealed class SickServer
         _world.Trace($"{Id} is {Core.Role} in term {Core.Term} {_effects.SteppedDown}");
         if (Core.Role == RaftRole.Candidate)
             _campaignedMs = _world.NowMs;
+        if (Core is { CampaignsLast: true, LeaderId: { } successor })
+            _world.After(1, () => Calls.Doubt(_world.Find(successor)));
         if (Leads && !_world.Leaders.TryAdd(Core.Term, this) && _world.Leaders[Core.Term] != this)
             throw new InvalidOperationException($"safety: two leaders in term {Core.Term}");
     }

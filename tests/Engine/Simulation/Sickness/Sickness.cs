@@ -18,6 +18,9 @@ internal enum Ailment
 
     /// <summary>Some kinds of Raft's messages are lost.</summary>
     OnlySomeKinds,
+
+    /// <summary>Raft's connections stay, and calls get none, as behind a firewall that refuses new ones.</summary>
+    NoCalls,
     NoGossip,
 }
 
@@ -49,12 +52,22 @@ public enum MissingRepair
 
     /// <summary>A leader does not learn that its entries get lost.</summary>
     LossUnnoticed,
+
+    /// <summary>A leader stays although its followers cannot call it.</summary>
+    StaysWithoutCalls,
+
+    /// <summary>A follower that cannot call its leader blames it, whatever the other voters find.</summary>
+    BlameWithoutWitnesses,
+
+    /// <summary>A follower that cannot call its leader keeps its agents.</summary>
+    KeepsAgentsWithoutCalls,
 }
 
 /// <summary>The sickness of one run. It strikes a minority of the servers, or all of them alike.</summary>
 internal sealed record Sickness(Ailment Ailment, int Servers)
 {
-    private static readonly Ailment[] s_shared = [Ailment.None, Ailment.SlowDisk, Ailment.SlowApply, Ailment.SlowLink, Ailment.NoGossip];
+    private static readonly Ailment[] s_shared =
+        [Ailment.None, Ailment.SlowDisk, Ailment.SlowApply, Ailment.SlowLink, Ailment.NoCalls, Ailment.NoGossip];
 
     /// <summary>The number of sick servers.</summary>
     public int Victims { get; private init; }
@@ -78,6 +91,9 @@ internal sealed record Sickness(Ailment Ailment, int Servers)
 
     /// <summary>One bit for each lost <see cref="RaftMessageKind"/>.</summary>
     public int LostKinds { get; private init; }
+
+    /// <summary>The writers use client agents. Otherwise they run on the leader's host.</summary>
+    public bool WritesAtAgents { get; private init; }
 
     public bool IsShared => Victims == Servers;
 
@@ -108,6 +124,7 @@ internal sealed record Sickness(Ailment Ailment, int Servers)
             AffectsInput = (directions & 1) != 0,
             AffectsOutput = (directions & 2) != 0,
             LostKinds = random.Next(1, 1 << 7),
+            WritesAtAgents = random.Next(3) > 0,
         };
     }
 }

@@ -78,9 +78,11 @@ internal sealed class SicknessScenario
             _world.Pass(500);
         for (int i = 0; i < 4; i++)
         {
-            _agents.Add(new WatchingAgent(_world) { Left = JudgeMove });
+            _agents.Add(new WatchingAgent(_world) { Left = JudgeMove, Shuffles = true });
             _agents[i].Start();
-            _writers.Add(new PatientWriter(_world) { SendsLargeValues = i == 0 });
+            WatchingAgent? ofWriter = Sickness.WritesAtAgents ? new WatchingAgent(_world) { Left = JudgeMove } : null;
+            ofWriter?.Start();
+            _writers.Add(new PatientWriter(_world) { SendsLargeValues = i == 0, Agent = ofWriter });
             _world.Repeat(_writers[i].Step);
         }
 

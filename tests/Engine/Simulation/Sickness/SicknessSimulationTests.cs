@@ -22,14 +22,17 @@ public sealed class SicknessSimulationTests
 
     [Slow]
     [Theory]
-    [InlineData(MissingRepair.AgeByHeartbeat, 2, "age")]
+    [InlineData(MissingRepair.AgeByHeartbeat, 5, "age")]
     [InlineData(MissingRepair.AsideAmongEquals, 60, "election|move")]
     [InlineData(MissingRepair.HandoverToAnyone, 114, "election")]
     [InlineData(MissingRepair.FixedElectionDeadline, 104, "election: no leader is elected")]
     [InlineData(MissingRepair.GossipTrusted, 4, "members: a healthy host")]
     [InlineData(MissingRepair.GivesWayAgain, 14, "election: leadership circles")]
-    [InlineData(MissingRepair.StaysWhileBehind, 2, "write")]
+    [InlineData(MissingRepair.StaysWhileBehind, 29, "write")]
     [InlineData(MissingRepair.LossUnnoticed, 6, "write|healing")]
+    [InlineData(MissingRepair.StaysWithoutCalls, 7, "write")]
+    [InlineData(MissingRepair.BlameWithoutWitnesses, 3, "election")]
+    [InlineData(MissingRepair.KeepsAgentsWithoutCalls, 88, "write")]
     public void Every_missing_repair_is_found(MissingRepair missing, int knownSeed, string demand)
     {
         SimulationException found = Assert.Throws<SimulationException>(() =>

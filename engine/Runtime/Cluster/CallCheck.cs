@@ -1,0 +1,106 @@
+using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
+using Praetor.Core.Consensus;
+using Praetor.Core.Ports;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Runtime.Cluster;
+
+/// <summary>
+/// Finds out why a follower that hears its leader cannot call it, as <see cref="CallRule"/> decides (gossip-raft 8.3). It begins only
+/// after a lost connection or after giving way, so a healthy cluster pays nothing, and slow answers cause no election. Thread-safe.
+/// </summary>
+/// <param name="server">The server.</param>
+/// <param name="calls">Sends the probes.</param>
+/// <param name="time">Clock.</param>
+/// <param name="log">Log.</param>
+public sealed class CallCheck(ServerRuntime server, IRpcClient calls, TimeProvider time, ILogger log)
+{
+    private readonly ChangeSignal _lost = new();
+    private volatile Verdict _verdict = new(Term: 0, CallFault.None);
+
+    /// <summary>Also answers the probes of other servers.</summary>
+    public LinkProbes Probes { get; } = new(calls, server.Consensus.ServerAddressOf, time);
+
+    /// <summary>The server to blame while this one cannot call its present leader.</summary>
+    public CallFault Fault => _verdict is var last && last.Term == server.Consensus.Now.Term ? last.Fault : CallFault.None;
+
+    /// <summary>Reports that a connection for calls to a server has broken, or could not be opened.</summary>
+    public void OnCallsLost(string serverId)
+    {
+        if (serverId == server.LeaderId)
+            _lost.Raise();
+    }
+
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        Task lost = _lost.Next;
+        var pace = new LoopPace(time, cancellation);
+        long probedTerm = 0;
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
+        {
+            Task changed = server.NextLeadershipChange;
+            ConsensusPosition position = server.Consensus.Now;
+            // A leader that has given way may have the bad link. The writes of its agents have waited long enough already.
+            bool hasNewSuccessor = position is { CampaignsLast: true, LeaderId: not null } && position.Term != probedTerm;
+            if (hasNewSuccessor)
+            {
+                probedTerm = position.Term;
+            }
+            else if (!lost.IsCompleted && _verdict.Fault == CallFault.None)
+            {
+                await Task.WhenAny(lost, changed).WaitAsync(cancellation).ConfigureAwait(false);
+                continue;
+            }
+
+            lost = _lost.Next;
+            Take(position, await JudgeAsync(position, cancellation).ConfigureAwait(false));
+            await time.Delay(TimeSpan.FromMilliseconds(CallRule.PauseMs), cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<CallFault> JudgeAsync(ConsensusPosition position, CancellationToken cancellation)
+    {
+        if (position is not { Role: RaftRole.Follower, LeaderId: { } leaderId })
+            return CallFault.None;
+        string ownId = server.Status.ServerId;
+        // All at the same time, because writes wait meanwhile.
+        Task<bool> own = Probes.ReachesAsync(leaderId, cancellation);
+        bool[] confirmed = await Task.WhenAll(position.Servers.Servers
+            .Where(other => other.IsVoter && other.Id != ownId && other.Id != leaderId)
+            .Select(other => Probes.ConfirmsAsync(other.Id, leaderId, cancellation))).ConfigureAwait(false);
+        if (await own.ConfigureAwait(false))
+            return CallFault.None;
+        // A leader that has died or is cut off altogether is Raft's matter.
+        if (server.Consensus.Now.Term != position.Term || !server.Freshness.Contact.IsKnown)
+            return CallFault.None;
+        return CallRule.Blame(position.Servers, ownId, confirmed.Count(static confirms => confirms));
+    }
+
+    private void Take(ConsensusPosition position, CallFault fault)
+    {
+        var verdict = new Verdict(position.Term, fault);
+        if (verdict == _verdict)
+            return;
+        _verdict = verdict;
+        server.BlameLeader(fault == CallFault.Leader ? position.Term : 0);
+        if (fault == CallFault.Leader)
+            CallCheckLog.Leader(log, server.Consensus.AddressOf(position.LeaderId!));
+        else if (fault == CallFault.Follower)
+            CallCheckLog.Follower(log, server.Consensus.AddressOf(position.LeaderId!));
+    }
+
+    private sealed record Verdict(long Term, CallFault Fault);
+}
+
+/// <summary>Log lines of <see cref="CallCheck"/>.</summary>
+internal static partial class CallCheckLog
+{
+    [LoggerMessage(Level = LogLevel.Warning, Message = "most servers cannot call the leader, so it is asked to give way: leader={Leader}")]
+    public static partial void Leader(ILogger log, string leader);
+
+    [LoggerMessage(Level = LogLevel.Warning,
+        Message = "this server hears the leader but cannot call it, so its agents are sent to other servers: leader={Leader}")]
+    public static partial void Follower(ILogger log, string leader);
+}
