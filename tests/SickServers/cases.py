@@ -230,7 +230,7 @@ def try_large_write(agent):
 def demand_large_writes(agents):
     def write(agent):
         while not try_large_write(agent) and time.monotonic() - begun < 2 * WRITE_SECONDS:
-            time.sleep(0.1)
+            time.sleep(2)
 
     begun = time.monotonic()
     for writing in [spawn(write, agent) for agent in agents]:

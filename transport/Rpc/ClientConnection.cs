@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Background;
 using Praetor.Core.Ports;
@@ -14,6 +15,9 @@ namespace Praetor.Transport.Rpc;
 internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions options, TimeProvider time, ILogger log)
 #pragma warning restore CA1001
 {
+    /// <summary>They take about 1.5 s in a LAN. A busy server or a link that is only full hardly causes so many in a row.</summary>
+    private const int StuckRetransmits = 3;
+
     private readonly FrameSender _sender = new() { Transfer = new SlowTransfer(time) };
     private readonly SlowTransfer _receiving = new(time);
     private readonly CancellationTokenSource _closing = new();
@@ -26,6 +30,7 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     private readonly SilenceWatch? _silence = to.Datacenter.Length > 0 ? new SilenceWatch() : null;
     private ServerCallException? _closed;
     private EventLoop? _loop;
+    private volatile Socket? _socket;
     private bool _hasParts;
     private long _armedFor = long.MaxValue;
     private long _lastUseAt = time.GetTimestamp();
@@ -43,6 +48,9 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     /// <summary>True while answers arrive over a slow link.</summary>
     public bool IsReceiving => _receiving.IsRunning && _receiving.Stillness < options.UnacknowledgedTimeout;
 
+    /// <summary>True while the network loses the same bytes again and again.</summary>
+    public bool IsStuck => SocketProgress.Retransmits(_socket) >= StuckRetransmits;
+
     /// <summary>Establishes the connection and serves it until it ends. Never throws.</summary>
     public async Task RunAsync(Dialer dialer, EpollLoop? loop)
     {
@@ -57,6 +65,7 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
             _sender.SendsPieces = dialed.Input.TakesPieces = options.HasPieces(lane, dialed.Welcome.Features);
             if (_sender.SendsPieces)
                 NodeStream.KeepQueueShort(dialed.Plain);
+            _socket = NodeStream.SocketOf(dialed.Plain);
             RpcLog.Connected(log, to.Address, lane);
             WasOpened = true;
             _sender.Attach(dialed.Output, options.Compress && dialed.Welcome.Features.HasFlag(Features.Compression),

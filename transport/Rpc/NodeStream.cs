@@ -17,10 +17,12 @@ internal sealed class NodeStream(AcceptedSocket socket) : SocketStream(socket)
     {
         // Values from Linux, netinet/tcp.h.
         const int TcpLevel = 6, NotSentLowWater = 25;
-        Socket? own = (plain as NodeStream)?.Connection.Socket ?? (plain as NetworkStream)?.Socket;
         if (OperatingSystem.IsLinux())
-            own?.SetRawSocketOption(TcpLevel, NotSentLowWater, BitConverter.GetBytes(LongFrames.ShortBodyBytes));
+            SocketOf(plain)?.SetRawSocketOption(TcpLevel, NotSentLowWater, BitConverter.GetBytes(LongFrames.ShortBodyBytes));
     }
+
+    /// <summary>Returns the socket of a connection between nodes, below TLS.</summary>
+    public static Socket? SocketOf(Stream plain) => (plain as NodeStream)?.Connection.Socket ?? (plain as NetworkStream)?.Socket;
 
     /// <summary>Returns the first byte, and leaves it for the next read.</summary>
     public async Task<byte?> PeekAsync()

@@ -32,6 +32,9 @@ internal sealed class PeerLink(
     /// <inheritdoc cref="ClientConnection.IsReceiving"/>
     public bool IsReceiving => _connection is { IsClosed: false, IsReceiving: true };
 
+    /// <inheritdoc cref="ClientConnection.IsStuck"/>
+    public bool IsStuck => _connection is { IsClosed: false, IsStuck: true };
+
     /// <summary>Counts a call, roughly. Under load it connects, and returns the connection once that is open; otherwise null.</summary>
     public ClientConnection? TryGetIfBusy() => ++_calls > BusyCalls && TryGet() is { WasOpened: true } open ? open : null;
 

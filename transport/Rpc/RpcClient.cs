@@ -104,8 +104,10 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public bool IsReceiving(ServerAddress from) =>
-        Enumerable.Range(0, _maxCallLinks).Any(number => _links.GetValueOrDefault(new(from, Lane.Calls, number))?.IsReceiving == true);
+    public bool IsReceiving(ServerAddress from) => HasCallLink(from, static link => link.IsReceiving);
+
+    /// <inheritdoc/>
+    public bool IsStuck(ServerAddress to) => HasCallLink(to, static link => link.IsStuck);
 
     /// <inheritdoc/>
     public async Task SendStreamAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream? reply, CancellationToken cancellation)
@@ -138,6 +140,9 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
         foreach (PeerLink link in _links.Values)
             link.Close();
     }
+
+    private bool HasCallLink(ServerAddress to, Func<PeerLink, bool> matches) => Enumerable.Range(0, _maxCallLinks)
+        .Any(number => _links.GetValueOrDefault(new(to, Lane.Calls, number)) is { } link && matches(link));
 
     private PeerLink LinkTo(ServerAddress to, Lane lane, int number = 0)
     {

@@ -52,8 +52,8 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
             [.. OfGossip(name, rights), .. RegistrationTroubles.Own(context, name, rights), .. context.Kubernetes.Symptoms(name, rights)];
         found.AddRange(context.Watches?.Symptoms(name) ?? []);
         found.AddRange(DeadTargets.Own(context, name, rights));
-        if (calls != CallFault.None && server.Status.LeaderAddress is { Length: > 0 } leader)
-            found.Add(new(SymptomKind.CannotCallLeader, name, leader));
+        if (calls != CallFault.None && _pools.Lan.Loop.Servers.FirstOrDefault(member => member.Id == server.LeaderId) is { } leader)
+            found.Add(new(SymptomKind.CannotCallLeader, name, leader.Name));
         foreach (Member member in _pools.Lan.Loop.Servers)
         {
             if (_pools.Verified!.FailureOf(member) is { } failure)

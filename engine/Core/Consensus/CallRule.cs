@@ -25,8 +25,8 @@ public static class CallRule
     /// <summary>The time for the answer of another voter, which includes its own probe.</summary>
     public const int WitnessMs = ProbeMs + 1000;
 
-    /// <summary>The pause after each judgement.</summary>
-    public const int PauseMs = 1000;
+    /// <summary>The pause between two looks at the calls.</summary>
+    public const int PauseMs = 500;
 
     /// <summary>
     /// Judges a follower whose probe has failed. The leader is to blame only if the voters that cannot call it are a majority, and can be

@@ -15,7 +15,7 @@ internal sealed class Quorum
         new(ServerFaults.Recovering, "Lost data, and not yet caught up by the leader",
             "It recovers by itself while the other servers run, so restart none of them. Find out what happened to the disk."),
         new(ServerFaults.NotAdvancing, "Running, but not storing or applying the log",
-            "Wait if it is loading a large snapshot. Otherwise check its disk, and read its log and that of the leader."),
+            "Wait if it is loading a large snapshot. Otherwise check its disk and its link, and read its log and that of the leader."),
         new(ServerFaults.SnapshotsFail, "Unable to write snapshots, so that the log grows",
             "Its log names the cause. Free space or repair the disk; the server tries again every 30 seconds."),
     ];

@@ -93,7 +93,7 @@ public enum SymptomKind : byte
     /// <summary>A destination of the node's log takes no lines. The detail says which.</summary>
     BlockedLog = 29,
 
-    /// <summary>The server hears its leader, but cannot call it. The detail is the leader's address.</summary>
+    /// <summary>The server hears its leader, but cannot call it. The detail is the leader's name.</summary>
     CannotCallLeader = 30,
 }
 

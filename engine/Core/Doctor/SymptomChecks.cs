@@ -137,8 +137,8 @@ internal static class SymptomChecks
                 break;
             case SymptomKind.CannotCallLeader:
                 found.Warn(Topics.Quorum, node,
-                    $"A server hears the leader at {symptom.Detail}, but cannot call it: new connections or large packets fail.",
-                    $"Check the MTU and the firewalls between them, and their certificates ({SickServers.Runbook}).");
+                    $"A server hears the leader {symptom.Detail}, but cannot call it: new connections or large packets fail.",
+                    $"Either host can be the cause. Check the MTU, the firewalls and the certificates of both ({SickServers.Runbook}).");
                 break;
             case SymptomKind.KubernetesDuty:
                 found.Warn(Topics.Kubernetes, node, $"{symptom.Detail.TrimEnd('.')}.",

@@ -193,6 +193,9 @@ public interface IRpcClient
     /// <summary>True while a long answer of this server is arriving over a slow link.</summary>
     bool IsReceiving(ServerAddress from) => false;
 
+    /// <summary>True while the network loses the same bytes of a call to this server again and again. Only Linux tells.</summary>
+    bool IsStuck(ServerAddress to) => false;
+
     /// <summary>
     /// Sends a header and a stream of any length, at the receiver's pace. Completes when the receiver has accepted all of it. Data that the
     /// receiver sends back goes to <paramref name="reply"/>, without a time limit. Null if none is expected.

@@ -7,8 +7,8 @@ using Praetor.Runtime.Server;
 namespace Praetor.Runtime.Cluster;
 
 /// <summary>
-/// Finds out why a follower that hears its leader cannot call it, as <see cref="CallRule"/> decides (gossip-raft 8.3). It begins only
-/// after a lost connection or after giving way, so a healthy cluster pays nothing, and slow answers cause no election. Thread-safe.
+/// Finds out why a follower that hears its leader cannot call it, as <see cref="CallRule"/> decides (gossip-raft 8.3). It probes only
+/// on a sign of a bad link. Slow answers are none, so a burst of writes causes no election. Thread-safe.
 /// </summary>
 /// <param name="server">The server.</param>
 /// <param name="calls">Sends the probes.</param>
@@ -16,8 +16,8 @@ namespace Praetor.Runtime.Cluster;
 /// <param name="log">Log.</param>
 public sealed class CallCheck(ServerRuntime server, IRpcClient calls, TimeProvider time, ILogger log)
 {
-    private readonly ChangeSignal _lost = new();
     private volatile Verdict _verdict = new(Term: 0, CallFault.None);
+    private string? _lostLeaderId;
 
     /// <summary>Also answers the probes of other servers.</summary>
     public LinkProbes Probes { get; } = new(calls, server.Consensus.ServerAddressOf, time);
@@ -29,41 +29,30 @@ public sealed class CallCheck(ServerRuntime server, IRpcClient calls, TimeProvid
     public void OnCallsLost(string serverId)
     {
         if (serverId == server.LeaderId)
-            _lost.Raise();
+            Volatile.Write(ref _lostLeaderId, serverId);
     }
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        Task lost = _lost.Next;
-        var pace = new LoopPace(time, cancellation);
-        long probedTerm = 0;
-        while (await pace.NextRoundAsync().ConfigureAwait(false))
+        while (true)
         {
-            Task changed = server.NextLeadershipChange;
-            ConsensusPosition position = server.Consensus.Now;
-            // A leader that has given way may have the bad link. The writes of its agents have waited long enough already.
-            bool hasNewSuccessor = position is { CampaignsLast: true, LeaderId: not null } && position.Term != probedTerm;
-            if (hasNewSuccessor)
-            {
-                probedTerm = position.Term;
-            }
-            else if (!lost.IsCompleted && _verdict.Fault == CallFault.None)
-            {
-                await Task.WhenAny(lost, changed).WaitAsync(cancellation).ConfigureAwait(false);
-                continue;
-            }
-
-            lost = _lost.Next;
-            Take(position, await JudgeAsync(position, cancellation).ConfigureAwait(false));
             await time.Delay(TimeSpan.FromMilliseconds(CallRule.PauseMs), cancellation).ConfigureAwait(false);
+            if (server.Consensus.Now is { Role: RaftRole.Follower, LeaderId: { } leaderId } position && IsInDoubt(position, leaderId))
+                Take(new Verdict(position.Term, await JudgeAsync(position, leaderId, cancellation).ConfigureAwait(false)), leaderId);
         }
     }
 
-    private async Task<CallFault> JudgeAsync(ConsensusPosition position, CancellationToken cancellation)
+    private bool IsInDoubt(ConsensusPosition position, string leaderId)
     {
-        if (position is not { Role: RaftRole.Follower, LeaderId: { } leaderId })
-            return CallFault.None;
+        bool wasLost = Interlocked.Exchange(ref _lostLeaderId, null) == leaderId;
+        // A leader that has given way may have the bad link. The writes of its agents have waited long enough already.
+        bool isSuccessor = position.CampaignsLast && position.Term != _verdict.Term;
+        return wasLost || isSuccessor || _verdict.Fault != CallFault.None || calls.IsStuck(server.Consensus.ServerAddressOf(leaderId));
+    }
+
+    private async Task<CallFault> JudgeAsync(ConsensusPosition position, string leaderId, CancellationToken cancellation)
+    {
         string ownId = server.Status.ServerId;
         // All at the same time, because writes wait meanwhile.
         Task<bool> own = Probes.ReachesAsync(leaderId, cancellation);
@@ -78,17 +67,16 @@ public sealed class CallCheck(ServerRuntime server, IRpcClient calls, TimeProvid
         return CallRule.Blame(position.Servers, ownId, confirmed.Count(static confirms => confirms));
     }
 
-    private void Take(ConsensusPosition position, CallFault fault)
+    private void Take(Verdict verdict, string leaderId)
     {
-        var verdict = new Verdict(position.Term, fault);
         if (verdict == _verdict)
             return;
         _verdict = verdict;
-        server.BlameLeader(fault == CallFault.Leader ? position.Term : 0);
-        if (fault == CallFault.Leader)
-            CallCheckLog.Leader(log, server.Consensus.AddressOf(position.LeaderId!));
-        else if (fault == CallFault.Follower)
-            CallCheckLog.Follower(log, server.Consensus.AddressOf(position.LeaderId!));
+        server.BlameLeader(verdict.Fault == CallFault.Leader ? verdict.Term : 0);
+        if (verdict.Fault == CallFault.Leader)
+            CallCheckLog.Leader(log, server.Consensus.AddressOf(leaderId));
+        else if (verdict.Fault == CallFault.Follower)
+            CallCheckLog.Follower(log, server.Consensus.AddressOf(leaderId));
     }
 
     private sealed record Verdict(long Term, CallFault Fault);

@@ -9,35 +9,37 @@ internal sealed class SickCalls(SickWorld world, SickServer server)
 
     private long _term;
     private CallFault _fault;
-    private bool _isInDoubt;
-    private bool _isJudging;
+    private string? _lostId;
 
     public bool SendsAgentsAway =>
         _fault == CallFault.Follower && _term == server.Core.Term && world.Missing != MissingRepair.KeepsAgentsWithoutCalls;
 
-    public void Doubt(SickServer called)
-    {
-        _isInDoubt |= called.Id == server.Core.LeaderId;
-        if (!_isJudging)
-            Judge();
-    }
+    public void Start() => world.After(CallRule.PauseMs, Look);
+
+    /// <summary>The model waits for the connection to break, as a system does that tells nothing of retransmissions.</summary>
+    public void OnLost(SickServer called) => _lostId = called.Id;
 
     private bool Reaches(SickServer from, SickServer to) => world.Network.Carries(from, to, ProbeBytes, answerBytes: ProbeBytes);
 
-    private void Judge()
+    private void Look()
     {
-        _isJudging = _isInDoubt || _fault != CallFault.None;
-        _isInDoubt = false;
-        if (!_isJudging)
-            return;
-        long term = server.Core.Term;
-        if (server.Core is not { Role: RaftRole.Follower, LeaderId: { } id } || Reaches(server, world.Find(id)))
+        Raft core = server.Core;
+        bool isInDoubt = _lostId == core.LeaderId || (core.CampaignsLast && core.Term != _term) || _fault != CallFault.None;
+        if (isInDoubt && core is { Role: RaftRole.Follower, LeaderId: { } id })
+            Judge(world.Find(id), core.Term);
+        else
+            Start();
+    }
+
+    private void Judge(SickServer leader, long term)
+    {
+        _lostId = null;
+        if (Reaches(server, leader))
         {
             Take(term, CallFault.None);
             return;
         }
 
-        SickServer leader = world.Find(id);
         List<SickServer> others = world.Servers.FindAll(other => other != server && other != leader);
         List<SickServer> answering = others.FindAll(other => Reaches(server, other));
         int witnesses = world.Missing == MissingRepair.BlameWithoutWitnesses
@@ -55,6 +57,6 @@ internal sealed class SickCalls(SickWorld world, SickServer server)
         _fault = fault;
         if (world.Missing != MissingRepair.StaysWithoutCalls)
             server.Step(RaftEvent.BlameLeader(world.NowMs, fault == CallFault.Leader ? term : 0));
-        world.After(CallRule.PauseMs, Judge);
+        Start();
     }
 }

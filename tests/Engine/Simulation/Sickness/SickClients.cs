@@ -114,7 +114,7 @@ internal sealed class PatientWriter(SickWorld world)
         if (!Call(caller: null, server, Agent.Failed) || server.IsAside || server.Core.LeaderId is not { } id)
             return null;
         SickServer leader = world.Find(id);
-        return leader == server || Call(server, leader, server.Calls.Doubt) ? leader : null;
+        return leader == server || Call(server, leader, server.Calls.OnLost) ? leader : null;
     }
 
     private bool Call(SickServer? caller, SickServer called, Action<SickServer> broken)

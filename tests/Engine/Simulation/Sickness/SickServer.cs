@@ -76,6 +76,7 @@ internal sealed class SickServer
     {
         Step(RaftEvent.Tick(_world.NowMs));
         _world.Repeat(LookAtOthers);
+        Calls.Start();
         if (_world.Missing == MissingRepair.HandoverToAnyone)
             _world.Repeat(HandOverToAnyone);
     }
@@ -138,8 +139,6 @@ internal sealed class SickServer
         _world.Trace($"{Id} is {Core.Role} in term {Core.Term} {_effects.SteppedDown}");
         if (Core.Role == RaftRole.Candidate)
             _campaignedMs = _world.NowMs;
-        if (Core is { CampaignsLast: true, LeaderId: { } successor })
-            _world.After(1, () => Calls.Doubt(_world.Find(successor)));
         if (Leads && !_world.Leaders.TryAdd(Core.Term, this) && _world.Leaders[Core.Term] != this)
             throw new InvalidOperationException($"safety: two leaders in term {Core.Term}");
     }
