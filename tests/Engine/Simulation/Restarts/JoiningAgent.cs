@@ -14,12 +14,16 @@ internal sealed class JoiningAgent
     private bool _hasJoined;
     private long _listedAtMs;
 
-    public JoiningAgent(RestartScenario world, string name, string id, string address, IReadOnlyList<IPEndPoint> remembered, bool isServer)
+    public JoiningAgent(RestartScenario world, string name, string id, string address, IReadOnlyList<IPEndPoint> remembered, bool isServer,
+        string clusterId = "")
     {
         (_world, _isServer) = (world, isServer);
         Gossip = world.Pool.Add(name, tags =>
         {
             tags["id"] = id;
+            // As in the product, a server with a disk names its cluster before it takes its first packet.
+            if (clusterId.Length > 0)
+                tags[PoolClusters.Tag] = clusterId;
             if (isServer)
                 (tags["role"], tags["port"], tags["vsn"], tags["build"]) = ("consul", "8300", "2", "2.0.4");
         }, address, incarnation: world.NowMs);

@@ -144,7 +144,8 @@ internal sealed class RestartScenario(int seed, RestartSabotage sabotage = Resta
     {
         Trace($"{server.Id} returns at {address}");
         before.Cluster.Boot(server);
-        var agent = new JoiningAgent(this, before.Agent.Gossip.Name, server.Id, address, remembered, isServer: true);
+        string clusterId = server.Core.Servers.ClusterId;
+        var agent = new JoiningAgent(this, before.Agent.Gossip.Name, server.Id, address, remembered, isServer: true, clusterId);
         _servers.Add(new StoppingServer(this, before.Cluster, server, agent) { HasVoted = server == before.Server });
         return _servers[^1];
     }
