@@ -85,7 +85,7 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
     /// <summary>Rises with each call of <see cref="InterruptWaits"/>.</summary>
     public int Interruptions => Volatile.Read(ref _interruptions);
 
-    /// <summary>Ends the current waits for the state, as if their time had passed. Later ones have all of theirs.</summary>
+    /// <summary>Ends the current waits for a committed index, as if their time had passed. Later ones have all of theirs.</summary>
     public void InterruptWaits()
     {
         Interlocked.Increment(ref _interruptions);
@@ -112,7 +112,11 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
 
     /// <summary>Waits until the state satisfies a condition; false if the hold time has passed.</summary>
     /// <exception cref="ServerStoppedException">The server has stopped.</exception>
-    public async Task<bool> WaitForStateAsync<T>(Func<StateRoot, T, bool> isReached, T wanted, HoldTime hold, CancellationToken cancellation)
+    public Task<bool> WaitForStateAsync<T>(Func<StateRoot, T, bool> isReached, T wanted, HoldTime hold, CancellationToken cancellation) =>
+        WaitAsync(isReached, wanted, hold, isInterruptible: false, cancellation);
+
+    private async Task<bool> WaitAsync<T>(
+        Func<StateRoot, T, bool> isReached, T wanted, HoldTime hold, bool isInterruptible, CancellationToken cancellation)
     {
         int interruptions = Interruptions;
         while (!IsReached(isReached, wanted))
@@ -122,7 +126,7 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
                 break;
             ThrowIfStopped();
             TimeSpan left = hold.Left;
-            if (left <= TimeSpan.Zero || Interruptions != interruptions)
+            if (left <= TimeSpan.Zero || (isInterruptible && Interruptions != interruptions))
                 return false;
             try
             {
@@ -145,8 +149,11 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
     /// Waits until a committed index is applied; false if the time has passed. A leader has the entries and waits only for its own apply
     /// loop, so a short hold time does not cut that wait.
     /// </summary>
-    public Task<bool> WaitForCommittedAsync(long index, HoldTime hold, CancellationToken cancellation) =>
-        WaitUntilAppliedAsync(index, Now.Role == RaftRole.Leader ? hold.AtLeast(s_leastApplyWait) : hold, cancellation);
+    public Task<bool> WaitForCommittedAsync(long index, HoldTime hold, CancellationToken cancellation)
+    {
+        HoldTime limit = Now.Role == RaftRole.Leader ? hold.AtLeast(s_leastApplyWait) : hold;
+        return WaitAsync(static (root, index) => root.Index >= index, index, limit, isInterruptible: true, cancellation);
+    }
 
     private bool IsReached<T>(Func<StateRoot, T, bool> isReached, T wanted) => Published.Loaded is { } root && isReached(root, wanted);
 }

@@ -51,6 +51,22 @@ public sealed class LeaderLossTests : IAsyncDisposable
         await Assert.ThrowsAsync<LeadershipLostException>(() => write);
     }
 
+    [Fact]
+    public async Task Standing_aside_ends_the_waits_of_reads_but_not_those_of_jobs()
+    {
+        await _cluster.StartAsync();
+        ConsensusView view = _cluster.Next.Consensus;
+        long next = _cluster.Old.Status.LastLogIndex + 1;
+        Task<bool> job = view.WaitUntilAppliedAsync(next, view.Hold(), default);
+        Task<bool> read = view.WaitForCommittedAsync(long.MaxValue, view.Hold(), default);
+
+        view.InterruptWaits();
+
+        Assert.False(await read);
+        await WriteAsync(_cluster.Old);
+        Assert.True(await job);
+    }
+
     private static Task<CommandResult> WriteAsync(ServerRuntime server) =>
         server.ProposeAsync(new SetKey("a"u8, 0, null).Encode(), default).AsTask();
 
