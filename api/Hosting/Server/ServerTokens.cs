@@ -1,5 +1,6 @@
 using Praetor.Api.Config;
 using Praetor.Core.Ports;
+using Praetor.Core.Views;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Datacenters;
@@ -31,8 +32,12 @@ internal sealed class ServerTokens
         InState = new StateCallers(() => server.Root, config.Datacenter, allowsByDefault, context.Time);
         _ofPrimary = config.IsPrimary ? null : RemoteTokens.Of(context, AskPrimaryAsync);
         ICallerResolver own = _ofPrimary is null ? InState : new SecondaryCallers(InState, _ofPrimary);
-        Callers = new StandInCallers(own, () => server.Freshness.IsAside, secret => StandIns!.AskForTokenAsync(secret), allowsByDefault,
-            context.Time, context.LogOf("agent.acl"));
+        Callers = new StandInCallers(
+            own, secret => StandIns!.AskForTokenAsync(secret), allowsByDefault, context.Time, context.LogOf("agent.acl"))
+        {
+            IsAside = () => server.Freshness.IsAside,
+            IsBehind = () => server.Freshness.Contact.AgeMs >= LeaderContact.BehindMs,
+        };
         DnsCallers = _ofPrimary is null ? InState : new SecondaryCallers(InState, _ofPrimary.Within(s_dnsPatience));
     }
 

@@ -9,12 +9,16 @@ namespace Praetor.Tests.Runtime.Acl;
 public sealed class StandInCallersTests
 {
     private readonly ManualTime _time = new();
+    private readonly OwnState _state = new();
     private readonly StandInCallers _callers;
     private Task<TokenAnswer> _answer = Task.FromResult(new TokenAnswer(new ResolvedToken("other", null, [])));
     private bool _isAside = true;
 
-    public StandInCallersTests() =>
-        _callers = new StandInCallers(new OwnState(), () => _isAside, _ => _answer, allowsByDefault: false, _time, NullLogger.Instance);
+    public StandInCallersTests() => _callers = new(_state, _ => _answer, allowsByDefault: false, _time, NullLogger.Instance)
+    {
+        IsAside = () => _isAside,
+        IsBehind = static () => true,
+    };
 
     [Theory]
     [InlineData(false, "own")]
@@ -34,6 +38,39 @@ public sealed class StandInCallersTests
         _time.Advance(TimeSpan.FromSeconds(1));
 
         await Assert.ThrowsAsync<UnknownTokenException>(AccessorAsync);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_refused_token_stays_refused_when_the_others_fail(bool staysAside)
+    {
+        _answer = Task.FromResult(new TokenAnswer(null, "ACL not found"));
+        await Assert.ThrowsAsync<UnknownTokenException>(AccessorAsync);
+
+        _answer = Task.FromException<TokenAnswer>(new IOException("no server answers"));
+        _isAside = staysAside;
+
+        await Assert.ThrowsAsync<UnknownTokenException>(AccessorAsync);
+    }
+
+    [Fact]
+    public async Task An_earlier_answer_does_not_correct_a_later_state()
+    {
+        await AccessorAsync();
+
+        _isAside = false;
+        _state.Caller = _state.Caller with { AccessorId = "later" };
+
+        Assert.Equal("later", await AccessorAsync());
+    }
+
+    [Fact]
+    public async Task Unchanged_rights_stay_the_same_object()
+    {
+        _answer = Task.FromResult(new TokenAnswer(new ResolvedToken("own", null, [])));
+
+        Assert.Same(_state.Caller, await _callers.ResolveAsync("secret", default));
     }
 
     [Fact]
@@ -67,7 +104,8 @@ public sealed class StandInCallersTests
 
     private sealed class OwnState : ICallerResolver
     {
-        public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
-            new(new Caller("own", new Authorizer([], allowsByDefault: false)));
+        public Caller Caller { get; set; } = new("own", new Authorizer([], allowsByDefault: false));
+
+        public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => new(Caller);
     }
 }
