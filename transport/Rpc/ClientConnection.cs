@@ -15,7 +15,7 @@ namespace Praetor.Transport.Rpc;
 internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions options, TimeProvider time, ILogger log)
 #pragma warning restore CA1001
 {
-    /// <summary>They take about 1.5 s in a LAN. A busy server or a link that is only full hardly causes so many in a row.</summary>
+    /// <summary>Three retransmissions take about 2 s in a LAN. A busy server or a full link hardly causes so many in a row.</summary>
     private const int StuckRetransmits = 3;
 
     private readonly FrameSender _sender = new() { Transfer = new SlowTransfer(time) };

@@ -45,7 +45,7 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     /// </summary>
     public Action<string>? Unreachable { get; set; }
 
-    /// <summary>The same for a connection for calls, unless it was closed as idle.</summary>
+    /// <summary>Called with the server's id when a connection for calls breaks or cannot be established. Must not block.</summary>
     public Action<string>? CallsLost { get; set; }
 
     /// <summary>Connects to other datacenters only through mesh gateways. Call it before the first call.</summary>

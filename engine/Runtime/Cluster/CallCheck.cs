@@ -7,8 +7,8 @@ using Praetor.Runtime.Server;
 namespace Praetor.Runtime.Cluster;
 
 /// <summary>
-/// Finds out why a follower that hears its leader cannot call it, as <see cref="CallRule"/> decides (gossip-raft 8.3). It probes only
-/// on a sign of a bad link. Slow answers are none, so a burst of writes causes no election. Thread-safe.
+/// Finds out why a follower that hears its leader cannot call it, as <see cref="CallRule"/> decides (gossip-raft 8.3). Slow answers
+/// start no probe, so a burst of writes causes no election. Thread-safe.
 /// </summary>
 /// <param name="server">The server.</param>
 /// <param name="calls">Sends the probes.</param>
@@ -23,7 +23,7 @@ public sealed class CallCheck(ServerRuntime server, IRpcClient calls, TimeProvid
     public LinkProbes Probes { get; } = new(calls, server.Consensus.ServerAddressOf, time);
 
     /// <summary>The server to blame while this one cannot call its present leader.</summary>
-    public CallFault Fault => _verdict is var last && last.Term == server.Consensus.Now.Term ? last.Fault : CallFault.None;
+    public CallFault Fault => _verdict.In(server.Consensus.Now.Term);
 
     /// <summary>Reports that a connection for calls to a server has broken, or could not be opened.</summary>
     public void OnCallsLost(string serverId)
@@ -38,17 +38,24 @@ public sealed class CallCheck(ServerRuntime server, IRpcClient calls, TimeProvid
         while (true)
         {
             await time.Delay(TimeSpan.FromMilliseconds(CallRule.PauseMs), cancellation).ConfigureAwait(false);
-            if (server.Consensus.Now is { Role: RaftRole.Follower, LeaderId: { } leaderId } position && IsInDoubt(position, leaderId))
-                Take(new Verdict(position.Term, await JudgeAsync(position, leaderId, cancellation).ConfigureAwait(false)), leaderId);
+            if (server.Consensus.Now is { Role: RaftRole.Follower, LeaderId: { } leaderId } position)
+                await LookAsync(position, leaderId, cancellation).ConfigureAwait(false);
         }
     }
 
-    private bool IsInDoubt(ConsensusPosition position, string leaderId)
+    private async Task LookAsync(ConsensusPosition position, string leaderId, CancellationToken cancellation)
     {
         bool wasLost = Interlocked.Exchange(ref _lostLeaderId, null) == leaderId;
-        // A leader that has given way may have the bad link. The writes of its agents have waited long enough already.
-        bool isSuccessor = position.CampaignsLast && position.Term != _verdict.Term;
-        return wasLost || isSuccessor || _verdict.Fault != CallFault.None || calls.IsStuck(server.Consensus.ServerAddressOf(leaderId));
+        if (wasLost || Fault != CallFault.None || calls.IsStuck(server.Consensus.ServerAddressOf(leaderId)))
+        {
+            Take(new Verdict(position.Term, await JudgeAsync(position, leaderId, cancellation).ConfigureAwait(false)), leaderId);
+        }
+        else if (position.CampaignsLast && position.Term != _verdict.Term)
+        {
+            // It has given way, and may have the bad link. Its successor may be busy with new agents, so this round blames no leader.
+            bool reaches = await Probes.ReachesAsync(leaderId, cancellation).ConfigureAwait(false);
+            Take(new Verdict(position.Term, reaches ? CallFault.None : CallFault.Follower), leaderId);
+        }
     }
 
     private async Task<CallFault> JudgeAsync(ConsensusPosition position, string leaderId, CancellationToken cancellation)
@@ -79,7 +86,10 @@ public sealed class CallCheck(ServerRuntime server, IRpcClient calls, TimeProvid
             CallCheckLog.Follower(log, server.Consensus.AddressOf(leaderId));
     }
 
-    private sealed record Verdict(long Term, CallFault Fault);
+    private sealed record Verdict(long Term, CallFault Fault)
+    {
+        public CallFault In(long term) => term == Term ? Fault : CallFault.None;
+    }
 }
 
 /// <summary>Log lines of <see cref="CallCheck"/>.</summary>

@@ -31,16 +31,16 @@ public sealed class LinkProbes(IRpcClient calls, Func<string, ServerAddress> add
     public async Task<bool> ConfirmsAsync(string witnessId, string suspectId, CancellationToken cancellation) =>
         await SendAsync(witnessId, suspectId, CallRule.WitnessMs, cancellation).ConfigureAwait(false) is [.., Failed];
 
-    /// <summary>Answers a probe. If its header has the id of a further server, this one probes that first.</summary>
-    public async Task AnswerAsync(ReadOnlyMemory<byte> header, Stream body, Stream reply, CancellationToken cancellation)
+    /// <summary>Answers a probe. If the id of a further server follows the padding, this one probes that first.</summary>
+    public async Task AnswerAsync(ReadOnlyMemory<byte> header, Stream reply, CancellationToken cancellation)
     {
-        await body.CopyToAsync(Stream.Null, cancellation).ConfigureAwait(false);
-        bool passes = header.IsEmpty || await ReachesAsync(Encoding.UTF8.GetString(header.Span), cancellation).ConfigureAwait(false);
+        bool passes = header.Length <= PaddingBytes
+            || await ReachesAsync(Encoding.UTF8.GetString(header.Span[PaddingBytes..]), cancellation).ConfigureAwait(false);
         byte[] answer = [.. Padding(), passes ? Passed : Failed];
         await reply.WriteAsync(answer, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Random bytes, because the transport compresses.</summary>
+    /// <summary>Random bytes, which no tunnel can compress.</summary>
     private static byte[] Padding() => RandomNumberGenerator.GetBytes(PaddingBytes);
 
     /// <summary>Returns the reply; null if none has arrived in time. It tries again until then, as one reset proves nothing.</summary>
@@ -50,12 +50,12 @@ public sealed class LinkProbes(IRpcClient calls, Func<string, ServerAddress> add
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         while (!either.IsCancellationRequested)
         {
-            using var body = new MemoryStream(Padding());
             using var reply = new MemoryStream();
             try
             {
-                byte[] header = Encoding.UTF8.GetBytes(furtherId);
-                await calls.SendStreamAsync(addressOf(serverId), ServerMethod.ProbeLink, header, body, reply, either.Token)
+                // The padding is in the header, because a server of 0.5.0 reads only that.
+                byte[] header = [.. Padding(), .. Encoding.UTF8.GetBytes(furtherId)];
+                await calls.SendStreamAsync(addressOf(serverId), ServerMethod.ProbeLink, header, Stream.Null, reply, either.Token)
                     .ConfigureAwait(false);
                 return reply.ToArray();
             }

@@ -99,7 +99,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     public Task TakeStreamAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream reply, CancellationToken cancellation) =>
         method switch
         {
-            ServerMethod.ProbeLink when Probes is { } probes => probes.AnswerAsync(header, body, reply, cancellation),
+            ServerMethod.ProbeLink when Probes is { } probes => probes.AnswerAsync(header, reply, cancellation),
             not (ServerMethod.HttpStream or ServerMethod.CopyKeys) =>
                 server.TakeStreamAsync(from, method, header, body, reply, cancellation),
             _ when server.IsLoading => throw Loading(),

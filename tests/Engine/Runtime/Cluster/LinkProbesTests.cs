@@ -59,7 +59,7 @@ public sealed class LinkProbesTests
     [Fact]
     public async Task A_server_of_the_last_release_can_be_called_and_is_no_witness()
     {
-        _network.Join("old", new Probed(static (_, _, _, _) => throw new ServerErrorException("the method is not known")));
+        _network.Join("old", new Probed(static (_, _, _) => throw new ServerErrorException("the method is not known")));
 
         Assert.True(await _probes.ReachesAsync("old", default));
         Assert.False(await _probes.ConfirmsAsync("old", "gone", default));
@@ -74,7 +74,7 @@ public sealed class LinkProbesTests
         _time.Advance(TimeSpan.FromMilliseconds(ms));
     }
 
-    private sealed class Probed(StreamedAnswer answer) : IRpcHandler
+    private sealed class Probed(Func<ReadOnlyMemory<byte>, Stream, CancellationToken, Task> answer) : IRpcHandler
     {
         public void Receive(Caller from, ServerMethod method, ReadOnlyMemory<byte> message) => throw new NotSupportedException();
 
@@ -84,6 +84,6 @@ public sealed class LinkProbesTests
 
         public Task TakeStreamAsync(
             Caller from, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream reply, CancellationToken cancellation) =>
-            answer(header, body, reply, cancellation);
+            answer(header, reply, cancellation);
     }
 }

@@ -24,14 +24,15 @@ internal sealed class SickCalls(SickWorld world, SickServer server)
     private void Look()
     {
         Raft core = server.Core;
-        bool isInDoubt = _lostId == core.LeaderId || (core.CampaignsLast && core.Term != _term) || _fault != CallFault.None;
-        if (isInDoubt && core is { Role: RaftRole.Follower, LeaderId: { } id })
-            Judge(world.Find(id), core.Term);
+        bool isInDoubt = _lostId == core.LeaderId || (_fault != CallFault.None && core.Term == _term);
+        bool hasGivenWay = core.CampaignsLast && core.Term != _term;
+        if ((isInDoubt || hasGivenWay) && core is { Role: RaftRole.Follower, LeaderId: { } id })
+            Judge(world.Find(id), core.Term, asksWitnesses: isInDoubt);
         else
             Start();
     }
 
-    private void Judge(SickServer leader, long term)
+    private void Judge(SickServer leader, long term, bool asksWitnesses)
     {
         _lostId = null;
         if (Reaches(server, leader))
@@ -40,7 +41,7 @@ internal sealed class SickCalls(SickWorld world, SickServer server)
             return;
         }
 
-        List<SickServer> others = world.Servers.FindAll(other => other != server && other != leader);
+        List<SickServer> others = world.Servers.FindAll(other => asksWitnesses && other != server && other != leader);
         List<SickServer> answering = others.FindAll(other => Reaches(server, other));
         int witnesses = world.Missing == MissingRepair.BlameWithoutWitnesses
             ? others.Count
