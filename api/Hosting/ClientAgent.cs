@@ -105,7 +105,7 @@ internal sealed class ClientAgent : IDatacenter
         _servers.OnMember(change);
         if (change.Member.Tags.GetValueOrDefault("role") != "consul")
             return false;
-        Pools.PublishClusterChange(_cluster.Observe(Pools.Servers.All));
+        Pools.PublishFinding(KnownCluster.Tag, _cluster.Observe(Pools.Servers.All));
         return change.Kind == MemberChangeKind.Joined;
     }
 

@@ -4,10 +4,10 @@ namespace Praetor.Api.Logging;
 /// Takes finished lines from any thread and writes them on a thread of its own, so that a slow reader of standard output never stalls the agent.
 /// Bounded: when it is full, new lines are dropped and counted. Lines queued before <see cref="Start"/> wait for it. Thread-safe.
 /// </summary>
-/// <param name="sinks">At most one. The writer enumerates it for each batch, so it may be opened late.</param>
+/// <param name="sinkNow">Returns the sink, or null. The writer calls it for each batch, so the sink may be opened late.</param>
 /// <param name="describeLoss">Renders the line that tells how many were dropped.</param>
-/// <param name="onFailure">Called when a sink cannot be written; null for the agent's own log, which has nowhere to tell it.</param>
-internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> describeLoss, Action<IOException>? onFailure = null)
+/// <param name="onFailure">Called when the sink cannot be written; null for the agent's own log, which has nowhere to tell it.</param>
+internal sealed class LogQueue(Func<Stream?> sinkNow, Func<int, byte[]> describeLoss, Action<IOException>? onFailure = null)
     : IDisposable
 {
     /// <summary>Lines held at most: about a second of a very talkative agent.</summary>
@@ -43,7 +43,7 @@ internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> desc
     public bool IsBlocked =>
         Volatile.Read(ref _writingSince) is not NotWriting and var since && Time.GetElapsedTime(since) >= s_blockedAfter;
 
-    /// <summary>True once the sinks are no longer written.</summary>
+    /// <summary>True once the sink is no longer written.</summary>
     public bool HasEnded => _closed && _writer?.IsAlive != true;
 
     /// <summary>Queues one line with its newline; never waits for the writer.</summary>
@@ -102,7 +102,7 @@ internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> desc
             var (lines, lost, closed) = Take();
             Volatile.Write(ref _writingSince, Time.GetTimestamp());
             if (TryJoin(lines, lost, batch))
-                WriteToSinks(batch.GetBuffer().AsSpan(0, (int)batch.Length));
+                WriteToSink(batch.GetBuffer().AsSpan(0, (int)batch.Length));
             Volatile.Write(ref _writingSince, NotWriting);
             if (closed)
                 return;
@@ -144,20 +144,19 @@ internal sealed class LogQueue(IEnumerable<Stream> sinks, Func<int, byte[]> desc
         }
     }
 
-    private void WriteToSinks(ReadOnlySpan<byte> bytes)
+    private void WriteToSink(ReadOnlySpan<byte> bytes)
     {
-        foreach (var sink in sinks)
+        if (sinkNow() is not { } sink)
+            return;
+        try
         {
-            try
-            {
-                sink.Write(bytes);
-                sink.Flush();
-            }
-            catch (Exception failure)
-            {
-                // A closed pipe or a full disk must not take the agent down.
-                onFailure?.Invoke(failure as IOException ?? new IOException(failure.Message, failure));
-            }
+            sink.Write(bytes);
+            sink.Flush();
+        }
+        catch (Exception failure)
+        {
+            // A closed pipe or a full disk must not take the agent down.
+            onFailure?.Invoke(failure as IOException ?? new IOException(failure.Message, failure));
         }
     }
 }

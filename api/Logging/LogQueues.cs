@@ -10,7 +10,7 @@ internal sealed class LogQueues : IDisposable
     public LogQueues(IEnumerable<Stream> sinks, Func<int, byte[]> describeLoss, TimeProvider time, Action<IOException>? onFailure = null)
     {
         _sinks = [.. sinks];
-        _queues = Array.ConvertAll(_sinks, sink => new LogQueue([sink], describeLoss, onFailure) { Time = time });
+        _queues = Array.ConvertAll(_sinks, sink => new LogQueue(() => sink, describeLoss, onFailure) { Time = time });
     }
 
     /// <summary>The sinks that are <see cref="LogQueue.IsBlocked"/>.</summary>

@@ -8,8 +8,6 @@ internal sealed class FrameBuffer(ByteBudget? budget = null)
 {
     private const int FirstSizeBytes = 4 * 1024;
 
-    private const int ShortFrameBytes = 64 * 1024;
-
     private long _takenBytes;
     private byte[] _bytes = [];
 
@@ -22,7 +20,7 @@ internal sealed class FrameBuffer(ByteBudget? budget = null)
     /// <summary>Reserves budget for a frame before it is appended; false if too little is left. Parts count once they pile up.</summary>
     internal bool TryReserve(int sizeBytes, bool isPart = false)
     {
-        if (budget is null || sizeBytes + (isPart ? Length : 0) <= ShortFrameBytes)
+        if (budget is null || sizeBytes + (isPart ? Length : 0) <= LongFrames.ShortBodyBytes)
             return true;
         // Alone, the longest frame must pass on a small heap, too: it may be the answer to a write.
         sizeBytes = (int)Math.Min(sizeBytes, HostShape.Current.UnsentBytes / 2);

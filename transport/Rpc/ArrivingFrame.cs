@@ -9,8 +9,6 @@ namespace Praetor.Transport.Rpc;
 /// </summary>
 internal sealed class ArrivingFrame(ByteBudget budget)
 {
-    private const int ShortFrameBytes = 64 * 1024;
-
     /// <summary>Each period of the server's sweep must bring one of so many shares of the frame, or <see cref="EnoughBytes"/>.</summary>
     private const int Shares = 16;
 
@@ -32,7 +30,7 @@ internal sealed class ArrivingFrame(ByteBudget budget)
     /// <param name="bytesBetween">The bytes of other frames between its pieces. They share the link, so they count as progress.</param>
     public bool TryGrow(long frameBytes, long bytesHere, long bytesBetween = 0)
     {
-        if (frameBytes <= ShortFrameBytes)
+        if (frameBytes <= LongFrames.ShortBodyBytes)
             return true;
         if (bytesHere < _heldBytes)
             budget.Return(_heldBytes - bytesHere);

@@ -1,5 +1,6 @@
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http.Doctor;
+using Praetor.Core.Doctor;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Gossip;
 using Praetor.Transport.Rpc;
@@ -17,7 +18,8 @@ internal static class AgentDoctor
         ServerReporter? reporter = datacenter.ServeDoctor(facts.For, certificates.Rpc);
         GossipPools pools = datacenter.Pools;
         var clock = new ClockWatch(context.Config.NodeName, () => pools.Lan.Loop.Servers,
-            (server, cancellation) => ClockExchange.AskAsync(pools.Lan.Port, server, cancellation), pools.PublishClockSkew, context.Time)
+            (server, cancellation) => ClockExchange.AskAsync(pools.Lan.Port, server, cancellation),
+            seconds => pools.PublishFinding(ClockSkew.Tag, seconds), context.Time)
         {
             CountMembers = () => pools.LanMembers.Count,
         };

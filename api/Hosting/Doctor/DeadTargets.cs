@@ -28,7 +28,7 @@ internal static class DeadTargets
 
     /// <summary>Keeps the tag of a client agent up to date.</summary>
     public static void Publish(AgentContext context, GossipPools pools) =>
-        context.Duties.Timer("dead targets", () => pools.PublishDeadTargets(TagOf(Found(context)))).Every(s_period);
+        context.Duties.Timer("dead targets", () => pools.PublishFinding(Tag, TagOf(Found(context)))).Every(s_period);
 
     /// <summary>The faults of this agent, as far as some rights may know them.</summary>
     public static IEnumerable<Symptom> Own(AgentContext context, string node, Authorizer rights)

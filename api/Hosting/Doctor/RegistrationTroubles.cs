@@ -36,7 +36,7 @@ internal static class RegistrationTroubles
                 // A tag that does not fit is left out whole, so a name must not lengthen one with troubles.
                 if (entries.Count == 0 && context.Failures.Lasting() is [var duty, ..])
                     entries.Add($"{CodeOf(SymptomKind.FailingDuty)}:{duty}");
-                pools.PublishTroubles(string.Join(',', entries));
+                pools.PublishFinding(Tag, string.Join(',', entries));
                 if (entries.Count == 0)
                     await Task.WhenAny(news).WaitAsync(cancellation).ConfigureAwait(false);
                 await context.Time.Delay(s_pause, cancellation).ConfigureAwait(false);

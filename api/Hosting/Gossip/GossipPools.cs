@@ -32,12 +32,9 @@ internal sealed class GossipPools
 
     private readonly AgentContext _context;
     private readonly Lock _tags = new();
+    private readonly Dictionary<string, string> _findings = [];
     private string _clusterId;
     private UsedSecrets? _secrets;
-    private string _clusterChanged = "";
-    private string _troubles = "";
-    private string _deadTargets = "";
-    private string _clockSkew = "";
 
     private GossipPools(AgentContext context, string clusterId, GossipService lan, GossipService? wan)
     {
@@ -125,32 +122,16 @@ internal sealed class GossipPools
             PublishInLan();
     }
 
-    /// <summary>Publishes the tag of <see cref="KnownCluster"/>.</summary>
-    public void PublishClusterChange(string time)
+    /// <summary>Publishes the tag of one of this agent's own findings, as far as there is room. An empty value removes it.</summary>
+    public void PublishFinding(string tag, string value)
     {
-        if (Interlocked.Exchange(ref _clusterChanged, time) != time)
+        lock (_tags)
+        {
+            if (_findings.GetValueOrDefault(tag, "") == value)
+                return;
+            _findings[tag] = value;
             PublishInLan();
-    }
-
-    /// <summary>Publishes the tag of <see cref="RegistrationTroubles"/>.</summary>
-    public void PublishTroubles(string entries)
-    {
-        if (Interlocked.Exchange(ref _troubles, entries) != entries)
-            PublishInLan();
-    }
-
-    /// <summary>Publishes the tag of <see cref="DeadTargets"/>.</summary>
-    public void PublishDeadTargets(string kinds)
-    {
-        if (Interlocked.Exchange(ref _deadTargets, kinds) != kinds)
-            PublishInLan();
-    }
-
-    /// <summary>Publishes the tag of <see cref="ClockWatch"/>.</summary>
-    public void PublishClockSkew(string seconds)
-    {
-        if (Interlocked.Exchange(ref _clockSkew, seconds) != seconds)
-            PublishInLan();
+        }
     }
 
     private void PublishInLan()
@@ -165,18 +146,21 @@ internal sealed class GossipPools
                 OwnMember.WithIfRoom(tags, UsedSecrets.MarksTag, used.Marks);
             if (_secrets is not null && _context.Config is { Server: false, Acl.Enabled: true })
                 OwnMember.WithIfRoom(tags, UsedSecrets.OlderTag, _secrets.Older);
-            if (_clusterChanged.Length > 0)
-                OwnMember.WithIfRoom(tags, KnownCluster.Tag, _clusterChanged);
-            if (_troubles.Length > 0)
-                OwnMember.WithIfRoom(tags, RegistrationTroubles.Tag, _troubles);
-            if (_clockSkew.Length > 0)
-                OwnMember.WithIfRoom(tags, Core.Doctor.ClockSkew.Tag, _clockSkew);
+            // The room is limited, so the most important tags come first.
+            AddFinding(tags, KnownCluster.Tag);
+            AddFinding(tags, RegistrationTroubles.Tag);
+            AddFinding(tags, Core.Doctor.ClockSkew.Tag);
             if (_secrets is { Held: [_, ..] held })
                 AddHoldings(tags, held);
-            if (_deadTargets.Length > 0)
-                OwnMember.WithIfRoom(tags, DeadTargets.Tag, _deadTargets);
+            AddFinding(tags, DeadTargets.Tag);
             Lan.Loop.SetTags(tags);
         }
+    }
+
+    private void AddFinding(SortedList<string, string> tags, string tag)
+    {
+        if (_findings.GetValueOrDefault(tag) is [_, ..] value)
+            OwnMember.WithIfRoom(tags, tag, value);
     }
 
     /// <summary>Leaves out the last entries until the tag fits.</summary>

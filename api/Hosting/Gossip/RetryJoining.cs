@@ -67,8 +67,8 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools, Func
 
     private void Rejoin(GossipService pool)
     {
-        if (pool.Remembered.Count > 0)
-            context.Duties.Loop("rejoin", cancellation => RetryJoin.JoinAsync(pool.Loop, pool.Remembered, [], cancellation));
+        if (pool.Remembered is { Count: > 0 } seeds)
+            context.Duties.Loop("rejoin", cancellation => Task.WhenAll(seeds.Select(pool.Loop.JoinAsync)).WaitAsync(cancellation));
     }
 
     private async Task JoinLanAsync(RetryJoinOptions options, CancellationToken cancellation)

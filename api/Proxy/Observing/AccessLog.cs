@@ -47,7 +47,7 @@ internal sealed partial class AccessLog : IDisposable
             _render = record => [.. CompactJson.BytesOf(json => write(json, record)), (byte)'\n'];
         }
 
-        _queue = new LogQueue(Sinks(onFailure), static lost => Encoding.UTF8.GetBytes($"{{\"lost_lines\":{lost}}}\n"), onFailure);
+        _queue = new LogQueue(() => Sink(onFailure), static lost => Encoding.UTF8.GetBytes($"{{\"lost_lines\":{lost}}}\n"), onFailure);
         _queue.Start();
     }
 
@@ -70,7 +70,7 @@ internal sealed partial class AccessLog : IDisposable
             _sink?.Dispose();
     }
 
-    private IEnumerable<Stream> Sinks(Action<Exception> onFailure)
+    private Stream? Sink(Action<Exception> onFailure)
     {
         try
         {
@@ -83,8 +83,7 @@ internal sealed partial class AccessLog : IDisposable
             onFailure(error);
         }
 
-        if (_sink is { } sink)
-            yield return sink;
+        return _sink;
     }
 
     private static Action<GoJsonWriter, CallRecord> WriterOf(JsonElement template)

@@ -1,4 +1,3 @@
-using System.Net;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
@@ -49,22 +48,6 @@ public static class RetryJoin
     public static Task<JoinResult> JoinAsync(
         GossipLoop pool, IReadOnlyList<string> addresses, int defaultPort, HostResolver resolve, CancellationToken cancellation) =>
         new JoinRound(pool.JoinAsync, defaultPort, resolve).JoinAsync(addresses, cancellation);
-
-    /// <summary>Tries all end points concurrently.</summary>
-    public static async Task<JoinResult> JoinAsync(GossipLoop pool, IReadOnlyCollection<IPEndPoint> seeds, List<string> errors, CancellationToken cancellation)
-    {
-        int contacted = 0;
-        var attempts = seeds.Select(seed => (Seed: seed, Joined: pool.JoinAsync(seed))).ToList();
-        foreach ((IPEndPoint seed, Task<string?> joined) in attempts)
-        {
-            if (await joined.WaitAsync(cancellation).ConfigureAwait(false) is { } error)
-                errors.Add($"Failed to join {seed}: {error}");
-            else
-                contacted++;
-        }
-
-        return new JoinResult(contacted, errors);
-    }
 
     /// <summary>
     /// Repeats until another member answers. All members often share one list of addresses, which then includes this node. An answer from
