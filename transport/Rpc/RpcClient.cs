@@ -148,12 +148,18 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     {
         if (_links.TryGetValue(new(to, lane, number), out PeerLink? link))
             return link;
-        // The connection for overtaking messages is mostly idle. Its end tells nothing about the server.
         link = _links.GetOrAdd(new(to, lane, number),
-            new PeerLink(_dialer, to, lane, number, _options, _time, _log, lane == Lane.Messages && number > 0 ? null : OnLost));
+            new PeerLink(_dialer, to, lane, number, _options, _time, _log, number > 0 ? OnFurtherLost : OnLost));
         if (_duties.Stopping.IsCancellationRequested)
             link.Close();
         return link;
+    }
+
+    /// <summary>Calls do without a further connection that cannot be opened. The one for overtaking messages is mostly idle.</summary>
+    private void OnFurtherLost(ServerAddress to, Lane lane, ClientConnection ended)
+    {
+        if (lane == Lane.Calls && ended.WasOpened)
+            OnLost(to, lane, ended);
     }
 
     private void OnLost(ServerAddress to, Lane lane, ClientConnection ended)

@@ -1,6 +1,5 @@
 using Praetor.Api.Config;
 using Praetor.Core.Ports;
-using Praetor.Core.Views;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Datacenters;
@@ -11,7 +10,7 @@ namespace Praetor.Api.Hosting.Server;
 /// <summary>How a server finds out who a token belongs to: from its state, and outside the primary datacenter also from there (datacenters 4.1). Thread-safe.</summary>
 internal sealed class ServerTokens
 {
-    /// <summary>A caller that guesses secrets must not keep the connection to the primary busy.</summary>
+    /// <summary>A caller that guesses secrets must not keep the connection to the primary, or to a stand-in, busy.</summary>
     private const int AskedPerSecond = 10_000;
 
     /// <summary>DNS waits no longer for the primary. A client agent falls back on its last reply after 1.5 s.</summary>
@@ -32,11 +31,11 @@ internal sealed class ServerTokens
         InState = new StateCallers(() => server.Root, config.Datacenter, allowsByDefault, context.Time);
         _ofPrimary = config.IsPrimary ? null : RemoteTokens.Of(context, AskPrimaryAsync);
         ICallerResolver own = _ofPrimary is null ? InState : new SecondaryCallers(InState, _ofPrimary);
-        Callers = new StandInCallers(
-            own, secret => StandIns!.AskForTokenAsync(secret), allowsByDefault, context.Time, context.LogOf("agent.acl"))
+        Callers = new StandInCallers(own, AskStandInAsync, allowsByDefault, context.Time, context.LogOf("agent.acl"))
         {
+            InState = InState,
             IsAside = () => server.Freshness.IsAside,
-            IsBehind = () => server.Freshness.Contact.AgeMs >= LeaderContact.BehindMs,
+            Age = () => TimeSpan.FromMilliseconds(server.Freshness.Contact.AgeMs),
         };
         DnsCallers = _ofPrimary is null ? InState : new SecondaryCallers(InState, _ofPrimary.Within(s_dnsPatience));
     }
@@ -66,13 +65,24 @@ internal sealed class ServerTokens
     /// <exception cref="IOException">It does not answer.</exception>
     public async Task<TokenAnswer> AskPrimaryAsync(string secret)
     {
-        if (!_asked.TryTake())
-            throw new IOException("too many tokens are unknown here");
+        CountQuestion();
         if (Federation is null)
             throw new IOException("agent is starting");
         byte[] question = new TokenQuestion(secret, _context.Config.Datacenter).Encode();
         ReadOnlyMemory<byte> answer = await Federation.AskAsync(
             _context.Config.PrimaryDatacenter, ServerMethod.ResolveToken, question, isRead: true, TimeSpan.Zero, _context.CallTimeout, CancellationToken.None).ConfigureAwait(false);
         return TokenAnswer.Decode(answer.Span);
+    }
+
+    private Task<TokenAnswer> AskStandInAsync(string secret)
+    {
+        CountQuestion();
+        return StandIns!.AskForTokenAsync(secret);
+    }
+
+    private void CountQuestion()
+    {
+        if (!_asked.TryTake())
+            throw new IOException("too many tokens are unknown here");
     }
 }

@@ -55,6 +55,8 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
 
     private static readonly Caller s_deniedForNow = new(Unresolved, new Authorizer([], allowsByDefault: false));
 
+    private static readonly TokenAnswer s_notFound = new(null, "ACL not found");
+
     private readonly Lock _gate = new();
 
     /// <summary>While no server answers, each request of the agent fails to resolve its token.</summary>
@@ -178,7 +180,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         bool isCached = true;
         try
         {
-            found = EntryOf(await ask(secret).ConfigureAwait(false), cached);
+            found = EntryOf(TokenQuestion.MayAskFor(secret) ? await ask(secret).ConfigureAwait(false) : s_notFound, cached);
             isCached = found.Refusal.Length == 0;
         }
         catch (Exception failure)

@@ -18,6 +18,13 @@ public readonly record struct TokenQuestion(string Secret, string? Elsewhere = n
 {
     private const char End = '\0';
 
+    /// <summary>With the name of a datacenter, it fits the limit of the call.</summary>
+    private const int MaxSecretBytes = 4000;
+
+    /// <summary>False for a text that is no token's secret: it would name a datacenter, or fail as if no server answered.</summary>
+    public static bool MayAskFor(string secret) =>
+        !secret.Contains(End, StringComparison.Ordinal) && Encoding.UTF8.GetByteCount(secret) <= MaxSecretBytes;
+
     /// <summary>Encodes the question.</summary>
     public byte[] Encode() => Encoding.UTF8.GetBytes(Elsewhere is null ? Secret : $"{Secret}{End}{Elsewhere}");
 

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
 
@@ -6,9 +5,9 @@ namespace Praetor.Runtime.Acl;
 
 /// <summary>
 /// Resolves tokens on a server. While it stands aside, its state may lack a new token or keep a deleted one, so it asks another server
-/// (gossip-raft 8.2). Without an answer its state counts, unless an earlier answer has corrected that. Thread-safe.
+/// (gossip-raft 8.2). Without an answer its state counts, unless a newer answer has corrected that. Thread-safe.
 /// </summary>
-/// <param name="own">Resolves by this server's state.</param>
+/// <param name="own">Resolves as a server that keeps up. Outside the primary datacenter, that may ask the primary.</param>
 /// <param name="ask">Asks another server for the token with a secret. Throws if none answers.</param>
 /// <param name="allowsByDefault">acl.default_policy is <c>allow</c>.</param>
 /// <param name="time">Clock.</param>
@@ -22,28 +21,60 @@ public sealed class StandInCallers(
     /// <summary>The doctor waits 2 s for a token.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
+    /// <summary>A token that the state lacks may expire unnoticed, so its last answer counts no longer.</summary>
+    private static readonly TimeSpan s_newTokenTime = TimeSpan.FromSeconds(30);
+
     private readonly ICallerResolver _others =
         new RemoteCallers(ask, new RemoteCallerOptions(allowsByDefault, DownPolicy.Deny, s_ttl), time, log).Within(s_patience);
 
-    /// <summary>The last answer for each caller of the state; null for a deleted token. An entry goes when the state's ACLs move.</summary>
-    private readonly ConditionalWeakTable<Caller, Caller?> _answers = [];
-    private volatile bool _hasAnswers;
+    private readonly Lock _gate = new();
+
+    /// <summary>The answers that differ from the state, by secret. It has no guessed secret, because the state refuses that, too.</summary>
+    private readonly Dictionary<string, Correction> _corrections = new(StringComparer.Ordinal);
+    private volatile Correction? _newest;
+
+    /// <summary>Resolves by this server's state alone.</summary>
+    public required ICallerResolver InState { get; init; }
 
     /// <summary>True while this server stands aside.</summary>
     public required Func<bool> IsAside { get; init; }
 
-    /// <summary>True while its state is older than any answer of a stand-in can be. That outlasts the loss of the leader.</summary>
-    public required Func<bool> IsBehind { get; init; }
+    /// <summary>Returns the age of its state.</summary>
+    public required Func<TimeSpan> Age { get; init; }
 
     /// <inheritdoc/>
     public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
-        IsAside() || (_hasAnswers && IsBehind()) ? CorrectAsync(secret, cancellation) : own.ResolveAsync(secret, cancellation);
+        IsAside() || _newest is not null ? CorrectAsync(secret, cancellation) : own.ResolveAsync(secret, cancellation);
 
-    private static async ValueTask<Caller?> FindAsync(ICallerResolver callers, string secret, CancellationToken cancellation)
+    /// <summary>False after silence. Also for a server without access control, which must not switch it off here.</summary>
+    private static bool IsVerdict(Caller caller) =>
+        caller.AccessorId != RemoteCallers.Unresolved && !ReferenceEquals(caller, Caller.Unrestricted);
+
+    private async ValueTask<Caller> CorrectAsync(string secret, CancellationToken cancellation)
     {
         try
         {
-            return await callers.ResolveAsync(secret, cancellation).ConfigureAwait(false);
+            if (IsAside() && await _others.ResolveAsync(secret, cancellation).ConfigureAwait(false) is var answer && IsVerdict(answer))
+                return Take(secret, await FindInStateAsync(secret, cancellation).ConfigureAwait(false), answer)!;
+        }
+        catch (UnknownTokenException)
+        {
+            Take(secret, await FindInStateAsync(secret, cancellation).ConfigureAwait(false), answer: null);
+            throw;
+        }
+
+        if (Recall(secret) is not { } known)
+            return await own.ResolveAsync(secret, cancellation).ConfigureAwait(false);
+        bool hasLapsed = time.GetElapsedTime(known.At) > s_newTokenTime
+            && await FindInStateAsync(secret, cancellation).ConfigureAwait(false) is null;
+        return known.Caller is { } caller && !hasLapsed ? caller : throw new UnknownTokenException();
+    }
+
+    private async ValueTask<Caller?> FindInStateAsync(string secret, CancellationToken cancellation)
+    {
+        try
+        {
+            return await InState.ResolveAsync(secret, cancellation).ConfigureAwait(false);
         }
         catch (UnknownTokenException)
         {
@@ -51,35 +82,39 @@ public sealed class StandInCallers(
         }
     }
 
-    /// <summary>False after silence. Also for a server without access control, which must not switch it off here.</summary>
-    private static bool IsVerdict(Caller? caller) =>
-        caller?.AccessorId != RemoteCallers.Unresolved && !ReferenceEquals(caller, Caller.Unrestricted);
-
-    private async ValueTask<Caller> CorrectAsync(string secret, CancellationToken cancellation)
+    /// <summary>Notes an answer, and returns the caller. Null stands for a refusal.</summary>
+    private Caller? Take(string secret, Caller? inState, Caller? answer)
     {
-        bool asks = IsAside();
-        Caller? answer = asks ? await FindAsync(_others, secret, cancellation).ConfigureAwait(false) : null;
-        Caller? inState = await FindAsync(own, secret, cancellation).ConfigureAwait(false);
-        Caller? caller = asks && IsVerdict(answer) ? Take(inState, answer) : LastKnown(inState);
-        return caller ?? throw new UnknownTokenException();
-    }
-
-    private Caller? Take(Caller? inState, Caller? answer)
-    {
-        if (inState is null || !IsVerdict(inState))
-            return answer;
-        // Another object would count as a change of rights, and rebuild the inputs of each Envoy.
-        if (answer?.AccessorId == inState.AccessorId && answer.Authorizer.HasSameRules(inState.Authorizer))
-            answer = inState;
-        if (IsBehind())
+        bool isSame = answer?.AccessorId == inState?.AccessorId && answer?.Authorizer.HasSameRules(inState!.Authorizer) != false;
+        lock (_gate)
         {
-            _answers.AddOrUpdate(inState, answer);
-            _hasAnswers = true;
+            _corrections.Remove(secret);
+            if (!isSame && (inState is not null || _corrections.Count < RemoteCallers.MaxTokens))
+                _corrections[secret] = _newest = new Correction(answer, time.GetTimestamp());
         }
 
-        return answer;
+        // Another object would count as a change of rights, and rebuild the inputs of each Envoy.
+        return isSame ? inState : answer;
     }
 
-    private Caller? LastKnown(Caller? inState) =>
-        inState is not null && _answers.TryGetValue(inState, out Caller? answer) ? answer : inState;
+    /// <summary>Returns the last answer if it is newer than the state. Forgets all once the state has caught up.</summary>
+    private Correction? Recall(string secret)
+    {
+        TimeSpan age = Age();
+        bool IsNewer(Correction? correction) => correction is not null && time.GetElapsedTime(correction.At) + s_ttl < age;
+
+        lock (_gate)
+        {
+            if (!IsNewer(_newest))
+            {
+                _corrections.Clear();
+                _newest = null;
+            }
+
+            return _corrections.GetValueOrDefault(secret) is var known && IsNewer(known) ? known : null;
+        }
+    }
+
+    /// <summary>An answer, and when it was last given. The caller is null for a deleted token.</summary>
+    private sealed record Correction(Caller? Caller, long At);
 }

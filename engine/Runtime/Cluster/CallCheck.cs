@@ -16,14 +16,21 @@ namespace Praetor.Runtime.Cluster;
 /// <param name="log">Log.</param>
 public sealed class CallCheck(ServerRuntime server, IRpcClient calls, TimeProvider time, ILogger log)
 {
-    private volatile Verdict _verdict = new(Term: 0, CallFault.None);
+    private static readonly Verdict s_none = new(Term: 0, CallFault.None, SendsAgentsAway: false);
+
+    private volatile Verdict _verdict = s_none;
     private string? _lostLeaderId;
 
     /// <summary>Also answers the probes of other servers.</summary>
     public LinkProbes Probes { get; } = new(calls, server.Consensus.ServerAddressOf, time);
 
     /// <summary>The server to blame while this one cannot call its present leader.</summary>
-    public CallFault Fault => _verdict.In(server.Consensus.Now.Term);
+    public CallFault Fault => Current.Fault;
+
+    /// <summary>True while the agents of this server should use another.</summary>
+    public bool SendsAgentsAway => Current.SendsAgentsAway;
+
+    private Verdict Current => _verdict is var last && last.Term == server.Consensus.Now.Term ? last : s_none;
 
     /// <summary>Reports that a connection for calls to a server has broken, or could not be opened.</summary>
     public void OnCallsLost(string serverId)
@@ -48,13 +55,13 @@ public sealed class CallCheck(ServerRuntime server, IRpcClient calls, TimeProvid
         bool wasLost = Interlocked.Exchange(ref _lostLeaderId, null) == leaderId;
         if (wasLost || Fault != CallFault.None || calls.IsStuck(server.Consensus.ServerAddressOf(leaderId)))
         {
-            Take(new Verdict(position.Term, await JudgeAsync(position, leaderId, cancellation).ConfigureAwait(false)), leaderId);
+            Take(position.Term, await JudgeAsync(position, leaderId, cancellation).ConfigureAwait(false), leaderId);
         }
         else if (position.CampaignsLast && position.Term != _verdict.Term)
         {
             // It has given way, and may have the bad link. Its successor may be busy with new agents, so this round blames no leader.
             bool reaches = await Probes.ReachesAsync(leaderId, cancellation).ConfigureAwait(false);
-            Take(new Verdict(position.Term, reaches ? CallFault.None : CallFault.Follower), leaderId);
+            Take(position.Term, reaches ? CallFault.None : CallFault.Follower, leaderId);
         }
     }
 
@@ -74,22 +81,20 @@ public sealed class CallCheck(ServerRuntime server, IRpcClient calls, TimeProvid
         return CallRule.Blame(position.Servers, ownId, confirmed.Count(static confirms => confirms));
     }
 
-    private void Take(Verdict verdict, string leaderId)
+    private void Take(long term, CallFault fault, string leaderId)
     {
-        if (verdict == _verdict)
+        CallFault before = _verdict.Term == term ? _verdict.Fault : CallFault.None;
+        _verdict = new Verdict(term, fault, CallRule.SendsAgentsAway(fault, before));
+        if (fault == before)
             return;
-        _verdict = verdict;
-        server.BlameLeader(verdict.Fault == CallFault.Leader ? verdict.Term : 0);
-        if (verdict.Fault == CallFault.Leader)
+        server.BlameLeader(fault == CallFault.Leader ? term : 0);
+        if (fault == CallFault.Leader)
             CallCheckLog.Leader(log, server.Consensus.AddressOf(leaderId));
-        else if (verdict.Fault == CallFault.Follower)
+        else if (fault == CallFault.Follower)
             CallCheckLog.Follower(log, server.Consensus.AddressOf(leaderId));
     }
 
-    private sealed record Verdict(long Term, CallFault Fault)
-    {
-        public CallFault In(long term) => term == Term ? Fault : CallFault.None;
-    }
+    private sealed record Verdict(long Term, CallFault Fault, bool SendsAgentsAway);
 }
 
 /// <summary>Log lines of <see cref="CallCheck"/>.</summary>

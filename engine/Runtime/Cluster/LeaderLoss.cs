@@ -1,6 +1,5 @@
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
-using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
@@ -31,7 +30,7 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
     /// <summary>Tells whether this server can call its leader. Optional.</summary>
     public CallCheck? Calls { get; init; }
 
-    private bool SendsAgentsAway => server.Freshness.IsAside || Calls?.Fault == CallFault.Follower;
+    private bool SendsAgentsAway => server.Freshness.IsAside || Calls is { SendsAgentsAway: true };
 
     private LeaderContact Contact => SendsAgentsAway ? server.Freshness.Contact.AsLost() : server.Freshness.Contact;
 
@@ -72,6 +71,11 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
             _lost.Raise();
             // Blocking queries sleep through an election. Awake, each of them would ask for the leader again and again.
             if (await FindsLeaderAsync(holdTime, cancellation).ConfigureAwait(false))
+                continue;
+            // Queries sleep on while the leader is heard, and so must be woken if it is lost later.
+            while (Calls is { SendsAgentsAway: true } && !server.Freshness.Contact.IsLost)
+                await time.Delay(s_period, cancellation).ConfigureAwait(false);
+            if (!Contact.IsLost)
                 continue;
             server.Watches.WakeAll(WakeReason.Leaderless);
             await FindsLeaderAsync(TimeSpan.MaxValue, cancellation).ConfigureAwait(false);

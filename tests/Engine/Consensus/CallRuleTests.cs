@@ -20,4 +20,12 @@ public sealed class CallRuleTests
 
         Assert.Equal(expected, CallRule.Blame(servers, follower, witnesses));
     }
+
+    [Theory]
+    [InlineData(CallFault.None, CallFault.Follower, false)]
+    [InlineData(CallFault.Follower, CallFault.None, true)]
+    [InlineData(CallFault.Leader, CallFault.None, false)]
+    [InlineData(CallFault.Leader, CallFault.Leader, true)]
+    public void Agents_leave_unless_the_leader_is_about_to_give_way(CallFault now, CallFault before, bool expected) =>
+        Assert.Equal(expected, CallRule.SendsAgentsAway(now, before));
 }

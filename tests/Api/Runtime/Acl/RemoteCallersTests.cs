@@ -43,6 +43,17 @@ public class RemoteCallersTests
     }
 
     [Theory]
+    [InlineData("secret\0dc2", 1)]
+    [InlineData("x", 5000)]
+    public async Task A_secret_that_no_question_can_carry_is_unknown(string text, int times)
+    {
+        RemoteCallers callers = Callers(DownPolicy.Allow);
+        string secret = string.Concat(Enumerable.Repeat(text, times));
+
+        await Assert.ThrowsAsync<UnknownTokenException>(() => callers.ResolveAsync(secret, default).AsTask());
+    }
+
+    [Theory]
     [InlineData("web", true)]
     [InlineData("db", false)]
     public async Task A_caller_stays_the_same_object_until_its_rules_change(string service, bool isSame)

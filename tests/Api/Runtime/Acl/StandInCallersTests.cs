@@ -13,11 +13,13 @@ public sealed class StandInCallersTests
     private readonly StandInCallers _callers;
     private Task<TokenAnswer> _answer = Task.FromResult(new TokenAnswer(new ResolvedToken("other", null, [])));
     private bool _isAside = true;
+    private TimeSpan _age = TimeSpan.FromHours(1);
 
     public StandInCallersTests() => _callers = new(_state, _ => _answer, allowsByDefault: false, _time, NullLogger.Instance)
     {
+        InState = _state,
         IsAside = () => _isAside,
-        IsBehind = static () => true,
+        Age = () => _age,
     };
 
     [Theory]
@@ -50,6 +52,7 @@ public sealed class StandInCallersTests
 
         _answer = Task.FromException<TokenAnswer>(new IOException("no server answers"));
         _isAside = staysAside;
+        _state.Caller = _state.Caller! with { };
 
         await Assert.ThrowsAsync<UnknownTokenException>(AccessorAsync);
     }
@@ -60,9 +63,33 @@ public sealed class StandInCallersTests
         await AccessorAsync();
 
         _isAside = false;
-        _state.Caller = _state.Caller with { AccessorId = "later" };
+        _age = TimeSpan.Zero;
 
-        Assert.Equal("later", await AccessorAsync());
+        Assert.Equal("own", await AccessorAsync());
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(31, false)]
+    public async Task A_new_token_outlasts_a_short_silence(int seconds, bool isAccepted)
+    {
+        _state.Caller = null;
+        await AccessorAsync();
+
+        _answer = Task.FromException<TokenAnswer>(new IOException("no server answers"));
+        _time.Advance(TimeSpan.FromSeconds(seconds));
+
+        Assert.Equal(isAccepted, await Record.ExceptionAsync(AccessorAsync) is null);
+    }
+
+    [Fact]
+    public async Task A_refusal_keeps_its_text()
+    {
+        _answer = Task.FromResult(new TokenAnswer(null, "Permission denied: local token"));
+
+        UnknownTokenException refusal = await Assert.ThrowsAsync<UnknownTokenException>(AccessorAsync);
+
+        Assert.Equal("Permission denied: local token", refusal.Message);
     }
 
     [Fact]
@@ -104,8 +131,9 @@ public sealed class StandInCallersTests
 
     private sealed class OwnState : ICallerResolver
     {
-        public Caller Caller { get; set; } = new("own", new Authorizer([], allowsByDefault: false));
+        public Caller? Caller { get; set; } = new("own", new Authorizer([], allowsByDefault: false));
 
-        public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => new(Caller);
+        public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
+            new(Caller ?? throw new UnknownTokenException());
     }
 }

@@ -9,10 +9,10 @@ internal sealed class SickCalls(SickWorld world, SickServer server)
 
     private long _term;
     private CallFault _fault;
+    private bool _sendsAgentsAway;
     private string? _lostId;
 
-    public bool SendsAgentsAway =>
-        _fault == CallFault.Follower && _term == server.Core.Term && world.Missing != MissingRepair.KeepsAgentsWithoutCalls;
+    public bool SendsAgentsAway => _sendsAgentsAway && _term == server.Core.Term && world.Missing != MissingRepair.KeepsAgentsWithoutCalls;
 
     public void Start() => world.After(CallRule.PauseMs, Look);
 
@@ -54,6 +54,7 @@ internal sealed class SickCalls(SickWorld world, SickServer server)
     private void Take(long term, CallFault fault)
     {
         world.Trace($"{server.Id} judges its calls in term {term}: {fault}");
+        _sendsAgentsAway = CallRule.SendsAgentsAway(fault, _term == term ? _fault : CallFault.None);
         _term = term;
         _fault = fault;
         if (world.Missing != MissingRepair.StaysWithoutCalls)
