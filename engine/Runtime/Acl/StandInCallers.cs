@@ -63,12 +63,13 @@ public sealed class StandInCallers(
             throw;
         }
 
-        if (Recall(secret) is not { } known)
+        if (Recall(secret) is not { } known || await HasLapsedAsync(secret, known, cancellation).ConfigureAwait(false))
             return await own.ResolveAsync(secret, cancellation).ConfigureAwait(false);
-        bool hasLapsed = time.GetElapsedTime(known.At) > s_newTokenTime
-            && await FindInStateAsync(secret, cancellation).ConfigureAwait(false) is null;
-        return known.Caller is { } caller && !hasLapsed ? caller : throw new UnknownTokenException();
+        return known.Caller ?? throw new UnknownTokenException();
     }
+
+    private async ValueTask<bool> HasLapsedAsync(string secret, Correction known, CancellationToken cancellation) =>
+        time.GetElapsedTime(known.At) > s_newTokenTime && await FindInStateAsync(secret, cancellation).ConfigureAwait(false) is null;
 
     private async ValueTask<Caller?> FindInStateAsync(string secret, CancellationToken cancellation)
     {

@@ -83,6 +83,23 @@ public sealed class StandInCallersTests
     }
 
     [Fact]
+    public async Task After_a_long_silence_the_primary_decides_about_a_token_that_the_state_lacks()
+    {
+        var callers = new StandInCallers(_state, _ => _answer, allowsByDefault: false, _time, NullLogger.Instance)
+        {
+            InState = new OwnState { Caller = null },
+            IsAside = static () => true,
+            Age = () => _age,
+        };
+        await callers.ResolveAsync("secret", default);
+
+        _answer = Task.FromException<TokenAnswer>(new IOException("no server answers"));
+        _time.Advance(TimeSpan.FromSeconds(31));
+
+        Assert.Equal("own", (await callers.ResolveAsync("secret", default)).AccessorId);
+    }
+
+    [Fact]
     public async Task A_refusal_keeps_its_text()
     {
         _answer = Task.FromResult(new TokenAnswer(null, "Permission denied: local token"));
