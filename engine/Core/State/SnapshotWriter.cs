@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
+using Praetor.Core.State.Kv;
 using Praetor.Core.State.Uploads;
 
 namespace Praetor.Core.State;
@@ -38,12 +39,20 @@ internal sealed class SnapshotWriter(IRecordHeap? heap, Stream output, CommandBu
     }
 
     /// <summary>Ends the current record with a value of the heap. One that was not prefetched goes to the output in parts.</summary>
-    public void EndWith(long version, int length, ReadOnlySpan<byte> prefetched)
+    /// <param name="version">Id of the value.</param>
+    /// <param name="length">Its length.</param>
+    /// <param name="sum">Its checksum from the time of its write. The file's own checksums would vouch for any bytes.</param>
+    /// <param name="prefetched">The value, or nothing.</param>
+    /// <exception cref="UnreadableStateException">The value has changed in the heap.</exception>
+    public void EndWith(long version, int length, uint sum, ReadOnlySpan<byte> prefetched)
     {
         new FieldWriter(record).Raw(prefetched);
         Flush(followingBytes: length - prefetched.Length);
-        if (heap is not null && prefetched.Length < length)
-            new RecordParts(heap, version, length).CopyTo(output);
+        if (heap is null)
+            return;
+        uint found = prefetched.Length < length ? new RecordParts(heap, version, length).CopyTo(output) : KvBatch.SumOf(prefetched);
+        if (found != sum)
+            throw new UnreadableStateException($"record {version} differs from the value that was written");
     }
 
     private long Write(StateRoot root)

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Consensus;
 using Praetor.Core.Import;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Restore;
 using Praetor.Runtime.Server;
@@ -49,7 +50,15 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
             IsUnused = UnusedState.Is(root, ConfiguredEntries),
             IsReplacement = IsReplacement?.Invoke() == true,
         };
-        SnapshotArchive.Write(root, server.Heap, meta, output, ended, isThrottled: pace is null, pace);
+        try
+        {
+            SnapshotArchive.Write(root, server.Heap, meta, output, ended, isThrottled: pace is null, pace);
+        }
+        catch (UnreadableStateException damage)
+        {
+            server.Alarm.Raise(damage);
+            throw;
+        }
     }
 
     /// <summary>

@@ -50,6 +50,9 @@ public sealed partial class ServerRuntime
     /// <summary>What this server has lately found on its disk, even if it has healed since.</summary>
     public DiskDamage Damage => _damage.All;
 
+    /// <inheritdoc cref="ServerStores.Alarm"/>
+    internal StateAlarm Alarm => _stores.Alarm;
+
     /// <summary>Returns the newest root to a reader that has found an entry's value freed.</summary>
     /// <exception cref="UnreadableStateException">The key still has that value. The server stops.</exception>
     public StateRoot RootAfterMiss(ReadOnlySpan<byte> key, KvEntry missed)
@@ -58,7 +61,7 @@ public sealed partial class ServerRuntime
         if (!root.Kv.TryGet(key, out KvEntry? newest) || newest.Version != missed.Version)
             return root;
         var failure = new UnreadableStateException($"record {missed.Version} of a live key was freed");
-        _stores.Alarm.Raise(failure);
+        Alarm.Raise(failure);
         throw failure;
     }
 
@@ -174,8 +177,8 @@ public sealed partial class ServerRuntime
     private void OnSnapshotFailed(Exception cause)
     {
         // The apply loop has pinned the snapshot's root, so none of its values may be missing.
-        if (cause is InvalidDataException)
-            _stores.Alarm.Raise(new UnreadableStateException(cause.Message, cause));
+        if (cause is InvalidDataException or UnreadableStateException)
+            Alarm.Raise(cause as UnreadableStateException ?? new UnreadableStateException(cause.Message, cause));
         RuntimeLog.SnapshotFailed(_logger, cause.Message);
         Duties.Report("snapshot", cause, DutyOutcome.Handled);
         // A cluster without writes must try again, too.

@@ -64,6 +64,7 @@ public sealed class FasterRecordHeap : IRecordHeap
     {
         _device = new RetryingDevice(file, time, logger, onStuck);
         _maxPieceBytes = (options.PageBytes / 2) - PieceHeaderBytes;
+        var lengths = new VariableLengthStructSettings<long, SpanByte> { valueLength = new CheckedLengths(options.PageBytes / 2, _device) };
         _store = new FasterKV<long, SpanByte>(options.IndexBytes / 64, new LogSettings
         {
             LogDevice = _device,
@@ -72,7 +73,7 @@ public sealed class FasterRecordHeap : IRecordHeap
             SegmentSizeBits = 25,
             // Records never change in place, so the mutable part of the log can be small.
             MutableFraction = 0.1,
-        }, NoCheckpoints.Settings);
+        }, NoCheckpoints.Settings, variableLengthStructSettings: lengths);
         _memory = new HeapMemory(_store, options);
         _compaction = new HeapCompaction(_store, _device, options, NewSession);
         _sessions = new SessionPool<Session>(NewSession);

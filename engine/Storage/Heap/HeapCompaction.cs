@@ -93,6 +93,6 @@ internal sealed class HeapCompaction(
     private readonly struct Verified : ICompactionFunctions<long, SpanByte>
     {
         public bool IsDeleted(ref long key, ref SpanByte value) =>
-            HeapValue.IsIntact(value.AsReadOnlySpan()) ? false : throw new InvalidDataException($"record {key} has a wrong checksum");
+            HeapValue.IsIntact(ref value) ? false : throw new InvalidDataException($"record {key} has a wrong checksum");
     }
 }

@@ -47,8 +47,14 @@ internal static class HeapValue
         content.CopyTo(value[HeaderBytes..]);
     }
 
-    public static bool IsIntact(ReadOnlySpan<byte> value) =>
-        BinaryPrimitives.ReadUInt32LittleEndian(value[1..]) == Log.Crc32C.Of(value[HeaderBytes..]);
+    /// <summary>It checks the flags in FASTER's length first: with a garbled one, the bytes would be taken for a pointer.</summary>
+    public static bool IsIntact(ref SpanByte stored)
+    {
+        if (stored is not { Serialized: true, MetadataSize: 0, Length: >= HeaderBytes })
+            return false;
+        ReadOnlySpan<byte> value = stored.AsReadOnlySpan();
+        return BinaryPrimitives.ReadUInt32LittleEndian(value[1..]) == Log.Crc32C.Of(value[HeaderBytes..]);
+    }
 }
 
 /// <summary>Result of a read: the content if it was not delivered in place, or the total length of a record in pieces.</summary>
@@ -98,13 +104,15 @@ internal static unsafe class HeapDelivery
     /// <summary>Called by FASTER with a value in its memory.</summary>
     public static void OnValue(ref SpanByte value, ref HeapOutput output)
     {
+        delegate*<void*, byte*, int, void> deliver = t_deliver;
+        if (deliver is null && !HeapValue.IsIntact(ref value))
+            return;
         ReadOnlySpan<byte> stored = value.AsReadOnlySpan();
         if (stored[0] == HeapValue.Pieces)
             output.PiecesTotal = BinaryPrimitives.ReadInt32LittleEndian(stored[HeapValue.HeaderBytes..]);
-        delegate*<void*, byte*, int, void> deliver = t_deliver;
         if (deliver is null)
         {
-            output.IsIntact = HeapValue.IsIntact(stored);
+            output.IsIntact = true;
             output.Bytes = stored[HeapValue.HeaderBytes..].ToArray();
         }
         else if (stored[0] == HeapValue.Inline)

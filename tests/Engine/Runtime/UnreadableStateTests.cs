@@ -2,7 +2,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Uploads;
 using Praetor.Runtime;
+using Praetor.Runtime.Archives;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
 using Praetor.Storage.Heap;
@@ -95,6 +97,37 @@ public sealed class UnreadableStateTests : IAsyncDisposable
         await Record.ExceptionAsync(() => PutAsync("b", "1"));
 
         await AssertStopsAsync();
+    }
+
+    [Fact]
+    public async Task A_snapshot_of_a_changed_value_stops_the_server()
+    {
+        ZeroEnd(await PutAsync("a", new string('v', 1000)));
+        await _server.TuneAsync(new(), new SnapshotOptions(MinEntries: 1, IntervalMs: 0));
+
+        await Record.ExceptionAsync(() => PutAsync("b", "1"));
+
+        await AssertStopsAsync();
+    }
+
+    [Theory]
+    [InlineData(1000)]
+    [InlineData(UploadLimits.SmallValueBytes + 1)]
+    public async Task A_changed_value_gets_into_no_archive_and_stops_the_server(int length)
+    {
+        ZeroEnd(await PutAsync("a", new string('v', length)));
+
+        await Assert.ThrowsAsync<UnreadableStateException>(() =>
+            new ArchiveJobs(TimeProvider.System, NullLogger.Instance).WriteAsync(_server, _server.Root, Stream.Null, default));
+
+        await AssertStopsAsync();
+    }
+
+    private void ZeroEnd(KvEntry entry)
+    {
+        byte[] value = _server.Heap.ReadLive(entry.Version);
+        value[^1] = 0;
+        _server.Heap.Put(entry.Version, value);
     }
 
     private async Task<StateRoot> RegisterAsync()

@@ -124,6 +124,22 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
         Assert.Contains(reason, (await _stuck.Task).Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(0x3a)]
+    [InlineData(0x7a)]
+    [InlineData(0xff)]
+    public async Task A_garbled_head_is_reported_as_damage(byte filler)
+    {
+        Put(3000);
+        // FASTER's first record begins at byte 64, with its header and its key.
+        _disk.IntactBytes = 64 + 16;
+        _disk.Filler = filler;
+
+        await Assert.ThrowsAsync<IOException>(async () => await _heap.ReadAsync(1, CancellationToken.None));
+
+        Assert.Contains("garbled length", (await _stuck.Task).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Compaction_reports_a_damaged_record_instead_of_moving_it_into_memory()
     {
@@ -207,8 +223,10 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
         public volatile bool IsUnreadable;
         public volatile bool IsCutShort;
 
-        /// <summary>Each read gives zeros after so many bytes. Optional.</summary>
+        /// <summary>Each read gives <see cref="Filler"/> after so many bytes. Optional.</summary>
         public int? IntactBytes { get; set; }
+
+        public byte Filler { get; set; }
 
         public int Refused => Volatile.Read(ref _refused);
 
@@ -246,7 +264,8 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
             void Deliver(uint error, uint bytes, object state)
             {
                 if (IntactBytes is { } intact)
-                    Marshal.Copy(new byte[readLength], 0, destinationAddress + intact, (int)readLength - intact);
+                    Marshal.Copy(Enumerable.Repeat(Filler, (int)readLength).ToArray(), 0,
+                        destinationAddress + intact, (int)readLength - intact);
                 callback(error, bytes, state);
             }
         }

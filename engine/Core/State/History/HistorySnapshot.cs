@@ -63,7 +63,7 @@ internal sealed class HistorySnapshot : ISnapshotTable
         FieldWriter record = Begin(to, SnapshotTag.PastValue, key.Span, past);
         record.Bool(entry.Writer.IsKnown);
         KvSnapshot.WriteFields(record, entry);
-        to.EndWith(entry.Version, entry.ValueLength, value.Span);
+        to.EndWith(entry.Version, entry.ValueLength, entry.ValueSum, value.Span);
     }
 
     private static void RestoreValue(ref FieldReader from, StateBatch state)

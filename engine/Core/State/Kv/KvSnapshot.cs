@@ -42,7 +42,7 @@ internal sealed class KvSnapshot : ISnapshotTable
         FieldWriter record = to.Begin(entry.Writer.IsKnown ? SnapshotTag.KvSignedEntry : SnapshotTag.KvEntry);
         record.Bytes(key.Span);
         WriteFields(record, entry);
-        to.EndWith(entry.Version, entry.ValueLength, value.Span);
+        to.EndWith(entry.Version, entry.ValueLength, entry.ValueSum, value.Span);
     }
 
     /// <summary>Writes all fields except key and value.</summary>

@@ -37,6 +37,7 @@ public record KvEntry
 
     /// <summary>
     /// Checksum of the value. If it differs, the value differs, so most writes need not read the old value, which may be on disk.
+    /// Each snapshot and archive verifies the value with it.
     /// </summary>
     public uint ValueSum { get; init; }
 

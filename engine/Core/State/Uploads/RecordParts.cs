@@ -1,4 +1,5 @@
 using Praetor.Core.Ports;
+using Praetor.Core.State.Kv;
 
 namespace Praetor.Core.State.Uploads;
 
@@ -28,11 +29,18 @@ public sealed class RecordParts(IRecordHeap heap, long version, int length)
         return taken;
     }
 
-    /// <summary>Writes the rest to a stream. May block on the heap's disk.</summary>
-    internal void CopyTo(Stream output)
+    /// <summary>Writes the rest to a stream, and returns its checksum. May block on the heap's disk.</summary>
+    internal uint CopyTo(Stream output)
     {
+        uint sum = 0;
         while (Left > 0)
-            output.Write(Next(UploadLimits.PieceBytes));
+        {
+            ReadOnlySpan<byte> part = Next(UploadLimits.PieceBytes);
+            sum = KvBatch.SumOf(part, sum);
+            output.Write(part);
+        }
+
+        return sum;
     }
 
     /// <summary>Compares with a record of the same length. May block on the heap's disk.</summary>

@@ -14,7 +14,7 @@ internal sealed class UploadSnapshot : ISnapshotTable
             FieldWriter record = to.Begin(SnapshotTag.Upload);
             record.Text(upload.Id);
             record.Int(upload.Pieces);
-            to.EndWith(upload.Version, upload.Length, prefetched: []);
+            to.EndWith(upload.Version, upload.Length, upload.Sum, prefetched: []);
         }
     }
 
