@@ -1,4 +1,5 @@
 using Praetor.Core.State;
+using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
 
@@ -28,6 +29,9 @@ internal interface IReadState
     /// <summary>Returns a state that satisfies the consistency.</summary>
     ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation);
 
+    /// <summary>Keeps the values of a root for an answer that may be read slowly. It may return a newer root.</summary>
+    HeldState Hold(StateRoot root) => new(root);
+
     /// <summary>True if a blocking query that wakes must <see cref="ReadAsync"/> again.</summary>
     bool NeedsConfirmation(ReadConsistency consistency);
 
@@ -51,6 +55,8 @@ internal sealed class ServerState(ServerRuntime server) : IReadState
 
     public ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation) =>
         server.ReadAsync(consistency, cancellation);
+
+    public HeldState Hold(StateRoot root) => server.Hold(root);
 
     public bool NeedsConfirmation(ReadConsistency consistency) =>
         consistency == ReadConsistency.Consistent || (consistency == ReadConsistency.Default && !KnowsLeader) || server.IsLoading;

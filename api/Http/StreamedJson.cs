@@ -33,7 +33,7 @@ public sealed class StreamedJson : IDisposable
     {
         _request = request;
         Json = new GoJsonWriter();
-        Restart();
+        Json.Reset(_piece, request.IsPretty);
     }
 
     /// <summary>Receives the JSON value.</summary>
@@ -44,15 +44,6 @@ public sealed class StreamedJson : IDisposable
 
     /// <summary>The JSON that has not left yet.</summary>
     internal PooledBuffer Piece => _piece;
-
-    /// <summary>Discards the written JSON. Only before the first piece was sent.</summary>
-    public void Restart()
-    {
-        if (HasStarted)
-            throw new InvalidOperationException("A part of the answer has left.");
-        _piece.Clear();
-        Json.Reset(_piece, _request.IsPretty);
-    }
 
     /// <summary>Sends a piece if it is long enough. Call it between items.</summary>
     public ValueTask FlushIfFullAsync()

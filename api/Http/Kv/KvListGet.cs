@@ -3,20 +3,14 @@ using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime;
+using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Kv;
 
-/// <summary>
-/// GET with <c>?recurse</c> (http-core 5.1): all entries under a prefix, written as the client takes them. A value that a writer
-/// has replaced meanwhile: before the first piece has left, the list is begun anew from the newest root; afterwards the entry is shown as
-/// it is now. The index in the header stays the older one, so a waiter is answered at once and misses nothing.
-/// </summary>
+/// <summary>GET with <c>?recurse</c> (http-core 5.1): all entries of one state under a prefix, written as the client takes them.</summary>
 internal static class KvListGet
 {
-    /// <summary>Fresh starts before a list under heavy writing is taken as it comes.</summary>
-    private const int MaxRestarts = 4;
-
     public static async ValueTask AnswerAsync(ApiRequest request, KvListWaits waits)
     {
         if (!KvPage.TryRead(request, out KvPage page, out Refusal refusal))
@@ -27,21 +21,13 @@ internal static class KvListGet
 
         VisibleKeys visible = VisibleKeys.Below(request, page.Prefix);
         var read = new KvPrefixRead(page.Prefix);
-        StateRoot root = await waits.ReadAsync(request, read).ConfigureAwait(false);
-        using StreamedJson body = request.StreamJson();
-        for (int restarts = 0; ; restarts++)
-        {
-            bool mayRestart = restarts < MaxRestarts;
-            if (await TryWriteAsync(request, read, page, visible, root, body, mayRestart).ConfigureAwait(false))
-                return;
-            body.Restart();
-            root = request.Services.Runtime.RootAtOnce;
-        }
+        using HeldState held = request.State.Hold(await waits.ReadAsync(request, read).ConfigureAwait(false));
+        await WriteListAsync(request, read, page, visible, held.Root).ConfigureAwait(false);
     }
 
-    /// <summary>False if a value is gone and the list can still be begun anew.</summary>
-    private static async ValueTask<bool> TryWriteAsync(ApiRequest request, KvPrefixRead read, KvPage page, VisibleKeys visible, StateRoot root, StreamedJson body, bool mayRestart)
+    private static async ValueTask WriteListAsync(ApiRequest request, KvPrefixRead read, KvPage page, VisibleKeys visible, StateRoot root)
     {
+        using StreamedJson body = request.StreamJson();
         request.SetMetadata(read.IndexOf(root), request.ReadOptions, effectiveConsistency: false);
         visible.SetHeader(request, root, page.Prefix);
         body.Json.BeginArray();
@@ -53,9 +39,9 @@ internal static class KvListGet
                 break;
             if (!await WriteAsync(request, body, key, entry).ConfigureAwait(false))
             {
-                if (mayRestart && !body.HasStarted)
-                    return false;
-                await WriteNewestAsync(request, body, key, entry).ConfigureAwait(false);
+                // This throws if the value is lost, or if the whole state is released.
+                request.Services.Runtime.RootAfterMiss(key.Span, entry);
+                throw new ValueGoneException();
             }
             await body.FlushIfFullAsync().ConfigureAwait(false);
         }
@@ -64,7 +50,6 @@ internal static class KvListGet
             await body.EndAsync().ConfigureAwait(false);
         else
             await request.RespondStatusAsync(404).ConfigureAwait(false);
-        return true;
     }
 
     /// <summary>Writes an entry; false if its value is gone.</summary>
@@ -95,17 +80,5 @@ internal static class KvListGet
             return false;
         KvJson.Write(body.Json, key.Span, entry, value);
         return true;
-    }
-
-    /// <summary>The entry as it is now; nothing if it was deleted.</summary>
-    private static async ValueTask WriteNewestAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry missed)
-    {
-        // A slow client may have begun before its token was deleted.
-        await request.ConfirmCallerAsync().ConfigureAwait(false);
-        while (request.Services.Runtime.RootAfterMiss(key.Span, missed).Kv.TryGet(key.Span, out KvEntry? entry)
-            && !await WriteAsync(request, body, key, entry).ConfigureAwait(false))
-        {
-            missed = entry;
-        }
     }
 }

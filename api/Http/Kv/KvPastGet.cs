@@ -4,6 +4,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime;
+using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Kv;
@@ -41,7 +42,8 @@ internal static class KvPastGet
             VisibleKeys.RequireOne(request);
         QueryOptions options = request.ReadOptions;
         // What has been acknowledged anywhere is in the history of the server that answers.
-        StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
+        using HeldState held = request.State.Hold(await request.ReadStateAsync().ConfigureAwait(false));
+        StateRoot root = held.Root;
         if (request.Query.Has("history"))
         {
             request.SetMetadata(root.ClientIndex, options, effectiveConsistency: false);
@@ -135,19 +137,26 @@ internal static class KvPastGet
         body.Json.BeginArray();
         for (int i = 0; i < past.Length; i++)
         {
-            await WriteVersionAsync(request, body, key, past[i].Entry, past[i].Entry.Writer).ConfigureAwait(false);
+            await WriteAsync(past[i].Entry).ConfigureAwait(false);
             if (past[i].IsDeletion(i + 1 < past.Length ? past[i + 1].Entry : now))
                 KvJson.WriteDeletion(body.Json, key, past[i].Index, past[i].Writer);
         }
 
         if (now is not null)
-            await WriteVersionAsync(request, body, key, now, now.Writer).ConfigureAwait(false);
-        request.Services.Runtime.ThrowIfLoading();
+            await WriteAsync(now).ConfigureAwait(false);
         body.Json.EndArray();
         await body.EndAsync().ConfigureAwait(false);
+
+        async ValueTask WriteAsync(KvEntry entry)
+        {
+            if (await WriteVersionAsync(request, body, key, entry, entry.Writer).ConfigureAwait(false))
+                return;
+            request.Services.Runtime.ThrowIfLoading();
+            throw new ValueGoneException();
+        }
     }
 
-    /// <summary>Leaves out a version that was dropped since the state was read, and returns false then.</summary>
+    /// <summary>Returns false, and writes nothing, if the value is gone.</summary>
     private static async ValueTask<bool> WriteVersionAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry, Writer writer)
     {
         if (entry.IsLarge)

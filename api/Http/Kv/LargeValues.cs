@@ -31,14 +31,14 @@ internal static class LargeValues
             using StreamedJson body = request.StreamJson();
             body.Json.BeginArray();
             if (!await TryWriteAsync(request, body, request.TailBytes.ToArray(), entry).ConfigureAwait(false))
-                throw Replaced();
+                throw new ValueGoneException();
             body.Json.EndArray();
             await body.EndAsync().ConfigureAwait(false);
             return;
         }
 
         using IDisposable held = request.Services.Runtime.Hold(entry);
-        RecordParts value = await OpenAsync(request, entry).ConfigureAwait(false) ?? throw Replaced();
+        RecordParts value = await OpenAsync(request, entry).ConfigureAwait(false) ?? throw new ValueGoneException();
         request.SetHeader(HeaderNames.SecurityPolicy, "sandbox");
         request.SetHeader(HeaderNames.ContentType, "text/plain");
         request.Answer.ContentLength = entry.ValueLength;
@@ -84,6 +84,4 @@ internal static class LargeValues
         request.Aborted.ThrowIfCancellationRequested();
         await Task.Yield();
     }
-
-    private static IOException Replaced() => new("the value was replaced while it was read");
 }

@@ -5,6 +5,7 @@ using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
+using Praetor.Runtime.Consensus;
 
 namespace Praetor.Api.Http.Watch;
 
@@ -25,6 +26,8 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
         return ValueTask.CompletedTask;
     }
 
+    public override HeldState Hold(ApiRequest request, StateRoot root) => request.State.Hold(root);
+
     protected override async ValueTask WriteStateAsync(WatchEvents events, StateRoot root)
     {
         VisibleKeys visible = VisibleTo(events.Request);
@@ -37,15 +40,15 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
                 break;
             if (!visible.Has(key.Span))
                 continue;
-            // Replaced since: the change that did it comes next.
-            if (entry.ValueLength <= MaxStateBytes && await ValueOfAsync(events.Request, entry).ConfigureAwait(false) is { } value)
-                KvJson.Write(json, key.Span, entry, value);
             bytes += key.Length + entry.ValueLength;
             if (bytes > MaxStateBytes)
             {
                 events.SetData(default);
                 return;
             }
+
+            byte[] value = await ValueOfAsync(events.Request, entry).ConfigureAwait(false) ?? throw new ValueGoneException();
+            KvJson.Write(json, key.Span, entry, value);
         }
 
         json.EndArray();

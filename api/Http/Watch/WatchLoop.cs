@@ -2,6 +2,7 @@ using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Consensus;
 
 namespace Praetor.Api.Http.Watch;
 
@@ -58,8 +59,12 @@ internal sealed class WatchLoop(WatchEvents events, WatchTarget target)
 
     private async ValueTask<long> SendStateAsync(StateRoot root, string kind)
     {
-        await target.SendStateAsync(events, root, kind).ConfigureAwait(false);
-        return target.Read.IndexOf(root);
+        using HeldState held = target.Hold(events.Request, root);
+        // The rights may be as old as the root that has been replaced.
+        if (!ReferenceEquals(held.Root, root))
+            await HaveRightsChangedAsync().ConfigureAwait(false);
+        await target.SendStateAsync(events, held.Root, kind).ConfigureAwait(false);
+        return target.Read.IndexOf(held.Root);
     }
 
     /// <summary>Returns the index that the client has now; null if it cannot go on from its last one.</summary>

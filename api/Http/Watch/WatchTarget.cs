@@ -10,6 +10,7 @@ using Praetor.Core.Filtering;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Catalog.Selecting;
+using Praetor.Runtime.Consensus;
 
 namespace Praetor.Api.Http.Watch;
 
@@ -22,6 +23,9 @@ internal abstract class WatchTarget
     /// <summary>Refuses callers who may not watch this at all.</summary>
     /// <exception cref="Core.Acl.PermissionDeniedException">The caller lacks a right.</exception>
     public abstract ValueTask AuthorizeAsync(ApiRequest request, StateRoot root);
+
+    /// <inheritdoc cref="IReadState.Hold"/>
+    public virtual HeldState Hold(ApiRequest request, StateRoot root) => new(root);
 
     /// <summary>Sends one event with all that the caller may read.</summary>
     public async ValueTask SendStateAsync(WatchEvents events, StateRoot root, string kind) =>

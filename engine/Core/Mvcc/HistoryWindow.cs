@@ -24,6 +24,9 @@ public sealed class HistoryWindow<TRoot>(HistoryOptions options) where TRoot : c
     /// <summary>Number of kept roots, including the newest.</summary>
     public int Count => _kept.Count;
 
+    /// <summary>No version of a root from this index on has been reported.</summary>
+    public long OldestIndex => _kept.Peek().Index;
+
     /// <summary>Adds the newest root, and the versions that it no longer uses but its predecessor did.</summary>
     public void Add(TRoot root, long index, IReadOnlyList<long> superseded, long nowMs, long logBytes = 0)
     {

@@ -61,6 +61,9 @@ public interface IRecordHeap : IDisposable
     byte[] ReadLive(long version) => ReadAsync(version, CancellationToken.None).AsTask().GetAwaiter().GetResult()
         ?? throw new InvalidDataException($"record {version} of a live key is missing from the heap");
 
+    /// <summary>Length of a record; 0 if it is missing. Called only by the apply loop.</summary>
+    int LengthOf(long version);
+
     /// <summary>Number of records.</summary>
     long Count { get; }
 

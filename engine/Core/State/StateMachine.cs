@@ -25,6 +25,9 @@ public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
     /// <summary>The state after the last batch.</summary>
     public StateRoot Root { get; private set; } = StateRoot.Empty;
 
+    /// <inheritdoc cref="VersionIds.Last"/>
+    public long LastVersion => _versions.Last;
+
     /// <summary>Frees the rows of the catalog that no root has; null while it has no rows as bytes. For the thread that applies.</summary>
     public IRowGarbage? RowGarbage => (Root.Catalog.Rows as HeapRows)?.Store;
 

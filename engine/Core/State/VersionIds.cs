@@ -8,5 +8,8 @@ internal sealed class VersionIds
 {
     private long _last;
 
+    /// <summary>The highest id so far. Any thread; it is at least that of each root that the thread has seen.</summary>
+    public long Last => Volatile.Read(ref _last);
+
     public long Next() => ++_last;
 }

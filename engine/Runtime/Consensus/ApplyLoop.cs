@@ -67,6 +67,7 @@ internal sealed class ApplyLoop : LoopThread
         _onCommand = OnCommand;
         _rows = new RowUpkeep(state, new ProcessHeap(), time);
         Published = new PublishedState(state.Root.ForReaders());
+        States = new HeldStates(heap, () => Published.RootAtOnce, () => state.LastVersion);
         _queue = new ApplyQueue<Proposal>(AppliedIndex);
         _history.Add(new KvEpoch(state.Root, null), AppliedIndex, [], NowMs);
     }
@@ -107,6 +108,9 @@ internal sealed class ApplyLoop : LoopThread
 
     /// <summary>Large values that are being read.</summary>
     public HeldValues Held { get; } = new();
+
+    /// <summary>Roots that are being read.</summary>
+    public HeldStates States { get; }
 
     private long NowMs => (long)_time.GetElapsedTime(0).TotalMilliseconds;
 
@@ -221,7 +225,7 @@ internal sealed class ApplyLoop : LoopThread
             Meters?.Raft.ApplyThread.Waits();
             while (!_queue.IsAheadOf(AppliedIndex) && !Stopping && !_isReportDue)
             {
-                if (_history.Count <= 1 && !_rows.IsDue)
+                if (_history.Count <= 1 && !_rows.IsDue && !States.KeepsValues)
                 {
                     Sleep();
                 }
@@ -296,6 +300,7 @@ internal sealed class ApplyLoop : LoopThread
         _state.Release(_changes);
         _freed.Clear();
         _history.Release(nextIndex, _changes.Superseded, NowMs, _freed);
+        States.Clear(_freed, nextIndex);
         FreeVersions();
         return [.. parts.Select(static part => new WeakReference(part))];
     }
@@ -463,6 +468,7 @@ internal sealed class ApplyLoop : LoopThread
         _freed.Clear();
         // No client reads the past of a move's copy, whose replaced values would stay on disk until the next import.
         _history.Trim(_state.Root.Move is { IsCopy: true } ? long.MaxValue : AppliedIndex, NowMs, _freed);
+        States.Filter(_freed, _history.OldestIndex);
         FreeVersions();
     }
 

@@ -1,6 +1,7 @@
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime.Admission;
+using Praetor.Runtime.Consensus;
 
 namespace Praetor.Runtime.Server;
 
@@ -28,4 +29,8 @@ public sealed partial class ServerRuntime
 
     /// <summary>Keeps a large value that was just found in the heap, until disposed.</summary>
     public IDisposable Hold(KvEntry entry) => _apply.Held.Hold(entry.Version);
+
+    /// <inheritdoc cref="HeldStates.Hold"/>
+    /// <exception cref="NoLeaderException"><see cref="IsLoading"/>.</exception>
+    public HeldState Hold(StateRoot root) => _apply.States.Hold(root);
 }

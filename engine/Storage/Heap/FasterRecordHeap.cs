@@ -206,6 +206,13 @@ public sealed class FasterRecordHeap : IRecordHeap
     }
 
     /// <inheritdoc/>
+    public int LengthOf(long version)
+    {
+        lock (_sizesGate)
+            return _sizes.TryGet(version, out int length) ? length : 0;
+    }
+
+    /// <inheritdoc/>
     public void Dispose()
     {
         _device.Close();

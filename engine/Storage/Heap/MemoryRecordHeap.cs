@@ -96,6 +96,9 @@ public sealed class MemoryRecordHeap : IRecordHeap
         ValueTask.FromResult(Find(version)?.ToArray() ?? Join(version));
 
     /// <inheritdoc/>
+    public int LengthOf(long version) => _appended.TryGetValue(version, out byte[][]? parts) ? LengthOf(parts) : Find(version)?.Length ?? 0;
+
+    /// <inheritdoc/>
     public void Dispose() => _pages = [];
 
     private static int LengthOf(byte[][] parts) => parts.Sum(static part => part.Length);

@@ -71,6 +71,8 @@ public sealed class TxnReadTests
 
         public ValueTask<ReadOnlyMemory<byte>> ReadPartAsync(long version, int number, CancellationToken cancellation) => records.ReadPartAsync(version, number, cancellation);
 
+        public int LengthOf(long version) => records.LengthOf(version);
+
         public void Free(long version) => records.Free(version);
 
         public RecordRead TryRead<TReader>(long version, ref TReader reader)

@@ -46,6 +46,7 @@ public abstract class RecordHeapConformance : IDisposable
         Assert.Equal(bytes, await ReadAsync(Heap, 1));
         Assert.True(new RecordParts(Heap, 1, bytes.Length).HasSameBytes(new RecordParts(Heap, 2, bytes.Length)));
         Assert.True(new RecordParts(Heap, 1, 10).HasSameBytes(new RecordParts(Heap, 3, 10)));
+        Assert.Equal([bytes.Length, bytes.Length, 10, 0], new long[] { 1, 2, 3, 4 }.Select(Heap.LengthOf));
         Heap.Free(1);
         Assert.Equal((2, 3_000_010), (Heap.Count, Heap.LiveBytes));
         for (int part = 0; part < 200; part++)

@@ -36,6 +36,8 @@ internal sealed class HeldHeap : IRecordHeap
 
     public ValueTask<ReadOnlyMemory<byte>> ReadPartAsync(long version, int number, CancellationToken cancellation) => _heap.ReadPartAsync(version, number, cancellation);
 
+    public int LengthOf(long version) => _heap.LengthOf(version);
+
     public void Free(long version) => _heap.Free(version);
 
     public RecordRead TryRead<TReader>(long version, ref TReader reader)

@@ -110,6 +110,8 @@ public sealed class SnapshotPieces : IDisposable
 
         public long LiveBytes => 0;
 
+        public int LengthOf(long version) => 0;
+
         public void Put(long version, ReadOnlySpan<byte> record)
         {
             // This heap stores nothing.

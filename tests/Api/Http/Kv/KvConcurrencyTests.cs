@@ -32,6 +32,30 @@ public class KvConcurrencyTests
         await Task.WhenAll(writers);
     }
 
+    [Theory]
+    [InlineData("recurse")]
+    [InlineData("recurse&limit=1000")]
+    [InlineData("recurse&at={0}")]
+    public async Task A_slow_reader_gets_the_state_that_it_began_with(string query)
+    {
+        await using TestServer server = await StartAsync();
+        // More than the sockets hold.
+        for (int i = 0; i < 100; i++)
+            await server.PutAsync($"/v1/kv/list/{i:D3}", new string('v', 200_000));
+        await server.PutAsync("/v1/kv/list/y", "deleted");
+        await server.PutAsync("/v1/kv/list/z", "old");
+        Reply before = await server.GetAsync("/v1/kv/list/?recurse");
+        string path = "/v1/kv/list/?" + query.Replace("{0}", $"{before.Index}", StringComparison.Ordinal);
+        using HttpResponseMessage list = await server.Client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
+
+        await server.PutAsync("/v1/kv/list/z", "new");
+        await server.DeleteAsync("/v1/kv/list/y");
+        await server.PutAsync("/v1/kv/other", "1");
+        await server.PutAsync("/v1/kv/other", "2");
+
+        Assert.Equal(before.Bytes, await list.Content.ReadAsByteArrayAsync());
+    }
+
     [Fact]
     public async Task A_single_key_is_always_found()
     {
