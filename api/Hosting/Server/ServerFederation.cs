@@ -42,7 +42,9 @@ internal sealed class ServerFederation
         Names = new OtherDatacenters(Datacenters, tokens.IsLocal, () => server.Root);
         callee.Serve(ServerMethod.RunQuery, Failover.AnswerAsync);
         var host = new ReplicaHost(server);
-        callee.Serve(ServerMethod.Replicate, new ReplicaServer(host, tokens.Callers).AnswerAsync);
+        var tables = new ReplicaServer(host, tokens.Callers, context.Time);
+        server.StateReleased += tables.ForgetState;
+        callee.Serve(ServerMethod.Replicate, tables.AnswerAsync);
         var keys = new KeySource(server, tokens.Callers, config.Acl.EnableKeyListPolicy);
         callee.Serve(ServerMethod.CopyKeys, keys.AnswerAsync);
         callee.KeyStream = (request, _, reply, cancelled) => keys.StreamAsync(request, reply, cancelled);

@@ -47,7 +47,7 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
             return request.RespondTextAsync(refusal.Status, refusal.Text);
         if (datacenter == AllDatacenters.Name && All is not null)
             return All.AnswerAsync(request);
-        if (IsUnderWay(request))
+        if (!MayPass(request, datacenter))
             return RefuseAsync(request);
         return route.IsStream ? new StreamForwarder(streamsTo(datacenter), Sign, isForeign).ForwardAsync(request)
             : CallAsync(request, datacenter);
@@ -57,9 +57,13 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
     public bool IsElsewhere(ApiRequest request, string datacenter) => datacenter.Length > 0 && datacenter != request.Options.Datacenter && knows(datacenter);
 
     /// <summary>Passes on a request whose body has been read.</summary>
-    public ValueTask ForwardReadAsync(ApiRequest request, string datacenter) => IsUnderWay(request)
-        ? RefuseAsync(request)
-        : new RequestForwarder(WayOf(request, datacenter), Sign, isForeign).ForwardReadAsync(request);
+    public ValueTask ForwardReadAsync(ApiRequest request, string datacenter)
+    {
+        if (!MayPass(request, datacenter))
+            return RefuseAsync(request);
+        Address(request, datacenter);
+        return new RequestForwarder(WayOf(request, datacenter), Sign, isForeign).ForwardReadAsync(request);
+    }
 
     /// <summary>Sends a part of a request to another datacenter, with the rights of its caller. It must be safe to repeat.</summary>
     /// <exception cref="IOException">The datacenter does not answer.</exception>
@@ -79,6 +83,7 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
     {
         if (request.Rules.BeforePrimary is { } prepare)
             await prepare(request).ConfigureAwait(false);
+        Address(request, datacenter);
         string token = RequestToken.Peek(request);
         try
         {
@@ -108,8 +113,21 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
         };
     }
 
-    /// <summary>Two datacenters that name each other as the primary would pass a write on without end.</summary>
-    private static bool IsUnderWay(ApiRequest request) => request.Header(HeaderNames.Via).Length > 0;
+    /// <summary>
+    /// A request of another datacenter goes on only to the primary, and only if it has named this one. It then loses that name, so two
+    /// datacenters that name each other as the primary do not pass it on without end.
+    /// </summary>
+    private static bool MayPass(ApiRequest request, string datacenter) => request.Header(HeaderNames.Via).Length == 0
+        || (datacenter == request.Options.PrimaryDatacenter && CommonParameters.DatacenterOf(request.Query) == request.Options.Datacenter);
+
+    /// <summary>Removes the name of any datacenter but the target, which would send the request on to that one.</summary>
+    private void Address(ApiRequest request, string datacenter)
+    {
+        if (!isForeign || CommonParameters.DatacenterOf(request.Query) is var named && (named.Length == 0 || named == datacenter))
+            return;
+        request.RemoveParameter("dc");
+        request.RemoveParameter("datacenter");
+    }
 
     private static ValueTask RefuseAsync(ApiRequest request) => request.RespondErrorAsync(500,
         $"datacenter {request.Options.Datacenter} passes no requests of others on: is primary_datacenter the same everywhere? Here it is {request.Options.PrimaryDatacenter}");

@@ -24,15 +24,18 @@ internal static class MergeRules
             SortedList<string, string> tags = state.Facts.Tags;
             // Check only the sender's node id and cluster. Otherwise one forged member could prevent all others from joining. Each member is checked
             // individually when it is added.
-            if ((NotAdmitted(self, name, tags) ?? (name == remote.Sender ? OfSender(self, known, name, peer, tags) : null)) is { } refusal)
+            string? ofSender = name == remote.Sender ? OfSender(self, known, remote, peer, tags) : null;
+            if ((NotAdmitted(self, name, tags) ?? ofSender) is { } refusal)
                 return refusal;
         }
 
         return self.Pool == PoolKind.Lan ? PoolClusters.Refusal(known, remote) : null;
     }
 
-    private static string? OfSender(GossipIdentity self, PeerTable known, string name, Peer? peer, IReadOnlyDictionary<string, string> tags) =>
-        self.Pool == PoolKind.Wan ? PoolClusters.NotAdmitted(self, name, tags) ?? PoolClusters.Namesake(known, name, tags) : TakenId(self, known, name, peer, tags);
+    private static string? OfSender(GossipIdentity self, PeerTable known, PoolState remote, Peer? peer, SortedList<string, string> tags) =>
+        self.Pool == PoolKind.Wan
+            ? PoolClusters.NotAdmitted(self, remote.Sender, tags) ?? PoolClusters.Namesake(known, remote.Sender, tags, remote: remote)
+            : TakenId(self, known, remote.Sender, peer, tags);
 
     /// <summary>Returns the reason why a single member is not admitted; null if it is.</summary>
     public static string? NotAdmitted(GossipIdentity self, string name, IReadOnlyDictionary<string, string> tags)

@@ -29,7 +29,13 @@ public static class PoolClusters
     /// null. A third datacenter asks this in the WAN pool, and every member if a server returns. Its cluster was not replaced by
     /// one that was already alive when it last answered. The time of its failure would not do: that is found long after it has stopped.
     /// </summary>
-    internal static string? Namesake(PeerTable known, string name, IReadOnlyDictionary<string, string> tags, long answeredUs = 0)
+    /// <param name="known">The pool.</param>
+    /// <param name="name">Name of the server.</param>
+    /// <param name="tags">Its tags.</param>
+    /// <param name="answeredUs">When it last answered; 0 for one that joins.</param>
+    /// <param name="remote">What a joining server knows. Optional.</param>
+    internal static string? Namesake(
+        PeerTable known, string name, IReadOnlyDictionary<string, string> tags, long answeredUs = 0, PoolState? remote = null)
     {
         if (!tags.TryGetValue(Tag, out string? theirs) || !tags.TryGetValue("dc", out string? datacenter))
             return null;
@@ -40,11 +46,18 @@ public static class PoolClusters
                 continue;
             if (cluster == theirs || peer.StateSinceUs < answeredUs)
                 return null;
+            if (remote?.Peers.Any(state => HasReplaced(state, known, peer, theirs)) == true)
+                continue;
             refusal = $"Member '{name}' and member '{peer.Name}' are servers of different clusters whose datacenters are both called '{datacenter}'";
         }
 
         return refusal;
     }
+
+    /// <summary>True for a server of a cluster with a peer's name and address. It answers the probes, so that peer never fails.</summary>
+    private static bool HasReplaced(PeerState state, PeerTable known, Peer peer, string cluster) =>
+        !state.IsUnchanged && known.Find(state.Name) == peer && peer.EndPoint.Equals(state.Facts.EndPoint)
+        && state.Facts.Tags.GetValueOrDefault(Tag) == cluster;
 
     /// <summary>
     /// Returns the reason why two LAN pools must not merge, or null. They must not if both have alive servers, and no cluster has servers

@@ -79,6 +79,41 @@ public class PoolClusterTests
         Assert.Equal(error is null ? 2 : 1, NamesSeenBy(prod).Length);
     }
 
+    [Theory]
+    [InlineData("10.9.9", true)]
+    [InlineData("10.9.8", false)]
+    public void A_rebuilt_datacenter_joins_at_once_if_it_has_the_old_addresses(string network, bool isAdmitted)
+    {
+        VirtualMember primary = WanServer("s1", "dc1", "a", "10.9.1.1");
+        VirtualMember[] old = Datacenter("b", "10.9.9");
+        Assert.Null(Join(old[0], primary));
+        Array.ForEach(isAdmitted ? old : [], static server => server.Kill());
+
+        string? error = Join(Datacenter("c", network)[0], primary);
+
+        Assert.Equal(isAdmitted, error is null);
+        Assert.All(primary.Pool.Members.Where(static each => each.Name != "s1.dc1"),
+            each => Assert.Equal(isAdmitted ? "c" : "b", each.Tags[PoolClusters.Tag]));
+    }
+
+    private VirtualMember WanServer(string name, string datacenter, string cluster, string address) =>
+        _pool.Add($"{name}.{datacenter}", tags =>
+        {
+            tags["role"] = "consul";
+            tags["dc"] = datacenter;
+            tags[PoolClusters.Tag] = cluster;
+        }, address, kind: PoolKind.Wan, incarnation: cluster[0]);
+
+    /// <summary>Three servers of dc2 that know each other.</summary>
+    private VirtualMember[] Datacenter(string cluster, string network)
+    {
+        VirtualMember[] servers = [.. Enumerable.Range(1, 3).Select(each => WanServer($"s{each}", "dc2", cluster, $"{network}.{each}"))];
+        servers[0].Join(servers[1]);
+        servers[0].Join(servers[2]);
+        _pool.Run(TimeSpan.FromSeconds(1));
+        return servers;
+    }
+
     [Fact]
     public void A_server_without_a_cluster_can_join_any()
     {

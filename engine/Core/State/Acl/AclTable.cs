@@ -39,7 +39,8 @@ public sealed class AclTable<T> where T : class, IAclRecord<T>
     /// <summary>No records.</summary>
     internal static readonly AclTable<T> Empty = new();
 
-    internal OrderedIndex<T> ById { get; init; } = OrderedIndex<T>.Empty;
+    /// <summary>The records by id.</summary>
+    public OrderedIndex<T> ById { get; internal init; } = OrderedIndex<T>.Empty;
 
     internal OrderedIndex<T> ByName { get; init; } = OrderedIndex<T>.Empty;
 

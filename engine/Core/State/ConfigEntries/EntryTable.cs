@@ -19,7 +19,7 @@ public sealed class EntryTable : IConfigEntries
     internal object Version { get; } = new();
 
     /// <summary>Key: (kind, name).</summary>
-    internal OrderedIndex<EntryRecord> ByKey { get; init; } = OrderedIndex<EntryRecord>.Empty;
+    public OrderedIndex<EntryRecord> ByKey { get; internal init; } = OrderedIndex<EntryRecord>.Empty;
 
     /// <summary>Log index of the last change to any entry of a kind.</summary>
     internal OrderedIndex<long> KindIndexes { get; init; } = OrderedIndex<long>.Empty;

@@ -11,6 +11,12 @@ internal sealed record ReplicaDifference(IReadOnlyList<string> Gone, IReadOnlyLi
     /// <exception cref="IOException">The primary seems to have lost its data (datacenters 4.7). What is here may be the last copy.</exception>
     public static ReplicaDifference Of(ReplicatedTable table, StateRoot root, ReplicaList there)
     {
+        if (there.Deleted is { } deleted)
+        {
+            return new ReplicaDifference([.. deleted.Where(key => !table.IsBuiltIn(key) && table.DigestOf(root, key) is not null)],
+                [.. there.Digests.Keys.Where(key => !there.Digests[key].AsSpan().SequenceEqual(table.DigestOf(root, key)))]);
+        }
+
         Dictionary<string, byte[]> here = table.Records(root).ToDictionary(static record => record.Key, static record => record.Digest);
         string[] own = [.. here.Keys.Where(key => !table.IsBuiltIn(key))];
         string[] gone = [.. own.Where(key => !there.Digests.ContainsKey(key))];

@@ -10,9 +10,11 @@ namespace Praetor.Runtime.Datacenters.Replication;
 /// <param name="Wait">How long to wait for that.</param>
 /// <param name="Keys">The records to send; null for the list.</param>
 /// <param name="ClusterId">The cluster that sent the last list. The same index in a rebuilt primary stands for other records.</param>
+/// <param name="LastListId">The <see cref="ReplicaList.Id"/> of a list that is copied completely; 0 to get a whole one.</param>
 [Record(Version = 1)]
 internal sealed partial record ReplicaRequest([Field(1)] string Table, [Field(2)] string Token, [Field(3)] long After,
-    [Field(4)] TimeSpan Wait, [Field(5)] IReadOnlyList<string>? Keys, [Field(6, FieldStyle.Appended)] string? ClusterId = null)
+    [Field(4)] TimeSpan Wait, [Field(5)] IReadOnlyList<string>? Keys, [Field(6, FieldStyle.Appended)] string? ClusterId = null,
+    [Field(7, FieldStyle.Appended)] long LastListId = 0)
 {
     /// <summary>Encodes the request.</summary>
     [Mapping]
@@ -24,7 +26,7 @@ internal sealed partial record ReplicaRequest([Field(1)] string Table, [Field(2)
     public static partial ReplicaRequest Decode(ReadOnlySpan<byte> request);
 }
 
-/// <summary>All records of a table as digests.</summary>
+/// <summary>The records of a table as digests: all, or those that were written since an earlier list.</summary>
 /// <param name="ClusterId">Id of the cluster that has it.</param>
 /// <param name="Index">Log index of its last change.</param>
 /// <param name="Digests">Digest by key.</param>
@@ -34,19 +36,27 @@ internal sealed record ReplicaList(string ClusterId, long Index, IReadOnlyDictio
     /// <summary>Name of the policy by which the operator of a cluster says so. It has the id, so that it means nothing in a later cluster.</summary>
     public static string FreshStartPolicy(string clusterId) => $"fresh-start-{clusterId}";
 
+    /// <summary>By this, the next request asks its server for the changes only. 0 if it cannot, as with 0.5.0.</summary>
+    public long Id { get; init; }
+
+    /// <summary>The keys that were deleted since the earlier list; null for a whole list.</summary>
+    public IReadOnlyList<string>? Deleted { get; init; }
+
     /// <summary>Encodes the list.</summary>
-    public static byte[] Encode(string clusterId, long index, IEnumerable<ReplicaRecord> records, bool isFreshStart)
+    public byte[] Encode()
     {
         var bytes = new ArrayBufferWriter<byte>(4096);
         var writer = new FieldWriter(bytes);
-        writer.Text(clusterId);
-        writer.Int(index);
-        writer.List([.. records], static (writer, record) =>
+        writer.Text(ClusterId);
+        writer.Int(Index);
+        writer.List([.. Digests], static (writer, pair) =>
         {
-            writer.Text(record.Key);
-            writer.Bytes(record.Digest);
+            writer.Text(pair.Key);
+            writer.Bytes(pair.Value);
         });
-        writer.Bool(isFreshStart);
+        writer.Bool(IsFreshStart);
+        writer.Int(Id);
+        writer.List(Deleted, static (writer, key) => writer.Text(key));
         return bytes.WrittenSpan.ToArray();
     }
 
@@ -60,7 +70,8 @@ internal sealed record ReplicaList(string ClusterId, long Index, IReadOnlyDictio
         var digests = new Dictionary<string, byte[]>(StringComparer.Ordinal);
         foreach ((string key, byte[] digest) in reader.List(2, static (ref from) => (from.Text(), from.Bytes().ToArray())) ?? [])
             digests[key] = digest;
-        return new ReplicaList(clusterId, index, digests, reader.Bool());
+        var list = new ReplicaList(clusterId, index, digests, reader.Bool());
+        return reader.AtEnd ? list : list with { Id = reader.Int(), Deleted = reader.List(1, static (ref from) => from.Text()) };
     }
 }
 

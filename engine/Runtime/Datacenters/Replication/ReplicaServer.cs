@@ -8,9 +8,15 @@ namespace Praetor.Runtime.Datacenters.Replication;
 /// <summary>The side of the primary datacenter: any server sends its tables to those who may read all of a table. Thread-safe.</summary>
 /// <param name="server">This server.</param>
 /// <param name="callers">Resolves tokens; null while access control is off.</param>
-public sealed class ReplicaServer(IReplicaHost server, ICallerResolver? callers)
+/// <param name="time">Clock.</param>
+public sealed class ReplicaServer(IReplicaHost server, ICallerResolver? callers, TimeProvider time)
 {
     private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(10);
+
+    private readonly SentLists _sent = new(time);
+
+    /// <summary>Lets go of the tables that it has listed.</summary>
+    public void ForgetState() => _sent.Clear();
 
     /// <summary>Answers one request.</summary>
     /// <exception cref="ServerErrorException">The caller may not copy the table.</exception>
@@ -28,7 +34,36 @@ public sealed class ReplicaServer(IReplicaHost server, ICallerResolver? callers)
             root = await ReadAsync(table, asked.Token, cancellation).ConfigureAwait(false);
         }
 
-        return ReplicaList.Encode(server.ClusterId, table.IndexOf(root), table.Records(root), root.Acl.FindPolicyByName(ReplicaList.FreshStartPolicy(server.ClusterId)) is not null);
+        return ListOf(table, root, asked.LastListId).Encode();
+    }
+
+    private ReplicaList ListOf(ReplicatedTable table, StateRoot root, long lastListId)
+    {
+        var digests = new Dictionary<string, byte[]>(StringComparer.Ordinal);
+        List<string>? deleted = null;
+        if (_sent.Find(table, lastListId) is { } changes)
+        {
+            deleted = [];
+            foreach (string key in changes(root))
+            {
+                if (table.DigestOf(root, key) is { } digest)
+                    digests[key] = digest;
+                else
+                    deleted.Add(key);
+            }
+        }
+        else
+        {
+            foreach (ReplicaRecord record in table.Records(root))
+                digests[record.Key] = record.Digest;
+        }
+
+        bool isFreshStart = root.Acl.FindPolicyByName(ReplicaList.FreshStartPolicy(server.ClusterId)) is not null;
+        return new ReplicaList(server.ClusterId, table.IndexOf(root), digests, isFreshStart)
+        {
+            Id = table.ChangesAfter(root) is { } next ? _sent.Add(table, next, lastListId) : 0,
+            Deleted = deleted,
+        };
     }
 
     private async Task<StateRoot> ReadAsync(ReplicatedTable table, string token, CancellationToken cancellation)

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.ConfigEntries;
@@ -22,6 +23,9 @@ internal sealed record ReplicaRecord(string Key, byte[] Content)
 
 /// <summary>A record or key whose write the state has refused.</summary>
 internal sealed record Refused<T>(T Record, string Reason);
+
+/// <summary>Returns the keys that were written or deleted between some root and a later one. It keeps one table of the first.</summary>
+internal delegate IEnumerable<string> ChangedKeys(StateRoot later);
 
 /// <summary>A table that the primary datacenter owns, and that all others copy (datacenters 4.1). The same code reads it on both sides. Immutable.</summary>
 public abstract class ReplicatedTable
@@ -69,6 +73,12 @@ public abstract class ReplicatedTable
     /// <summary>One of these records, or null.</summary>
     internal abstract ReplicaRecord? Find(StateRoot root, string key);
 
+    /// <summary>The digest of the record with exactly this key, or null. <see cref="Find"/> may ignore the case.</summary>
+    internal byte[]? DigestOf(StateRoot root, string key) => Find(root, key) is { } record && record.Key == key ? record.Digest : null;
+
+    /// <summary>Begins to follow the changes after a root. Null for a table that is so small that it is always listed whole.</summary>
+    internal virtual ChangedKeys? ChangesAfter(StateRoot root) => null;
+
     /// <summary>The key of the record that a content from outside makes; null for one that is never copied.</summary>
     /// <exception cref="InvalidDataException">The content is none of this table.</exception>
     internal abstract string? KeyOf(byte[] content);
@@ -107,6 +117,15 @@ public abstract class ReplicatedTable
     {
         using CommandBuffer encoded = command.Encode();
         return encoded.Span.ToArray();
+    }
+
+    /// <summary><paramref name="keyOf"/> returns null for a record that is never copied.</summary>
+    private protected static ChangedKeys ChangesAfter<T>(StateRoot root, Func<StateRoot, OrderedIndex<T>> indexOf, Func<T, string?> keyOf)
+        where T : class
+    {
+        OrderedIndex<T> before = indexOf(root);
+        return later => OrderedIndexDifference.Between(before, indexOf(later))
+            .SelectMany(static change => new[] { change.Before, change.After }).OfType<T>().Select(keyOf).OfType<string>().Distinct();
     }
 
     /// <summary>Writes commands of the same kind, many at a time.</summary>
@@ -190,6 +209,9 @@ public abstract class ReplicatedTable
 
         internal override ReplicaRecord? Find(StateRoot root, string key) => root.Acl.FindPolicy(key) is { } policy ? RecordOf(policy) : null;
 
+        internal override ChangedKeys ChangesAfter(StateRoot root) =>
+            ChangesAfter(root, static each => each.Acl.Policies.ById, static policy => policy.Id);
+
         internal override string? KeyOf(byte[] content) => CommandOf<SetPolicy>(content).Policy.Id;
 
         protected override CommandBuffer Deletion(string key) => new DeletePolicy(key).Encode();
@@ -210,6 +232,9 @@ public abstract class ReplicatedTable
         internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.Acl.Roles.All().Select(RecordOf);
 
         internal override ReplicaRecord? Find(StateRoot root, string key) => root.Acl.FindRole(key) is { } role ? RecordOf(role) : null;
+
+        internal override ChangedKeys ChangesAfter(StateRoot root) =>
+            ChangesAfter(root, static each => each.Acl.Roles.ById, static role => role.Id);
 
         internal override string? KeyOf(byte[] content) => CommandOf<SetRole>(content).Role.Id;
 
@@ -239,6 +264,9 @@ public abstract class ReplicatedTable
         internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.Acl.Tokens.All().Where(static token => !token.IsLocal).Select(RecordOf);
 
         internal override ReplicaRecord? Find(StateRoot root, string key) => root.Acl.FindToken(key) is { IsLocal: false } token ? RecordOf(token) : null;
+
+        internal override ChangedKeys ChangesAfter(StateRoot root) =>
+            ChangesAfter(root, static each => each.Acl.Tokens.ById, static token => token.IsLocal ? null : token.AccessorId);
 
         internal override string? KeyOf(byte[] content) => CommandOf<SetToken>(content).Token is { IsLocal: false } token ? token.AccessorId : null;
 
@@ -275,6 +303,9 @@ public abstract class ReplicatedTable
 
         internal override ReplicaRecord? Find(StateRoot root, string key) =>
             key.Split('/', 2) is [var kind, var name] && root.ConfigEntries.Find(kind, name) is { Kind: not NotCopied } entry ? RecordOf(entry) : null;
+
+        internal override ChangedKeys ChangesAfter(StateRoot root) =>
+            ChangesAfter(root, static each => each.ConfigEntries.ByKey, static entry => entry.Kind == NotCopied ? null : KeyOf(entry));
 
         internal override string? KeyOf(byte[] content) =>
             CommandOf<SetEntry>(content).Record is var entry && entry.Kind.Equals(NotCopied, StringComparison.OrdinalIgnoreCase) ? null : KeyOf(entry);

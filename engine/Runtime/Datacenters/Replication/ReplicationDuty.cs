@@ -8,7 +8,8 @@ namespace Praetor.Runtime.Datacenters.Replication;
 
 /// <summary>
 /// Duty of the leader in a datacenter that is not the primary: copies one table of the primary (datacenters 4.2, 4.3). It waits for a change there, compares the digests of all
-/// records, and writes the differences. The table stays as it is while the primary does not answer, or refuses.
+/// records, and writes the differences. After a success it gets only the digests of what has changed.
+/// The table stays as it is while the primary does not answer, or refuses.
 /// </summary>
 /// <param name="table">The table.</param>
 /// <param name="server">This server.</param>
@@ -29,6 +30,10 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
     private static readonly TimeSpan s_linkPatience = TimeSpan.FromSeconds(2);
 
     private readonly RoundRequests _requests = new();
+
+    // Used by one round at a time.
+    private long _listId;
+    private long _wholeListAt;
 
     /// <summary>What has become of the last rounds.</summary>
     public ReplicationStatus Status { get; } = new(table.Name, primary);
@@ -54,7 +59,11 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
     /// <summary>One comparison, once the primary has changed or the wait is over.</summary>
     private async Task RoundAsync(TimeSpan wait, CancellationToken cancellation)
     {
-        if (await ListAsync(wait, cancellation).ConfigureAwait(false) is not { } there)
+        // Nothing vouches for a copy after a failure, an election or a restore. A whole list is due now and then, too.
+        bool isWholeDue = _listId != 0 && (!Status.HasWorked || time.GetElapsedTime(_wholeListAt) >= s_wait);
+        if (isWholeDue)
+            _listId = 0;
+        if (await ListAsync(isWholeDue ? TimeSpan.Zero : wait, cancellation).ConfigureAwait(false) is not { } there)
             return;
         StateRoot root = await server.ReadAsync(cancellation).ConfigureAwait(false);
         (IReadOnlyList<string> gone, IReadOnlyList<string> changed) = ReplicaDifference.Of(table, root, there);
@@ -73,6 +82,9 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
             ReplicationLog.Copied(log, table.Name, primary, changed.Count, gone.Count);
         if (errors.Count > 0)
             throw new IOException($"failed to update local {table.Name}: {errors[0]}");
+        _listId = there.Id;
+        if (there.Deleted is null)
+            _wholeListAt = time.GetTimestamp();
         Status.Succeeded(there.Index, Moment.Of(time));
     }
 
@@ -122,7 +134,8 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
 
     private ValueTask<ReadOnlyMemory<byte>> AskAsync(TimeSpan wait, IReadOnlyList<string>? keys, CancellationToken cancellation)
     {
-        var request = new ReplicaRequest(table.Name, token(), Status.Index, wait, keys, server.Root.ReplicaSources.GetValueOrDefault(table.Name));
+        string? source = server.Root.ReplicaSources.GetValueOrDefault(table.Name);
+        var request = new ReplicaRequest(table.Name, token(), Status.Index, wait, keys, source, _listId);
         return federation.AskAsync(primary, ServerMethod.Replicate, request.Encode(), isRead: true, wait, s_timeout, cancellation);
     }
 }

@@ -85,6 +85,24 @@ public sealed class ReplicationRunTests
     }
 
     [Fact]
+    public async Task After_the_first_round_a_change_costs_its_own_records()
+    {
+        await using Datacenter primary = await Datacenter.StartAsync();
+        await using Datacenter second = await Datacenter.StartAsync();
+        using var wire = new Wire(primary, haste: 0) { Wait = TimeSpan.FromMinutes(5) };
+        for (int i = 0; i < 20; i++)
+            await primary.PutAsync($"kept-{i}", "");
+        second.Copy(wire);
+        await UntilAsync(() => second.Content == primary.Content);
+
+        await primary.PutAsync("kept-0", "# changed");
+        await primary.Host.WriteAsync(new DeletePolicy(primary.Host.Root.Acl.FindPolicyByName("kept-1")!.Id).Encode(), default);
+
+        await UntilAsync(() => second.Content == primary.Content);
+        Assert.Equal(2 * (20 + 1), wire.Digests);
+    }
+
+    [Fact]
     public async Task A_token_is_not_copied_before_its_policy()
     {
         await using Datacenter primary = await Datacenter.StartAsync();
@@ -144,7 +162,7 @@ public sealed class ReplicationRunTests
     {
         await using Datacenter primary = await Datacenter.StartAsync();
         await primary.PutAsync("payroll", "");
-        var server = new ReplicaServer(primary.Host, TestPeer.Callers());
+        var server = new ReplicaServer(primary.Host, TestPeer.Callers(), TimeProvider.System);
 
         ServerErrorException refusal = await Assert.ThrowsAsync<ServerErrorException>(async () =>
             await server.AnswerAsync(new ReplicaRequest("config-entries", "named", 0, TimeSpan.Zero, null).Encode(), CancellationToken.None));
@@ -167,6 +185,8 @@ public sealed class ReplicationRunTests
         private readonly CancellationTokenSource _stop = new();
 
         public ReplicaHost Host { get; } = new(server);
+
+        public ReplicaServer Tables => LazyInitializer.EnsureInitialized(ref field, () => new(Host, null, TimeProvider.System));
 
         /// <summary>Number of policies that are never deleted.</summary>
         public int Kept => server.Root.Acl.Policies.All().Count(static policy => policy.Name.StartsWith("kept-", StringComparison.Ordinal));
@@ -219,6 +239,7 @@ public sealed class ReplicationRunTests
     {
         private readonly CancellationTokenSource _stop = new();
         private int _calls;
+        private int _digests;
 
         public Wire(Datacenter primary, int haste = 100)
         {
@@ -245,6 +266,9 @@ public sealed class ReplicationRunTests
 
         public int Calls => Volatile.Read(ref _calls);
 
+        /// <summary>The number of records in all lists so far.</summary>
+        public int Digests => Volatile.Read(ref _digests);
+
         /// <summary>The primary waits for a change in real time, for so long.</summary>
         public TimeSpan Wait { get; init; } = TimeSpan.FromMilliseconds(50);
 
@@ -258,8 +282,13 @@ public sealed class ReplicationRunTests
             if (asked.Table == SlowTable)
                 await Task.Delay(150, cancellation);
             Datacenter answering = asked.Wait > TimeSpan.Zero ? TakesWaits ?? Primary : Primary;
-            return Forge is not null && asked.Keys is not null ? ReplicaContents.Encode(asked.Keys.Select(Forge))
-                : await new ReplicaServer(answering.Host, null).AnswerAsync((asked with { Wait = asked.Wait < Wait ? asked.Wait : Wait }).Encode(), cancellation);
+            if (Forge is not null && asked.Keys is not null)
+                return ReplicaContents.Encode(asked.Keys.Select(Forge));
+            ReadOnlyMemory<byte> answer =
+                await answering.Tables.AnswerAsync((asked with { Wait = asked.Wait < Wait ? asked.Wait : Wait }).Encode(), cancellation);
+            if (asked.Keys is null)
+                Interlocked.Add(ref _digests, ReplicaList.Decode(answer.Span).Digests.Count);
+            return answer;
         }
 
         public void Dispose() => _stop.Cancel();

@@ -27,6 +27,7 @@ internal sealed class SimulatedFederation(int seed, WanSabotage sabotage = WanSa
     private readonly CopyInvariants _copies = new();
     private readonly List<SimulatedDatacenter> _datacenters = [];
     private readonly Dictionary<SimulatedHost, Federation> _federations = [];
+    private readonly Dictionary<SimulatedHost, ReplicaServer> _tables = [];
     private readonly HashSet<string> _cut = [];
     private readonly HashSet<long> _applied = [];
     private readonly List<long> _acknowledged = [];
@@ -141,7 +142,8 @@ internal sealed class SimulatedFederation(int seed, WanSabotage sabotage = WanSa
         {
             if (sabotage == WanSabotage.ChangeMissed && ReplicaRequest.Decode(request.Span) is var asked)
                 request = (asked with { After = ReplicatedTable.All.Single(table => table.Name == asked.Table).IndexOf(callee.Root) }).Encode();
-            return await new ReplicaServer(callee, null).AnswerAsync(request, CancellationToken.None);
+            _tables.TryAdd(callee, new ReplicaServer(callee, null, _time));
+            return await _tables[callee].AnswerAsync(request, CancellationToken.None);
         }
 
         long write = BitConverter.ToInt64(request.Span);
