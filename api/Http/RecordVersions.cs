@@ -48,6 +48,7 @@ internal static class RecordVersions
             return $"The {kind} does not exist, and cas is {expected}";
         return expected == 0
             ? $"The {kind} exists already, and cas is 0"
-            : $"The {kind} has changed since index {expected}: its ModifyIndex in {request.Options.Datacenter} is {stored.Index}";
+            : $"The {kind} has changed since index {expected}: its ModifyIndex in {request.Options.Datacenter} is {stored.Index}. "
+                + "Read it again: after a change of the leader, this request may have made that change itself";
     }
 }

@@ -46,4 +46,15 @@ internal static partial class RecordBodies
     }
 
     private static void OtherOfDefinition(ref GoJsonReader json) => json.SkipValue();
+
+    private static long IntervalNsOfDefinition(ref GoJsonReader json, long current) => ReadUnlessZero(ref json, current);
+
+    private static long TimeoutNsOfDefinition(ref GoJsonReader json, long current) => ReadUnlessZero(ref json, current);
+
+    private static long DeregisterCriticalServiceAfterNsOfDefinition(ref GoJsonReader json, long current) =>
+        ReadUnlessZero(ref json, current);
+
+    /// <summary>These durations have two names, and a client may send 0 under the one that it does not use.</summary>
+    private static long ReadUnlessZero(ref GoJsonReader json, long current) =>
+        json.ReadDurationNs(current) is not 0 and var read ? read : current;
 }

@@ -50,7 +50,14 @@ public static class ConfigEntryEndpoints
         if (!WriteCondition.TryRead(request.Query, out long? expected, out Refusal refusal))
             await request.RefuseAsync(refusal).ConfigureAwait(false);
         else if (await ApplyAsync(request, ChangeAt).ConfigureAwait(false) is { } result)
-            await request.RespondBoolAsync(result.IsApplied).ConfigureAwait(false);
+            await RespondAsync(result.IsApplied).ConfigureAwait(false);
+
+        ValueTask RespondAsync(bool isApplied)
+        {
+            if (isApplied && entry.Warnings().FirstOrDefault() is { } warning)
+                HttpLog.EntryWarning(request.Services.Log, entry.Kind.Name, entry.Name, warning);
+            return request.RespondBoolAsync(isApplied);
+        }
 
         EntryChange ChangeAt(StateRoot root) =>
             EntryChange.Set(entry, CopiedCondition.At(request, VersionOf(root, entry.Kind.Name, entry.Name), expected));

@@ -66,6 +66,9 @@ internal static partial class HttpLog
     [LoggerMessage(1040, LogLevel.Error, "A connection has failed: from={Client}")]
     public static partial void ConnectionFailed(ILogger logger, string client, Exception error);
 
+    [LoggerMessage(1041, LogLevel.Warning, "A config entry admits more than it says: kind={Kind} name={Name} warning={Warning}")]
+    public static partial void EntryWarning(ILogger logger, string kind, string name, string warning);
+
     [LoggerMessage(1006, LogLevel.Information, "Started HTTP server: address={Address}")]
     public static partial void Listening(ILogger logger, string address);
 }

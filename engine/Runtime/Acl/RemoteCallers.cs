@@ -53,8 +53,6 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>A slow server must not revive a token that was deleted long ago, so older answers wait for the call.</summary>
     private static readonly TimeSpan s_longestOverdue = TimeSpan.FromMinutes(5);
 
-    private static readonly Caller s_deniedForNow = new(Unresolved, new Authorizer([], allowsByDefault: false));
-
     private static readonly TokenAnswer s_notFound = new(null, "ACL not found");
 
     private readonly Lock _gate = new();
@@ -150,9 +148,9 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         }
 
         Task<Entry> answer = call.Answer;
-        bool isRecent = options.DownPolicy == DownPolicy.ExtendCache && now - cached?.FreshUntil < s_longestOverdue;
         if (limit - (now - call.BegunAt) is { } left && !await EndsWithinAsync(answer, left, cancellation).ConfigureAwait(false))
-            return Extended(cached) is not null && !isRecent ? s_deniedForNow : (Extended(cached) ?? OfDownPolicy).CallerNow(time);
+            return (Extended(cached) ?? OfDownPolicy).CallerNow(time);
+        bool isRecent = options.DownPolicy == DownPolicy.ExtendCache && now - cached?.FreshUntil < s_longestOverdue;
         while (Patience is { } patience && !await EndsWithinAsync(answer, patience, cancellation).ConfigureAwait(false))
         {
             if (isRecent || !HasServers())

@@ -97,7 +97,7 @@ public sealed class LocalAgent : IAsyncDisposable
     /// <summary>Completes at the next <see cref="TriggerFullSync"/>, after which a request that has failed may succeed.</summary>
     public Task NextAccessChange => _running.TokenNews.Next;
 
-    /// <summary>True once a full sync has succeeded, and the catalog has accepted this node.</summary>
+    /// <summary>True once a full sync has ended. A refused node does not count against it: its services have tokens of their own.</summary>
     public bool IsSynced => _antiEntropy.IsSynced;
 
     /// <summary>Registers what files define and what the disk kept, then begins to run checks and to sync (http-agent 2.11).</summary>

@@ -52,6 +52,22 @@ public sealed class ConfigCommandTests
     }
 
     [Theory]
+    [InlineData("", true)]
+    [InlineData("prefix", false)]
+    public async Task Write_warns_of_a_path_without_a_test(string match, bool warns)
+    {
+        await using var agent = new FakeAgent();
+        agent.Answer("PUT /v1/config", "true");
+        string route = $$"""
+            {"Kind": "http-route", "Name": "a", "Rules": [{"Matches": [{"Path": {"Match": "{{match}}", "Value": "/public"} }]}]}
+            """;
+
+        (_, _, string error) = await RunAsync(agent, route, "config", "write", "-");
+
+        Assert.Equal(warns, error.StartsWith("WARNING: The Path \"/public\" has no Match", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("", "Must provide exactly one positional argument to specify the config entry to write", "write")]
     [InlineData("", "Failed to load data: must specify a file path or '-' for stdin", "write", "")]
     [InlineData("", "Failed to load data: Failed to read file: open /none: no such file or directory", "write", "/none")]

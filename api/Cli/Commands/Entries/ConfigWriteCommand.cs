@@ -48,6 +48,8 @@ internal sealed class ConfigWriteCommand : EntryCommand
         if (!answer.IsTrue)
             return call.Io.Fail($"Config entry not updated: {name}");
         call.Io.Out.WriteLine($"Config entry written: {name}");
+        foreach (string warning in entry.Warnings())
+            call.Io.Error.WriteLine($"WARNING: {warning}");
         if (entry is ServiceDefaults { MutualTlsMode: Permissive } or ProxyDefaults { MutualTlsMode: Permissive })
         {
             call.Io.Error.WriteLine("WARNING: MutualTLSMode=permissive is insecure. Every program that reaches the service can call it, whatever intentions say. "

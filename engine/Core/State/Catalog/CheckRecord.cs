@@ -119,18 +119,19 @@ public sealed record CheckRecord
 public sealed record CheckDefinitionRecord
 {
     /// <summary>How often the external monitor should run the check.</summary>
-    [Field(1, FieldStyle.AsText)] public long IntervalNs { get; init; }
+    [Field(1, FieldStyle.AsText, Alias = "intervalduration")] public long IntervalNs { get; init; }
 
     /// <summary>How many bytes of the check's output the monitor should keep.</summary>
     [Field(2)] public int OutputMaxSize { get; init; }
 
     /// <summary>How long one run may take.</summary>
-    [Field(3, FieldStyle.AsText)] public long TimeoutNs { get; init; }
+    [Field(3, FieldStyle.AsText, Alias = "timeoutduration")] public long TimeoutNs { get; init; }
 
     /// <summary>
     /// How long the check may be critical before the monitor should deregister its service. The servers do not act on it.
     /// </summary>
-    [Field(4, FieldStyle.AsText)] public long DeregisterCriticalServiceAfterNs { get; init; }
+    [Field(4, FieldStyle.AsText, Alias = "deregistercriticalserviceafterduration")]
+    public long DeregisterCriticalServiceAfterNs { get; init; }
 
     /// <summary>The URL that an HTTP check requests.</summary>
     [Field(5, "HTTP")] public string Http { get; init; } = "";

@@ -164,7 +164,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
         {
             bool done = await TrySyncAsync(full).ConfigureAwait(false);
             _hasFailed = !done;
-            IsSynced |= done && _hasAnswer && !Refusals.IsNodeRefused;
+            IsSynced |= done && _hasAnswer;
             lock (_gate)
                 PlanNext(full, done);
         }
@@ -221,8 +221,6 @@ internal sealed class AntiEntropy : IAsyncDisposable
                 _state.Decide(await HeldNode.OfAsync(reading.View, _parts, _duties.Stopping).ConfigureAwait(false));
             _hasAnswer = true;
             _state.Compare(reading.View);
-            // If the node still differs, the push that follows is refused again.
-            Refusals.Forget(new(SyncSubject.Node, node));
             _state.Repeat(Refusals.Lasting);
             return true;
         }

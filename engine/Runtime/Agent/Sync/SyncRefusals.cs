@@ -51,17 +51,8 @@ internal sealed class SyncRefusals(ILogger logger, Meter? meter, ChangeSignal? n
     /// <summary>The refusals that last.</summary>
     public ICollection<SyncRefusal> Lasting => _kept.Values;
 
-    /// <summary>True while the catalog refuses the node itself. That refusal is not among <see cref="Lasting"/>.</summary>
-    public bool IsNodeRefused { get; private set; }
-
     /// <summary>The catalog has accepted a request, or needs none.</summary>
-    public void Forget(SyncSubject subject)
-    {
-        if (subject.Kind == SyncSubject.Node)
-            IsNodeRefused = false;
-        else
-            _kept.TryRemove(subject, out _);
-    }
+    public void Forget(SyncSubject subject) => _kept.TryRemove(subject, out _);
 
     /// <summary>Notes the outcome of a <see cref="Demotion"/>: null, or why it has failed.</summary>
     public void NoteLeftHealthy(SyncSubject subject, RequestFailure? refusal)
@@ -85,9 +76,7 @@ internal sealed class SyncRefusals(ILogger logger, Meter? meter, ChangeSignal? n
     {
         (string kind, string id) = subject;
         // The leader registers the node as well, so its refusal changes no status.
-        if (kind == SyncSubject.Node)
-            IsNodeRefused = true;
-        else
+        if (kind != SyncSubject.Node)
             Keep(new(subject, action, refusal.Text) { IsLeftHealthy = _kept.GetValueOrDefault(subject) is { IsLeftHealthy: true } });
         if (!refusal.IsOfToken)
         {

@@ -44,6 +44,13 @@ public class CatalogBodiesTests
         new ServiceWeights(passing, warning),
         Request($$$"""{"Node":"n","Address":"a","Service":{"Service":"s","Weights":{{{weights}}}}}""").Service!.Weights);
 
+    [Theory]
+    [InlineData("""{"IntervalDuration":5000000000}""")]
+    [InlineData("""{"Interval":"5s","IntervalDuration":0}""")]
+    [InlineData("""{"IntervalDuration":"5s","Interval":0}""")]
+    public void An_interval_has_two_names(string definition) => Assert.Equal(5_000_000_000,
+        Request($$$"""{"Node":"n","Address":"a","Check":{"Name":"a","Definition":{{{definition}}}}}""").Checks[0].Definition!.IntervalNs);
+
     [Fact]
     public void A_type_is_derived_unless_it_is_given()
     {

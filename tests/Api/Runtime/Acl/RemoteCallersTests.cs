@@ -279,9 +279,9 @@ public class RemoteCallersTests
     }
 
     [Theory]
-    [InlineData(4, false)]
-    [InlineData(6, true)]
-    public async Task A_limit_does_not_revive_an_answer_that_is_long_overdue(int minutes, bool isDenied)
+    [InlineData(4)]
+    [InlineData(600)]
+    public async Task After_a_limit_the_cache_is_extended_however_old_it_is(int minutes)
     {
         Task<TokenAnswer> answer = Task.FromResult(AnswerOf("web"));
         var callers = new RemoteCallers(_ => answer, new(false, DownPolicy.ExtendCache, s_ttl), _time, NullLogger.Instance);
@@ -291,7 +291,7 @@ public class RemoteCallersTests
 
         Caller caller = await callers.Within(TimeSpan.Zero).ResolveAsync("secret", CancellationToken.None);
 
-        Assert.Equal((isDenied, !isDenied), (RemoteCallers.IsDeniedForNow(caller), caller.Authorizer.ServiceRead("web")));
+        Assert.True(caller.Authorizer.ServiceRead("web"));
     }
 
     [Fact]

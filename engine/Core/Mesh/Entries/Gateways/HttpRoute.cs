@@ -45,6 +45,13 @@ public sealed partial class HttpRoute() : JudgedEntry(Description)
         from filter in filters ?? []
         select new HeaderChanges { Add = filter.Add, Set = filter.Set, Remove = filter.Remove };
 
+    /// <inheritdoc/>
+    public override IEnumerable<string> Warnings() =>
+        from rule in Rules ?? []
+        from match in rule.Matches ?? []
+        where match.DroppedPath.Length > 0
+        select $"The Path {GoQuote.Quote(match.DroppedPath)} has no Match, so its rule takes every path. Set Match to prefix or exact.";
+
     internal override void Normalize()
     {
         EntryReference.SetKind(Parents, ApiGateway.Description.Name);

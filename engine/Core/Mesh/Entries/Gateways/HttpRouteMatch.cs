@@ -24,9 +24,14 @@ public sealed partial class HttpRouteMatch : IDocument
     /// <summary>Conditions on the request's query parameters, all of which must hold.</summary>
     public IReadOnlyList<HttpNamedMatch>? Query { get; internal set; }
 
+    /// <summary>The value of a path without a test, which is not stored.</summary>
+    internal string DroppedPath { get; private set; } = "";
+
     internal void Normalize()
     {
         Method = Method.ToUpperInvariant();
+        if (Path is { Match: "", Value: not "/" })
+            DroppedPath = Path.Value;
         if (Path is null or { Match: "" })
             Path = new HttpPathMatch { Match = HttpPathMatch.Prefix, Value = "/" };
     }
