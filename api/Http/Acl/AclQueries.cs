@@ -36,9 +36,7 @@ internal sealed class AclListQuery<T>(Func<AclTables, AclTable<T>> table, Func<T
 internal sealed class AclItemQuery<T>(Func<AclTables, AclTable<T>> table, Func<AclTables, T?> find, Func<T?, Refusal?> missing, Action<GoJsonWriter, T, AclTables> write) : AclQuery<T>(table)
     where T : class, IAclRecord<T>
 {
-    public override bool IsMissing(StateRoot root) => find(root.Acl) is null;
-
-    public override object? ContentOf(StateRoot root) => find(root.Acl);
+    public override object? ContentOf(StateRoot root) => find(root.Acl) ?? Missing;
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {

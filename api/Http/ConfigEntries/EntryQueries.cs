@@ -26,7 +26,7 @@ internal sealed class EntryQuery : BlockingQuery
 
     public override long IndexOf(StateRoot root) => Find(root)?.ModifyIndex ?? root.ConfigEntries.IndexOf(_kind.Name);
 
-    public override bool IsMissing(StateRoot root) => Find(root) is null;
+    public override object? ContentOf(StateRoot root) => Find(root) is null ? Missing : null;
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {

@@ -10,7 +10,7 @@ internal sealed class KvEntryRead(byte[] key) : WatchableQuery
 
     public override long IndexOf(StateRoot root) => root.Kv.TryGet(key, out var entry) ? entry.ModifyIndex : root.Kv.TableIndex;
 
-    public override bool IsMissing(StateRoot root) => !root.Kv.TryGet(key, out _);
+    public override object? ContentOf(StateRoot root) => root.Kv.TryGet(key, out _) ? null : Missing;
 }
 
 /// <summary>Waits for anything under a prefix, deletions included (http-core 2.3).</summary>

@@ -33,12 +33,10 @@ internal sealed class ProxyPlanQuery(PlanRequest plan, Authorizer rights) : Bloc
 
     public override long IndexOf(StateRoot root) => At(root).IndexOf(root);
 
-    public override bool IsMissing(StateRoot root) => At(root).Service is null;
-
     public override object? ContentOf(StateRoot root)
     {
         _latest = At(root).WithoutPlan();
-        return _latest.ContentHash;
+        return _latest.Service is null ? Missing : _latest.ContentHash;
     }
 
     public override ValueTask<StateRoot> VisibleAsync(StateRoot root, ApiRequest request)

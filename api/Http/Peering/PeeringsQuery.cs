@@ -19,7 +19,7 @@ internal sealed class PeeringsQuery(string? name) : BlockingQuery
 
     public override long IndexOf(StateRoot root) => (name is null ? null : root.Peerings.Find(name)?.ModifyIndex) ?? root.Peerings.Index;
 
-    public override bool IsMissing(StateRoot root) => name is not null && root.Peerings.Find(name) is null;
+    public override object? ContentOf(StateRoot root) => name is not null && root.Peerings.Find(name) is null ? Missing : null;
 
     /// <summary>Runs after the wait, so the status is as new as the records.</summary>
     public override async ValueTask<StateRoot> VisibleAsync(StateRoot root, ApiRequest request)

@@ -9,6 +9,9 @@ namespace Praetor.Api.Http.Reads;
 /// <summary>A part of the state that blocking queries can wait for. Immutable; all members are pure functions of the given root.</summary>
 public abstract class WatchableQuery
 {
+    /// <summary>The content of a single item that does not exist. Its waits go on when the index of the table moves.</summary>
+    protected static readonly object Missing = new();
+
     /// <summary>Changes of this topic wake the waiting requests.</summary>
     public abstract WatchTopic Topic { get; }
 
@@ -23,11 +26,6 @@ public abstract class WatchableQuery
 
     /// <summary>X-Consul-Index of the result (0 is shown as 1).</summary>
     public abstract long IndexOf(StateRoot root);
-
-    /// <summary>
-    /// True if the read is for a single item that does not exist. Its requests then keep waiting when the index of the table changes (http-core 2.2).
-    /// </summary>
-    public virtual bool IsMissing(StateRoot root) => false;
 
     /// <summary>
     /// What the client would see, compared with Equals. While a request waits, a change that leaves it equal does not end the wait. Null if every change of the index ends it.

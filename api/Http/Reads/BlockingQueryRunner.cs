@@ -70,20 +70,18 @@ internal static class BlockingQueryRunner
     {
         if (options.Index == 0)
             return new(root);
-        long index = query.IndexOf(root);
-        if (index > options.Index)
+        QuerySight sight = SightOf(query, root);
+        if (After(new QueryWait(options.Index), sight, query, root) is not { } wait)
             return new(root);
         TimeSpan limit = LimitOf(request, options);
-        // The client has seen a result that the restore has taken back (http-core 2.2).
-        if (index < options.Index && options.Index < root.RestoredAt)
+        if (wait.TakenBackAt(sight) is { } restoredAt)
         {
-            request.LeastIndex = root.RestoredAt;
+            request.LeastIndex = restoredAt;
             limit = limit < s_replacedIndexWait ? limit : s_replacedIndexWait;
         }
 
         WatchableQuery awaited = request.HasChangingRights ? TokenBoundRead.Of(query, request.Caller, root.Acl) : query;
-        ValueTask<StateRoot> waiting = WaitAsync(
-            request, awaited, options.Index, options.Consistency, limit, query.IsMissing(root), query.ContentOf(root), parks: true);
+        ValueTask<StateRoot> waiting = WaitAsync(request, awaited, wait, options.Consistency, limit, parks: true);
         return request.HasChangingRights ? ConfirmAfterAsync(waiting, request) : waiting;
     }
 
@@ -107,22 +105,20 @@ internal static class BlockingQueryRunner
     private static TimeSpan LimitOf(ApiRequest request, QueryOptions options) => options.Wait + request.Services.NextJitter(options.Wait);
 
     /// <summary>
-    /// Waits until the index of the result is above the requested one, the time is up, or <see cref="WatchHub"/> releases all waits.
+    /// Waits until <see cref="QueryWait"/> ends the query, the time is up, or <see cref="WatchHub"/> releases all waits.
     /// Throws <see cref="OperationCanceledException"/> if the client disconnects.
     /// </summary>
-    /// <param name="request">The request.</param>
-    /// <param name="query">The query.</param>
-    /// <param name="options">Index and wait.</param>
-    /// <param name="wasMissing">True if the item did not exist before the wait.</param>
-    /// <param name="content">Result of <see cref="WatchableQuery.ContentOf"/> before the wait.</param>
-    public static ValueTask<StateRoot> WaitAsync(
-        ApiRequest request, WatchableQuery query, QueryOptions options, bool wasMissing, object? content = null) =>
-        WaitAsync(request, query, options.Index, options.Consistency, LimitOf(request, options), wasMissing, content, parks: false);
+    public static ValueTask<StateRoot> WaitAsync(ApiRequest request, WatchableQuery query, QueryOptions options) =>
+        WaitAsync(request, query, new QueryWait(options.Index), options.Consistency, LimitOf(request, options), parks: false);
+
+    private static QuerySight SightOf(WatchableQuery query, StateRoot root) => new(query.IndexOf(root), root.ClientIndex, root.RestoredAt);
+
+    private static QueryWait? After(QueryWait wait, QuerySight sight, WatchableQuery query, StateRoot root) =>
+        wait.After(sight, wait.NeedsContent(sight) ? query.ContentOf(root) : null);
 
     /// <summary>Every waiting query holds these arguments and variables, so keep them few and small.</summary>
     private static async ValueTask<StateRoot> WaitAsync(
-        ApiRequest request, WatchableQuery query, long index, ReadConsistency consistency, TimeSpan limit, bool wasMissing, object? content,
-        bool parks)
+        ApiRequest request, WatchableQuery query, QueryWait wait, ReadConsistency consistency, TimeSpan limit, bool parks)
     {
         using TraceSpan? span = TraceSpan.Current?.Child("wait for change");
         (TimeProvider time, IReadState state) = (request.Services.Time, request.State);
@@ -135,10 +131,9 @@ internal static class BlockingQueryRunner
                 await Task.Yield();
             // Not used after an await, or each wait would keep a whole old state in memory.
             StateRoot root = state.Root;
-            bool missing = query.IsMissing(root);
-            if (query.IndexOf(root) > index && !(missing && wasMissing) && content?.Equals(query.ContentOf(root)) != true)
+            if (After(wait, SightOf(query, root), query, root) is not { } goesOn)
                 return root;
-            wasMissing = missing;
+            wait = goesOn;
             if (time.GetElapsedTime(started) < limit && watched.Renew(state.Watches, query, root))
                 continue;
             // The leader or the stream of a view may have been lost before this wait was registered.

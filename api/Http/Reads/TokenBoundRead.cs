@@ -49,8 +49,6 @@ internal sealed class TokenBoundRead : WatchableQuery
     /// <summary>Beyond every index once the wait has to end.</summary>
     public override long IndexOf(StateRoot root) => HasChanged(root.Acl) ? long.MaxValue : _read.IndexOf(root);
 
-    public override bool IsMissing(StateRoot root) => _read.IsMissing(root) && !HasChanged(root.Acl);
-
     public override object? ContentOf(StateRoot root) => _read.ContentOf(root) is { } content && !HasChanged(root.Acl) ? content : null;
 
     private bool HasChanged(AclTables tables) => tables.FindToken(_token.AccessorId)?.ModifyIndex != _token.ModifyIndex

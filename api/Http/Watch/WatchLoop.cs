@@ -46,7 +46,7 @@ internal sealed class WatchLoop(WatchEvents events, WatchTarget target)
     private async ValueTask SendNextAsync(long last)
     {
         QueryOptions options = events.Request.ReadOptions with { Index = last, Wait = s_heartbeat };
-        StateRoot root = await BlockingQueryRunner.WaitAsync(events.Request, _awaited, options, wasMissing: false).ConfigureAwait(false);
+        StateRoot root = await BlockingQueryRunner.WaitAsync(events.Request, _awaited, options).ConfigureAwait(false);
         bool hasOtherRights = await HaveRightsChangedAsync().ConfigureAwait(false);
         long? reached = hasOtherRights ? null : await SendNewsAsync(root, last).ConfigureAwait(false);
         // What lies between is no longer kept, or was replaced: the client must begin anew.

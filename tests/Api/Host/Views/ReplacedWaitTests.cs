@@ -88,6 +88,16 @@ public sealed class ReplacedWaitTests
     }
 
     [Fact]
+    public async Task After_a_restore_a_wait_on_an_empty_table_keeps_its_index()
+    {
+        await using ViewCluster cluster = await ViewCluster.StartAsync();
+        byte[] archive = (await cluster.Server.GetAsync("/v1/snapshot")).Bytes;
+        Assert.Equal(200, (await cluster.Server.SendAsync("PUT", "/v1/snapshot", archive)).Status);
+
+        Assert.Equal(1, (await cluster.Client.GetAsync("/v1/connect/intentions?index=1&wait=10ms")).Index);
+    }
+
+    [Fact]
     public async Task A_list_of_events_that_has_waited_is_refused_to_a_deleted_token()
     {
         await using ViewCluster cluster = await ViewCluster.StartAsync();

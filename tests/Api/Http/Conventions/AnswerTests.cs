@@ -29,7 +29,7 @@ public class AnswerTests
 
         public override long IndexOf(StateRoot root) => root.Kv.TryGet(_key, out var entry) ? entry.ModifyIndex : root.Kv.TableIndex;
 
-        public override bool IsMissing(StateRoot root) => !root.Kv.TryGet(_key, out _);
+        public override object? ContentOf(StateRoot root) => root.Kv.TryGet(_key, out _) ? null : Missing;
 
         public override DerivedAnswers? Shared(StateRoot root) => isShared ? test._owners.GetOrAdd(IndexOf(root), _ => new DerivedAnswers()) : null;
 
