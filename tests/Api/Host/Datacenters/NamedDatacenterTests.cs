@@ -10,7 +10,7 @@ public sealed class NamedDatacenterTests : IAsyncDisposable
     private const string Root = Secondary.AsRoot;
 
     /// <summary>The routes of the agent ignore the parameter. The others would never end, or change the cluster.</summary>
-    private const string NotAsked = "/v1/(agent/|watch|operator/(move|raft/transfer-leader))";
+    private const string NotAsked = "/v1/(agent/|watch|internal/ui/live|operator/(move|raft/transfer-leader))";
 
     private readonly AgentCluster _first = AgentCluster.Empty(), _second = AgentCluster.Empty();
 
