@@ -11,7 +11,7 @@ public readonly record struct QuerySight(long ResultIndex, long StateIndex, long
 }
 
 /// <summary>When a blocking query ends, and with which index (http-core 2.2). Servers and views share it. Pure.</summary>
-/// <param name="Asked">The index that the client has sent.</param>
+/// <param name="Asked">The index that the client has sent. A stream may wait with 0.</param>
 /// <param name="Known">The content that the client has; null while that is in doubt. Any higher index then ends the wait.</param>
 public readonly record struct QueryWait(long Asked, object? Known = null)
 {
@@ -36,5 +36,5 @@ public readonly record struct QueryWait(long Asked, object? Known = null)
     /// </summary>
     public long? TakenBackAt(QuerySight sight) => sight.Shown < Asked && Asked < sight.RestoredAt ? sight.RestoredAt : null;
 
-    private bool IsNewer(QuerySight sight) => sight.Shown > Asked;
+    private bool IsNewer(QuerySight sight) => sight.ResultIndex > Asked;
 }

@@ -1,3 +1,4 @@
+using Praetor.Core.State;
 using static Praetor.Tests.TestRun;
 
 namespace Praetor.Tests.Simulation.Waits;
@@ -23,6 +24,10 @@ public sealed class WaitSimulationTests
 
         Assert.StartsWith(demand, found.InnerException!.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_stream_waits_for_a_table_that_was_never_written() =>
+        Assert.NotNull(new QueryWait(Asked: 0).After(new QuerySight(ResultIndex: 0, StateIndex: 5, RestoredAt: 0), content: null));
 
     private static void Run(int first, int count, WaitSabotage sabotage = WaitSabotage.None)
     {
