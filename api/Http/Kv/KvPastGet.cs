@@ -109,7 +109,7 @@ internal static class KvPastGet
             {
                 // Nothing can be taken back once a piece has left: then only the connection can tell.
                 if (body.HasStarted)
-                    throw new IOException(OutsideText(request.Services.Runtime.History, at));
+                    throw new ValueGoneException();
                 await request.RespondErrorAsync(410, OutsideText(request.Services.Runtime.History, at)).ConfigureAwait(false);
                 return;
             }

@@ -24,6 +24,7 @@ internal sealed class HeldStates(IRecordHeap heap, Func<StateRoot> newest, Func<
     /// <summary>What a record costs beside its bytes.</summary>
     private const int RecordBytes = 64;
 
+    /// <summary>Guards the list of readers, and is never held for work that grows with the values.</summary>
     private readonly Lock _gate = new();
 
     /// <summary>Oldest first. A replaced value stays with the newest reader that may need it, and then passes to the one before.</summary>
@@ -57,28 +58,42 @@ internal sealed class HeldStates(IRecordHeap heap, Func<StateRoot> newest, Func<
     {
         if (toFree.Count == 0 && !_hasEnded)
             return;
+        Reader? last;
         lock (_gate)
         {
             _wholeFromIndex = wholeFromIndex;
-            if (_readers.Last?.Value is not { } last)
-                return;
-            Keep(toFree, last);
-            if (_hasEnded)
-                RemoveEnded(toFree);
-            while (_readers.First?.Value is { } oldest && _keptBytes > Math.Max(LeastBytes, oldest.StateBytes))
-                Remove(oldest, toFree);
+            last = AsKeeper(_readers.Last);
         }
+
+        if (last is null)
+            return;
+        Keep(toFree, last);
+        if (_hasEnded)
+            RemoveEnded(toFree);
+        while (Oldest() is { } oldest && _keptBytes > Math.Max(LeastBytes, oldest.StateBytes))
+            Remove(oldest, toFree);
     }
 
     /// <summary>Takes the values from all readers, because the server needs their room for another state.</summary>
     public void Clear(List<long> toFree, long nextIndex)
     {
         lock (_gate)
-        {
             _wholeFromIndex = nextIndex;
-            while (_readers.First?.Value is { } oldest)
-                Remove(oldest, toFree);
-        }
+        while (Oldest() is { } oldest)
+            Remove(oldest, toFree);
+    }
+
+    /// <summary>From now on only the apply loop removes this reader, so it can fill its list without the lock.</summary>
+    private static Reader? AsKeeper(LinkedListNode<Reader>? node)
+    {
+        node?.Value.IsKeeper = true;
+        return node?.Value;
+    }
+
+    private Reader? Oldest()
+    {
+        lock (_gate)
+            return AsKeeper(_readers.First);
     }
 
     private long BytesOf(long version) => RecordBytes + heap.LengthOf(version);
@@ -96,15 +111,26 @@ internal sealed class HeldStates(IRecordHeap heap, Func<StateRoot> newest, Func<
 
     private void RemoveEnded(List<long> toFree)
     {
-        _hasEnded = false;
-        foreach (Reader ended in _readers.Where(static reader => reader.HasEnded).ToList())
-            Remove(ended, toFree);
+        List<Reader> ended;
+        lock (_gate)
+        {
+            _hasEnded = false;
+            ended = [.. _readers.Where(static reader => reader.HasEnded)];
+        }
+
+        foreach (Reader reader in ended)
+            Remove(reader, toFree);
     }
 
     private void Remove(Reader reader, List<long> toFree)
     {
-        Reader? before = reader.Node.Previous?.Value;
-        _readers.Remove(reader.Node);
+        Reader? before;
+        lock (_gate)
+        {
+            before = AsKeeper(reader.Node.Previous);
+            _readers.Remove(reader.Node);
+        }
+
         foreach (long version in reader.Kept)
         {
             if (before?.MayNeed(version) == true)
@@ -124,9 +150,11 @@ internal sealed class HeldStates(IRecordHeap heap, Func<StateRoot> newest, Func<
     {
         lock (_gate)
         {
-            if (reader.Kept.Count > 0)
+            if (reader.Node.List is null)
+                return;
+            if (reader.IsKeeper)
                 reader.HasEnded = _hasEnded = true;
-            else if (reader.Node.List is not null)
+            else
                 _readers.Remove(reader.Node);
         }
     }
@@ -138,6 +166,8 @@ internal sealed class HeldStates(IRecordHeap heap, Func<StateRoot> newest, Func<
         public long StateBytes => stateBytes;
 
         public List<long> Kept { get; } = [];
+
+        public bool IsKeeper { get; set; }
 
         public bool HasEnded { get; set; }
 
