@@ -44,6 +44,7 @@ internal sealed class ServerFederation
         var host = new ReplicaHost(server);
         var tables = new ReplicaServer(host, tokens.Callers, context.Time);
         server.StateReleased += tables.ForgetState;
+        server.StateReplaced += tables.ForgetState;
         callee.Serve(ServerMethod.Replicate, tables.AnswerAsync);
         var keys = new KeySource(server, tokens.Callers, config.Acl.EnableKeyListPolicy);
         callee.Serve(ServerMethod.CopyKeys, keys.AnswerAsync);

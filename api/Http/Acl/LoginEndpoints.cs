@@ -8,6 +8,7 @@ using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Datacenters.Replication;
 
 namespace Praetor.Api.Http.Acl;
 
@@ -26,7 +27,7 @@ internal sealed partial class LoginEndpoints(LoginMethods logins, Func<Guid> new
         // POST /v1/acl/login: Exchanges a credential of another system for a token.
         routes.Map("POST", "/v1/acl/login", LoginAsync, RouteRules.State with { IsPublic = true });
         // POST /v1/acl/logout: Deletes the request's token, which must come from a login.
-        routes.Map("POST", "/v1/acl/logout", LogoutAsync, RouteRules.State);
+        routes.Map("POST", "/v1/acl/logout", LogoutAsync, RouteRules.State with { WrittenTable = ReplicatedTable.Tokens });
     }
 
     private async ValueTask LoginAsync(ApiRequest request)
@@ -87,7 +88,14 @@ internal sealed partial class LoginEndpoints(LoginMethods logins, Func<Guid> new
             return;
         }
 
-        if ((await AclRequests.TablesAsync(request).ConfigureAwait(false)).FindSecret(secret) is not { } token)
+        AclToken? token = (await AclRequests.TablesAsync(request).ConfigureAwait(false)).FindSecret(secret);
+        if (!request.Options.IsPrimary && token is not { IsLocal: true })
+        {
+            await request.Services.Datacenters!.ForwardReadAsync(request, request.Options.PrimaryDatacenter).ConfigureAwait(false);
+            return;
+        }
+
+        if (token is null)
             throw new UnknownTokenException();
         if (token.AuthMethod.Length == 0)
             throw new PermissionDeniedException("Permission denied: token wasn't created via login");

@@ -26,10 +26,14 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
 
     public void Map(RouteTable routes, RouteRules read, RouteRules write)
     {
-        // Without copies, only the primary has tokens.
+        // Without copies, the primary answers in place of this datacenter. A request for a third one still goes there.
         RouteRules self = RouteRules.Read with { IsPublic = true };
         if (!hasLocalTokens)
-            (read, self) = (read.OfPrimary(), self.OfPrimary());
+        {
+            read = read with { IsOfPrimary = true };
+            self = self with { IsOfPrimary = true };
+        }
+
         // GET /v1/acl/tokens: Lists the tokens.
         routes.Map("GET", "/v1/acl/tokens", ListAsync, read);
         // GET /v1/acl/token/self: Reads the request's own token.

@@ -31,7 +31,7 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
     public string? Find(ApiRequest request, RouteRules rules)
     {
         // What the primary owns is never written here, also while there is no way to it.
-        if (rules.IsOfPrimary)
+        if (rules.IsOfPrimary && !(rules.HasDatacenter && CommonParameters.OtherDatacenterOf(request).Length > 0))
             return request.Options.IsPrimary ? null : request.Options.PrimaryDatacenter;
         string datacenter = CommonParameters.DatacenterOf(request.Query);
         return (datacenter == AllDatacenters.Name && rules.HasRowsOfAll && All is not null) || IsElsewhere(request, datacenter) ? datacenter : null;
@@ -61,7 +61,7 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
     {
         if (!MayPass(request, datacenter))
             return RefuseAsync(request);
-        Address(request, datacenter);
+        RemoveOwnName(request);
         return new RequestForwarder(WayOf(request, datacenter), Sign, isForeign).ForwardReadAsync(request);
     }
 
@@ -83,7 +83,7 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
     {
         if (request.Rules.BeforePrimary is { } prepare)
             await prepare(request).ConfigureAwait(false);
-        Address(request, datacenter);
+        RemoveOwnName(request);
         string token = RequestToken.Peek(request);
         try
         {
@@ -120,10 +120,10 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
     private static bool MayPass(ApiRequest request, string datacenter) => request.Header(HeaderNames.Via).Length == 0
         || (datacenter == request.Options.PrimaryDatacenter && CommonParameters.DatacenterOf(request.Query) == request.Options.Datacenter);
 
-    /// <summary>Removes the name of any datacenter but the target, which would send the request on to that one.</summary>
-    private void Address(ApiRequest request, string datacenter)
+    /// <summary>The target would send a request back that still names this datacenter.</summary>
+    private void RemoveOwnName(ApiRequest request)
     {
-        if (!isForeign || CommonParameters.DatacenterOf(request.Query) is var named && (named.Length == 0 || named == datacenter))
+        if (!isForeign || CommonParameters.DatacenterOf(request.Query) != request.Options.Datacenter)
             return;
         request.RemoveParameter("dc");
         request.RemoveParameter("datacenter");

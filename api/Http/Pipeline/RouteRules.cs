@@ -128,11 +128,8 @@ public sealed record RouteRules
         MayRepeat = MayRepeat,
     };
 
-    /// <summary>Returns the same rules for something that the primary datacenter owns.</summary>
-    public RouteRules OfPrimary() => this with { IsOfPrimary = true, HasDatacenter = false };
-
     /// <summary>Returns the same rules for a write of a table that the primary datacenter owns.</summary>
-    public RouteRules Writing(ReplicatedTable table) => OfPrimary() with { WrittenTable = table };
+    public RouteRules Writing(ReplicatedTable table) => this with { IsOfPrimary = true, HasDatacenter = false, WrittenTable = table };
 
     /// <summary>Returns the same rules with a required right.</summary>
     public RouteRules Needing(AclResource resource, AclLevel access) => this with { Right = new AclRight(resource, access) };

@@ -56,8 +56,8 @@ public static class PoolClusters
 
     /// <summary>True for a server of a cluster with a peer's name and address. It answers the probes, so that peer never fails.</summary>
     private static bool HasReplaced(PeerState state, PeerTable known, Peer peer, string cluster) =>
-        !state.IsUnchanged && known.Find(state.Name) == peer && peer.EndPoint.Equals(state.Facts.EndPoint)
-        && state.Facts.Tags.GetValueOrDefault(Tag) == cluster;
+        state is { IsUnchanged: false, State: SwimState.Alive } && known.Find(state.Name) == peer
+        && peer.EndPoint.Equals(state.Facts.EndPoint) && state.Facts.Tags.GetValueOrDefault(Tag) == cluster;
 
     /// <summary>
     /// Returns the reason why two LAN pools must not merge, or null. They must not if both have alive servers, and no cluster has servers

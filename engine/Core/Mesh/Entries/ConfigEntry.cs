@@ -49,7 +49,7 @@ public abstract class ConfigEntry(EntryKind kind)
         return In(this).Except(In(stored)).FirstOrDefault();
     }
 
-    /// <summary>Returns what its document has said in vain, where that admits more calls than its writer may think.</summary>
+    /// <summary>Returns warnings about ignored fields that make the entry admit more calls.</summary>
     public virtual IEnumerable<string> Warnings() => [];
 
     /// <summary>Brings the entry to the form in which it is stored: defaults, order, upper and lower case.</summary>

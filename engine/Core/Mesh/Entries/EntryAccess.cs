@@ -19,6 +19,10 @@ public static class EntryAccess
         _ => rights.Missing(s_meshRead),
     };
 
+    /// <summary>True if no entry can be hidden from a caller, whatever entries there are.</summary>
+    public static bool ReadsAll(Authorizer rights) => rights.ServiceReadAll && rights.Allows(s_meshRead)
+        && rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, Scope: AclScope.All));
+
     /// <summary>Returns the first right that the caller lacks to write or delete an entry, or null.</summary>
     /// <param name="rights">The caller's rights.</param>
     /// <param name="kind">Name of the kind.</param>

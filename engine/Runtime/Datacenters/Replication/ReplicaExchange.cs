@@ -3,18 +3,19 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Runtime.Datacenters.Replication;
 
-/// <summary>A request for a table of the primary datacenter: for the digests of all records once something has changed, or for some records.</summary>
+/// <summary>A request for a table of the primary: for the digests of its records once it has changed, or for some records.</summary>
 /// <param name="Table">Name of the table.</param>
 /// <param name="Token">The replication token. Secret.</param>
 /// <param name="After">Index of the last list; the next one is sent when the table has changed.</param>
 /// <param name="Wait">How long to wait for that.</param>
 /// <param name="Keys">The records to send; null for the list.</param>
 /// <param name="ClusterId">The cluster that sent the last list. The same index in a rebuilt primary stands for other records.</param>
+/// <param name="TakesChanges">False from 0.5.0, for which no list need be remembered.</param>
 /// <param name="LastListId">The <see cref="ReplicaList.Id"/> of a list that is copied completely; 0 to get a whole one.</param>
 [Record(Version = 1)]
 internal sealed partial record ReplicaRequest([Field(1)] string Table, [Field(2)] string Token, [Field(3)] long After,
     [Field(4)] TimeSpan Wait, [Field(5)] IReadOnlyList<string>? Keys, [Field(6, FieldStyle.Appended)] string? ClusterId = null,
-    [Field(7, FieldStyle.Appended)] long LastListId = 0)
+    [Field(7, FieldStyle.Appended)] bool TakesChanges = false, [Field(8, FieldStyle.Appended)] long LastListId = 0)
 {
     /// <summary>Encodes the request.</summary>
     [Mapping]

@@ -34,14 +34,14 @@ public sealed class ReplicaServer(IReplicaHost server, ICallerResolver? callers,
             root = await ReadAsync(table, asked.Token, cancellation).ConfigureAwait(false);
         }
 
-        return ListOf(table, root, asked.LastListId).Encode();
+        return ListOf(table, root, asked).Encode();
     }
 
-    private ReplicaList ListOf(ReplicatedTable table, StateRoot root, long lastListId)
+    private ReplicaList ListOf(ReplicatedTable table, StateRoot root, ReplicaRequest asked)
     {
         var digests = new Dictionary<string, byte[]>(StringComparer.Ordinal);
         List<string>? deleted = null;
-        if (_sent.Find(table, lastListId) is { } changes)
+        if (_sent.Find(table, asked.LastListId) is { } changes)
         {
             deleted = [];
             foreach (string key in changes(root))
@@ -61,7 +61,7 @@ public sealed class ReplicaServer(IReplicaHost server, ICallerResolver? callers,
         bool isFreshStart = root.Acl.FindPolicyByName(ReplicaList.FreshStartPolicy(server.ClusterId)) is not null;
         return new ReplicaList(server.ClusterId, table.IndexOf(root), digests, isFreshStart)
         {
-            Id = table.ChangesAfter(root) is { } next ? _sent.Add(table, next, lastListId) : 0,
+            Id = asked.TakesChanges && table.ChangesAfter(root) is { } next ? _sent.Add(table, next, asked.LastListId) : 0,
             Deleted = deleted,
         };
     }

@@ -295,7 +295,7 @@ public abstract class ReplicatedTable
         internal override long IndexOf(StateRoot root) => root.ConfigEntries.Index;
 
         /// <summary>Names no entry: the caller may not know it, and the status of replication is public.</summary>
-        internal override string? Refusal(Authorizer rights, StateRoot root) =>
+        internal override string? Refusal(Authorizer rights, StateRoot root) => !EntryAccess.ReadsAll(rights) &&
             root.ConfigEntries.All().Any(entry => entry.Kind != NotCopied && EntryAccess.MissingRead(rights, entry.Kind, entry.Name) is not null)
                 ? "the replication token may not read all config entries: it needs mesh:read, and the right to read all services and their intentions" : null;
 

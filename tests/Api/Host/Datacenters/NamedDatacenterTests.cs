@@ -1,3 +1,7 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Praetor.Tests.Manual;
 using Praetor.Tests.Support;
@@ -70,6 +74,37 @@ public sealed class NamedDatacenterTests : IAsyncDisposable
 
             Assert.Equal([200, 200, 200, 200, 403], replies.Select(static reply => reply.Status));
         }
+    }
+
+    [Fact]
+    public async Task The_logout_of_a_global_token_in_the_secondary_ends_it_in_the_primary()
+    {
+        HostedAgent[] agents = await StartAsync(copiesTokens: true);
+        using var key = RSA.Create(2048);
+        string[] keys = [key.ExportSubjectPublicKeyInfoPem()];
+        var config = new { JWTValidationPubKeys = keys };
+        object method = new { Name = "jwt", Type = "jwt", TokenLocality = "global", MaxTokenTTL = "1h", Config = config };
+        await agents[0].SendAsync("PUT", "/v1/acl/auth-method", JsonSerializer.Serialize(method), Root);
+        await agents[0].SendAsync("PUT", "/v1/acl/binding-rule", """{"AuthMethod":"jwt","BindType":"service","BindName":"web"}""", Root);
+        Reply login = await agents[0].SendAsync("POST", "/v1/acl/login", $$"""{"AuthMethod": "jwt", "BearerToken": "{{JwtOf(key)}}"}""");
+        string asToken = $"X-Consul-Token: {JsonDocument.Parse(login.Bytes).RootElement.GetProperty("SecretID").GetString()}";
+        await agents[2].UntilAsync(async () => await StatusAtAsync(agents[2]) == 200, "copy");
+
+        Assert.Equal(200, (await agents[2].SendAsync("POST", "/v1/acl/logout", header: asToken)).Status);
+
+        foreach (HostedAgent agent in agents)
+            Assert.Equal(403, await StatusAtAsync(agent));
+
+        async Task<int> StatusAtAsync(HostedAgent agent) => (await agent.SendAsync("GET", "/v1/acl/token/self", header: asToken)).Status;
+    }
+
+    private static string JwtOf(RSA key)
+    {
+        long now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        string[] parts = ["""{"alg": "RS256"}""", $$"""{"sub": "web", "iat": {{now}}, "exp": {{now + 3600}} }"""];
+        string signed = string.Join('.', parts.Select(static part => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(part))));
+        byte[] signature = key.SignData(Encoding.UTF8.GetBytes(signed), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        return $"{signed}.{Base64Url.EncodeToString(signature)}";
     }
 
     private static string SettingsOf(string datacenter, string joins, string token, bool copiesTokens) =>
