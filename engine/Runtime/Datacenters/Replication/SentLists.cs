@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+
 namespace Praetor.Runtime.Datacenters.Replication;
 
 /// <summary>
@@ -17,7 +19,7 @@ internal sealed class SentLists(TimeProvider time)
     private readonly List<Sent> _lists = [];
 
     /// <summary>It begins at random, so that the ids of another server or run mean nothing here.</summary>
-    private long _lastId = Random.Shared.NextInt64(long.MaxValue / 2);
+    private long _lastId = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) >>> 2;
 
     /// <summary>Returns the changes after a list, or null. The lists that its receiver has passed or lost are forgotten.</summary>
     public ChangedKeys? Find(ReplicatedTable table, long id)
