@@ -8,6 +8,7 @@ using Praetor.Runtime.Acl;
 using Praetor.Runtime.Admission;
 using Praetor.Runtime.Changes;
 using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Comparison;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Datacenters.Keys;
 using Praetor.Runtime.Datacenters.Replication;
@@ -45,6 +46,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
 
     /// <summary>Health of the servers. Only on a server, as <see cref="Runtime"/>.</summary>
     public Autopilot Autopilot { get => field ?? throw new InvalidOperationException("this agent has no autopilot"); init; }
+
+    /// <summary>Compares the servers' states. Only on a server, as <see cref="Runtime"/>.</summary>
+    public StateComparison Comparison { get => field ?? throw new InvalidOperationException("this agent has no state"); init; }
 
     /// <summary>Writes coordinates to the state. Only on a server, as <see cref="Runtime"/>.</summary>
     public CoordinateBatches Coordinates { get => field ?? throw new InvalidOperationException("this agent has no state"); init; }

@@ -18,7 +18,7 @@ public class RoomOrderTests
         ("engine/Core", ". Filtering Hcl Json"),
         ("engine/Core", "Acl Background Consensus Gossip"),
         ("engine/Core", "State"),
-        ("engine/Core", "Mesh"),
+        ("engine/Core", "Comparison Mesh"),
         ("engine/Core", "Doctor Mesh/Plans Mesh/Xds Move"),
         ("engine/Core", "Import Mesh/Supply Views"),
 
@@ -38,7 +38,7 @@ public class RoomOrderTests
         ("engine/Runtime", "Agent Datacenters"),
         ("engine/Runtime", "Cluster Mesh"),
         ("engine/Runtime", "Archives Enrollment Peering"),
-        ("engine/Runtime", "Backups"),
+        ("engine/Runtime", "Backups Comparison"),
 
         ("transport", "Compression Framing Tls"),
         ("transport", "Sockets"),

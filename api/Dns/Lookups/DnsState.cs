@@ -24,8 +24,8 @@ public sealed class DnsState(Func<StateRoot> root, Func<bool> knowsLeader)
     /// <summary>False after the start until a leader is known and the log is applied. The age of the state is unknown until then.</summary>
     public Func<bool> HasHadLeader { get; init; } = static () => true;
 
-    /// <summary>True while the server has released its state to load a snapshot. <see cref="Root"/> would throw.</summary>
-    public Func<bool> IsLoading { get; init; } = static () => false;
+    /// <summary>True while the server loads a snapshot in place of its state, or is set aside.</summary>
+    public Func<bool> HasNoState { get; init; } = static () => false;
 
     /// <summary>Answers questions about other datacenters; null if there are none.</summary>
     internal IOtherDatacenters? Others { get; init; }

@@ -283,7 +283,7 @@ public sealed class Responder
             return;
         }
 
-        if ((needsState || IsAboutDomain) && _backend.State.IsLoading())
+        if ((needsState || IsAboutDomain) && _backend.State.HasNoState())
         {
             _reply.Fail(ResponseCode.ServerFailure);
             return;

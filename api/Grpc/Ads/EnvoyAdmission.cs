@@ -123,7 +123,7 @@ internal sealed class EnvoyAdmission : IDisposable
             await server.ReadAsync(ReadConsistency.Default, either.Token).ConfigureAwait(false);
         }
         catch (Exception late) when (late is OperationCanceledException or NoLeaderException && !ending.IsCancellationRequested
-            && limit != Timeout.InfiniteTimeSpan)
+            && limit != Timeout.InfiniteTimeSpan && !server.Freshness.IsSetAside)
         {
             MayBeBehind = true;
         }

@@ -22,8 +22,11 @@ internal sealed class Certificates(ApiCalls api, WatchStreams streams, ServerRun
         api.NeedFeatureOf(LeafRequests.Target);
         Caller caller = await streams.AdmitAsync(context).ConfigureAwait(false);
         WatchTopic topic = WatchTopic.Table(WatchTable.CertificateAuthority);
-        await streams.SendAsync(context, caller, responseStream, () => RootsOf(server.Root.CertificateAuthority), topic, null)
-            .ConfigureAwait(false);
+        await streams.SendAsync(context, caller, responseStream, Current, topic, null).ConfigureAwait(false);
+
+        WatchRootsResponse? Current() => server.Freshness.IsSetAside
+            ? throw GrpcStatus.Of(StatusCode.Unavailable, "this server is set aside")
+            : RootsOf(server.Root.CertificateAuthority);
     }
 
     public override async Task<SignResponse> Sign(SignRequest request, ServerCallContext context)

@@ -57,7 +57,8 @@ internal static class AgentStores
             var options = RecordHeapOptions.For(HostShape.Current.MemoryBytes);
             var alarm = new StateAlarm();
             var heap = FasterRecordHeap.Open(Path.Combine(directory, "heap"), options, logger, onStuck + alarm.Raise);
-            return new ServerStores(log, heap, snapshots) { Alarm = alarm };
+            var aside = new FileAsideStore(Path.Combine(directory, "comparison"));
+            return new ServerStores(log, heap, snapshots) { Alarm = alarm, Aside = aside };
         }
         catch
         {

@@ -63,7 +63,6 @@ internal sealed class ServerAgent : IDatacenter
     {
         (_context, _server, _tokens, _directory, _callee, Pools) = (context, server, tokens, directory, callee, pools);
         Calls = calls;
-        Catalog = new ServerCatalogAccess(server, tokens.Callers);
         Topics = new ServerTopics(server, tokens.Callers, context.Planning, context.Time);
         Followers = context.Keep(new SharedFollowers(AskAsync, context.Time, Topics));
         _federation = new ServerFederation(context, server, tokens, calls, pools, callee);
@@ -81,6 +80,7 @@ internal sealed class ServerAgent : IDatacenter
         callee.Serve(ServerMethod.Leader, _loss.AnswerAsync);
         _standIns = new ServerStandIns(context, server, pools, calls);
         tokens.StandIns = _standIns;
+        Catalog = new StandInCatalogAccess(server.Freshness, new ServerCatalogAccess(server, tokens.Callers), _standIns.Catalog);
         _departure = new ServerDeparture(context, server);
         _disks = new DiskTimes(callee.Syncs, context.Config.NodeId, directory, calls, context.Time) { Commits = callee.Commits };
         _meters = new HttpMeters(context.Meter, context.Config.NodeName, isServer: true);
@@ -248,6 +248,7 @@ internal sealed class ServerAgent : IDatacenter
     {
         var reporter = new ServerReporter(_server, _tokens.Callers, _callee.Syncs, () => _duties.Backups.Status, own, _context.Time)
         {
+            Comparison = _duties.Comparison,
             Symptoms = rights => new OwnSymptoms(_context, this) { HasCopiedTokens = _federation.HasCopiedTokens }
                 .OfServerAsync(_server, _callCheck.Fault, tls, rights),
         };
@@ -291,6 +292,7 @@ internal sealed class ServerAgent : IDatacenter
             Budgets = budgets,
             Stopping = _context.Stopping,
             Autopilot = _duties.Autopilot,
+            Comparison = _duties.Comparison,
             Coordinates = _duties.Coordinates,
             Authority = _duties.Authority.Control,
             Issuer = _duties.Authority.Issuer,
@@ -321,7 +323,7 @@ internal sealed class ServerAgent : IDatacenter
         SinceLeader = () => _server.Freshness.Age,
         StandIn = standIn,
         HasHadLeader = () => _server.HasHadLeader,
-        IsLoading = () => _server.IsLoading,
+        HasNoState = () => _server.IsLoading || _server.Freshness.IsSetAside,
         IsFresh = () => _server.IsFresh,
         ReadFreshAsync = cancellation => _server.ReadAsync(ReadConsistency.Default, cancellation),
     };

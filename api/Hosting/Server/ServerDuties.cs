@@ -7,6 +7,7 @@ using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Backups;
 using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Comparison;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
@@ -76,6 +77,12 @@ internal sealed class ServerDuties
             Archives = KnownCluster.ArchivesOf(context, pools, _log),
         };
         callee.Serve(ServerMethod.Backups, Backups.AnswerAsync);
+        Comparison = new StateComparison(server, BuildStamp.Current.Release, calls, context.Time, _log, context.Meter)
+        {
+            Duties = context.Duties,
+        };
+        callee.Serve(ServerMethod.Comparison, Comparison.AnswerAsync);
+        callee.StateStream = (request, _, reply, cancelled) => Comparison.SendStateAsync(request, reply, cancelled);
     }
 
     /// <summary>Holds the first requests until the duties have set the state up.</summary>
@@ -86,6 +93,9 @@ internal sealed class ServerDuties
 
     /// <summary>Takes the backups while this server leads, and knows of those that others take.</summary>
     public ServerBackups Backups { get; }
+
+    /// <summary>Compares this server's state with that of the others.</summary>
+    public StateComparison Comparison { get; }
 
     /// <summary>Collects the coordinates of all nodes and writes them to the state.</summary>
     public CoordinateBatches Coordinates { get; }
@@ -122,6 +132,7 @@ internal sealed class ServerDuties
         Run("feature level", _levels.RunAsync);
         Run("overdue agents", _overdue.RunAsync);
         Run("history", _history.RunAsync);
+        Run("comparison of states", Comparison.RunAsync);
         if (config.Acl.Enabled)
         {
             string InitialManagement() => _context.Current.Acl.Tokens.GetValueOrDefault(UsedSecrets.InitialManagement, "");

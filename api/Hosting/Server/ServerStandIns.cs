@@ -4,6 +4,7 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
@@ -29,6 +30,7 @@ internal sealed class ServerStandIns
         Http = new StandInForwarder(server.Freshness, AskAsync, StreamAsync);
         Own = new OwnRequests(AskAsync, context.Config.NodeName);
         Dns = new DnsStandIn(server.Freshness, _others);
+        Catalog = new RemoteCatalogAccess(_others, () => context.CallTimeout, context.Config.Acl.Enabled) { Directory = directory };
     }
 
     /// <summary>For the requests of its clients.</summary>
@@ -39,6 +41,9 @@ internal sealed class ServerStandIns
 
     /// <summary>For the questions at its DNS port.</summary>
     public DnsStandIn Dns { get; }
+
+    /// <summary>For its own services and checks.</summary>
+    public ICatalogAccess Catalog { get; }
 
     public Task RunAsync(CancellationToken cancellation) => _duty.RunAsync(cancellation);
 

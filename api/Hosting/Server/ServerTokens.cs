@@ -35,6 +35,7 @@ internal sealed class ServerTokens
         {
             InState = InState,
             IsAside = () => server.Freshness.IsAside,
+            IsSetAside = () => server.Freshness.IsSetAside,
             Age = () => TimeSpan.FromMilliseconds(server.Freshness.Contact.AgeMs),
         };
         DnsCallers = _ofPrimary is null ? InState : new SecondaryCallers(InState, _ofPrimary.Within(s_dnsPatience));

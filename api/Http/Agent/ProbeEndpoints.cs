@@ -28,6 +28,8 @@ internal sealed class ProbeEndpoints(AgentDependencies parts)
         ConsensusStatus status = server.Status;
         if (server.IsLeaving || !status.Servers.Any(each => each.IsVoter && each.Id == status.ServerId))
             return "not a voter";
+        if (server.Freshness.IsSetAside)
+            return "set aside";
         if (server.LeaderId is null)
             return "no leader";
         using var limit = time.Deadline(s_patience);

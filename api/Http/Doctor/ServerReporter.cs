@@ -7,6 +7,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Move;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Backups;
+using Praetor.Runtime.Comparison;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
 
@@ -28,14 +29,22 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
     /// <summary>Returns the faults that the server sees, as far as some rights may know them.</summary>
     public required Func<Authorizer, Task<List<Symptom>>> Symptoms { get; init; }
 
+    /// <summary>Compares its state with that of the others.</summary>
+    public required StateComparison Comparison { get; init; }
+
     /// <summary>Answers the call, whose request is the token.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
+        long begun = time.GetTimestamp();
         Task<TokenVerdict> judged = TokenVerdict.OfAsync(callers, Encoding.UTF8.GetString(request.Span), !server.HasHadLeader);
         TokenVerdict verdict = await TokenVerdict.WithinAsync(judged, s_tokenPatience, time).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
         if (verdict.IsAdmitted)
+        {
             server.CheckSnapshot();
+            await Comparison.CompareAsync(s_tokenPatience - time.GetElapsedTime(begun), cancellation).ConfigureAwait(false);
+        }
+
         List<Symptom> symptoms = verdict.IsAdmitted ? await Symptoms(verdict.Caller!.Authorizer).ConfigureAwait(false) : [];
         var lately = TimeSpan.FromSeconds(Thresholds.UnheardSeconds);
         List<string> answering = await server.AnsweringAsync(lately).ConfigureAwait(false);
@@ -50,6 +59,7 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
             AwaitsFinish = verdict.IsAdmitted && server.Root.Move?.Phase == MovePhase.Switched,
             Refusal = verdict.Denial?.Message ?? "",
             Facts = verdict.IsAdmitted ? FactsFor(verdict.Caller!.Authorizer) with { Symptoms = symptoms, Holdup = holdup } : null,
+            Standing = verdict.IsAdmitted ? Comparison.Standing : null,
             MinQuorum = verdict.IsAdmitted ? (int)Math.Min(server.Root.Autopilot?.MinQuorum ?? 0, int.MaxValue) : 0,
         }.Encode();
     }

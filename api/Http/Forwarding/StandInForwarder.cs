@@ -16,7 +16,9 @@ internal sealed class StandInForwarder(Freshness own, ForwardedAsk ask, Forwarde
     private readonly StreamForwarder _streams = new(stream, RequestToken.AddDefault);
 
     /// <summary>True if another server must answer a request of a client of this one.</summary>
-    public bool Takes(ApiRequest request) => own.IsAside && request.Rules.IsLimited && !AsksForThisCopy(request);
+    public bool Takes(ApiRequest request) => own.IsAside && (own.IsSetAside
+        ? request.Rules.IsLimited || request.Rules.ReadsState
+        : request.Rules.IsLimited && !AsksForThisCopy(request));
 
     /// <summary>Answers a request that it <see cref="Takes"/>.</summary>
     public ValueTask ForwardAsync(ApiRequest request, Route route) =>

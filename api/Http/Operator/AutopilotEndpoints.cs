@@ -27,7 +27,7 @@ public static class AutopilotEndpoints
         // GET /v1/operator/autopilot/state: Shows all that the autopilot knows about the servers.
         routes.Map("GET", "/v1/operator/autopilot/state", static request => AnswerAsync(request, WriteState, mayBeUnhealthy: true), read);
         // GET /v1/operator/autopilot/configuration: Reads the settings of the autopilot.
-        routes.Map("GET", "/v1/operator/autopilot/configuration", AutopilotConfiguration.GetAsync, read);
+        routes.Map("GET", "/v1/operator/autopilot/configuration", AutopilotConfiguration.GetAsync, read with { ReadsState = true });
         // PUT /v1/operator/autopilot/configuration: Replaces the settings of the autopilot; omitted ones get their defaults.
         routes.Map("PUT", "/v1/operator/autopilot/configuration", AutopilotConfiguration.PutAsync, RouteRules.Cluster);
     }

@@ -28,11 +28,12 @@ public sealed class OperatorEndpoints(Func<IReadOnlyList<Member>> lanMembers)
         // POST /v1/operator/raft/transfer-leader: Hands the leadership to another server.
         routes.Map("POST", "/v1/operator/raft/transfer-leader", TransferLeaderAsync, write);
         // GET /v1/operator/usage: Counts the nodes, services and instances.
-        routes.Map("GET", "/v1/operator/usage", UsageQuery.ReadAsync, read with { HasErrorMetadata = true });
+        routes.Map("GET", "/v1/operator/usage", UsageQuery.ReadAsync, read with { HasErrorMetadata = true, ReadsState = true });
         // GET /v1/operator/kv-replication: Shows how far keys are copied from other datacenters.
         routes.Map("GET", "/v1/operator/kv-replication", KeyReplicationEndpoint.AnswerAsync, read);
         // GET /v1/internal/rpc/methods: Lists the names of the calls that servers answer.
         routes.Map("GET", "/v1/internal/rpc/methods", MethodsAsync, read);
+        new ComparisonEndpoints(lanMembers).Map(routes, read, write);
         FeatureGateEndpoints.Map(routes, read, write);
     }
 

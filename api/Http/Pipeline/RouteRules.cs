@@ -79,6 +79,9 @@ public sealed record RouteRules
     /// <summary>The request counts for <see cref="RequestLimits"/>.</summary>
     public bool IsLimited { get; init; }
 
+    /// <summary>The route answers from the state although it is not limited.</summary>
+    public bool ReadsState { get; init; }
+
     /// <summary>The right that the caller needs, if it does not depend on a name in the request (acl 7).</summary>
     public AclRight? Right { get; init; }
 

@@ -61,6 +61,9 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     /// <summary>True if the follower reports that it counts for no majority.</summary>
     public bool IsRecovering => (_reported & ServerFaults.Recovering) != 0;
 
+    /// <summary>True if it must not be asked to lead.</summary>
+    public bool IsSetAside => (_reported & ServerFaults.SetAside) != 0;
+
     /// <summary>True while it lacks entries that it had acknowledged to this leader.</summary>
     public bool HasLostEntries => Match < _lostThrough;
 

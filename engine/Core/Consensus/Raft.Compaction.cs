@@ -19,6 +19,9 @@ public sealed partial class Raft
         _snapshotIndex = Math.Max(_snapshotIndex, index);
         long last = Math.Min(index, _log.LastIndex);
         _wantedBase = _log.BaseWithin(index - _options.TrailingEntries, last, keepsNoTrail ? 0 : _options.TrailingBytes);
+        // Its log is all that it may give to a follower, should it be the only one that can win.
+        if (IsSetAside)
+            _wantedBase = Math.Min(_wantedBase, _log.BaseWithin(0, last, snapshotBytes + _options.CatchUpBytes));
         _lowestBase = _log.BaseWithin(Math.Min(ReplicatedIndex, _wantedBase), last, snapshotBytes + _options.CatchUpBytes);
         CompactLog(NeededBase(), effects);
     }

@@ -161,7 +161,7 @@ public sealed partial class Raft
 
     private void OnTimeoutNow(in RaftMessage message, RaftEffects effects)
     {
-        if (message.Term == Term && Role != RaftRole.Leader && Servers.IsVoter(_id) && !IsRecovering)
+        if (message.Term == Term && Role != RaftRole.Leader && Servers.IsVoter(_id) && !IsRecovering && !IsSetAside)
             Campaign(isTransfer: true, effects);
     }
 

@@ -103,7 +103,7 @@ public sealed partial class Raft
 
     private void OnPropose(ReadOnlySpan<int> sizes, RaftEffects effects)
     {
-        if (Role != RaftRole.Leader || IsTransferring)
+        if (Role != RaftRole.Leader || IsTransferring || IsSetAside)
         {
             effects.Refused = Role == RaftRole.Leader ? ProposalRefusal.Transferring : ProposalRefusal.NotLeader;
             return;
@@ -151,7 +151,7 @@ public sealed partial class Raft
             {
                 if (peer.TakeVainSnapshot(_log.BaseIndex))
                     effects.VainSnapshots.Add(peer.Id);
-                if (peer.TryBeginSnapshot(_snapshotIndex, _nowMs))
+                if (!IsSetAside && peer.TryBeginSnapshot(_snapshotIndex, _nowMs))
                     effects.Snapshots.Add(peer.Id);
                 break;
             }

@@ -52,7 +52,7 @@ public sealed partial class Raft
     {
         if (Role != RaftRole.Leader)
             return "node is not the leader";
-        if (IsTransferring)
+        if (IsTransferring || IsSetAside)
             return "leadership transfer in progress";
         // Until this leader has committed an entry of its own term, a membership change of its predecessor may still win (Raft thesis 4.1,
         // and the fix of 2015).
@@ -134,6 +134,8 @@ public sealed partial class Raft
         PeerProgress? target = to is null ? Furthest() : Peer(to);
         if (target is null || !target.IsVoter || target.IsRecovering)
             return "cannot find peer";
+        if (target.IsSetAside)
+            return "that server is set aside, because its state differs";
         _transferTo = target.Id;
         _isTransferSent = false;
         _transferUntilMs = _nowMs + _options.ElectionTimeoutMs;
@@ -141,16 +143,18 @@ public sealed partial class Raft
         return null;
     }
 
-    /// <summary>True for a voter that answers, and could lead.</summary>
+    /// <summary>True for a voter that answers, and stays.</summary>
     private bool IsEligible(PeerProgress peer) =>
         peer is { IsVoter: true, IsRecovering: false, LeavingSinceMs: null } && _nowMs - peer.LastContactMs < _options.ElectionTimeoutMs;
+
+    private bool MayLead(PeerProgress peer) => IsEligible(peer) && !peer.IsSetAside;
 
     private PeerProgress? Furthest()
     {
         PeerProgress? best = null;
         foreach (PeerProgress peer in _peers)
         {
-            if (IsEligible(peer) && (best is null || peer.Match > best.Match))
+            if (MayLead(peer) && (best is null || peer.Match > best.Match))
                 best = peer;
         }
 
@@ -174,7 +178,7 @@ public sealed partial class Raft
         if (IsTransferring && _nowMs >= _transferUntilMs)
             EndTransfer();
         // A peer that has not answered yet may be leaving, too.
-        if (IsLeaving && !IsTransferring && Furthest() is { Match: > 0 } staying)
+        if ((IsLeaving || IsSetAside) && !IsTransferring && Furthest() is { Match: > 0 } staying)
             BeginTransfer(staying.Id, effects);
     }
 

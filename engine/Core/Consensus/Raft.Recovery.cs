@@ -24,6 +24,8 @@ public sealed partial class Raft
         get
         {
             ServerFaults faults = IsRecovering ? ShellFaults | ServerFaults.Recovering : ShellFaults;
+            if (IsSetAside)
+                faults |= ServerFaults.SetAside;
             return IsDiskSilentFor(NoProgressMs) ? faults | ServerFaults.NotAdvancing : faults;
         }
     }

@@ -21,8 +21,14 @@ public sealed partial class Raft
     /// <summary>When the oldest write was requested that is not durable yet; null without one.</summary>
     public long? WritingSinceMs => _openWrites.TryPeek(out OpenWrite open) ? open.StartedMs : null;
 
-    /// <summary>True for a while after it could not do the work of a leader.</summary>
-    public bool CampaignsLast => _nowMs < _campaignsLastUntilMs;
+    /// <summary>
+    /// Set by the shell while this server's state differs from that of the majority. It votes and stores the log. It leads only if no
+    /// other server can win, and then takes no proposal, sends no snapshot, and hands over.
+    /// </summary>
+    public bool IsSetAside { get; set; }
+
+    /// <summary>True for a while after it could not do the work of a leader, and while it is set aside.</summary>
+    public bool CampaignsLast => IsSetAside || _nowMs < _campaignsLastUntilMs;
 
     /// <summary>The time by which it lets the others campaign first. Their timeouts have all run out before its own.</summary>
     private long ReluctanceMs => CampaignsLast ? 2 * _options.ElectionTimeoutMs : 0;
@@ -70,7 +76,7 @@ public sealed partial class Raft
         long stalled = Math.Min(_durableIndex + 1, _log.LastIndex);
         bool IsQuick(PeerProgress peer) => IsEligible(peer) && peer.Match >= stalled && peer.LagAt(_nowMs) <= _options.DiskStallMs / 4;
         List<PeerProgress> quick = _peers.FindAll(IsQuick);
-        return quick.Count >= Servers.Majority ? quick.MaxBy(static peer => peer.Match) : null;
+        return quick.Count >= Servers.Majority ? quick.FindAll(MayLead).MaxBy(static peer => peer.Match) : null;
     }
 
     /// <summary>True if this server's entries get to no majority.</summary>
@@ -94,5 +100,5 @@ public sealed partial class Raft
         return false;
     }
 
-    private bool OthersCanElect() => _peers.FindAll(IsEligible).Count >= Servers.Majority;
+    private bool OthersCanElect() => _peers.FindAll(IsEligible).Count >= Servers.Majority && _peers.Exists(MayLead);
 }

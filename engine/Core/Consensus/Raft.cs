@@ -31,6 +31,9 @@ public sealed record RaftStart(string Id, ClusterConfiguration SnapshotServers, 
     /// <summary>A new unique cluster id. The server uses it if it leads a cluster without one.</summary>
     public string NewClusterId { get; init; } = "";
 
+    /// <inheritdoc cref="Raft.IsSetAside"/>
+    public bool IsSetAside { get; init; }
+
     /// <summary>
     /// Returns the state to save if the disk has lost writes. The only voter has no leader to wait for. A server that was recovering
     /// already may only seem to be the only voter, because it has just the beginning of the log.
@@ -98,6 +101,7 @@ public sealed partial class Raft
         foreach ((long index, ClusterConfiguration servers) in start.Configurations)
             AddConfiguration(index, servers);
         _newClusterId = start.NewClusterId;
+        IsSetAside = start.IsSetAside;
         // If the log contains a later term than the saved one, this server has seen that term and must not go back.
         _hardState = start.HardState.Term >= _log.LastTerm ? start.HardState : new HardState(_log.LastTerm, null);
         // An empty server cannot know whether it is new or was emptied.

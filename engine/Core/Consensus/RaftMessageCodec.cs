@@ -28,6 +28,9 @@ public static class RaftMessageCodec
     /// <summary>An answer to an append has no verdict, and uses the first bit of that. Older releases ignore it there.</summary>
     private const int BlamesLeader = 1 << VerdictShift;
 
+    /// <summary>The second bit of that, for <see cref="ServerFaults.SetAside"/>.</summary>
+    private const int SetAside = 2 << VerdictShift;
+
     /// <summary>
     /// The vote of a recovering server. A candidate of an older release would count it in full, so it sees a refusal. Such a pre-vote has
     /// the candidate's current term on the wire, because a refusal with the next term would end its campaign.
@@ -41,7 +44,9 @@ public static class RaftMessageCodec
         bool isWeakVote = message.Kind != RaftMessageKind.AppendReply && (message.Faults & ServerFaults.Recovering) != 0;
         int granted = !message.IsGranted ? 0 : isWeakVote ? GrantedIfAll : Granted;
         int verdictOrBlame = message.BlamesLeader ? BlamesLeader : (int)message.Verdict << VerdictShift;
-        int health = ((int)message.Faults << FaultsShift) | verdictOrBlame;
+        int health = (((int)message.Faults & 7) << FaultsShift) | verdictOrBlame;
+        if (message.Kind == RaftMessageKind.AppendReply && (message.Faults & ServerFaults.SetAside) != 0)
+            health |= SetAside;
         // A number below 128 is one byte, as the version and the kinds are.
         writer.UInts(Version, (ulong)message.Kind);
         writer.Byte((byte)(granted | (message.IsTransfer || message.IsLeaving ? TransferOrLeaving : 0) | health));
@@ -80,7 +85,7 @@ public static class RaftMessageCodec
             PromiseMs = kind == RaftMessageKind.AppendReply ? commitOrPromise : 0,
             Round = Number(ref reader),
             IsGranted = (flags & (Granted | GrantedIfAll)) != 0,
-            Faults = (ServerFaults)((flags >> FaultsShift) & 7),
+            Faults = FaultsOf(kind, flags),
             Verdict = kind == RaftMessageKind.AppendReply ? default : (DiskVerdict)((flags >> VerdictShift) & 3),
             BlamesLeader = kind == RaftMessageKind.AppendReply && (flags & BlamesLeader) != 0,
             IsTransfer = kind != RaftMessageKind.AppendReply && (flags & TransferOrLeaving) != 0,
@@ -93,6 +98,12 @@ public static class RaftMessageCodec
         entries.Begin((int)count, bytes.Length);
         ReadEntries(ref reader, message.Index, bytes, entries);
         return message with { Count = entries.Count, Entries = entries.Shapes };
+    }
+
+    private static ServerFaults FaultsOf(RaftMessageKind kind, int flags)
+    {
+        var faults = (ServerFaults)((flags >> FaultsShift) & 7);
+        return kind == RaftMessageKind.AppendReply && (flags & SetAside) != 0 ? faults | ServerFaults.SetAside : faults;
     }
 
     private static int TermOffset(RaftMessageKind kind, int flags) =>

@@ -20,6 +20,9 @@ public enum ServerFaults : byte
 
     /// <summary>It has lacked entries for <see cref="Raft.FarBehindMs"/>, and has not caught up since. Only a leader sees this.</summary>
     FarBehind = 8,
+
+    /// <summary>Its state differs from that of the majority: <see cref="Raft.IsSetAside"/>.</summary>
+    SetAside = 16,
 }
 
 /// <summary>The faults of the server with this id.</summary>

@@ -13,6 +13,7 @@ public static class Diagnosis
         quorum.Check(found);
         MemberChecks.Check(agents, quorum, found);
         SickServers.Check(agents, found);
+        StateCheck.Check(agents, found);
         HashSet<string> wrongClocks = ClockCheck.Check(agents, found);
         foreach (SeenAgent agent in agents)
         {

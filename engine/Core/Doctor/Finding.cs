@@ -41,6 +41,7 @@ public sealed record Finding(bool IsCritical, string Topic, string Text, string 
 /// <summary>What findings are about. Monitoring relies on these names.</summary>
 public static class Topics
 {
+    internal const string State = "state";
     internal const string Members = "members";
     internal const string Versions = "versions";
     internal const string Clock = "clock";
@@ -69,7 +70,7 @@ public static class Topics
 
     /// <summary>All of them, in the order of findings of one severity.</summary>
     public static IReadOnlyList<string> All { get; } =
-        [Quorum, Members, Versions, Ports, Clock, Disk, Sync, Memory, Certificates, Tokens,
+        [Quorum, State, Members, Versions, Ports, Clock, Disk, Sync, Memory, Certificates, Tokens,
             Catalog, Mesh, Kubernetes, Encryption, Acl, Backups, Settings, Duties, Move];
 }
 

@@ -170,7 +170,7 @@ internal sealed class Quorum
     {
         List<SeenAgent> cutOff = Leads(Newest!) ? _voters.FindAll(voter => voter.Report is { LeaderId: "" } && IsUnheard(voter)) : [];
         List<SeenAgent> faulty = _voters.FindAll(voter =>
-            Has(voter, ~ServerFaults.None) && !_missing.Contains(voter) && !cutOff.Contains(voter));
+            Has(voter, ~ServerFaults.SetAside) && !_missing.Contains(voter) && !cutOff.Contains(voter));
         int spare = _voters.Count - _missing.Count - cutOff.Count - faulty.Count - ((_voters.Count / 2) + 1);
         string outlook = spare > 0 ? $"{Words.Number(spare)} more may fail." : "The next failure stops the cluster.";
         if (_missing.Count > 0)

@@ -1,4 +1,5 @@
 using Praetor.Core.Codec;
+using Praetor.Core.Comparison;
 using Praetor.Core.Consensus;
 
 namespace Praetor.Core.Doctor;
@@ -30,6 +31,9 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
     /// <summary>Autopilot's MinQuorum; 0 if it is not set, or the token was not accepted.</summary>
     [Field(FieldStyle.Unstored)] public int MinQuorum { get; init; }
 
+    /// <summary>How its state relates to the others. Null for an older release, and unless it has accepted the token.</summary>
+    [Field(FieldStyle.Unstored)] public Standing? Standing { get; init; }
+
     /// <summary>Encodes it for another agent.</summary>
     public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
@@ -45,6 +49,8 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
         writer.Int(Facts?.PauseMs ?? 0);
         writer.Int(Facts?.ElectionTimeoutMs ?? 0);
         (Facts?.Holdup ?? default).Write(writer);
+        if (Standing is not null)
+            writer.Bytes(Standing.Encode());
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -65,7 +71,7 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
             facts = facts with { PauseMs = reader.Int(), ElectionTimeoutMs = reader.Int() };
         if (!reader.AtEnd)
             facts = facts with { Holdup = Holdup.Read(ref reader) };
-        return report with { Facts = facts };
+        return report with { Facts = facts, Standing = reader.AtEnd ? null : Standing.Decode(reader.Bytes()) };
     }
 
     private static Symptom ReadSymptom(ref FieldReader reader) => new((SymptomKind)reader.Byte(), reader.Text(), reader.Text());

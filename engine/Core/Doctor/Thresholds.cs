@@ -18,6 +18,9 @@ public static class Thresholds
     /// <summary>The same for nodes. Findings about many of them have their number in the text.</summary>
     public const int NamedNodes = 50;
 
+    /// <summary>Servers compare their states every hour, so two comparisons have failed by then.</summary>
+    internal const long UncomparedMs = 3 * Comparison.ComparisonSchedule.PeriodMs;
+
     /// <summary>NTP keeps clocks within milliseconds. A clock that is seconds off has none, and drifts on.</summary>
     internal const long SkewWarningMs = 2_000;
 

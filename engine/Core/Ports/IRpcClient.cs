@@ -128,6 +128,12 @@ public enum ServerMethod : byte
 
     /// <summary>A stream with padding in both directions. Its header may name a further server, which the receiver probes.</summary>
     ProbeLink = 67,
+
+    /// <summary>Returns a server's report on its state. The request is one byte, which may also ask it to compare or heal.</summary>
+    Comparison = 68,
+
+    /// <summary>A stream that returns a server's present state as a snapshot, to heal the caller.</summary>
+    CopyState = 69,
 }
 
 /// <summary>Address of another server.</summary>

@@ -63,6 +63,9 @@ public sealed class ChangeSet
     /// <summary>True if a snapshot has replaced the whole state: wake all watches.</summary>
     public bool Everything { get; internal set; }
 
+    /// <summary>True if the batch has a <see cref="SetFeatureLevel.Marker"/>.</summary>
+    public bool HasMarker { get; internal set; }
+
     /// <summary>Changed tables.</summary>
     public IReadOnlySet<WatchTable> Tables => _tables;
 
@@ -81,6 +84,7 @@ public sealed class ChangeSet
         _lockDelays.Clear();
         _tables.Clear();
         Everything = false;
+        HasMarker = false;
         _kvPurges.Clear();
     }
 

@@ -60,6 +60,9 @@ public static class FeatureLevel
 /// <summary>Raises the feature level. The level never falls.</summary>
 public sealed record SetFeatureLevel(long Wanted) : ICommand<SetFeatureLevel>
 {
+    /// <summary>Names the index at which the servers compare their states. It changes nothing, also on an older release.</summary>
+    public static SetFeatureLevel Marker { get; } = new(0);
+
     public static CommandKind Kind => CommandKind.FeatureLevelSet;
 
     public void Write(FieldWriter to) => to.Int(Wanted);
@@ -72,6 +75,7 @@ public sealed record SetFeatureLevel(long Wanted) : ICommand<SetFeatureLevel>
     public CommandResult Apply(long index, StateBatch state)
     {
         state.Root = state.Root with { FeatureLevel = Math.Max(state.Root.FeatureLevel, (int)Wanted) };
+        state.Changes.HasMarker |= this == Marker;
         return new CommandResult(index, CommandOutcome.Applied);
     }
 }
@@ -79,6 +83,8 @@ public sealed record SetFeatureLevel(long Wanted) : ICommand<SetFeatureLevel>
 /// <summary>The feature level in snapshots.</summary>
 internal sealed class FeatureLevelSnapshot : ISnapshotTable
 {
+    public string Name => "feature-level";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.FeatureLevel, static (ref from, state) => state.Root = state.Root with { FeatureLevel = FeatureLevel.Accept(from.Int()) }),

@@ -5,11 +5,17 @@ namespace Praetor.Core.State;
 /// <summary>The snapshot format of a table. Its records may be read in any order and from several parts; only a lease must follow its object.</summary>
 internal interface ISnapshotTable
 {
+    /// <summary>What findings and metrics call it.</summary>
+    string Name { get; }
+
     /// <summary>All types of records that <see cref="Write"/> writes.</summary>
     IReadOnlyList<SnapshotRecord> Records { get; }
 
     /// <summary>Writes the table in an order that depends only on its content, so that equal states give equal bytes.</summary>
     void Write(StateRoot root, SnapshotWriter to);
+
+    /// <summary>Writes what servers compare of the table.</summary>
+    void WriteCompared(StateRoot root, SnapshotWriter to) => Write(root, to);
 }
 
 /// <summary>Restores one record into a state.</summary>

@@ -29,6 +29,22 @@ internal sealed class SnapshotWriter(IRecordHeap? heap, Stream output, CommandBu
         return new SnapshotWriter(heap, output, record).Write(root);
     }
 
+    /// <inheritdoc cref="StateMachine.WriteCompared"/>
+    public static void WriteCompared(StateRoot root, IRecordHeap heap, Stream output, Action<string> tableEnded)
+    {
+        using var record = new CommandBuffer(1024);
+        var writer = new SnapshotWriter(heap, output, record);
+        writer.WriteHeader(root);
+        writer.Flush();
+        tableEnded("header");
+        foreach (ISnapshotTable table in StateRegistry.Tables)
+        {
+            table.WriteCompared(root, writer);
+            writer.Flush();
+            tableEnded(table.Name);
+        }
+    }
+
     /// <summary>Begins a record, which ends the previous one.</summary>
     public FieldWriter Begin(SnapshotTag tag)
     {
@@ -55,13 +71,18 @@ internal sealed class SnapshotWriter(IRecordHeap? heap, Stream output, CommandBu
             throw new UnreadableStateException($"record {version} differs from the value that was written");
     }
 
-    private long Write(StateRoot root)
+    private void WriteHeader(StateRoot root)
     {
         FieldWriter header = Begin(SnapshotTag.Header);
         header.UInt(FormatVersion);
         header.Int(root.Index);
         header.Int(root.IndexOffset);
         header.Text(root.LastRestore);
+    }
+
+    private long Write(StateRoot root)
+    {
+        WriteHeader(root);
         WriteTables(root);
         if (root.Staged is { } staged)
         {

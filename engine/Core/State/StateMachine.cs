@@ -36,7 +36,9 @@ public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
     /// <param name="results">Receives one result per entry.</param>
     /// <param name="changes">Receives the changes; cleared first.</param>
     /// <param name="applied">Called with the kind of each applied command, for metrics. Optional.</param>
-    /// <param name="endsWhenLarge">True to stop after the entry that makes the batch large. A batch frees nothing before its end.</param>
+    /// <param name="endsWhenLarge">
+    /// True to stop after the entry that makes the batch large, because a batch frees nothing before its end, and after a marker.
+    /// </param>
     /// <returns>The number of applied entries.</returns>
     /// <exception cref="InvalidDataException">An entry cannot be decoded. The log is damaged, and the server must stop.</exception>
     public int Apply(ReadOnlySpan<LogEntry> entries, Span<CommandResult> results, ChangeSet changes, Action<CommandKind>? applied = null,
@@ -59,7 +61,7 @@ public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
             if (applied is not null && entry.Kind == LogEntryKind.Command)
                 applied(CommandTable.KindOf(entry.Payload.Span));
             resultBytes += results[i].Payload?.Length ?? 0;
-            if (endsWhenLarge && (resultBytes >= LargeResultBytes || changes.Count >= LargeChanges))
+            if (endsWhenLarge && (resultBytes >= LargeResultBytes || changes.Count >= LargeChanges || changes.HasMarker))
                 break;
         }
 
@@ -87,6 +89,13 @@ public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
     /// Writes a root as a snapshot body and returns its length. Any thread; the root's records must be kept until it returns.
     /// </summary>
     public static long WriteSnapshot(StateRoot root, IRecordHeap heap, Stream output) => SnapshotWriter.Write(root, heap, output);
+
+    /// <summary>
+    /// Writes what servers compare: the tables of a snapshot, with a call after each. Those of a running restore are compared once it is
+    /// committed. Any thread; the root's records must be kept until it returns.
+    /// </summary>
+    public static void WriteCompared(StateRoot root, IRecordHeap heap, Stream output, Action<string> tableEnded) =>
+        SnapshotWriter.WriteCompared(root, heap, output, tableEnded);
 
     /// <summary>Returns the length that <see cref="WriteSnapshot"/> would write. Any thread.</summary>
     public static long MeasureSnapshot(StateRoot root) => MeasureSnapshot(root, Stream.Null);

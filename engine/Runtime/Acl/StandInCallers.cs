@@ -24,6 +24,8 @@ public sealed class StandInCallers(
     /// <summary>A token that the state lacks may expire unnoticed, so its last answer counts no longer.</summary>
     private static readonly TimeSpan s_newTokenTime = TimeSpan.FromSeconds(30);
 
+    private static readonly Caller s_unresolved = new(RemoteCallers.Unresolved, Caller.None.Authorizer);
+
     private readonly ICallerResolver _others =
         new RemoteCallers(ask, new RemoteCallerOptions(allowsByDefault, DownPolicy.Deny, s_ttl), time, log).Within(s_patience);
 
@@ -38,6 +40,9 @@ public sealed class StandInCallers(
 
     /// <summary>True while this server stands aside.</summary>
     public required Func<bool> IsAside { get; init; }
+
+    /// <summary>True while its state differs from that of the majority, and so never counts.</summary>
+    public Func<bool> IsSetAside { get; init; } = static () => false;
 
     /// <summary>Returns the age of its state.</summary>
     public required Func<TimeSpan> Age { get; init; }
@@ -63,6 +68,8 @@ public sealed class StandInCallers(
             throw;
         }
 
+        if (IsSetAside())
+            return s_unresolved;
         if (Recall(secret) is not { } known || await HasLapsedAsync(secret, known, cancellation).ConfigureAwait(false))
             return await own.ResolveAsync(secret, cancellation).ConfigureAwait(false);
         return known.Caller ?? throw new UnknownTokenException();

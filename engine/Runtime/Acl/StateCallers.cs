@@ -75,8 +75,12 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     public long RulesLengthOf(string secret) =>
         root().Acl is var tables && TokenOf(tables, secret) is { } token ? LengthOf(tables, token) : 0;
 
-    /// <summary>Lets go of the tables that it last read.</summary>
-    public void ForgetState() => _resolved = new Resolved(AclTables.Empty);
+    /// <summary>Lets go of the tables that it last read, and of their rules. A healed policy has other rules under the same key.</summary>
+    public void ForgetState()
+    {
+        _authorizers.Clear();
+        _resolved = new Resolved(AclTables.Empty);
+    }
 
     /// <summary>True if the state has a token.</summary>
     public bool Has(string secret) => TokenOf(root().Acl, secret) is not null;

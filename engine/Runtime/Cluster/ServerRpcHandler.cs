@@ -48,6 +48,9 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>Sends large values to datacenters that copy keys; null until it is ready.</summary>
     public StreamedAnswer? KeyStream { get; set; }
 
+    /// <summary>Sends this server's state to one that is being healed; null until it is ready.</summary>
+    public StreamedAnswer? StateStream { get; set; }
+
     /// <summary>Answers the probes of other servers; null until it is ready.</summary>
     public LinkProbes? Probes { get; set; }
 
@@ -100,6 +103,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         method switch
         {
             ServerMethod.ProbeLink when Probes is { } probes => probes.AnswerAsync(header, reply, cancellation),
+            ServerMethod.CopyState when StateStream is { } send => send(header, body, reply, cancellation),
             not (ServerMethod.HttpStream or ServerMethod.CopyKeys) =>
                 server.TakeStreamAsync(from, method, header, body, reply, cancellation),
             _ when server.IsLoading => throw Loading(),
@@ -112,7 +116,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     private static ServerErrorException Loading() => new((byte)ServerError.NotLeader, "the server is loading a snapshot");
 
     /// <summary>The caller goes to another server. So no request is passed from server to server more than once.</summary>
-    private static ServerErrorException Behind() => new((byte)ServerError.NotLeader, "the server's state is behind");
+    private ServerErrorException Behind() =>
+        new((byte)ServerError.NotLeader, server.Freshness.IsSetAside ? "the server is set aside" : "the server's state is behind");
 
     /// <summary>After a restart without a quorum. What an agent has kept is newer, and another server may be ready.</summary>
     private bool HasNoState => !server.HasHadLeader && server.LeaderId is null;
@@ -136,7 +141,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs, Commits, server.IsCandidate)),
         ServerMethod.Backups or ServerMethod.Leader or ServerMethod.Identify or ServerMethod.ConfirmKeyChange or ServerMethod.ReportClock
             or ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.PeeringStreams
-            or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig or ServerMethod.CatchUpCopy =>
+            or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig or ServerMethod.CatchUpCopy or ServerMethod.Comparison =>
             ForwardAsync(_served[(byte)method], request, cancellation),
         _ => server.AnswerAsync(from, method, request, cancellation),
     };

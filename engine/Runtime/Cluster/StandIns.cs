@@ -32,7 +32,7 @@ public sealed class StandIns(ServerRuntime server, ServerRouter others, IRpcClie
         while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             LeaderContact own = Own.Contact;
-            bool isBehind = server.HasPeers && AsideRule.IsBehind(own, Own.IsAside);
+            bool isBehind = server.HasPeers && AsideRule.IsBehind(own, Own.IsBehind);
             Take(isBehind && await FindAsync(cancellation).ConfigureAwait(false));
             // A state cannot age faster than time passes.
             long pauseMs = isBehind ? AsideRule.PeriodMs : Math.Max(LeaderContact.BehindMs - own.AgeMs, AsideRule.PeriodMs);
@@ -50,16 +50,16 @@ public sealed class StandIns(ServerRuntime server, ServerRouter others, IRpcClie
             others.Use(living[place].Id);
         // It may have caught up meanwhile, for example after a pause of its process.
         LeaderContact own = Own.Contact;
-        return AsideRule.IsBehind(own, Own.IsAside) && AsideRule.StandsAside(own, Own.IsAside, Own.HasBacklog, answers);
+        return AsideRule.IsBehind(own, Own.IsBehind) && AsideRule.StandsAside(own, Own.IsBehind, Own.HasBacklog, answers);
     }
 
     private void Take(bool isAside)
     {
-        if (isAside && Own.IsAside && time.GetElapsedTime(_changedAt).TotalMilliseconds >= AsideRule.GiveWayMs)
+        if (isAside && Own.IsBehind && time.GetElapsedTime(_changedAt).TotalMilliseconds >= AsideRule.GiveWayMs)
             server.GiveWay("its state is behind that of the followers");
-        if (isAside == Own.IsAside)
+        if (isAside == Own.IsBehind)
             return;
-        Own.IsAside = isAside;
+        Own.IsBehind = isAside;
         _changedAt = time.GetTimestamp();
         if (isAside)
         {

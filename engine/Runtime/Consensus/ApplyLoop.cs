@@ -165,6 +165,23 @@ internal sealed class ApplyLoop : LoopThread
         Wake();
     }
 
+    /// <inheritdoc cref="ApplyQueue{TOwner}.Reload"/>
+    public void Reload()
+    {
+        lock (Gate)
+            _queue.Reload();
+        Wake();
+    }
+
+    /// <inheritdoc cref="ApplyQueue{TOwner}.HoldAt"/>
+    public long HoldAt(long index)
+    {
+        lock (Gate)
+            index = _queue.HoldAt(index);
+        Wake();
+        return index;
+    }
+
     /// <summary>Reports the current root as an empty batch, so that a snapshot can begin without a write.</summary>
     public void Report()
     {
@@ -334,7 +351,8 @@ internal sealed class ApplyLoop : LoopThread
 
     /// <summary>Not inlined, so that the frame of the loop keeps no root.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private void ReportBatch(int entries, long bytes) => _onApplied(new AppliedBatch(_state.Root, LastTerm, entries, bytes));
+    private void ReportBatch(int entries, long bytes) =>
+        _onApplied(new AppliedBatch(_state.Root, LastTerm, entries, bytes, EndsWithMarker: entries > 0 && _changes.HasMarker));
 
     private void Publish(long logBytes)
     {
@@ -479,10 +497,3 @@ internal sealed class ApplyLoop : LoopThread
             _heap.Free(version);
     }
 }
-
-/// <summary>Result of one step of the apply loop.</summary>
-/// <param name="Root">The new root.</param>
-/// <param name="LastTerm">Term of its last entry.</param>
-/// <param name="Entries">Number of entries in the batch.</param>
-/// <param name="Bytes">Payload bytes in the batch.</param>
-internal readonly record struct AppliedBatch(StateRoot Root, long LastTerm, int Entries, long Bytes);

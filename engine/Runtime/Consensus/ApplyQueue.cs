@@ -33,6 +33,12 @@ internal sealed class ApplyQueue<TOwner>(long commitIndex)
     private readonly Dictionary<(long Index, long Term), TOwner> _removed = [];
     private long _commitIndex = commitIndex;
     private long _restoreThrough;
+    private long _takenThrough = commitIndex;
+    private long _heldAt = long.MaxValue;
+    private bool _isReloadDue;
+
+    /// <summary>Entries up to this index may be applied.</summary>
+    private long Limit => Math.Min(_commitIndex, _heldAt);
 
     /// <summary>Receives an entry that was added to the log. Entries arrive in index order.</summary>
     public void Stage(in LogEntry entry, TOwner? owner)
@@ -61,6 +67,12 @@ internal sealed class ApplyQueue<TOwner>(long commitIndex)
     /// <summary>Replaces the state with the newest snapshot, which ends at this index.</summary>
     public void Restore(long index) => _restoreThrough = index;
 
+    /// <summary>Replaces the state with the newest snapshot, which may end at the index of the state.</summary>
+    public void Reload() => _isReloadDue = true;
+
+    /// <summary>Applies no entry beyond an index. Returns the index at which it stops, which is higher if steps are under way.</summary>
+    public long HoldAt(long index) => _heldAt = Math.Max(index, Math.Max(_takenThrough, _restoreThrough));
+
     /// <summary>
     /// Drops the entries from an index on, which were removed from the log. Their owners keep waiting: of five servers, one that still has
     /// such an entry can be elected and commit it (Raft figure 8).
@@ -75,10 +87,10 @@ internal sealed class ApplyQueue<TOwner>(long commitIndex)
     }
 
     /// <summary>True if the state is behind.</summary>
-    public bool IsAheadOf(long applied) => _commitIndex > applied || IsRestoreDue(applied);
+    public bool IsAheadOf(long applied) => Limit > applied || IsRestoreDue(applied);
 
     /// <summary>True if a snapshot must replace the state, because the log may lack the next entries.</summary>
-    public bool IsRestoreDue(long applied) => _restoreThrough > applied;
+    public bool IsRestoreDue(long applied) => _restoreThrough > applied || _isReloadDue;
 
     /// <summary>Decides the next step.</summary>
     /// <param name="applied">Last applied index of the state.</param>
@@ -101,23 +113,26 @@ internal sealed class ApplyQueue<TOwner>(long commitIndex)
 
         if (IsRestoreDue(applied))
         {
+            _isReloadDue = false;
             TakeRemoved(long.MaxValue, passed);
             return ApplyStep.Restore;
         }
 
         if (_staged.Count == 0 || _staged.First.Entry.Index > applied + 1)
         {
-            count = (_staged.Count == 0 ? _commitIndex : Math.Min(_commitIndex, _staged.First.Entry.Index - 1)) - applied;
+            _takenThrough = _staged.Count == 0 ? Limit : Math.Min(Limit, _staged.First.Entry.Index - 1);
+            count = _takenThrough - applied;
             return ApplyStep.Replay;
         }
 
-        while (count < entries.Length && _staged.Count > 0 && _staged.First.Entry.Index <= _commitIndex)
+        while (count < entries.Length && _staged.Count > 0 && _staged.First.Entry.Index <= Limit)
         {
             StagedEntry<TOwner> staged = _staged.TakeFirst();
             entries[(int)count] = staged.Entry;
             owners[(int)count++] = staged.Owner;
         }
 
+        _takenThrough = applied + count;
         // No entry of an earlier term can follow a committed one.
         if (_removed.Count > 0)
             TakeRemoved(entries[(int)count - 1].Term, lost);

@@ -43,6 +43,7 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
 
     private ConsensusPosition _now = start;
     private volatile ServerSetUp? _setUp;
+    private volatile bool _isSetAside;
     private int _interruptions;
 
     public ConsensusPosition Now => Volatile.Read(ref _now);
@@ -74,8 +75,12 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
     /// <summary>What the first requests wait for; null once they need not.</summary>
     public ServerSetUp? SetUp { get => _setUp; set => _setUp = value; }
 
-    /// <summary>The current term if this server leads and has applied an entry of its own term; otherwise null.</summary>
-    public long? ReadyTerm => Now is { Role: RaftRole.Leader } now && Published.Index >= now.TermStartIndex ? now.Term : null;
+    /// <summary>True while this server's state differs from that of the majority. Nothing may be answered or decided from it.</summary>
+    public bool IsSetAside { get => _isSetAside; set => _isSetAside = value; }
+
+    /// <summary>The current term if this server leads, has applied an entry of its own term and is not set aside; otherwise null.</summary>
+    public long? ReadyTerm =>
+        Now is { Role: RaftRole.Leader } now && Published.Index >= now.TermStartIndex && !_isSetAside ? now.Term : null;
 
     public bool IsReadyLeader => ReadyTerm is not null;
 

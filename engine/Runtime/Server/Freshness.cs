@@ -11,7 +11,7 @@ public sealed class Freshness
     private readonly RaftLoop _raftLoop;
     private readonly CopyAge _age;
     private long _commitIndex;
-    private volatile bool _isAside;
+    private volatile bool _isBehind;
 
     internal Freshness(ConsensusView consensus, RaftLoop raftLoop)
     {
@@ -38,8 +38,14 @@ public sealed class Freshness
         }
     }
 
-    /// <summary>True while other servers answer in place of this one (<see cref="AsideRule"/>).</summary>
-    public bool IsAside { get => _isAside; internal set => _isAside = value; }
+    /// <summary>True while other servers answer in place of this one.</summary>
+    public bool IsAside => _isBehind || IsSetAside;
+
+    /// <summary>True while they do so because its state differs. It then does not answer even if they are silent.</summary>
+    public bool IsSetAside => _consensus.IsSetAside;
+
+    /// <summary>True while they do so because its state is old (<see cref="AsideRule"/>).</summary>
+    internal bool IsBehind { get => _isBehind; set => _isBehind = value; }
 
     /// <summary>True while it has committed entries that it has not applied.</summary>
     internal bool HasBacklog => _consensus.Published.Index < Volatile.Read(ref _commitIndex);

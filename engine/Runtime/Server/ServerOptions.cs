@@ -93,6 +93,9 @@ public sealed record ServerStores(IRaftLog Log, IRecordHeap Heap, ISnapshotStore
     /// <summary>How the catalog is stored; null keeps its rows as objects.</summary>
     public RowSettings? Rows { get; init; }
 
+    /// <summary>Keeps that the server is set aside, and its state from before a healing. Null without a disk.</summary>
+    public IAsideStore? Aside { get; init; }
+
     /// <summary>Stops the server. The owner of <see cref="Heap"/> passes its failures here.</summary>
     public StateAlarm Alarm { get; init; } = new();
 }

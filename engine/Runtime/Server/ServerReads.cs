@@ -37,7 +37,7 @@ internal sealed class ServerReads
     }
 
     /// <inheritdoc cref="ServerRuntime.IsFresh"/>
-    public bool IsFresh => _consensus.SetUp is null && MayReadAtOnce(ReadConsistency.Default);
+    public bool IsFresh => _consensus is { SetUp: null, IsSetAside: false } && MayReadAtOnce(ReadConsistency.Default);
 
     /// <inheritdoc cref="ServerRuntime.HasHadLeader"/>
     public bool HasHadLeader => _consensus.SetUp is null && HasState;
@@ -83,6 +83,8 @@ internal sealed class ServerReads
     private ValueTask<StateRoot> ReadNowAsync(ReadConsistency consistency, CancellationToken cancellation)
     {
         _consensus.ThrowIfStopped();
+        if (_consensus.IsSetAside)
+            return ValueTask.FromException<StateRoot>(new NoLeaderException());
         // Before its first leader, a server's state is empty, or that of an old snapshot. It must not answer (gossip-raft 8).
         bool mayRead = (consistency == ReadConsistency.Stale && HasState) || MayReadAtOnce(consistency);
         return mayRead && _consensus.Published.Loaded is { } root ? new(root) : ReadConfirmedAsync(consistency, cancellation);

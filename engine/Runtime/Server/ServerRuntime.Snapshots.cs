@@ -23,7 +23,7 @@ public sealed partial class ServerRuntime
     private long _behindAtIndex = -1;
     private long _behindSinceMs;
 
-    /// <summary>Raised on the thread pool when <see cref="IsLoading"/> begins. Listeners let go of their roots and tables.</summary>
+    /// <summary>Raised on the thread pool when <see cref="IsLoading"/> begins, and after a healing. Listeners forget the old state.</summary>
     public event Action? StateReleased;
 
     /// <summary>The newest published state. Blocks while <see cref="IsLoading"/>, but throws on an event loop.</summary>
@@ -52,6 +52,38 @@ public sealed partial class ServerRuntime
 
     /// <inheritdoc cref="ServerStores.Alarm"/>
     internal StateAlarm Alarm => _stores.Alarm;
+
+    /// <summary>For comparing and healing.</summary>
+    internal StateCustody Custody { get; }
+
+    /// <summary>The stores, for healing.</summary>
+    internal ServerStores Stores => _stores;
+
+    /// <summary>Sets this server aside, or ends that. Its waiting reads go to another server.</summary>
+    internal async Task SetAsideAsync(bool isSetAside)
+    {
+        _consensus.IsSetAside = isSetAside;
+        _consensus.LeadershipChanged.Raise();
+        if (isSetAside)
+        {
+            Watches.ReleaseAll();
+            _consensus.InterruptWaits();
+        }
+
+        await _raftLoop.InspectAsync(raft => raft.IsSetAside = isSetAside).ConfigureAwait(false);
+    }
+
+    /// <summary>Replaces the state by the snapshot that was just stored. Entries must be held back at its index.</summary>
+    internal async Task ReloadAsync(SnapshotMeta meta, long bytes, CancellationToken cancellation)
+    {
+        Task loaded = Custody.Loaded.Next;
+        Custody.Reload();
+        await loaded.WaitAsync(cancellation).ConfigureAwait(false);
+        (await Custody.PinAsync(meta.Index, cancellation).ConfigureAwait(false)).Dispose();
+        OnSnapshot(meta.Index, meta.Term, bytes);
+        // What was derived from the old state has the same indexes.
+        StateReleased?.Invoke();
+    }
 
     /// <summary>Returns the newest root to a reader that has found an entry's value freed.</summary>
     /// <exception cref="UnreadableStateException">The key still has that value. The server stops.</exception>

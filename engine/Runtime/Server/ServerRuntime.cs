@@ -72,22 +72,24 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
             LastTerm = recovered.SnapshotTerm,
             Commits = options.Commits,
             Admission = options.Admission,
-            Restoring = () => _snapshots!.Abandon(),
+            Restoring = () => Custody!.OnLoading(),
             Released = OnReleased,
             StillRead = () => RuntimeLog.StateStillRead(logger),
-            Restored = (root, bytes) => _snapshots!.OnLoaded(root, bytes),
+            Restored = (root, bytes) => Custody!.OnLoaded(root, bytes),
         };
         _snapshots = new SnapshotTaker(stores.Snapshots, stores.Heap, options.Snapshots, time,
             _apply.Pin, OnSnapshot, OnSnapshotFailed, _stopping.Token)
         { Damaged = OnSnapshotDamaged, LookAgain = _apply.Report, BeginsAsCopy = options.BeginsAsCopy };
         _snapshots.OnLoaded(Root, recovered.SnapshotBytes);
+        Custody = new StateCustody(_apply, _snapshots, recovered.Start.Log.LastIndex);
         _snapshotCheck = Duties.Timer("snapshot", CheckSnapshot).Every(s_snapshotCheckPeriod);
         RaftLoop? raftLoop = null;
         _logWriter = new LogWriter(stores.Log, options.Syncs, write => raftLoop!.Post(RaftEvent.Persisted(raftLoop.NowMs, write)), Fail)
         { Compacted = OnCompacted, CompactionFailed = OnCompactionFailed };
         long nowMs = (long)time.GetElapsedTime(0).TotalMilliseconds;
-        var raft = new Raft(recovered.Start, options.Raft, new Random(options.Seed), nowMs);
+        var raft = new Raft(recovered.Start with { IsSetAside = stores.Aside?.IsSetAside == true }, options.Raft, new Random(options.Seed), nowMs);
         _consensus = new ConsensusView(options, time, _apply, ConsensusPosition.Of(raft), () => _stopped.Task.Exception?.InnerException, _stopping.Token);
+        _consensus.IsSetAside = raft.IsSetAside;
         var sinks = new RaftEffectHandlers
         {
             Log = _logWriter,
@@ -377,7 +379,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
 
     private void OnApplied(AppliedBatch applied)
     {
-        _snapshots.OnApplied(applied, _apply.Servers);
+        Custody.OnApplied(applied);
         _consensus.Applied.Raise();
         if (_meters is not null && IsReadyLeader)
             _meters.Raft.IsReady();
@@ -403,6 +405,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _reads.Publish(ReadFacts.Of(raft));
         raft.ShellFaults = ShellFaultsAt(raft.CommitIndex);
         raft.IsLeaving = IsLeaving;
+        raft.IsSetAside = _consensus.IsSetAside;
     }
 
     /// <summary>After a loss of leadership, pending writes are answered when their result is known, but at the latest after the hold time.</summary>

@@ -5,6 +5,8 @@ namespace Praetor.Core.State.Acl;
 /// <summary>Access control in snapshots. Without access control there are no such records, so older releases can read these archives.</summary>
 internal sealed class AclSnapshot : ISnapshotTable
 {
+    public string Name => "acl";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.AclToken, static (ref from, state) => state.Acl.Restore(AclToken.Read(ref from)), "ACLToken", FeatureLevel.AccessControl),

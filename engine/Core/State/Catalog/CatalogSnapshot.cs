@@ -7,6 +7,8 @@ namespace Praetor.Core.State.Catalog;
 /// <summary>Nodes, services, checks and virtual addresses in snapshots.</summary>
 internal sealed class CatalogSnapshot : ISnapshotTable
 {
+    public string Name => "catalog";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.Node, static (ref from, state) => state.Catalog.RestoreNode(CatalogCodec.ReadNode(ref from, withIndexes: true), from.Index()), "Register"),

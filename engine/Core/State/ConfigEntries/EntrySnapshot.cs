@@ -7,6 +7,8 @@ namespace Praetor.Core.State.ConfigEntries;
 /// <summary>Config entries in snapshots. Without entries there are no such records, so older releases can read these archives.</summary>
 internal sealed class EntrySnapshot : ISnapshotTable
 {
+    public string Name => "config-entries";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.ConfigEntry, Restore, "ConfigEntry", FeatureLevel.Mesh),

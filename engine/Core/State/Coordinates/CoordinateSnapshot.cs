@@ -3,6 +3,8 @@ namespace Praetor.Core.State.Coordinates;
 /// <summary>Coordinates of nodes in snapshots.</summary>
 internal sealed class CoordinateSnapshot : ISnapshotTable
 {
+    public string Name => "coordinates";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.NodeCoordinate, static (ref from, state) => state.Coordinates.Restore(NodeCoordinate.Read(ref from)), "CoordinateBatchUpdate"),

@@ -6,6 +6,8 @@ namespace Praetor.Core.State.History;
 /// <summary>The history in snapshots. The versions of one thing follow each other, the oldest first.</summary>
 internal sealed class HistorySnapshot : ISnapshotTable
 {
+    public string Name => "history";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.HistoryLimit, static (ref from, state) => state.History.Limit(from.Int()), Level: FeatureLevel.History),

@@ -7,6 +7,8 @@ namespace Praetor.Core.State.Kv;
 /// <summary>Keys, values and tombstones in snapshots.</summary>
 internal sealed class KvSnapshot : ISnapshotTable
 {
+    public string Name => "kv";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.KvEntry, static (ref from, state) => RestoreEntry(ref from, state, isSigned: false), SnapshotInspection.KvType),

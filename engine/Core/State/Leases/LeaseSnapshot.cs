@@ -7,6 +7,8 @@ namespace Praetor.Core.State.Leases;
 /// <summary>Leases in snapshots. They follow the records of their objects, which stay as older releases know them.</summary>
 internal sealed class LeaseSnapshot : ISnapshotTable
 {
+    public string Name => "leases";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } = [new(SnapshotTag.Lease, Restore, "Lease", FeatureLevel.Leases)];
 
     public void Write(StateRoot root, SnapshotWriter to)

@@ -5,6 +5,8 @@ namespace Praetor.Core.State.Mesh;
 /// <summary>The certificate authority in snapshots. Without one there is no such record, so older releases can read these archives.</summary>
 internal sealed class AuthoritySnapshot : ISnapshotTable
 {
+    public string Name => "certificate-authority";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } = [new(SnapshotTag.CertificateAuthority, Restore, "ConnectCA", FeatureLevel.Mesh)];
 
     public void Write(StateRoot root, SnapshotWriter to)

@@ -43,6 +43,8 @@ public sealed record SetMove(MoveState Next, CommitRestore? Import = null) : ICo
 /// <summary>The move in snapshots.</summary>
 internal sealed class MoveSnapshot : ISnapshotTable
 {
+    public string Name => "move";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.Move, static (ref from, state) => state.Root = state.Root with { Move = MoveState.Read(ref from) },

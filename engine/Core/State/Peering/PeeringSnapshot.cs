@@ -6,6 +6,8 @@ namespace Praetor.Core.State.Peering;
 /// <summary>Peerings in snapshots. Each is followed by the records of its catalog, with the name of the peer in front of their tag.</summary>
 internal sealed class PeeringSnapshot : ISnapshotTable
 {
+    public string Name => "peerings";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.Peering, static (ref from, state) => state.Peerings.Add(PeeringRecord.Read(ref from)), "Peering", FeatureLevel.Federation),

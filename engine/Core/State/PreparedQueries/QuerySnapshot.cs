@@ -3,6 +3,8 @@ namespace Praetor.Core.State.PreparedQueries;
 /// <summary>Prepared queries in snapshots.</summary>
 internal sealed class QuerySnapshot : ISnapshotTable
 {
+    public string Name => "prepared-queries";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.Query, static (ref from, state) => state.Queries.Restore(PreparedQuery.Read(ref from)), "PreparedQuery"),

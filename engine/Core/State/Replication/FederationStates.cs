@@ -84,6 +84,8 @@ public sealed record DeleteFederationState(string Datacenter) : ICommand<DeleteF
 /// <summary>The federation states in snapshots.</summary>
 internal sealed class FederationStateSnapshot : ISnapshotTable
 {
+    public string Name => "federation-states";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.FederationState, static (ref from, state) => state.Root = state.Root with

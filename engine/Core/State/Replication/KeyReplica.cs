@@ -65,6 +65,8 @@ public sealed class KeyReplica(KeyRule rule, KeyPosition position)
 /// <summary>The copied prefixes in snapshots.</summary>
 internal sealed class KeyReplicaSnapshot : ISnapshotTable
 {
+    public string Name => "kv-replication";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.KeyReplica, static (ref from, state) =>

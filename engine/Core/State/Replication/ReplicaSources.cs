@@ -40,6 +40,8 @@ internal sealed class ReplicaSourceSnapshot : ISnapshotTable
     /// <summary>The initial state.</summary>
     public static ImmutableSortedDictionary<string, string> Empty { get; } = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    public string Name => "replica-sources";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.ReplicaSource, static (ref from, state) => state.Root = state.Root with { ReplicaSources = state.Root.ReplicaSources.SetItem(from.Text(), from.Text()) }, Level: FeatureLevel.Federation),

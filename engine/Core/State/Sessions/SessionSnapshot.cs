@@ -5,6 +5,8 @@ namespace Praetor.Core.State.Sessions;
 /// <summary>Sessions and lock-delays in snapshots.</summary>
 internal sealed class SessionSnapshot : ISnapshotTable
 {
+    public string Name => "sessions";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.Session, static (ref from, state) => state.Sessions.Restore(SessionRecord.Read(ref from)), "Session"),

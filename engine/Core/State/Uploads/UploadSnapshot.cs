@@ -5,6 +5,8 @@ namespace Praetor.Core.State.Uploads;
 /// <summary>Unfinished uploads in snapshots. Archives have none.</summary>
 internal sealed class UploadSnapshot : ISnapshotTable
 {
+    public string Name => "uploads";
+
     public IReadOnlyList<SnapshotRecord> Records { get; } = [new(SnapshotTag.Upload, Restore, Level: FeatureLevel.Leases)];
 
     public void Write(StateRoot root, SnapshotWriter to)
