@@ -186,11 +186,14 @@ public sealed partial class ApiRequest
     /// <summary>The common parameters of reads, for routes that have them.</summary>
     public QueryOptions ReadOptions { get; internal set; }
 
-    /// <summary>
-    /// The answer shows no lower index. A wait raises it if the result may have changed without its index: by rights, or by a restore.
-    /// Clients drop an answer that has the index which they sent.
-    /// </summary>
+    /// <summary>The answer shows no lower index. <see cref="QueryWait"/> decides it.</summary>
     internal long LeastIndex { get; set; } = 1;
+
+    /// <summary>The wait that a repetition of this request goes on with; usually null.</summary>
+    internal InterruptedWait? Interrupted { get; set; }
+
+    /// <summary>How often its wait was interrupted. Each repetition keeps some memory until the request ends.</summary>
+    internal byte Interruptions { get; set; }
 
     /// <summary>True if the request may be sent to a second server although the first may have run it.</summary>
     internal bool MayRepeat => Rules.MayRepeat(this);
@@ -321,6 +324,8 @@ public sealed partial class ApiRequest
         ReadOptions = default;
         IsWait = false;
         LeastIndex = 1;
+        Interrupted = null;
+        Interruptions = 0;
     }
 
     /// <summary>Ends a blocking query that has no answer yet, and starts it anew as a plain read.</summary>

@@ -1,3 +1,4 @@
+using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
@@ -26,6 +27,12 @@ internal interface IReadState
     /// <summary>True while other servers answer in place of this one. No query may wait here.</summary>
     bool IsAside => false;
 
+    /// <summary>Of a view that has ended for its rights, the last state. Otherwise null.</summary>
+    StateRoot? RootOfOldRights => null;
+
+    /// <summary>Returns <see cref="QuerySight.RightsIndex"/>.</summary>
+    long RightsIndexOf(Caller caller, StateRoot root) => 0;
+
     /// <summary>Returns a state that satisfies the consistency.</summary>
     ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation);
 
@@ -52,6 +59,11 @@ internal sealed class ServerState(ServerRuntime server) : IReadState
     public TimeSpan SinceLeaderContact => server.Freshness.Age;
 
     public bool IsAside => server.Freshness.IsAside;
+
+    /// <summary>The indexes of whole tables, because a deleted policy or role leaves none of its own.</summary>
+    public long RightsIndexOf(Caller caller, StateRoot root) => root.Acl.FindToken(caller.AccessorId) is { } token
+        ? Math.Max(token.ModifyIndex, Math.Max(root.Acl.Policies.Index, root.Acl.Roles.Index))
+        : 0;
 
     public ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation) =>
         server.ReadAsync(consistency, cancellation);

@@ -47,14 +47,23 @@ internal static partial class RecordBodies
 
     private static void OtherOfDefinition(ref GoJsonReader json) => json.SkipValue();
 
-    private static long IntervalNsOfDefinition(ref GoJsonReader json, long current) => ReadUnlessZero(ref json, current);
+    private static long IntervalNsOfDefinition(ref GoJsonReader json, string name, long current) => ReadSpanOf(ref json, name, current);
 
-    private static long TimeoutNsOfDefinition(ref GoJsonReader json, long current) => ReadUnlessZero(ref json, current);
+    private static long TimeoutNsOfDefinition(ref GoJsonReader json, string name, long current) => ReadSpanOf(ref json, name, current);
 
-    private static long DeregisterCriticalServiceAfterNsOfDefinition(ref GoJsonReader json, long current) =>
-        ReadUnlessZero(ref json, current);
+    private static long DeregisterCriticalServiceAfterNsOfDefinition(ref GoJsonReader json, string name, long current) =>
+        ReadSpanOf(ref json, name, current);
 
-    /// <summary>These durations have two names, and a client may send 0 under the one that it does not use.</summary>
-    private static long ReadUnlessZero(ref GoJsonReader json, long current) =>
-        json.ReadDurationNs(current) is not 0 and var read ? read : current;
+    /// <summary>
+    /// These durations have two names, and a client may send 0 under the one that it does not use. The second name counts only with a
+    /// positive duration, because 0.5.0 accepted any value there.
+    /// </summary>
+    private static long ReadSpanOf(ref GoJsonReader json, string name, long current)
+    {
+        if (!name.EndsWith("duration", StringComparison.Ordinal))
+            return json.ReadDurationNs(current) is not 0 and var read ? read : current;
+        if (json.NextKind() == GoJsonKind.String)
+            return GoDuration.TryParse(json.ReadString(), out long parsed, out _) && parsed > 0 ? parsed : current;
+        return json.ReadDurationNs(current) is > 0 and var positive ? positive : current;
+    }
 }

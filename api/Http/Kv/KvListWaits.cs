@@ -60,12 +60,16 @@ internal sealed class KvListWaits
     {
         public override WatchTopic Topic => read.Topic;
 
+        public override ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request) => read.SeenAsync(root, request);
+
         public override long IndexOf(StateRoot root) => KvNeighbours.IsUnused(root.Kv, read.Prefix) ? 0 : read.IndexOf(root);
     }
 
     private sealed class DeliveredRead(KvPrefixRead read, IReadState view) : WatchableQuery
     {
         public override WatchTopic Topic => read.Topic;
+
+        public override ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request) => read.SeenAsync(root, request);
 
         public override long IndexOf(StateRoot root) =>
             KvNeighbours.IsUnused(root.Kv, read.Prefix) ? view.KeysIndexAtDelivery : read.IndexOf(root);
@@ -74,6 +78,8 @@ internal sealed class KvListWaits
     private sealed class NeighboursRead(KvPrefixRead read) : WatchableQuery
     {
         public override WatchTopic Topic => read.Topic;
+
+        public override ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request) => read.SeenAsync(root, request);
 
         public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) =>
             [WatchTopic.KvPrefix(KvNeighbours.PrefixOf(root.Kv, read.Prefix))];

@@ -53,7 +53,7 @@ internal sealed class ComparisonEndpoints(Func<IReadOnlyList<Member>> lanMembers
         string node = request.Query.Get("node");
         if (request.Services.Runtime.Status.Servers.FirstOrDefault(each => each.Id == node || NameOf(each) == node) is not { } server)
         {
-            string problem = node.Length == 0 ? "Must specify ?node with the name or ID of a server" : $"No server is {GoQuote.Quote(node)}";
+            string problem = node.Length == 0 ? "Must specify ?node with a server's name or ID" : $"No server is {GoQuote.Quote(node)}";
             await request.RespondErrorAsync(400, problem).ConfigureAwait(false);
             return;
         }

@@ -31,6 +31,10 @@ public abstract class WatchableQuery
     /// What the client would see, compared with Equals. While a request waits, a change that leaves it equal does not end the wait. Null if every change of the index ends it.
     /// </summary>
     public virtual object? ContentOf(StateRoot root) => null;
+
+    /// <summary>Returns a digest of what the caller sees, to tell whether other rights show the same; null in doubt.</summary>
+    /// <exception cref="PermissionDeniedException">The caller may not make this read.</exception>
+    public virtual ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request) => default;
 }
 
 /// <summary>A read of the replicated state with a JSON answer, which clients can wait for. Immutable.</summary>
@@ -87,6 +91,19 @@ public abstract class BlockingQuery : WatchableQuery
     {
         Guard?.Invoke(request);
         return new ValueTask<StateRoot>(root.VisibleTo(request.Caller.Authorizer));
+    }
+
+    /// <inheritdoc/>
+    public override async ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request)
+    {
+        StateRoot visible = await VisibleAsync(root, request).ConfigureAwait(false);
+        ulong? digest = null;
+        await TurnsOf(request).RunAsync(request, () =>
+        {
+            digest = AnswerDigest.Of(this, visible, request);
+            return default;
+        }).ConfigureAwait(false);
+        return digest;
     }
 
     /// <summary>True if the answer has the header X-Consul-Effective-Consistency (http-core 1.5).</summary>

@@ -14,6 +14,8 @@ namespace Praetor.Api.Http.Reads;
 /// <summary>Executes blocking queries (http-core 2.1, 2.2). Stateless.</summary>
 internal static class BlockingQueryRunner
 {
+    private const int MaxInterruptions = 32;
+
     /// <summary>A query with an index from before a restore waits so long, so that a client that keeps it cannot spin.</summary>
     private static readonly TimeSpan s_replacedIndexWait = TimeSpan.FromSeconds(1);
 
@@ -70,21 +72,60 @@ internal static class BlockingQueryRunner
     {
         if (options.Index == 0)
             return new(root);
-        QuerySight sight = SightOf(query, root);
-        if (After(new QueryWait(options.Index), sight, query, root) is not { } wait)
-            return new(root);
-        TimeSpan limit = LimitOf(request, options);
-        if (wait.TakenBackAt(sight) is { } restoredAt)
-        {
-            request.LeastIndex = restoredAt;
-            limit = limit < s_replacedIndexWait ? limit : s_replacedIndexWait;
-        }
+        return request.Interrupted is null
+            ? WaitFrom(root, request, query, new QueryWait(options.Index), options.Consistency, LimitOf(request, options))
+            : ResumeAsync(root, request, query, options.Consistency);
+    }
 
+    private static ValueTask<StateRoot> WaitFrom(
+        StateRoot root, ApiRequest request, WatchableQuery query, QueryWait first, ReadConsistency consistency, TimeSpan limit)
+    {
+        QuerySight sight = SightOf(query, root);
+        if (After(first, sight, query, root) is not { } wait)
+            return new(root);
+        if (sight.Shown < wait.Asked)
+            request.LeastIndex = wait.LeastIndex(sight with { RightsIndex = request.State.RightsIndexOf(request.Caller, root) });
+        if (wait.TakenBackAt(sight) is not null && limit > s_replacedIndexWait)
+            limit = s_replacedIndexWait;
         WatchableQuery awaited = request.HasChangingRights ? TokenBoundRead.Of(query, request.Caller, root.Acl) : query;
-        ValueTask<StateRoot> waiting = WaitAsync(request, awaited, wait, options.Consistency, limit, parks: true);
+        ValueTask<StateRoot> waiting = WaitAsync(request, awaited, wait, consistency, limit, parks: true);
         return request.HasChangingRights ? ConfirmAfterAsync(waiting, request) : waiting;
     }
 
+    /// <summary>Goes on with a wait if the new rights show what the old ones did.</summary>
+    private static async ValueTask<StateRoot> ResumeAsync(
+        StateRoot root, ApiRequest request, WatchableQuery query, ReadConsistency consistency)
+    {
+        (QueryWait wait, TimeSpan left) = request.Interrupted!;
+        await Task.Yield();
+        ulong? before = request.Interrupted.Seen;
+        ulong? now = before is null ? null : await query.SeenAsync(root, request).ConfigureAwait(false);
+        request.Interrupted = null;
+        QuerySight sight = SightOf(query, root) with { RightsIndex = request.State.RightsIndexOf(request.Caller, root) };
+        if (wait.AfterRights(sight, before, now) is { } least)
+        {
+            request.LeastIndex = least;
+            return root;
+        }
+
+        // A request that was repeated too often ends as at its time-out.
+        TimeSpan limit = ++request.Interruptions < MaxInterruptions ? left : TimeSpan.Zero;
+        ValueTask<StateRoot> waiting = WaitFrom(root, request, query, wait, consistency, limit);
+        // The wait must not keep this state in memory.
+        root = null!;
+        return await waiting.ConfigureAwait(false);
+    }
+
+    /// <summary>Notes what the old rights have shown, and lets the request be repeated.</summary>
+    /// <exception cref="RightsChangedException">Always.</exception>
+    private static async ValueTask<StateRoot> InterruptAsync(ApiRequest request, WatchableQuery query, StateRoot root)
+    {
+        await Task.Yield();
+        request.Interrupted = request.Interrupted! with { Seen = await query.SeenAsync(root, request).ConfigureAwait(false) };
+        throw new RightsChangedException();
+    }
+
+    /// <summary>No write here tells of a token that only the primary datacenter has.</summary>
     private static async ValueTask<StateRoot> ConfirmAfterAsync(ValueTask<StateRoot> waiting, ApiRequest request)
     {
         StateRoot root = await waiting.ConfigureAwait(false);
@@ -95,9 +136,7 @@ internal static class BlockingQueryRunner
         }
         catch (RightsChangedException)
         {
-            // Not above the state, or the client would sleep through the next write.
-            if (request.ReadOptions.Index < root.ClientIndex)
-                request.LeastIndex = Math.Max(request.LeastIndex, request.ReadOptions.Index + 1);
+            request.Interrupted = new InterruptedWait(new QueryWait(request.ReadOptions.Index), Left: TimeSpan.Zero);
             throw;
         }
     }
@@ -123,38 +162,50 @@ internal static class BlockingQueryRunner
         using TraceSpan? span = TraceSpan.Current?.Child("wait for change");
         (TimeProvider time, IReadState state) = (request.Services.Time, request.State);
         long started = time.GetTimestamp();
-        // Register first and then read the root again, so that no change is missed.
-        using WatchedTopics watched = WatchedTopics.Register(state.Watches, query, state.Root);
-        while (true)
+        try
         {
-            if (MustLeaveLoop(query, state.Root))
-                await Task.Yield();
-            // Not used after an await, or each wait would keep a whole old state in memory.
-            StateRoot root = state.Root;
-            if (After(wait, SightOf(query, root), query, root) is not { } goesOn)
-                return root;
-            wait = goesOn;
-            if (time.GetElapsedTime(started) < limit && watched.Renew(state.Watches, query, root))
-                continue;
-            // The leader or the stream of a view may have been lost before this wait was registered.
-            if (consistency == ReadConsistency.Default && state.NeedsConfirmation(consistency))
-                await state.ReadAsync(consistency, request.Aborted).ConfigureAwait(false);
-            TimeSpan remaining = limit - time.GetElapsedTime(started);
-            WakeReason reason = WakeReason.TimedOut;
-            if (remaining > TimeSpan.Zero && !state.IsAside)
+            // Register first and then read the root again, so that no change is missed.
+            using WatchedTopics watched = WatchedTopics.Register(state.Watches, query, state.Root);
+            while (true)
             {
-                using (parks ? request.Park() : default)
-                    reason = await watched.WaitAsync(remaining, request.Aborted).ConfigureAwait(false);
-            }
+                if (MustLeaveLoop(query, state.Root))
+                    await Task.Yield();
+                // Not used after an await, or each wait would keep a whole old state in memory.
+                StateRoot root = state.Root;
+                if (parks && query is TokenBoundRead bound && bound.HasChanged(root.Acl))
+                    break;
+                if (After(wait, SightOf(query, root), query, root) is not { } goesOn)
+                    return root;
+                wait = goesOn;
+                if (time.GetElapsedTime(started) < limit && watched.Renew(state.Watches, query, root))
+                    continue;
+                // The leader or the stream of a view may have been lost before this wait was registered.
+                if (consistency == ReadConsistency.Default && state.NeedsConfirmation(consistency))
+                    await state.ReadAsync(consistency, request.Aborted).ConfigureAwait(false);
+                TimeSpan remaining = limit - time.GetElapsedTime(started);
+                WakeReason reason = WakeReason.TimedOut;
+                if (remaining > TimeSpan.Zero && !state.IsAside)
+                {
+                    using (parks ? request.Park() : default)
+                        reason = await watched.WaitAsync(remaining, request.Aborted).ConfigureAwait(false);
+                }
 
-            // The request of a server that stands aside is repeated at another one.
-            if (state.IsAside || (reason == WakeReason.Leaderless && consistency != ReadConsistency.Stale && !state.KnowsLeader))
-                throw new NoLeaderException();
-            if (state.NeedsConfirmation(consistency))
-                await state.ReadAsync(consistency, request.Aborted).ConfigureAwait(false);
-            if (reason is WakeReason.TimedOut or WakeReason.Released)
-                return state.Root;
+                // The request of a server that stands aside is repeated at another one.
+                if (state.IsAside || (reason == WakeReason.Leaderless && consistency != ReadConsistency.Stale && !state.KnowsLeader))
+                    throw new NoLeaderException();
+                if (state.NeedsConfirmation(consistency))
+                    await state.ReadAsync(consistency, request.Aborted).ConfigureAwait(false);
+                if (reason is WakeReason.TimedOut or WakeReason.Released)
+                    return state.Root;
+            }
         }
+        catch (Exception) when (parks && state.RootOfOldRights is not null)
+        {
+            // The view has ended.
+        }
+
+        request.Interrupted = new InterruptedWait(wait, limit - time.GetElapsedTime(started));
+        return await InterruptAsync(request, query, state.RootOfOldRights ?? state.Root).ConfigureAwait(false);
     }
 
     private static ValueTask SendAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index)

@@ -5,8 +5,8 @@ using Praetor.Core.State.Acl;
 namespace Praetor.Api.Http.Reads;
 
 /// <summary>
-/// A read whose wait also ends when the caller's token, or one of its roles or policies, is written or deleted (acl 7). A write of another
-/// token, such as a login, does not wake it.
+/// A read whose wait is interrupted when the caller's token, or one of its roles or policies, is written or deleted (acl 7). A write of
+/// another token, such as a login, does not wake it.
 /// </summary>
 internal sealed class TokenBoundRead : WatchableQuery
 {
@@ -46,12 +46,15 @@ internal sealed class TokenBoundRead : WatchableQuery
 
     public override bool IsQuick(StateRoot root) => _read.IsQuick(root);
 
+    public override ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request) => _read.SeenAsync(root, request);
+
     /// <summary>Beyond every index once the wait has to end.</summary>
     public override long IndexOf(StateRoot root) => HasChanged(root.Acl) ? long.MaxValue : _read.IndexOf(root);
 
     public override object? ContentOf(StateRoot root) => _read.ContentOf(root) is { } content && !HasChanged(root.Acl) ? content : null;
 
-    private bool HasChanged(AclTables tables) => tables.FindToken(_token.AccessorId)?.ModifyIndex != _token.ModifyIndex
+    /// <summary>True if the token, or one of its roles or policies, was written or deleted since the wait began.</summary>
+    public bool HasChanged(AclTables tables) => tables.FindToken(_token.AccessorId)?.ModifyIndex != _token.ModifyIndex
         || ((tables.Policies.Index, tables.Roles.Index) != _tableIndexes && LinksVersionIn(tables) != _linksVersion);
 
     /// <summary>Returns a hash of the indexes of the token's roles and of all its policies.</summary>

@@ -7,6 +7,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime;
+using Praetor.Runtime.Consensus;
 
 namespace Praetor.Api.Http.Ui;
 
@@ -32,7 +33,8 @@ internal static class SearchEndpoint
         var found = new List<Match>();
         if (words.Length > 0)
         {
-            StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
+            using HeldState held = request.State.Hold(await request.ReadStateAsync().ConfigureAwait(false));
+            StateRoot root = held.Root;
             StateRoot visible = root.VisibleTo(request.Caller.Authorizer);
             foreach (string kind in kinds.Split(','))
             {
@@ -111,7 +113,8 @@ internal static class SearchEndpoint
 
             foreach ((byte[] key, KvEntry entry) in candidates)
             {
-                if (await request.Services.Runtime.Heap.ReadAsync(entry.Version, default).ConfigureAwait(false) is { } value && LineOf(value, words) is { } line)
+                byte[]? value = await request.Services.Runtime.Heap.ReadAsync(entry.Version, default).ConfigureAwait(false);
+                if (LineOf(value ?? throw new ValueGoneException(), words) is { } line)
                     found.Add(new Match(kind, Encoding.UTF8.GetString(key), line, 1));
                 if (found.Count - before == limit)
                     return;

@@ -2,6 +2,7 @@ using System.Globalization;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
+using Praetor.Core.State;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
 using Praetor.Runtime.Server;
@@ -38,17 +39,20 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
     {
         bool waits = request.ReadOptions.Index > 0;
         string elsewhere = CommonParameters.OtherDatacenterOf(request);
-        if (elsewhere != AllDatacenters.Name
+        long begun = request.Services.Time.GetTimestamp();
+        View? ended = null;
+        while (elsewhere != AllDatacenters.Name
             && views.Find(request.Token, topic, willRepeat: isCached, waits, elsewhere, out bool wasKnown) is { } view)
         {
-            long begun = request.Services.Time.GetTimestamp();
             RouteRules forwarded = request.Rules;
-            bool hadRights = false;
+            bool wasResumed = request.Interrupted is not null;
+            ViewState? state = null;
             try
             {
-                if (await OpenAsync(request, view, isCached).ConfigureAwait(false) is { } state)
+                if ((state = await OpenAsync(request, view, isCached).ConfigureAwait(false)) is not null)
                 {
-                    hadRights = true;
+                    if (wasResumed && view.RightsIndex == 0)
+                        view.RightsIndex = view.Follower.Progress.Index;
                     state.IsHit &= wasKnown;
                     (request.State, request.Caller, request.Rules) = (state, state.Rights.Caller, route.Rules);
                     request.SetHeader(HeaderNames.DefaultAclPolicy, state.Rights.AllowsByDefault ? "allow" : "deny");
@@ -59,11 +63,21 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
                     return;
                 }
             }
-            catch (Exception left) when (left is ViewUnavailableException or PermissionDeniedException && !request.HasResponseStarted)
+            catch (Exception left) when (left is ViewUnavailableException or PermissionDeniedException or RightsChangedException
+                && !request.HasResponseStarted)
             {
                 (request.Caller, request.Rules) = (Caller.Unrestricted, forwarded);
                 if (elsewhere.Length > 0)
                     request.Answer.ToList().Remove(HeaderNames.SecurityPolicy);
+                if (waits && state?.RootOfOldRights is not null)
+                    request.Interrupted ??= new InterruptedWait(new QueryWait(request.ReadOptions.Index), Left: TimeSpan.Zero);
+                state?.RootOfOldRights = null;
+                // The wait goes on in a view with the new rights.
+                if (left is RightsChangedException)
+                {
+                    views.Readmit(ended = view);
+                    continue;
+                }
             }
             finally
             {
@@ -71,10 +85,12 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
                     view.RemoveWaiter();
             }
 
-            if (waits)
-                ShortenWait(request, view, request.Services.Time.GetElapsedTime(begun), hadRights);
+            ended = view;
+            break;
         }
 
+        if (waits && ended is not null)
+            ShortenWait(request, ended, request.Services.Time.GetElapsedTime(begun));
         await forward(request).ConfigureAwait(false);
     }
 
@@ -99,14 +115,13 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
         return state;
     }
 
-    /// <summary>A server goes on with what is left of a wait. A restore or a change of rights ends it, as on a server.</summary>
-    private static void ShortenWait(ApiRequest request, View view, TimeSpan waited, bool hadRights)
+    /// <summary>A server goes on with what is left of a wait. A restore ends it, and so do new rights that no view can show.</summary>
+    private static void ShortenWait(ApiRequest request, View view, TimeSpan waited)
     {
-        bool hasOtherRights = hadRights && view.End == ViewEnd.Rights;
-        if (hasOtherRights && request.ReadOptions.Index < view.Follower.Progress.Index)
-            request.LeastIndex = request.ReadOptions.Index + 1;
+        var unknown = new QuerySight(ResultIndex: 0, view.Follower.Progress.Index, RestoredAt: 0);
+        request.LeastIndex = request.Interrupted?.Wait.AfterRights(unknown, before: null, now: null) ?? 1;
         long leftMs = (long)(request.ReadOptions.Wait - waited).TotalMilliseconds;
-        bool isOver = leftMs <= 0 || view.End == ViewEnd.Replaced || hasOtherRights;
+        bool isOver = leftMs <= 0 || view.End == ViewEnd.Replaced || request.Interrupted is not null;
         request.RemoveParameter(isOver ? "index" : "wait");
         if (!isOver)
             request.AddParameter("wait", string.Create(CultureInfo.InvariantCulture, $"{leftMs}ms"));

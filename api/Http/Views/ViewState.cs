@@ -1,3 +1,4 @@
+using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
@@ -18,6 +19,7 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
     private static readonly TimeSpan s_ownWritesLimit = TimeSpan.FromSeconds(1);
 
     private ViewContent _content;
+    private bool _hasContent;
 
     /// <summary>A default read is answered as a stale one while the view is not older. Negative for a read that is not cached.</summary>
     public long MaxAgeSeconds { get; set; } = -1;
@@ -35,12 +37,16 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
 
     public StateRoot Root => Take(view.Content).Root;
 
+    public StateRoot? RootOfOldRights { get; set; }
+
     public WatchHub Watches => views.Watches;
 
     /// <summary>A move to another server does not count as the loss of the leader.</summary>
     public bool KnowsLeader => _content.Progress.Leader.IsKnown && (_content.IsCurrent || !views.LastAttemptFailed);
 
     public TimeSpan SinceLeaderContact => views.AgeOf(_content) + TimeSpan.FromMilliseconds(_content.Progress.Leader.AgeMs);
+
+    public long RightsIndexOf(Caller caller, StateRoot root) => view.RightsIndex;
 
     public async ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation)
     {
@@ -60,6 +66,9 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
     /// <summary>Makes a content the one that the answer comes from.</summary>
     public ViewContent Take(ViewContent? content)
     {
+        if (content is null && view.End == ViewEnd.Rights && _hasContent)
+            RootOfOldRights = _content.Root;
+        _hasContent = content is not null;
         // A request that goes on waiting at a server must not keep the rows of an ended view.
         _content = content.GetValueOrDefault();
         return content is null || (Rights.ExpirationTime is { } end && end <= time.GetUtcNow())

@@ -7,9 +7,11 @@ public static class Fnv64
     private const ulong Prime = 1099511628211;
 
     /// <summary>Hashes bytes.</summary>
-    public static ulong Of(ReadOnlySpan<byte> bytes)
+    public static ulong Of(ReadOnlySpan<byte> bytes) => Continue(Basis, bytes);
+
+    /// <summary>Hashes bytes that follow those of an earlier hash.</summary>
+    public static ulong Continue(ulong hash, ReadOnlySpan<byte> bytes)
     {
-        ulong hash = Basis;
         foreach (byte each in bytes)
             hash = (hash * Prime) ^ each;
         return hash;

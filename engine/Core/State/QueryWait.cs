@@ -6,6 +6,9 @@ namespace Praetor.Core.State;
 /// <param name="RestoredAt">Index of the last restore; 0 without one.</param>
 public readonly record struct QuerySight(long ResultIndex, long StateIndex, long RestoredAt)
 {
+    /// <summary>The index that an answer gets when the caller's rights have changed it; 0 if there is none.</summary>
+    public long RightsIndex { get; init; }
+
     /// <summary>The index as clients see it, and send it back.</summary>
     public long Shown => Math.Max(ResultIndex, 1);
 }
@@ -35,6 +38,26 @@ public readonly record struct QueryWait(long Asked, object? Known = null)
     /// because some clients drop an answer with a lower one.
     /// </summary>
     public long? TakenBackAt(QuerySight sight) => sight.Shown < Asked && Asked < sight.RestoredAt ? sight.RestoredAt : null;
+
+    /// <summary>
+    /// Returns the index below which its answer must not fall. A client that was given the index of its rights keeps that until the
+    /// result changes.
+    /// </summary>
+    public long LeastIndex(QuerySight sight) => TakenBackAt(sight) ?? (Asked == sight.RightsIndex ? Asked : 1);
+
+    /// <summary>Decides after a change of rights. Returns null if the wait goes on, otherwise the least index of its answer.</summary>
+    /// <param name="sight">The result.</param>
+    /// <param name="before">A digest of what the old rights showed; null in doubt.</param>
+    /// <param name="now">The same for the new rights.</param>
+    public long? AfterRights(QuerySight sight, ulong? before, ulong? now)
+    {
+        if (before is not null && before == now)
+            return null;
+        if (IsNewer(sight))
+            return sight.Shown;
+        // Clients drop an answer with their own index. With one above the state, they would sleep through the next write.
+        return sight.RightsIndex > Asked ? sight.RightsIndex : Math.Min(Asked + 1, Math.Max(sight.StateIndex, sight.Shown));
+    }
 
     private bool IsNewer(QuerySight sight) => sight.ResultIndex > Asked;
 }

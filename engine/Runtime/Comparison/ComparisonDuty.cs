@@ -69,8 +69,11 @@ internal sealed class ComparisonDuty(
             wantedIndex = _schedule.TryWant(NowMs) ? _markedIndex + 1 : _markedIndex;
         _woken.Raise();
         var hold = new HoldTime(time, patience);
-        for (Task next = _judged.Next; Volatile.Read(ref _judgedIndex) < wantedIndex && hold.Left is { Ticks: > 0 } left; next = _judged.Next)
+        while (hold.Left is { Ticks: > 0 } left)
         {
+            Task next = _judged.Next;
+            if (Volatile.Read(ref _judgedIndex) >= wantedIndex)
+                return;
             await next.WithinAsync(left, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
         }

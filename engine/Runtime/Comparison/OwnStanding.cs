@@ -5,7 +5,7 @@ using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Comparison;
 
-/// <summary>Keeps a server's <see cref="SetAsideRule"/>, and carries its decisions to the server, its disk and its log. Thread-safe.</summary>
+/// <summary>Keeps a server's <see cref="SetAsideRule"/>, and carries out its decisions. Thread-safe.</summary>
 internal sealed class OwnStanding(ServerRuntime server, TimeProvider time, ILogger log)
 {
     private readonly Lock _gate = new();

@@ -10,7 +10,7 @@ namespace Praetor.Runtime.Comparison;
 /// <summary>Hashes the tables of a state as a snapshot would write them.</summary>
 public static class StateHasher
 {
-    /// <summary>Returns the digest of a root whose records are kept. It blocks, and takes half a core at most, as a snapshot does.</summary>
+    /// <summary>Returns the digest of a root whose records are kept. It blocks, and takes half a core at most.</summary>
     /// <exception cref="UnreadableStateException">A value has changed in the heap.</exception>
     public static StateDigest DigestOf(StateRoot root, IRecordHeap heap, CancellationToken cancellation)
     {

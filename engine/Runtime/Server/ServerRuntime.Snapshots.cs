@@ -23,7 +23,7 @@ public sealed partial class ServerRuntime
     private long _behindAtIndex = -1;
     private long _behindSinceMs;
 
-    /// <summary>Raised on the thread pool when <see cref="IsLoading"/> begins, and after a healing. Listeners forget the old state.</summary>
+    /// <summary>Raised on the thread pool when <see cref="IsLoading"/> begins, and after a healing. Listeners forget old roots.</summary>
     public event Action? StateReleased;
 
     /// <summary>The newest published state. Blocks while <see cref="IsLoading"/>, but throws on an event loop.</summary>

@@ -87,7 +87,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _logWriter = new LogWriter(stores.Log, options.Syncs, write => raftLoop!.Post(RaftEvent.Persisted(raftLoop.NowMs, write)), Fail)
         { Compacted = OnCompacted, CompactionFailed = OnCompactionFailed };
         long nowMs = (long)time.GetElapsedTime(0).TotalMilliseconds;
-        var raft = new Raft(recovered.Start with { IsSetAside = stores.Aside?.IsSetAside == true }, options.Raft, new Random(options.Seed), nowMs);
+        var raft = new Raft(recovered.Start, options.Raft, new Random(options.Seed), nowMs);
         _consensus = new ConsensusView(options, time, _apply, ConsensusPosition.Of(raft), () => _stopped.Task.Exception?.InnerException, _stopping.Token);
         _consensus.IsSetAside = raft.IsSetAside;
         var sinks = new RaftEffectHandlers
@@ -217,6 +217,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     {
         var damage = new RecentDamage(time);
         ServerRecovery recovered = ServerRecovery.Run(options, stores, damage, logger);
+        recovered = recovered with { Start = recovered.Start with { IsSetAside = stores.Aside?.IsSetAside == true } };
         RuntimeLog.Recovered(logger, recovered.Start.SnapshotIndex, recovered.Start.Log.LastIndex, recovered.Start.HardState.Term);
         var server = new ServerRuntime(options, stores, recovered, damage, calls, time, logger, meter);
         server._apply.Start();

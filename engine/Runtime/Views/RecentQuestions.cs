@@ -59,6 +59,14 @@ internal sealed class RecentQuestions
         slot = new Slot(hash, view.End, WasLate: view.End == ViewEnd.Late, nowMs + pauseMs);
     }
 
+    /// <summary>Ends the pause after the end of a view.</summary>
+    public void Forget(ViewKey question, long nowMs)
+    {
+        ref Slot slot = ref SlotOf(question, nowMs, out int hash);
+        if (slot.Hash == hash)
+            slot = default;
+    }
+
     private static ViewKey AllOf(string datacenter) => new(datacenter, "", default);
 
     private bool IsUnreachable(string datacenter, long nowMs)

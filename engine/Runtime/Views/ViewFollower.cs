@@ -110,6 +110,13 @@ public sealed class ViewFollower : IDisposable
         return view;
     }
 
+    /// <summary>Lets a view that has ended for its rights be opened again at once, for the readers that wait.</summary>
+    public void Readmit(View ended)
+    {
+        lock (_gate)
+            _recent.Forget(ViewKey.Of(ended), NowMs);
+    }
+
     /// <summary>Returns a view of this datacenter if it exists. The question does not count towards a new one.</summary>
     public View? FindExisting(string token, ViewTopic topic) =>
         _views.TryGetValue(new ViewKey("", token, topic), out View? view) ? Use(view, waits: false) : null;

@@ -33,6 +33,9 @@ public sealed class View
     /// <summary>When it was last read. Readers set it.</summary>
     public long LastUseMs { get; set; }
 
+    /// <summary>The index at which it replaced a view with other rights for a waiting reader, who sets it; otherwise 0.</summary>
+    public long RightsIndex { get; set; }
+
     internal int Id { get; }
 
     /// <summary>For a relay, the keys of the rows that may have changed since it has last looked; otherwise null.</summary>

@@ -35,7 +35,7 @@ public class ServerRpcHandlerTests
         var options = new ServerOptions { ServerId = "s1", RpcAddress = "a:1" };
         var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore());
         await using var server = ServerRuntime.Start(options, stores, new ManualTime(), NullLogger.Instance);
-        server.Freshness.IsAside = isAside;
+        server.Freshness.IsBehind = isAside;
         var handler = new ServerRpcHandler(server);
         handler.Serve(method, (_, _) => throw failure);
         return (ServerError)(await Assert.ThrowsAsync<ServerErrorException>(() => handler.AnswerAsync(default, method, default, CancellationToken.None).AsTask())).Code;

@@ -1,0 +1,12 @@
+using Praetor.Core.State;
+
+namespace Praetor.Api.Http;
+
+/// <summary>A wait whose caller's rights may have changed. Its request is repeated with the new rights, and goes on from this.</summary>
+/// <param name="Wait">The wait.</param>
+/// <param name="Left">The rest of its time.</param>
+internal sealed record InterruptedWait(QueryWait Wait, TimeSpan Left)
+{
+    /// <summary>A digest of what the old rights showed; null in doubt.</summary>
+    public ulong? Seen { get; init; }
+}
