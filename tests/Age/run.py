@@ -9,6 +9,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from cluster import Cluster
 from Lab.isolation import play
+from Lab.replicas import demand_equal
 from wrong_clocks import live_with_wrong_clocks
 from years import live_through_days, live_through_years
 
@@ -25,6 +26,7 @@ def story(options: argparse.Namespace) -> None:
         live_through_days(cluster, options.days)
     if "years" in options.only:
         live_through_years(cluster)
+    demand_equal([agent for agent in cluster.agents if agent.is_server])
     cluster.stop()
     for agent in cluster.agents:
         agent.judge_log()

@@ -15,6 +15,7 @@ from Lab.waits import PATIENCE_SECONDS, overdue
 
 # A duty that an election or a stop has interrupted logs only a warning.
 UNEXPECTED = re.compile(r"\w+Exception\b|Unhandled|\[ERROR\].*duty=|Object reference|disposed object|catalog row \d+ is missing")
+DIFFERENCE = re.compile("the states of the servers differ")
 NO_SPACE = re.compile("no space left|disk (is|was) full", re.IGNORECASE)
 
 
@@ -40,6 +41,7 @@ class Program:
         self.is_held_dead = False
         self.deaths = 0
         self.may_stop_for_space = False
+        self.may_differ = False
         self.log = Path(f"{name}.log")
         self.judged_bytes = 0
         self.reported = set()
@@ -92,13 +94,16 @@ class Program:
         self.process.kill()
         self.process.wait()
 
+    def is_unexpected(self, entry):
+        return UNEXPECTED.search(entry) or (DIFFERENCE.search(entry) and not self.may_differ)
+
     def judge_log(self):
-        """Reports each new kind of entry that tells of an exception. Indented lines continue an entry."""
+        """Reports each new kind of entry that tells of an exception, or of states that differ. Indented lines continue an entry."""
         with self.log.open("rb") as log:
             log.seek(self.judged_bytes)
             text = log.read().rpartition(b"\n")[0]
         self.judged_bytes += len(text)
-        for entry in filter(UNEXPECTED.search, re.split(r"\n(?! )", text.decode(errors="replace"))):
+        for entry in filter(self.is_unexpected, re.split(r"\n(?! )", text.decode(errors="replace"))):
             lines = [line[:400] for line in entry.strip().splitlines()]
             kind = re.sub(r"[0-9a-f-]{36}|\d+", "N", lines[0])
             if kind not in self.reported and not NO_SPACE.search(entry):

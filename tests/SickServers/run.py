@@ -10,6 +10,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from cases import CASES
 from cluster import Cluster
 from Lab.isolation import play
+from Lab.replicas import demand_equal
 from Lab.report import say
 
 
@@ -19,6 +20,7 @@ def story(options):
         for name in options.cases:
             say(f"case {name}")
             CASES[name](cluster)
+        demand_equal(cluster.servers)
     finally:
         cluster.stop()
 

@@ -7,6 +7,7 @@ from clients import Clients
 from deeds import WEIGHTS, Deeds
 from deployment import Deployment
 from Lab.backends import start_backends
+from Lab.replicas import demand_equal
 from Lab.report import age_seconds, guard, say, spawn, violations
 from Lab.shapes import draw
 from layout import DATACENTERS
@@ -85,6 +86,7 @@ def play_rounds(world, options):
         with stock.still:
             rest.demand()
             usage = demand_idle(world.programs, first_rest)
+            demand_equal(world.servers_of("dc1"))
         first_rest = first_rest or usage
         world.judge_logs()
         if age_seconds() >= options.minutes * 60:
