@@ -224,6 +224,24 @@ tests:
       - {eval_time: 19m, expr: 'count(ALERTS{alertname="PraetorBackupOverdue"})', exp_samples: []}
       - {eval_time: 40m, expr: 'count(ALERTS{alertname="PraetorBackupOverdue", alertstate="firing"})', exp_samples: [{value: 1}]}
 
+  - name: PraetorStateDiffers
+    interval: 1m
+    input_series:
+      - series: consul_state_differs{job="praetor", instance="s1", table="kv"}
+        values: 0x19 1x40
+    promql_expr_test:
+      - {eval_time: 19m, expr: 'count(ALERTS{alertname="PraetorStateDiffers"})', exp_samples: []}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertname="PraetorStateDiffers", instance="s1", table="kv"})', exp_samples: [{value: 1}]}
+
+  - name: PraetorStateNotCompared
+    interval: 1m
+    input_series:
+      - series: consul_state_unproven_age{job="praetor", instance="s1"}
+        values: 0+60x200
+    promql_expr_test:
+      - {eval_time: 170m, expr: 'count(ALERTS{alertname="PraetorStateNotCompared"})', exp_samples: []}
+      - {eval_time: 190m, expr: 'count(ALERTS{alertname="PraetorStateNotCompared", alertstate="firing"})', exp_samples: [{value: 1}]}
+
   - name: PraetorBackupFailed
     interval: 1m
     input_series:

@@ -33,9 +33,27 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            A server of {{ $labels.job }} is down, does not keep up with the log, or cannot write snapshots.
+            A server of {{ $labels.job }} is down, does not keep up with the log, cannot write snapshots, or is set aside.
           remedy: >-
             "praetor doctor" names it and the cause. Start it, or check its disk and network.
+
+      - alert: PraetorStateDiffers
+        expr: consul_state_differs > 0
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The table {{ $labels.table }} of {{ $labels.instance }} differs from that of other servers.
+          remedy: >-
+            "praetor doctor" tells which server is wrong. Follow runbooks/differing-state.md.
+
+      - alert: PraetorStateNotCompared
+        expr: consul_state_unproven_age > 3 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The state of {{ $labels.instance }} has not been found equal to the others for {{ $value | humanizeDuration }}.
+          remedy: >-
+            A comparison needs a leader, and a majority of servers with release 0.6.0 or later. "praetor doctor" starts one.
 
       - alert: PraetorLeaderChanges
         expr: sum by (job) (increase(consul_raft_state_leader[15m])) > 3.5
