@@ -44,6 +44,9 @@ public sealed class AgentHost : IAsyncDisposable
     /// <summary>The limits that all HTTP requests share.</summary>
     internal HttpBudgets Budgets => _http.Budgets;
 
+    /// <summary>What the endpoints use.</summary>
+    internal ApiServices Services => _http.Services;
+
     /// <summary>The routes of the HTTP API.</summary>
     internal RouteTable Routes => _http.Routes;
 

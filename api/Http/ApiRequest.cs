@@ -133,12 +133,14 @@ public sealed partial class ApiRequest
     /// <exception cref="RightsChangedException">The read is answered anew, with the present rights.</exception>
     internal async ValueTask ConfirmCallerAsync()
     {
-        if (!HasChangingRights || Services.Callers is not { } callers)
-            return;
-        Caller now = await callers.ResolveAsync(Token, CancellationToken.None).ConfigureAwait(false);
-        if (!now.Authorizer.HasSameRules(Caller.Authorizer))
+        if (HasChangingRights && await HasOtherRulesAsync().ConfigureAwait(false))
             throw new RightsChangedException();
     }
+
+    /// <summary>True if the token now has other rules than <see cref="Caller"/>.</summary>
+    /// <exception cref="UnknownTokenException">The token has ended.</exception>
+    internal async ValueTask<bool> HasOtherRulesAsync() => Services.Callers is { } callers
+        && !(await callers.ResolveAsync(Token, CancellationToken.None).ConfigureAwait(false)).Authorizer.HasSameRules(Caller.Authorizer);
 
     /// <summary>Adds <see cref="ConfirmCallerAsync"/> to a read of the state that has to wait. A stream does that for each event.</summary>
     internal ValueTask<StateRoot> ConfirmedAfter(ValueTask<StateRoot> reading) =>

@@ -1,3 +1,4 @@
+using Praetor.Core.Acl;
 using Praetor.Core.State;
 
 namespace Praetor.Api.Http;
@@ -9,4 +10,10 @@ internal sealed record InterruptedWait(QueryWait Wait, TimeSpan Left)
 {
     /// <summary>A digest of what the old rights showed; null in doubt.</summary>
     public ulong? Seen { get; init; }
+
+    /// <summary>The old rights, if they are known. The same rules show the same without a digest.</summary>
+    public Authorizer? OldRights { get; init; }
+
+    /// <summary>Returns one that is over, and of whose old rights nothing is known.</summary>
+    public static InterruptedWait Over(long index) => new(new QueryWait(index), Left: TimeSpan.Zero);
 }

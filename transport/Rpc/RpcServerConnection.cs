@@ -225,7 +225,8 @@ internal sealed class RpcServerConnection(
 
             var reply = new ReplyStream(accepted.Output, options, socket.Abort);
             Task taken = callee.TakeStreamAsync(accepted.Hello.Caller, (ServerMethod)method, header, _stream, reply, gone);
-            bool isHeard = accepted.Hello.Lane == Lane.AgentStream && accepted.Hello.Features.HasFlag(Features.Pulse);
+            bool mayPause = accepted.Hello.Lane == Lane.AgentStream || method == (byte)ServerMethod.CopyState;
+            bool isHeard = mayPause && accepted.Hello.Features.HasFlag(Features.Pulse);
             await (isHeard ? reply.PulseAsync(taken, time, gone) : taken).ConfigureAwait(false);
         }
         catch (ServerErrorException refusal)

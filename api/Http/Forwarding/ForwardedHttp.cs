@@ -28,7 +28,11 @@ internal sealed class ForwardedHttp(ApiApplication application)
         }
         catch (StreamNeededException)
         {
-            return ForwardedCodec.EncodeAnswer(StreamNeededException.Status, new HeaderList(), []);
+            // The stream must show the index that this wait has ended with.
+            var headers = new HeaderList();
+            if (request.LeastIndex > 1)
+                headers.Set(HeaderNames.Index, request.LeastIndex.ToString(CultureInfo.InvariantCulture));
+            return ForwardedCodec.EncodeAnswer(StreamNeededException.Status, headers, []);
         }
 
         // A request may write several times, and the error speaks only of its last step.

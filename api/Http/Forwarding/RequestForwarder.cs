@@ -187,6 +187,13 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
             request.ExpectLargeAnswer();
             // A blocking query has done its waiting.
             request.RemoveParameter("index");
+            if (headers.First(HeaderNames.Index) is { } least)
+            {
+                request.RemoveParameter("wait");
+                request.AddParameter("wait", "1us");
+                request.AddParameter("index", least);
+            }
+
             await StreamAsync(request, Large!).ConfigureAwait(false);
             return;
         }

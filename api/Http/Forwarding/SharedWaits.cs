@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Praetor.Core.Background;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -43,8 +44,26 @@ internal sealed class SharedWaits(ForwardedAsk ask)
             if (hasEnded && left > TimeSpan.Zero && time.GetElapsedTime(call.BegunAt) >= call.Wait)
                 continue;
             Call read = hasEnded ? EnterReadAfter(call, out isOwn) : new Call(null, TimeSpan.Zero, 0);
-            return await AnswerAsync(read, request, isOwn || !hasEnded ? request.TargetWaiting(TimeSpan.Zero) : null).ConfigureAwait(false);
+            string? target = isOwn || !hasEnded ? request.TargetWaiting(TimeSpan.Zero) : null;
+            ReadOnlyMemory<byte> answer = await AnswerAsync(read, request, target).ConfigureAwait(false);
+            Task<ReadOnlyMemory<byte>> waited = call.Answer.Task;
+            return waited.IsCompletedSuccessfully ? WithHigherIndex(answer, await waited.ConfigureAwait(false)) : answer;
         }
+    }
+
+    /// <summary>
+    /// Returns the answer to the wait if it has the body of the read after it, and a higher index. Only the call that has waited learns
+    /// of a change of rights.
+    /// </summary>
+    private static ReadOnlyMemory<byte> WithHigherIndex(ReadOnlyMemory<byte> read, ReadOnlyMemory<byte> waited)
+    {
+        static long IndexOf(HeaderList headers) =>
+            long.TryParse(headers.First(HeaderNames.Index), CultureInfo.InvariantCulture, out long index) ? index : 0;
+
+        (int status, HeaderList headers, int body) = ForwardedCodec.ReadAnswer(read.Span);
+        (int waitedStatus, HeaderList waitedHeaders, int waitedBody) = ForwardedCodec.ReadAnswer(waited.Span);
+        bool isHigher = status == waitedStatus && IndexOf(waitedHeaders) > IndexOf(headers);
+        return isHigher && read.Span[body..].SequenceEqual(waited.Span[waitedBody..]) ? waited : read;
     }
 
     /// <summary>

@@ -56,34 +56,32 @@ internal sealed class KvListWaits
         return (int)((ulong)((uint)hash.ToHashCode() + index) % (ulong)EndedAt.Length);
     }
 
-    private sealed class OwnKeysRead(KvPrefixRead read) : WatchableQuery
+    /// <summary>The same keys, with other reasons to wake.</summary>
+    private abstract class UnusedRead(KvPrefixRead read) : WatchableQuery
     {
         public override WatchTopic Topic => read.Topic;
 
-        public override ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request) => read.SeenAsync(root, request);
+        protected KvPrefixRead Read => read;
 
-        public override long IndexOf(StateRoot root) => KvNeighbours.IsUnused(root.Kv, read.Prefix) ? 0 : read.IndexOf(root);
+        public override ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request) => read.SeenAsync(root, request);
     }
 
-    private sealed class DeliveredRead(KvPrefixRead read, IReadState view) : WatchableQuery
+    private sealed class OwnKeysRead(KvPrefixRead read) : UnusedRead(read)
     {
-        public override WatchTopic Topic => read.Topic;
+        public override long IndexOf(StateRoot root) => KvNeighbours.IsUnused(root.Kv, Read.Prefix) ? 0 : Read.IndexOf(root);
+    }
 
-        public override ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request) => read.SeenAsync(root, request);
-
+    private sealed class DeliveredRead(KvPrefixRead read, IReadState view) : UnusedRead(read)
+    {
         public override long IndexOf(StateRoot root) =>
-            KvNeighbours.IsUnused(root.Kv, read.Prefix) ? view.KeysIndexAtDelivery : read.IndexOf(root);
+            KvNeighbours.IsUnused(root.Kv, Read.Prefix) ? view.KeysIndexAtDelivery : Read.IndexOf(root);
     }
 
-    private sealed class NeighboursRead(KvPrefixRead read) : WatchableQuery
+    private sealed class NeighboursRead(KvPrefixRead read) : UnusedRead(read)
     {
-        public override WatchTopic Topic => read.Topic;
-
-        public override ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request) => read.SeenAsync(root, request);
-
         public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) =>
-            [WatchTopic.KvPrefix(KvNeighbours.PrefixOf(root.Kv, read.Prefix))];
+            [WatchTopic.KvPrefix(KvNeighbours.PrefixOf(root.Kv, Read.Prefix))];
 
-        public override long IndexOf(StateRoot root) => read.IndexOf(root);
+        public override long IndexOf(StateRoot root) => Read.IndexOf(root);
     }
 }

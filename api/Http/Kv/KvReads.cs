@@ -27,12 +27,16 @@ internal sealed class KvPrefixRead(byte[] prefix) : WatchableQuery
     public override long IndexOf(StateRoot root) => root.Kv.PrefixIndex(prefix);
 
     /// <summary>Hashes the visible keys. A changed value has a new index.</summary>
-    public override ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request)
+    public override async ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request)
     {
         VisibleKeys visible = VisibleKeys.Below(request, prefix);
         ulong hash = 1;
-        for (var keys = root.Kv.Scan(prefix).GetEnumerator(); visible.MoveNext(ref keys);)
-            hash = Fnv64.Continue(hash + (ulong)keys.Current.Key.Length, keys.Current.Key.Span);
-        return new(hash);
+        await request.Services.Budgets.Scans.RunAsync(request, () =>
+        {
+            for (var keys = root.Kv.Scan(prefix).GetEnumerator(); visible.MoveNext(ref keys);)
+                hash = Fnv64.Continue(hash + (ulong)keys.Current.Key.Length, keys.Current.Key.Span);
+            return default;
+        }).ConfigureAwait(false);
+        return hash;
     }
 }

@@ -39,6 +39,9 @@ internal sealed class ProxyPlanQuery(PlanRequest plan, Authorizer rights) : Bloc
         return _latest.Service is null ? Missing : _latest.ContentHash;
     }
 
+    /// <summary>Rendering would count the plan as sent, and keep it during the wait.</summary>
+    public override ValueTask<ulong?> SeenAsync(StateRoot root, ApiRequest request) => default;
+
     public override ValueTask<StateRoot> VisibleAsync(StateRoot root, ApiRequest request)
     {
         request.Require(ProxyRights.Needed(At(root).Service));

@@ -74,7 +74,7 @@ internal sealed class ComparisonEndpoints(Func<IReadOnlyList<Member>> lanMembers
 
     private void Write(GoJsonWriter json, ServerMember server, ComparisonReport? report)
     {
-        Standing standing = report?.Standing ?? new Standing(Verdict.None, UnprovenMs: 0, IsSetAside: false);
+        Standing standing = report?.Standing ?? Standing.None;
         json.Member("ID"u8, server.Id);
         json.Member("Node"u8, NameOf(server));
         json.Member("Answered"u8, report is not null);

@@ -17,7 +17,11 @@ internal static class AnswerDigest
         {
             RenderedAnswer answer = RenderedAnswer.Of(query, visible, request, out _, out _);
             if (answer.Outcome == ReadOutcome.TooLong)
+            {
+                FilterTime.Begin();
                 return query.Rows(visible)?.Hash();
+            }
+
             ulong hash = (ulong)answer.Outcome.Status;
             foreach (ReadOnlyMemory<byte> part in answer.Body)
                 hash = Fnv64.Continue(hash, part.Span);

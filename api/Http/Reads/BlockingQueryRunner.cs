@@ -84,11 +84,11 @@ internal static class BlockingQueryRunner
         if (After(first, sight, query, root) is not { } wait)
             return new(root);
         if (sight.Shown < wait.Asked)
-            request.LeastIndex = wait.LeastIndex(sight with { RightsIndex = request.State.RightsIndexOf(request.Caller, root) });
+            request.LeastIndex = Math.Max(request.LeastIndex, wait.LeastIndex(WithRights(sight, request, root)));
         if (wait.TakenBackAt(sight) is not null && limit > s_replacedIndexWait)
             limit = s_replacedIndexWait;
         WatchableQuery awaited = request.HasChangingRights ? TokenBoundRead.Of(query, request.Caller, root.Acl) : query;
-        ValueTask<StateRoot> waiting = WaitAsync(request, awaited, wait, consistency, limit, parks: true);
+        ValueTask<StateRoot> waiting = WaitAsync(request, awaited, wait, consistency, limit, isQuery: true);
         return request.HasChangingRights ? ConfirmAfterAsync(waiting, request) : waiting;
     }
 
@@ -96,13 +96,13 @@ internal static class BlockingQueryRunner
     private static async ValueTask<StateRoot> ResumeAsync(
         StateRoot root, ApiRequest request, WatchableQuery query, ReadConsistency consistency)
     {
-        (QueryWait wait, TimeSpan left) = request.Interrupted!;
+        InterruptedWait interrupted = request.Interrupted!;
+        (QueryWait wait, TimeSpan left) = interrupted;
         await Task.Yield();
-        ulong? before = request.Interrupted.Seen;
-        ulong? now = before is null ? null : await query.SeenAsync(root, request).ConfigureAwait(false);
+        bool isSame = interrupted.OldRights?.HasSameRules(request.Caller.Authorizer) == true;
+        ulong? now = isSame || interrupted.Seen is null ? null : await query.SeenAsync(root, request).ConfigureAwait(false);
         request.Interrupted = null;
-        QuerySight sight = SightOf(query, root) with { RightsIndex = request.State.RightsIndexOf(request.Caller, root) };
-        if (wait.AfterRights(sight, before, now) is { } least)
+        if (!isSame && wait.AfterRights(WithRights(SightOf(query, root), request, root), interrupted.Seen, now) is { } least)
         {
             request.LeastIndex = least;
             return root;
@@ -121,11 +121,14 @@ internal static class BlockingQueryRunner
     private static async ValueTask<StateRoot> InterruptAsync(ApiRequest request, WatchableQuery query, StateRoot root)
     {
         await Task.Yield();
-        request.Interrupted = request.Interrupted! with { Seen = await query.SeenAsync(root, request).ConfigureAwait(false) };
+        request.Interrupted = request.Interrupted! with { OldRights = request.Caller.Authorizer };
+        // A view cannot tell yet whether the rules differ.
+        if (!request.HasChangingRights || await request.HasOtherRulesAsync().ConfigureAwait(false))
+            request.Interrupted = request.Interrupted with { Seen = await query.SeenAsync(root, request).ConfigureAwait(false) };
         throw new RightsChangedException();
     }
 
-    /// <summary>No write here tells of a token that only the primary datacenter has.</summary>
+    /// <summary>Resolves the token again after a wait. No write here tells of a token that only the primary datacenter has.</summary>
     private static async ValueTask<StateRoot> ConfirmAfterAsync(ValueTask<StateRoot> waiting, ApiRequest request)
     {
         StateRoot root = await waiting.ConfigureAwait(false);
@@ -136,7 +139,7 @@ internal static class BlockingQueryRunner
         }
         catch (RightsChangedException)
         {
-            request.Interrupted = new InterruptedWait(new QueryWait(request.ReadOptions.Index), Left: TimeSpan.Zero);
+            request.Interrupted = InterruptedWait.Over(request.ReadOptions.Index);
             throw;
         }
     }
@@ -148,16 +151,19 @@ internal static class BlockingQueryRunner
     /// Throws <see cref="OperationCanceledException"/> if the client disconnects.
     /// </summary>
     public static ValueTask<StateRoot> WaitAsync(ApiRequest request, WatchableQuery query, QueryOptions options) =>
-        WaitAsync(request, query, new QueryWait(options.Index), options.Consistency, LimitOf(request, options), parks: false);
+        WaitAsync(request, query, new QueryWait(options.Index), options.Consistency, LimitOf(request, options), isQuery: false);
 
     private static QuerySight SightOf(WatchableQuery query, StateRoot root) => new(query.IndexOf(root), root.ClientIndex, root.RestoredAt);
+
+    private static QuerySight WithRights(QuerySight sight, ApiRequest request, StateRoot root) =>
+        sight with { RightsIndex = request.State.RightsIndexOf(request.Caller, root) };
 
     private static QueryWait? After(QueryWait wait, QuerySight sight, WatchableQuery query, StateRoot root) =>
         wait.After(sight, wait.NeedsContent(sight) ? query.ContentOf(root) : null);
 
     /// <summary>Every waiting query holds these arguments and variables, so keep them few and small.</summary>
     private static async ValueTask<StateRoot> WaitAsync(
-        ApiRequest request, WatchableQuery query, QueryWait wait, ReadConsistency consistency, TimeSpan limit, bool parks)
+        ApiRequest request, WatchableQuery query, QueryWait wait, ReadConsistency consistency, TimeSpan limit, bool isQuery)
     {
         using TraceSpan? span = TraceSpan.Current?.Child("wait for change");
         (TimeProvider time, IReadState state) = (request.Services.Time, request.State);
@@ -172,7 +178,7 @@ internal static class BlockingQueryRunner
                     await Task.Yield();
                 // Not used after an await, or each wait would keep a whole old state in memory.
                 StateRoot root = state.Root;
-                if (parks && query is TokenBoundRead bound && bound.HasChanged(root.Acl))
+                if (isQuery && query is TokenBoundRead bound && bound.HasChanged(root.Acl))
                     break;
                 if (After(wait, SightOf(query, root), query, root) is not { } goesOn)
                     return root;
@@ -186,7 +192,7 @@ internal static class BlockingQueryRunner
                 WakeReason reason = WakeReason.TimedOut;
                 if (remaining > TimeSpan.Zero && !state.IsAside)
                 {
-                    using (parks ? request.Park() : default)
+                    using (isQuery ? request.Park() : default)
                         reason = await watched.WaitAsync(remaining, request.Aborted).ConfigureAwait(false);
                 }
 
@@ -199,7 +205,7 @@ internal static class BlockingQueryRunner
                     return state.Root;
             }
         }
-        catch (Exception) when (parks && state.RootOfOldRights is not null)
+        catch (Exception) when (isQuery && state.RootOfOldRights is not null)
         {
             // The view has ended.
         }

@@ -70,12 +70,13 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
                 if (elsewhere.Length > 0)
                     request.Answer.ToList().Remove(HeaderNames.SecurityPolicy);
                 if (waits && state?.RootOfOldRights is not null)
-                    request.Interrupted ??= new InterruptedWait(new QueryWait(request.ReadOptions.Index), Left: TimeSpan.Zero);
+                    request.Interrupted ??= InterruptedWait.Over(request.ReadOptions.Index);
                 state?.RootOfOldRights = null;
                 // The wait goes on in a view with the new rights.
                 if (left is RightsChangedException)
                 {
-                    views.Readmit(ended = view);
+                    ended = view;
+                    views.Readmit(view);
                     continue;
                 }
             }

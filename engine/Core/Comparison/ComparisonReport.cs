@@ -22,6 +22,9 @@ public sealed record StateDigest([Field(1)] long Index, [Field(2)] IReadOnlyList
 /// <param name="IsSetAside">True while it answers nothing from its state.</param>
 public sealed partial record Standing([Field(1)] Verdict Verdict, [Field(2)] long UnprovenMs, [Field(3)] bool IsSetAside)
 {
+    /// <summary>That of a server which reports none.</summary>
+    public static Standing None { get; } = new(Verdict.None, UnprovenMs: 0, IsSetAside: false);
+
     /// <summary>True while it replaces its state.</summary>
     [Field(4)] public bool IsHealing { get; init; }
 

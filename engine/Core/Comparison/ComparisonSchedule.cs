@@ -38,7 +38,11 @@ public sealed class ComparisonSchedule(long startMs)
     }
 
     /// <summary>Notes that this server proposes a marker.</summary>
-    public void OnProposing(long nowMs) => DueMs = nowMs + ArrivalMs;
+    public void OnProposing(long nowMs)
+    {
+        _markedMs = nowMs;
+        DueMs = nowMs + ArrivalMs;
+    }
 
     /// <summary>Notes how long a digest has taken.</summary>
     public void OnDigest(long workMs) => _workMs = workMs;

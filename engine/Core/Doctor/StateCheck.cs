@@ -14,7 +14,7 @@ internal static class StateCheck
         foreach (SeenAgent server in agents)
         {
             if (server is { Facts: not null, Report: { Peers.Count: > 1 } report })
-                Check(server, report.Standing ?? new Standing(Verdict.None, UnprovenMs: 0, IsSetAside: false), found);
+                Check(server, report.Standing ?? Standing.None, found);
         }
     }
 

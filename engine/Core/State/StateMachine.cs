@@ -36,13 +36,13 @@ public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
     /// <param name="results">Receives one result per entry.</param>
     /// <param name="changes">Receives the changes; cleared first.</param>
     /// <param name="applied">Called with the kind of each applied command, for metrics. Optional.</param>
-    /// <param name="endsWhenLarge">
+    /// <param name="mayEndEarly">
     /// True to stop after the entry that makes the batch large, because a batch frees nothing before its end, and after a marker.
     /// </param>
     /// <returns>The number of applied entries.</returns>
     /// <exception cref="InvalidDataException">An entry cannot be decoded. The log is damaged, and the server must stop.</exception>
     public int Apply(ReadOnlySpan<LogEntry> entries, Span<CommandResult> results, ChangeSet changes, Action<CommandKind>? applied = null,
-        bool endsWhenLarge = false)
+        bool mayEndEarly = false)
     {
         changes.Clear();
         var state = new StateBatch(Root, heap, _versions, changes) { Rows = rows };
@@ -61,7 +61,7 @@ public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
             if (applied is not null && entry.Kind == LogEntryKind.Command)
                 applied(CommandTable.KindOf(entry.Payload.Span));
             resultBytes += results[i].Payload?.Length ?? 0;
-            if (endsWhenLarge && (resultBytes >= LargeResultBytes || changes.Count >= LargeChanges || changes.HasMarker))
+            if (mayEndEarly && (resultBytes >= LargeResultBytes || changes.Count >= LargeChanges || changes.HasMarker))
                 break;
         }
 

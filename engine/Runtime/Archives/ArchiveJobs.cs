@@ -38,7 +38,16 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         OnArchiveThreadAsync(server.Consensus, ended => Write(server, root, output, pace: null, ended), cancellation);
 
     /// <summary>Writes an archive of a current root on the calling thread, which must not be one of the pool.</summary>
+    /// <exception cref="NoLeaderException">The server was set aside meanwhile, so the archive must not be used.</exception>
     internal void Write(ServerRuntime server, StateRoot root, Stream output, Pace? pace, CancellationToken ended)
+    {
+        WriteAsItIs(server, root, output, pace, ended);
+        if (server.Freshness.IsSetAside)
+            throw new NoLeaderException();
+    }
+
+    /// <summary>The same, also if the state differs from that of the other servers.</summary>
+    internal void WriteAsItIs(ServerRuntime server, StateRoot root, Stream output, Pace? pace, CancellationToken ended)
     {
         using IDisposable pinned = server.Pin(root);
         long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -53,15 +53,15 @@ public sealed class StandIns(ServerRuntime server, ServerRouter others, IRpcClie
         return AsideRule.IsBehind(own, Own.IsBehind) && AsideRule.StandsAside(own, Own.IsBehind, Own.HasBacklog, answers);
     }
 
-    private void Take(bool isAside)
+    private void Take(bool isBehind)
     {
-        if (isAside && Own.IsBehind && time.GetElapsedTime(_changedAt).TotalMilliseconds >= AsideRule.GiveWayMs)
+        if (isBehind && Own.IsBehind && time.GetElapsedTime(_changedAt).TotalMilliseconds >= AsideRule.GiveWayMs)
             server.GiveWay("its state is behind that of the followers");
-        if (isAside == Own.IsBehind)
+        if (isBehind == Own.IsBehind)
             return;
-        Own.IsBehind = isAside;
+        Own.IsBehind = isBehind;
         _changedAt = time.GetTimestamp();
-        if (isAside)
+        if (isBehind)
         {
             StandInLog.Aside(log, (long)Own.Age.TotalSeconds);
             server.Watches.ReleaseAll();

@@ -15,6 +15,8 @@ internal sealed class ComparisonDuty(
     /// <summary>Each follower lets those before it propose first, so that one marker serves all.</summary>
     private const int TurnMs = 250;
 
+    private const int BehindMs = 1000;
+
     /// <summary>A server that is set aside looks so often whether most others are, too.</summary>
     private const int MinorityPeriodMs = 5000;
 
@@ -30,6 +32,7 @@ internal sealed class ComparisonDuty(
     private readonly ChangeSignal _judged = new();
     private long _markedIndex;
     private long _judgedIndex;
+    private long? _leadingSinceMs;
 
     /// <inheritdoc cref="Digests.Report"/>
     public (long SettledIndex, StateDigest[] Digests) Report() => _digests.Report();
@@ -123,6 +126,7 @@ internal sealed class ComparisonDuty(
 
         if (server.Freshness.IsSetAside)
             await KeepMinorityAsync(cancellation).ConfigureAwait(false);
+        WarnWithoutSuccessor();
         long waitMs = UntilDueMs();
         if (waitMs <= 0)
         {
@@ -136,11 +140,25 @@ internal sealed class ComparisonDuty(
         await ended.CancelAsync().ConfigureAwait(false);
     }
 
+    private void WarnWithoutSuccessor()
+    {
+        bool leads = server.Freshness.IsSetAside && server.Consensus.Now.Role == RaftRole.Leader;
+        _leadingSinceMs = leads ? _leadingSinceMs ?? NowMs : null;
+        if (NowMs - _leadingSinceMs >= MinorityPeriodMs)
+        {
+            ComparisonLog.NoSuccessor(log);
+            _leadingSinceMs = NowMs;
+        }
+    }
+
     private long UntilDueMs()
     {
         // Releases before the first feature level cannot read a marker.
         if (Servers.Servers.Count < 2 || server.LeaderId is null || server.LoadedRoot is not { FeatureLevel: > 0 })
             return ComparisonSchedule.PeriodMs;
+        // A server that is behind, or is being healed, would not see its marker, and would propose one after the other.
+        if (server.Freshness.Age.TotalMilliseconds > BehindMs)
+            return BehindMs;
         string id = server.Status.ServerId;
         int turn = server.IsReadyLeader ? 0 : 1 + Servers.Servers.TakeWhile(each => each.Id != id).Count();
         lock (_gate)

@@ -17,6 +17,13 @@ internal static partial class ComparisonLog
         Message = "this server is set aside because its state differs: other servers answer in its place (runbooks/differing-state.md)")]
     public static partial void SetAside(ILogger log);
 
+    [LoggerMessage(Level = LogLevel.Error, Message = "this server is set aside and leads, but no other can take over from its log: "
+        + "start the missing servers, or release this one (runbooks/differing-state.md)")]
+    public static partial void NoSuccessor(ILogger log);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "failed to store whether this server is set aside: error={Error}")]
+    public static partial void NotStored(ILogger log, string error);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "this server is no longer set aside")]
     public static partial void Back(ILogger log);
 

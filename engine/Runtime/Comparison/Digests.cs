@@ -27,7 +27,10 @@ internal sealed class Digests(ServerRuntime server)
         // First: a marker up to this index is already among those below.
         long reported = server.Custody.ReportedIndex;
         lock (_gate)
-            return ((_runningIndex ?? _waiting?.Root.Index) - 1 ?? reported, _made);
+        {
+            long? firstOpen = _runningIndex ?? _waiting?.Root.Index;
+            return (firstOpen is null ? reported : firstOpen.Value - 1, _made);
+        }
     }
 
     /// <summary>Takes over the state at a marker.</summary>
@@ -62,7 +65,7 @@ internal sealed class Digests(ServerRuntime server)
         try
         {
             if (state is not null)
-                digest = await OwnThread.RunAsync(server, () => StateHasher.DigestOf(state.Root, server.Heap, ended.Token))
+                digest = await StateWork.RunAsync(server, () => StateHasher.DigestOf(state.Root, server.Heap, ended.Token))
                     .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

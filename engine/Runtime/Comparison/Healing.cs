@@ -56,7 +56,7 @@ internal sealed class Healing(ServerRuntime server, StateTransfer transfer, Arch
         // Both archives have the same index, so `snapshot diff` shows the damage and no later write.
         server.Custody.HoldAt(index);
         string? before = await KeepAsync("before-heal.snap", index, cancellation).ConfigureAwait(false);
-        await OwnThread.RunAsync(server, fetched.Sink.Commit).ConfigureAwait(false);
+        await StateWork.RunAsync(server, fetched.Sink.Commit).ConfigureAwait(false);
         await server.ReloadAsync(fetched.Meta, fetched.Bytes, cancellation).ConfigureAwait(false);
         string? after = await KeepAsync("after-heal.snap", index, cancellation).ConfigureAwait(false);
         return new HealedState(source, index, before is null || after is null ? [] : [before, after]);
@@ -65,8 +65,8 @@ internal sealed class Healing(ServerRuntime server, StateTransfer transfer, Arch
     private async Task<string?> KeepAsync(string name, long index, CancellationToken cancellation)
     {
         using PinnedState state = await ReachAsync(index, cancellation).ConfigureAwait(false);
-        return await OwnThread.RunAsync(server,
-            () => server.Stores.Aside?.Keep(name, file => archives.Write(server, state.Root, file, pace: null, cancellation)))
+        return await StateWork.RunAsync(server,
+            () => server.Stores.Aside?.Keep(name, file => archives.WriteAsItIs(server, state.Root, file, pace: null, cancellation)))
             .ConfigureAwait(false);
     }
 

@@ -14,6 +14,7 @@ internal sealed class OwnStanding(ServerRuntime server, TimeProvider time, ILogg
 
     /// <summary>The tables that have ever differed. Their gauges must fall again.</summary>
     private readonly SortedSet<string> _accused = new(StringComparer.Ordinal);
+    private bool _isStoredAside = server.Freshness.IsSetAside;
     private long _equalAt = time.GetTimestamp();
 
     /// <summary>What it knows now, without the healing.</summary>
@@ -38,7 +39,7 @@ internal sealed class OwnStanding(ServerRuntime server, TimeProvider time, ILogg
     }
 
     /// <summary>Takes a verdict. Returns true if the next one may set the server aside.</summary>
-    public Task<bool> TakeAsync(Verdict verdict) => ChangeAsync(rule =>
+    public Task<bool> TakeAsync(Verdict verdict) => DecideAsync(rule =>
     {
         Likeness before = rule.Last.Likeness;
         rule.Take(verdict);
@@ -50,16 +51,15 @@ internal sealed class OwnStanding(ServerRuntime server, TimeProvider time, ILogg
         return rule.AwaitsConfirmation && verdict.Likeness == Likeness.Outvoted;
     });
 
-    /// <inheritdoc cref="ChangeAsync(Func{SetAsideRule, bool})"/>
-    public Task ChangeAsync(Action<SetAsideRule> change) => ChangeAsync(rule =>
+    /// <inheritdoc cref="DecideAsync"/>
+    public Task ChangeAsync(Action<SetAsideRule> change) => DecideAsync(rule =>
     {
         change(rule);
         return true;
     });
 
     /// <summary>Changes the rule, and then sets the server aside or ends that, as the rule says.</summary>
-    /// <exception cref="IOException">The decision is in force, but would not survive a restart.</exception>
-    public async Task<bool> ChangeAsync(Func<SetAsideRule, bool> change)
+    public async Task<bool> DecideAsync(Func<SetAsideRule, bool> change)
     {
         await _turn.WaitAsync().ConfigureAwait(false);
         try
@@ -69,6 +69,8 @@ internal sealed class OwnStanding(ServerRuntime server, TimeProvider time, ILogg
                 result = change(_rule);
             if (_rule.IsSetAside != server.Freshness.IsSetAside)
                 await CarryOutAsync(_rule.IsSetAside).ConfigureAwait(false);
+            if (_rule.IsSetAside != _isStoredAside)
+                await StoreAsync(_rule.IsSetAside).ConfigureAwait(false);
             return result;
         }
         finally
@@ -84,8 +86,21 @@ internal sealed class OwnStanding(ServerRuntime server, TimeProvider time, ILogg
             ComparisonLog.SetAside(log);
         else
             ComparisonLog.Back(log);
-        if (server.Stores.Aside is { } store)
-            await OwnThread.RunAsync(server, () => store.IsSetAside = isSetAside).ConfigureAwait(false);
+    }
+
+    /// <summary>After a failure, the next change of the rule tries again. While the server is set aside, that is within seconds.</summary>
+    private async Task StoreAsync(bool isSetAside)
+    {
+        try
+        {
+            if (server.Stores.Aside is { } store)
+                await StateWork.RunAsync(server, () => store.IsSetAside = isSetAside).ConfigureAwait(false);
+            _isStoredAside = isSetAside;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            ComparisonLog.NotStored(log, failure.Message);
+        }
     }
 
     private List<Measurement<long>> Differences()

@@ -124,7 +124,7 @@ public sealed class StateComparison
         try
         {
             Verdict verdict = _standing.Now.Verdict;
-            if (!await _standing.ChangeAsync(static rule => rule.TryBeginHealing()).ConfigureAwait(false))
+            if (!await _standing.DecideAsync(static rule => rule.TryBeginHealing()).ConfigureAwait(false))
                 throw new ServerErrorException(RefusalOf(verdict));
             _healError = "";
             Duties.Track("healing", HealAsync(_standing.Now.Verdict.Majority, Duties.Stopping));

@@ -38,7 +38,7 @@ internal sealed class StateTransfer(ServerRuntime server, string release, IRpcCl
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         using PinnedState state = await server.Custody.PinAsync(index, either.Token).ConfigureAwait(false);
         var pipe = new Pipe();
-        Task writing = FillAsync(pipe.Writer, () => OwnThread.RunAsync(server, () => Write(state, pipe.Writer, cancellation)));
+        Task writing = FillAsync(pipe.Writer, () => StateWork.RunAsync(server, () => Write(state, pipe.Writer, cancellation)));
         try
         {
             await pipe.Reader.CopyToAsync(reply, cancellation).ConfigureAwait(false);
@@ -66,7 +66,7 @@ internal sealed class StateTransfer(ServerRuntime server, string release, IRpcCl
             () => calls.SendStreamAsync(source, ServerMethod.CopyState, request, Stream.Null, reply, ended.Token));
         try
         {
-            return await OwnThread.RunAsync(server, () => Store(pipe.Reader.AsStream(leaveOpen: true))).ConfigureAwait(false);
+            return await StateWork.RunAsync(server, () => Store(pipe.Reader.AsStream(leaveOpen: true))).ConfigureAwait(false);
         }
         finally
         {

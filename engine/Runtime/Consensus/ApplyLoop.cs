@@ -421,7 +421,7 @@ internal sealed class ApplyLoop : LoopThread
         long begun = Stopwatch.GetTimestamp();
         _appliedAt = begun;
         Action<CommandKind>? onCommand = Meters is { WantsApplied: true } ? _onCommand : null;
-        int count = _state.Apply(_batch.AsSpan(0, most), _results, _changes, onCommand, endsWhenLarge: true);
+        int count = _state.Apply(_batch.AsSpan(0, most), _results, _changes, onCommand, mayEndEarly: true);
         Meters?.AppliedTogether(count, ServerMeters.Since(begun));
         long bytes = 0;
         for (int i = 0; i < count; i++)

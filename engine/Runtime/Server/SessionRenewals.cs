@@ -63,6 +63,8 @@ internal sealed class SessionRenewals
         long index = await _reads.LeadersIndexAsync(ReadConsistency.Default).ConfigureAwait(false);
         if (!await _consensus.WaitForCommittedAsync(index, _consensus.Hold(), CancellationToken.None).ConfigureAwait(false))
             throw new NotLeaderException();
+        if (_consensus.IsSetAside)
+            throw new NotLeaderException();
         return _consensus.Root.Sessions.Find(id) is { } session && _timers.Renew(session) ? session : null;
     }
 

@@ -59,11 +59,11 @@ internal sealed class RecentQuestions
         slot = new Slot(hash, view.End, WasLate: view.End == ViewEnd.Late, nowMs + pauseMs);
     }
 
-    /// <summary>Ends the pause after the end of a view.</summary>
+    /// <summary>Ends the pause after a view that has ended for its rights.</summary>
     public void Forget(ViewKey question, long nowMs)
     {
         ref Slot slot = ref SlotOf(question, nowMs, out int hash);
-        if (slot.Hash == hash)
+        if (slot.Hash == hash && slot.End == ViewEnd.Rights)
             slot = default;
     }
 

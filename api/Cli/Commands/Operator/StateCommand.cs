@@ -34,7 +34,7 @@ internal sealed class StateCommand(string verb, string description) : OperatorCo
 
     public static StateCommand Release() => new("release", """
         Lets a server that is set aside answer from its state again, although that differs. This holds until it has
-        been found equal, or restarts. Use it only if that server is right, or its state is the last one.
+        been found equal, or restarts. Use it only if that server is right, or if no other can lead.
         """);
 
     /// <inheritdoc/>

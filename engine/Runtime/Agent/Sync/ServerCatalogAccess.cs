@@ -18,6 +18,9 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     /// <remarks>Of a node they read only <see cref="ViewOfMember"/>.</remarks>
     public bool WritesAsLeader { get; init; }
 
+    /// <summary>Setting the server aside ends all waits. Their callers must ask another server.</summary>
+    private StateRoot Newest => server.Freshness.IsSetAside ? throw new NoLeaderException() : server.Root;
+
     /// <inheritdoc/>
     public async ValueTask<NodeReading> ReadNodeAsync(string node, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation)
     {
@@ -28,12 +31,12 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         if (afterIndex <= 0)
             return Reading(root, rights, node);
         using WatchTicket ticket = server.Watches.Register(WatchTopic.Node(node));
-        NodeReading reading = Reading(server.Root, rights, node);
+        NodeReading reading = Reading(Newest, rights, node);
         if (reading.Index > afterIndex)
             return reading;
         await ticket.WaitAsync(limit, cancellation).ConfigureAwait(false);
         rights = await RightsAsync(token, cancellation).ConfigureAwait(false);
-        return Reading(server.Root, rights, node);
+        return Reading(Newest, rights, node);
     }
 
     /// <inheritdoc/>
@@ -50,14 +53,14 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         while (true)
         {
             using WatchTicket ticket = server.Watches.Register(WatchTopic.Node(node));
-            NodeReading reading = Reading(server.Root, rights, node, serviceId);
+            NodeReading reading = Reading(Newest, rights, node, serviceId);
             TimeSpan left = limit - server.Watches.Time.GetElapsedTime(begun);
             if (left <= TimeSpan.Zero || !IsSame(first.View, reading.View))
                 return reading;
             WakeReason reason = await ticket.WaitAsync(left, cancellation).ConfigureAwait(false);
             rights = await RightsAsync(token, cancellation).ConfigureAwait(false);
             if (reason != WakeReason.Changed)
-                return Reading(server.Root, rights, node, serviceId);
+                return Reading(Newest, rights, node, serviceId);
         }
     }
 

@@ -3,8 +3,8 @@ using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Comparison;
 
-/// <summary>Runs work that blocks outside the pool.</summary>
-internal static class OwnThread
+/// <summary>Runs blocking work on a server's state outside the pool.</summary>
+internal static class StateWork
 {
     /// <inheritdoc cref="RunAsync{T}"/>
     public static Task RunAsync(ServerRuntime server, Action work) => RunAsync(server, () =>
