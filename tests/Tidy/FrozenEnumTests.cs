@@ -19,7 +19,7 @@ public class FrozenEnumTests
     [Fact]
     public void What_servers_say_of_their_disks_keeps_its_values()
     {
-        Assert.Equal("None=0 Recovering=1 NotAdvancing=2 SnapshotsFail=4 FarBehind=8", Values<Core.Consensus.ServerFaults>());
+        Assert.Equal("None=0 Recovering=1 NotAdvancing=2 SnapshotsFail=4 FarBehind=8 SetAside=16", Values<Core.Consensus.ServerFaults>());
         Assert.Equal("Unknown=0 None=1 Lost=2 CaughtUp=3", Values<Core.Consensus.DiskVerdict>());
         Assert.Equal("None=0 LostData=1 DroppedWrite=2 Snapshot=4", Values<Core.Doctor.DiskDamage>());
     }
@@ -71,7 +71,7 @@ public class FrozenEnumTests
         + " Authority=19 PeeringStreams=20 AutoEncrypt=24 AutoConfig=25 CopyKeys=27 ReportGateways=28 SyncTime=30 WanPacket=31"
         + " WanExchange=32 ProposeTraced=46 Views=47 Doctor=48 Backups=52 Leader=56"
         + " MoveReport=60 MoveServerReport=61 MoveControl=62 Identify=63 ConfirmKeyChange=64 ReportClock=65"
-        + " CatchUpCopy=66 ProbeLink=67", Values<ServerMethod>());
+        + " CatchUpCopy=66 ProbeLink=67 Comparison=68 CopyState=69", Values<ServerMethod>());
 
     [Fact]
     public void Views_keep_their_values_on_the_wire()

@@ -55,6 +55,14 @@ public class RaftMessageCodecTests
     }
 
     [Fact]
+    public void An_answer_tells_that_its_sender_is_set_aside()
+    {
+        var answer = new RaftMessage(RaftMessageKind.AppendReply, "a", "b", 7) { Faults = ServerFaults.SetAside | ServerFaults.Recovering };
+
+        Assert.Equal(answer, RaftMessageCodec.Decode(s_sender, "b", Encode(answer), new ReceivedEntries()) with { Entries = default });
+    }
+
+    [Fact]
     public void Another_version_is_refused_and_named()
     {
         byte[] bytes = Encode(s_full);

@@ -1,3 +1,4 @@
+using Praetor.Core.Comparison;
 using Praetor.Core.Consensus;
 using Praetor.Core.Doctor;
 using Praetor.Core.State.Acl;
@@ -51,6 +52,17 @@ public sealed class DiagnosisTests
         ["a new server does not catch up"] = (agent => Faulty("s1", "s5", ServerFaults.FarBehind | ServerFaults.Recovering)(Reporting(
             report => report with { Peers = [.. report.Peers.Select(peer => peer with { IsVoter = peer.Id != "s5" })] })(agent)!),
             "warning quorum s5: Far behind the leader|warning quorum s5: Not voting yet"),
+        ["a server is outvoted"] = (Compared("s2", StandingOf(Likeness.Outvoted, "kv", "acl")), "critical state s2: majority in: kv, acl."),
+        ["it is set aside, and still votes"] = (agent => Compared("s2", StandingOf(Likeness.Outvoted, "kv") with { IsSetAside = true })(
+            Faulty("s1", "s2", ServerFaults.SetAside)(Gone("s5")(agent)!)!),
+            "critical state s2: It is set aside|warning quorum s5: 1 more may fail"),
+        ["it has restarted"] = (Compared("s2", StandingOf(Likeness.NotCompared) with { IsSetAside = true }),
+            "critical state s2: set aside"),
+        ["no majority agrees"] = (Compared("s1 s2", StandingOf(Likeness.Undecided, "kv")), "critical state s1 s2: no majority agrees"),
+        ["releases differ in a table"] = (Compared("s1", StandingOf(Likeness.BetweenReleases, "kv")), "warning state s1: releases differ"),
+        ["a server does not compare"] = (Compared("s3", null), "warning state s3: not compared with the others yet"),
+        ["its last comparison is old"] = (Compared("s3", StandingOf(Likeness.Equal) with { UnprovenMs = 4 * Hour }),
+            "warning state s3: not compared with the others for over 3h"),
         ["snapshots fail"] = (Faulty("s1", "s1", ServerFaults.SnapshotsFail), "warning quorum s1: (s1:8300). 1 more may fail"),
         ["the majority needs a server that has lost data"] = (agent => Faulty("s3", "s3", ServerFaults.Recovering)(
             Reporting(report => report with { LeaderId = "" })(Gone("s4 s5")(agent)!)!), "critical quorum s4 s5 s3: cannot vote until"),
@@ -109,7 +121,8 @@ public sealed class DiagnosisTests
         ["a pause nears the election timeout"] = (Facts("s2", s_well with { PauseMs = 300, ElectionTimeoutMs = 600 }),
             "warning memory s2: for 300 ms. A leader that is silent for the election timeout of 600 ms"),
         ["a client agent pauses"] = (Facts("c1", s_well with { PauseMs = 5000 }), ""),
-        ["a server of an older release tells no pause"] = (Reporting(report => ServerReport.Decode(report.Encode().AsSpan(..^6))), ""),
+        ["a server of an older release tells no pause"] = (Reporting(report =>
+            ServerReport.Decode((report with { Standing = null }).Encode().AsSpan(..^6)) with { Standing = report.Standing }), ""),
         ["a certificate has a month"] = (Ending(CertificateUse.File, 31 * 24), ""),
         ["a certificate has weeks"] = (Ending(CertificateUse.File, 20 * 24), "warning certificates s1 s2: expires at 2027-01-21 00:00"),
         ["the CA has days"] = (Ending(CertificateUse.Authority, 48), "critical certificates s1 s2: The CA of tls.https expires"),
@@ -134,7 +147,7 @@ public sealed class DiagnosisTests
             (agent => Facts("s1", s_well with { Symptoms = [new(SymptomKind.MissedRotation, "c2")] })(
             Only("c2", static failed => failed with { HasFailed = true })(agent)!), "warning members c2: missed a rotation"),
         ["a restore is due"] = (Facts("s1", s_well with { Unrestored = "a.snap" }), "critical backups s1: a.snap"),
-        ["a move is left to finish"] = (Reporting(report => ServerReport.Decode((report with { AwaitsFinish = true }).Encode())),
+        ["a move is left to finish"] = (Reporting(report => OverTheWire(report with { AwaitsFinish = true })),
             "warning move : is not finished"),
         ["development mode is one finding"] = (Only("s1", static agent => agent with
         {
@@ -198,12 +211,17 @@ public sealed class DiagnosisTests
             Release = "new",
             HasAcls = true,
             Expect = i < 5 ? 5 : 0,
-            Report = i < 5 ? new ServerReport("s1", 1, i + 1, peers, []) : null,
+            Report = i < 5 ? new ServerReport("s1", 1, i + 1, peers, []) { Standing = StandingOf(Likeness.Equal) } : null,
             Facts = i < 6 ? s_well : null,
             Asked = s_now,
             Answered = s_now,
         });
     }
+
+    private static Standing StandingOf(Likeness likeness, params string[] tables) => new(new(likeness, 7, tables, []), 0, false);
+
+    private static Func<SeenAgent, SeenAgent?> Compared(string names, Standing? standing) =>
+        Only(names, Reporting(report => report with { Standing = standing }));
 
     private static SeenAgent Silent(SeenAgent agent) => agent with { Report = null, Facts = null, Silence = "refused" };
 
@@ -216,10 +234,12 @@ public sealed class DiagnosisTests
         agent => agent.Report is null ? agent : agent with { Report = change(agent.Report) };
 
     private static Func<SeenAgent, SeenAgent?> Faulty(string reporter, string id, ServerFaults faults) =>
-        Only(reporter, Reporting(report => ServerReport.Decode((report with { Faults = [new(id, faults)] }).Encode())));
+        Only(reporter, Reporting(report => OverTheWire(report with { Faults = [new(id, faults)] })));
 
     private static Func<SeenAgent, SeenAgent?> Damaged(string names, DiskDamage damage) =>
-        Only(names, Reporting(report => ServerReport.Decode((report with { Damage = damage }).Encode())));
+        Only(names, Reporting(report => OverTheWire(report with { Damage = damage })));
+
+    private static ServerReport OverTheWire(ServerReport report) => ServerReport.Decode((report with { Facts = s_well }).Encode());
 
     private static Func<SeenAgent, SeenAgent?> Gone(string names) =>
         agent => Only(names, Silent)(Reporting(report => report with { Unheard = names.Split(' ') })(agent)!);

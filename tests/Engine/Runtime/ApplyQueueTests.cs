@@ -65,6 +65,17 @@ public sealed class ApplyQueueTests
         Assert.Empty(_lost);
     }
 
+    [Fact]
+    public void A_hold_begins_behind_the_entries_that_were_taken_and_lets_no_further_one_pass()
+    {
+        Commit(applied: 0, through: 1);
+
+        long heldAt = _queue.HoldAt(0);
+        _queue.Commit(2);
+
+        Assert.Equal((1, false), (heldAt, _queue.IsAheadOf(1)));
+    }
+
     private void Stage(long index, long term, string? owner = null) => _queue.Stage(new LogEntry(index, term, LogEntryKind.Command, default), owner);
 
     private void Commit(long applied, long through)

@@ -189,6 +189,9 @@ public sealed class RouteRightsTests
         GET /v1/operator/doctor|||operator:read
         GET /v1/operator/top|||operator:read
         GET /v1/operator/kv-replication|||operator:read
+        GET /v1/operator/state|||operator:read
+        POST /v1/operator/state/heal|||operator:write
+        POST /v1/operator/state/release|||operator:write
         GET /v1/operator/features|||operator:read
         GET /v1/operator/feature/{rest}|localized-dns||operator:read
         PUT /v1/operator/feature/{rest}|localized-dns|{}|operator:write

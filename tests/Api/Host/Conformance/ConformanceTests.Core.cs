@@ -189,6 +189,9 @@ public sealed partial class ConformanceTests
         DELETE /v1/operator/raft/peer?id=x||500|
         DELETE /v1/operator/raft/peer?address=x||500|=address "x" was not found in the Raft configuration
         POST /v1/operator/raft/transfer-leader?id=x||500|=Could not find address for server id x
+        GET /v1/operator/state||200|{"Servers":[{"ID":
+        POST /v1/operator/state/heal||400|=Must specify ?node with a server's name or ID
+        POST /v1/operator/state/release?node=x||400|=No server is "x"
         GET /v1/operator/autopilot/configuration||200|{"CleanupDeadServers":
         PUT /v1/operator/autopilot/configuration|{"CleanupDeadServers": true}|200|=true
         PUT /v1/operator/autopilot/configuration?cas=x|{}|400|Error parsing cas value: 

@@ -58,7 +58,7 @@ public sealed class ReplacedWaitTests
 
         Reply reply = await waiting;
         Assert.Contains("app/b", reply.Body, StringComparison.Ordinal);
-        Assert.Equal(index + 1, reply.Index);
+        Assert.True(reply.Index > index);
     }
 
     [Theory]

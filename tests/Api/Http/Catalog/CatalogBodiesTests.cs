@@ -48,6 +48,9 @@ public class CatalogBodiesTests
     [InlineData("""{"IntervalDuration":5000000000}""")]
     [InlineData("""{"Interval":"5s","IntervalDuration":0}""")]
     [InlineData("""{"IntervalDuration":"5s","Interval":0}""")]
+    [InlineData("""{"Interval":"5s","IntervalDuration":""}""")]
+    [InlineData("""{"Interval":"5s","IntervalDuration":-1}""")]
+    [InlineData("""{"Interval":"5s","IntervalDuration":true}""")]
     public void An_interval_has_two_names(string definition) => Assert.Equal(5_000_000_000,
         Request($$$"""{"Node":"n","Address":"a","Check":{"Name":"a","Definition":{{{definition}}}}}""").Checks[0].Definition!.IntervalNs);
 

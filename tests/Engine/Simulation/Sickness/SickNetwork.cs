@@ -15,6 +15,9 @@ internal sealed class SickNetwork(SickWorld world)
 
     private readonly Dictionary<(SickServer From, SickServer To, bool IsAhead), Connection> _connections = [];
 
+    /// <summary>Tells which further messages get lost.</summary>
+    public Func<RaftMessage, bool> Loses { get; set; } = static _ => false;
+
     /// <summary>The time until all that was sent so far has arrived. A message keeps the speed that it had when it was sent.</summary>
     public long BusyMs => _connections.Values.Select(connection => connection.FreeAtMs - world.NowMs).Append(0).Max();
 
@@ -30,7 +33,7 @@ internal sealed class SickNetwork(SickWorld world)
             _connections[(from, to, isAhead)] = connection = new Connection();
         long bytes = 30 + message.Entries.ToArray().Sum(static entry => (long)entry.SizeBytes);
         bool isLost = Has(Ailment.OnlySomeKinds, from, to) && (world.Sickness.LostKinds & (1 << (int)message.Kind)) != 0;
-        if (connection.IsBlocked || isLost)
+        if (connection.IsBlocked || isLost || Loses(message))
             return;
         if (Blocks(from, to, bytes))
         {

@@ -12,11 +12,20 @@ public enum WaitSabotage
 
     /// <summary>The index 0 of an empty table is compared with the 1 that the client was shown.</summary>
     ComparesInnerIndex,
+
+    /// <summary>Each change of rights ends the wait.</summary>
+    WakesForAllRights,
+
+    /// <summary>None does.</summary>
+    IgnoresRights,
+
+    /// <summary>The index of the rights lasts for one answer.</summary>
+    ForgetsIndexOfRights,
 }
 
 /// <summary>
 /// One watcher goes from server to view at random, while they apply the same log at their own pace. Its result has three values, so it
-/// often changes back. Restores take results back.
+/// often changes back. Restores take results back. Its rights change while it waits, and may hide the value.
 /// </summary>
 internal sealed class WaitScenario(int seed, WaitSabotage sabotage = WaitSabotage.None)
 {
@@ -37,7 +46,9 @@ internal sealed class WaitScenario(int seed, WaitSabotage sabotage = WaitSabotag
         for (int step = _random.Next(Steps); step > 0; step--)
             Step(isWritten);
         Settle();
-        Demand(_answer.Value == _log[^1].Value, "asleep: the watcher has an old answer");
+        Demand(_answer.Value == _log[^1].Seen, "asleep: the watcher has an old answer");
+        if (_random.Next(2) == 0)
+            ChangeRightsAtRest();
         // A restore may let the index fall once.
         TimeOut();
         Settle();
@@ -51,17 +62,41 @@ internal sealed class WaitScenario(int seed, WaitSabotage sabotage = WaitSabotag
         }
     }
 
+    /// <summary>The watcher must hear of a change of what it sees, and keep the index that it gets for that.</summary>
+    private void ChangeRightsAtRest()
+    {
+        int answers = _answers;
+        int before = _log[^1].Seen;
+        ChangeRights();
+        Settle();
+        Demand(_answer.Value == _log[^1].Seen, "asleep: the watcher has the answer of its old rights");
+        Demand(_answers == answers || before != _log[^1].Seen, "needless: rights that show the same end a wait");
+        long index = _answer.Index;
+        TimeOut();
+        Demand(_answer.Index == index || before == _log[^1].Seen, "restless: the index falls after a change of rights");
+        Settle();
+    }
+
+    private void ChangeRights()
+    {
+        State last = _log[^1];
+        long next = last.Sight.StateIndex + 1;
+        _log.Add(last with { Sight = last.Sight with { StateIndex = next, RightsIndex = next }, Hidden = _random.Next(-1, 3) });
+    }
+
     private void Step(bool isWritten)
     {
         State last = _log[^1];
         long next = last.Sight.StateIndex + 1;
         int drawn = _random.Next(100);
         if (drawn < 20 && isWritten)
-            _log.Add(new(last.Sight with { ResultIndex = next, StateIndex = next }, _random.Next(3)));
+            _log.Add(last with { Sight = last.Sight with { ResultIndex = next, StateIndex = next }, Value = _random.Next(3) });
         else if (drawn < 28)
             _log.Add(last with { Sight = last.Sight with { StateIndex = next } });
         else if (drawn < 30 && _log[_random.Next(_log.Count)] is var archive)
-            _log.Add(archive with { Sight = archive.Sight with { StateIndex = next, RestoredAt = next } });
+            _log.Add(archive with { Sight = archive.Sight with { StateIndex = next, RestoredAt = next }, Hidden = last.Hidden });
+        else if (drawn < 34)
+            ChangeRightsOfWaiter();
         else if (drawn < 60)
             Apply(_random.Next(Replicas), _random.Next(1, 4));
         else if (drawn < 65)
@@ -70,11 +105,26 @@ internal sealed class WaitScenario(int seed, WaitSabotage sabotage = WaitSabotag
             Ask();
     }
 
-    /// <summary>All catch up, and the watcher asks until it waits for good. No time-out helps it.</summary>
-    private void Settle()
+    /// <summary>A change between two queries ends no wait. So rights change only under a waiting query, everywhere at once.</summary>
+    private void ChangeRightsOfWaiter()
+    {
+        ApplyAll();
+        if (_waiting is null)
+            return;
+        ChangeRights();
+        ApplyAll();
+    }
+
+    private void ApplyAll()
     {
         for (int replica = 0; replica < Replicas; replica++)
             Apply(replica, _log.Count);
+    }
+
+    /// <summary>All catch up, and the watcher asks until it waits for good. No time-out helps it.</summary>
+    private void Settle()
+    {
+        ApplyAll();
         for (int asked = 0; _waiting is not { TakenBackAt: null }; asked++)
         {
             Demand(asked < 5, "restless: the watcher is answered again and again");
@@ -85,15 +135,38 @@ internal sealed class WaitScenario(int seed, WaitSabotage sabotage = WaitSabotag
 
     private void Apply(int replica, int entries)
     {
-        QuerySight before = StateAt(replica).Sight;
+        State earlier = StateAt(replica);
+        QuerySight before = earlier.Sight;
         _applied[replica] = Math.Min(_applied[replica] + entries, _log.Count - 1);
         QuerySight now = StateAt(replica).Sight;
         if (_waiting?.Replica != replica)
             return;
         if (now.RestoredAt != before.RestoredAt)
             TimeOut();
+        else if (now.RightsIndex != before.RightsIndex)
+            LookWithOtherRights(earlier.Hidden);
         else if (now.ResultIndex != before.ResultIndex)
             Look();
+    }
+
+    private void LookWithOtherRights(int wasHidden)
+    {
+        State state = StateAt(_waiting!.Replica);
+        ulong? before = sabotage switch
+        {
+            WaitSabotage.WakesForAllRights => null,
+            WaitSabotage.IgnoresRights => (ulong)state.Seen,
+            _ => (ulong)(state with { Hidden = wasHidden }).Seen,
+        };
+        // A view takes the index at which it has got the new rights.
+        if (_waiting.Wait.AfterRights(_log[_applied[_waiting.Replica]].Sight, before, (ulong)state.Seen) is not { } least)
+        {
+            Look();
+            return;
+        }
+
+        _waiting = _waiting with { LeastIndex = Math.Max(least, _waiting.LeastIndex) };
+        TimeOut();
     }
 
     private void Ask()
@@ -105,14 +178,16 @@ internal sealed class WaitScenario(int seed, WaitSabotage sabotage = WaitSabotag
             wait = wait with { Known = state.Value };
         bool looksTakenBack = sabotage == WaitSabotage.ComparesInnerIndex && state.Sight is { ResultIndex: 0, RestoredAt: > 0 }
             && wait.Asked < state.Sight.RestoredAt;
-        _waiting = new Waiting(replica, wait, looksTakenBack ? state.Sight.RestoredAt : wait.TakenBackAt(state.Sight));
+        long? takenBackAt = looksTakenBack ? state.Sight.RestoredAt : wait.TakenBackAt(state.Sight);
+        long least = takenBackAt ?? (sabotage == WaitSabotage.ForgetsIndexOfRights ? 1 : wait.LeastIndex(state.Sight));
+        _waiting = new Waiting(replica, wait, takenBackAt, least);
         Look();
     }
 
     private void Look()
     {
-        (int replica, QueryWait wait, _) = _waiting!;
-        (QuerySight sight, int value) = StateAt(replica);
+        (int replica, QueryWait wait, _, _) = _waiting!;
+        (QuerySight sight, int value, _) = StateAt(replica);
         if (wait.After(sight, wait.NeedsContent(sight) ? value : null) is { } goesOn)
             _waiting = _waiting with { Wait = goesOn };
         else
@@ -124,10 +199,10 @@ internal sealed class WaitScenario(int seed, WaitSabotage sabotage = WaitSabotag
     {
         if (_waiting is null)
             return;
-        (QuerySight sight, int value) = StateAt(_waiting.Replica);
-        long index = Math.Max(sight.Shown, _waiting.TakenBackAt ?? 0);
+        State state = StateAt(_waiting.Replica);
+        long index = Math.Max(state.Sight.Shown, _waiting.LeastIndex);
         if (index != _answer.Index)
-            _answer = (index, value);
+            _answer = (index, state.Seen);
         _answers++;
         _waiting = null;
     }
@@ -142,7 +217,11 @@ internal sealed class WaitScenario(int seed, WaitSabotage sabotage = WaitSabotag
             throw new SimulationException($"waits, seed {seed}: {violation}", new InvalidOperationException(violation));
     }
 
-    private sealed record State(QuerySight Sight, int Value);
+    /// <summary>The rights hide one value, or none.</summary>
+    private sealed record State(QuerySight Sight, int Value, int Hidden = -1)
+    {
+        public int Seen => Value == Hidden ? 9 : Value;
+    }
 
-    private sealed record Waiting(int Replica, QueryWait Wait, long? TakenBackAt);
+    private sealed record Waiting(int Replica, QueryWait Wait, long? TakenBackAt, long LeastIndex);
 }

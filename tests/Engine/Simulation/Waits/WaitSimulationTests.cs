@@ -18,6 +18,9 @@ public sealed class WaitSimulationTests
     [Theory]
     [InlineData(WaitSabotage.TrustsLaggingState, "asleep")]
     [InlineData(WaitSabotage.ComparesInnerIndex, "restless")]
+    [InlineData(WaitSabotage.WakesForAllRights, "needless")]
+    [InlineData(WaitSabotage.IgnoresRights, "asleep")]
+    [InlineData(WaitSabotage.ForgetsIndexOfRights, "restless")]
     public void Every_missing_repair_is_found(WaitSabotage sabotage, string demand)
     {
         SimulationException found = Assert.Throws<SimulationException>(() => Run(first: 1, count: 10_000, sabotage));

@@ -58,7 +58,7 @@ public sealed class LargeCommandTests
         using CommandBuffer read = new RunTxn([new() { Verb = TxnVerb.KvGet, Key = Bytes("k") }]).Encode();
         LogEntry[] entries = [.. Enumerable.Range(1, 9).Select(i => new LogEntry(_state.Index + i, 1, LogEntryKind.Command, read.Memory))];
 
-        Assert.Equal(3, _state.Machine.Apply(entries, new CommandResult[9], _state.Changes, endsWhenLarge: true));
+        Assert.Equal(3, _state.Machine.Apply(entries, new CommandResult[9], _state.Changes, mayEndEarly: true));
     }
 
     private CatalogBatch NewBatch() =>
