@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import time
+from functools import partial
 from pathlib import Path
 
 import allowances
@@ -16,7 +17,7 @@ import layout
 import network
 import report
 from clients import value_of
-from cluster import Cluster, Stuck
+from cluster import Cluster, Stuck, eventually
 from history import Failure, now
 from programs import JOURNAL
 from ways import WAYS
@@ -43,6 +44,22 @@ def read_everywhere(cluster):
             event["entries"] = value_of(cluster.api(host, datacenter=host.remote).get(f"{JOURNAL}?consistent"))
 
 
+def await_equal_states(cluster, servers):
+    """The servers must find their states equal, and must never have found a difference."""
+    def comparison():
+        return cluster.api(servers[0]).get("operator/state").body
+
+    def is_equal(index):
+        return all(each["Status"] == "equal" and each["Index"] >= index for each in comparison()["Servers"])
+
+    if len(servers) > 1:
+        eventually("equal states", partial(is_equal, eventually("a comparison", comparison)["Index"]))
+        cluster.say(f"the servers of {servers[0].datacenter} have equal states")
+    for log in cluster.directory.rglob("*.log"):
+        if b"the states of the servers differ" in log.read_bytes():
+            raise Stuck(f"{log} tells of states that differ")
+
+
 def play(cluster, way):
     """True if the checker's verdict is the one that the way must get."""
     cluster.start(way.fronted)
@@ -54,6 +71,9 @@ def play(cluster, way):
     let_programs_work(cluster, moved, allowances.INSTANCES_SETTLE)
     cluster.stop_programs()
     read_everywhere(cluster)
+    if cluster.switches:
+        for datacenter in cluster.datacenters:
+            await_equal_states(cluster, cluster.servers_of(datacenter))
     cluster.say("the programs have ended")
 
     run = collect(cluster, begin, moved)

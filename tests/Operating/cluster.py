@@ -30,6 +30,20 @@ def until(what, holds, patience=PATIENCE):
         time.sleep(0.3)
 
 
+def await_equal_states(server, token):
+    """The servers of a datacenter must find their states equal, unless there is only one."""
+    def comparison():
+        status, body = server.ask("GET", "operator/state", token)
+        if status != 200:
+            raise OSError(status)
+        return json.loads(body)
+
+    first = until("a comparison", comparison)
+    if len(first["Servers"]) > 1:
+        until("equal states",
+              lambda: all(each["Status"] == "equal" and each["Index"] >= first["Index"] for each in comparison()["Servers"]))
+
+
 class Host:
     def __init__(self, binary, number, is_server):
         self.binary, self.address, self.is_server = binary, f"127.0.1.{number}", is_server

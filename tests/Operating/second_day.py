@@ -7,7 +7,7 @@ import re
 import subprocess
 from pathlib import Path
 
-from cluster import PATIENCE, Finding, until
+from cluster import PATIENCE, Finding, await_equal_states, until
 from handmade import Federation, OwnHost, Shape, new_secret
 
 STEPS = {"rotate_tokens": 3, "rotate_gossip": 1, "restore": 3, "evict": 2, "evict_server": 1, "lose_majority": 1}
@@ -45,6 +45,7 @@ class SecondDay:
             self.cluster.expect_working()
             if any(self.cluster.accepts(old) for old in self.replaced):
                 raise Finding("a replaced token works")
+        await_equal_states(self.cluster.primary, self.cluster.token)
 
     def shell(self, host: OwnHost) -> list[str]:
         return [f"-http-addr={host.address}:8500", f"-token={self.cluster.token}"]

@@ -7,7 +7,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from cluster import Cluster, Finding, until
+from cluster import Cluster, Finding, await_equal_states, until
 
 ROTATIONS = ["rotate gossip", "rotate tokens", "rotate tokens -all", "rotate ca"]
 ADVICE = re.compile(r"(?:[Rr]un:?|first:|by) (?:praetor )?(init -adopt|init -sync|rotate (?:abandon|gossip|ca|tokens(?: -all)?))")
@@ -34,6 +34,7 @@ class Sequence:
                 self.mend()
             self.remember()
         self.mend()
+        await_equal_states(self.cluster.servers[0], self.cluster.token)
 
     def remember(self):
         self.copies.append(shutil.copytree("cluster", f"copy{len(self.copies)}"))

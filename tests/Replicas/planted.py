@@ -50,7 +50,7 @@ class Planted:
         put("kv/seen/past", b"right-past")
         put("kv/seen/past", b"present")
         put("kv/seen/leased?ttl=1h", b"")
-        put("catalog/register", {"Node": "far", "Address": "192.0.2.1", "Service": {"Service": "db", "Port": 5432}})
+        put("catalog/register", {"Node": "far", "Address": "192.0.2.1", "Service": {"Service": "db", "Port": 5432, "Tags": ["right-tag"]}})
         put("session/create", {"Name": "right-session", "Node": "far", "NodeChecks": []})
         put("config", {"Kind": "service-defaults", "Name": "db", "Meta": {"v": "right-entry"}})
         put("acl/policy", {"Name": "reader", "Rules": 'key_prefix "seen/" { policy = "read" }'})
@@ -77,6 +77,11 @@ class Planted:
 
     def play(self, table, leads):
         odd = self.damage(table)
+        # Caches must not keep what it answers meanwhile.
+        with contextlib.suppress(*FAILURES):
+            until("it answers", lambda: odd.get("kv/seen/key"))
+            resolve(odd, "right-tag.db.service.consul")
+            odd.call("GET", "kv/seen/key", token=READER)
         while leads and not self.elect(odd):
             self.heal(odd, table)
             odd = self.damage(table)
@@ -128,9 +133,9 @@ class Planted:
     def demand_right_answers(self, odd):
         for agent, mode in itertools.product((odd, self.client), ("stale", "consistent")):
             value = insist(agent.call, "GET", f"kv/seen/key?raw&{mode}", None, READER, True)
-            node = insist(agent.get, f"catalog/node/far?{mode}")["Node"]
-            demand((value, node["Address"]) == (b"right-value", "192.0.2.1"), f"{agent.name} answers ?{mode} with {value} and {node}")
-        demand(insist(resolve, odd, "db.service.consul") == [5432], f"{odd.name} does not resolve a service")
+            tags = insist(agent.get, f"catalog/service/db?{mode}")[0]["ServiceTags"]
+            demand((value, tags) == (b"right-value", ["right-tag"]), f"{agent.name} answers ?{mode} with {value} and {tags}")
+            demand(insist(resolve, agent, "right-tag.db.service.consul") == [5432], f"{agent.name} does not resolve a service")
         demand(b"wrong-" not in insist(odd.call, "GET", "query?stale", None, ROOT, True), f"{odd.name} shows a planted query")
         insist(odd.put, "agent/service/register", {"Name": "own", "Port": (port := len(self.acknowledged) % 60_000 + 1)})
         until("its own service is in the catalog", lambda: any(

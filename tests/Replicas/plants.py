@@ -54,7 +54,7 @@ PLANTS = {
     "header": restored,
     "feature-level": add(25, number(9)),
     "kv": swap(b"right-value", b"wrong-value", KV_ENTRY),
-    "catalog": swap(b"192.0.2.1", b"192.0.2.9"),
+    "catalog": swap(b"right-tag", b"wrong-tag"),
     "forwarded-writes": add(11, text(b"sixteen-letters!"), number(1), number(1 << 40)),
     "sessions": swap(b"right-session", b"wrong-session"),
     "prepared-queries": swap(b"right-query", b"wrong-query"),

@@ -63,8 +63,10 @@ public sealed class UpgradeTests
         await ending.CancelAsync();
         await Task.WhenAll(writing);
         Assert.True(_acknowledged.Count > 100, $"only {_acknowledged.Count} writes");
+        await AwaitEqualStatesAsync(cluster.Agents[3]);
         foreach (AgentProcess agent in cluster.Agents)
         {
+            Assert.DoesNotContain("the states of the servers differ", agent.Output, StringComparison.Ordinal);
             Dictionary<string, string> stored = await StoredAsync(agent);
             Assert.DoesNotContain(_acknowledged, write => stored.GetValueOrDefault(write.Key) != write.Value);
             Assert.True(!agent.Output.Contains("[ERROR]", StringComparison.Ordinal), agent.Output);
@@ -81,6 +83,15 @@ public sealed class UpgradeTests
             Assert.True(await agent.PutAsync("/v1/config", $$"""{"Kind": "service-defaults", "Name": "web-{{agent.Id}}"}"""));
             Assert.True(await agent.PutAsync("/v1/acl/token", """{"Name": "named"}"""));
         }
+    }
+
+    private static async Task AwaitEqualStatesAsync(AgentProcess agent)
+    {
+        async Task<JsonElement> CompareAsync() => JsonDocument.Parse(await agent.Http.GetStringAsync("/v1/operator/state")).RootElement;
+
+        long index = (await CompareAsync()).GetProperty("Index").GetInt64();
+        await agent.WaitAsync(async () => (await CompareAsync()).GetProperty("Servers").EnumerateArray().All(
+            server => server.GetProperty("Status").GetString() == "equal" && server.GetProperty("Index").GetInt64() >= index), "equality");
     }
 
     /// <summary>The releases of the servers, as the command of this release shows them.</summary>

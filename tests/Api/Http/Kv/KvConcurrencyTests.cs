@@ -57,6 +57,30 @@ public class KvConcurrencyTests
     }
 
     [Fact]
+    public async Task A_slow_reader_of_a_stream_gets_the_state_that_it_began_with()
+    {
+        await using TestServer server = await StartAsync();
+        for (int i = 0; i < 100; i++)
+            await server.PutAsync($"/v1/kv/list/{i:D3}", new string('v', 200_000));
+        await server.PutAsync("/v1/kv/list/z", "old");
+        const string Target = "/v1/watch?type=keyprefix&prefix=list/";
+        using HttpResponseMessage stream = await server.Client.GetAsync(Target, HttpCompletionOption.ResponseHeadersRead);
+        using var events = new StreamReader(await stream.Content.ReadAsStreamAsync());
+        string? line;
+        do
+            line = await events.ReadLineAsync();
+        while (!line!.StartsWith("event:", StringComparison.Ordinal));
+
+        await server.PutAsync("/v1/kv/list/z", "new");
+        await server.PutAsync("/v1/kv/other", "1");
+        await server.PutAsync("/v1/kv/other", "2");
+
+        while (!line!.StartsWith("data:", StringComparison.Ordinal))
+            line = await events.ReadLineAsync();
+        Assert.Contains($"\"{Convert.ToBase64String("old"u8)}\"", line[^400..], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_single_key_is_always_found()
     {
         await using TestServer server = await StartAsync();
