@@ -16,7 +16,7 @@ from plants import plant
 
 READER = secret("reader")
 # A leader's duties mend these tables by the log, so there the difference may end before it is found.
-MENDED_BY_A_LEADER = {"kv-replication", "uploads"}
+MENDED_BY_A_LEADER = {"kv-replication", "federation-states", "uploads"}
 
 
 def play_planted(options):

@@ -20,6 +20,8 @@ from Lab.waits import insist, until
 
 # The routes of the agent ignore `dc`. The others would never end, or change the cluster.
 NOT_ASKED = re.compile("/v1/(agent/|watch|internal/ui/live|operator/(move|raft/transfer-leader|keyring)|acl/logout)")
+# Consul ignores `dc` here, and Praetor follows it (differences.md).
+DIFFERENT = "/v1/acl/bootstrap"
 # How Consul says that it lacks a route.
 LACKING = re.compile(rb"Invalid URL path|method \w+ not allowed")
 NAMED = ("", "dc1", "dc2")
@@ -70,7 +72,11 @@ class Federation:
             if found[2]:
                 name = self.create(found[1])
         path = re.sub(r"\{\w+\}", name, route) + (f"?dc={named}" if named else "")
-        return exchange(agent.address, 8500, method, path, body)
+        try:
+            return exchange(agent.address, 8500, method, path, body)
+        except ConnectionError:
+            # A handler of Consul panics on some empty bodies.
+            return 0, b"no answer"
 
     def create(self, kind):
         """Returns the id of a new record of the ACL system, once the secondary has it."""
@@ -84,7 +90,7 @@ class Federation:
 def compare(ours, theirs):
     """Where Consul answers as it does in the primary, Praetor must do so, too, or give Consul's status."""
     operations = [(method.upper(), route) for route, methods in ours.agents[0].get("openapi.json")["paths"].items() for method in methods
-                  if method != "parameters" and not NOT_ASKED.match(route)]
+                  if method != "parameters" and not NOT_ASKED.match(route) and route != DIFFERENT]
     compared = 0
     for method, route in operations:
         consul = theirs.answers(method, route)
@@ -93,7 +99,7 @@ def compare(ours, theirs):
         praetor = ours.answers(method, route)
         for (agent, named), own, other in zip(itertools.product(ours.agents, NAMED), praetor, consul, strict=True):
             compared += 1
-            if other[0] == consul[0][0] and own[0] not in (praetor[0][0], other[0]):
+            if own[0] == 0 or (other[0] == consul[0][0] and own[0] not in (praetor[0][0], other[0])):
                 violation(f"{method} {route}?dc={named} at {agent.name}: {own[0]} {own[1][:120]}, and Consul {other[0]}")
     say(f"{compared} answers compared, of {len(operations)} routes")
 

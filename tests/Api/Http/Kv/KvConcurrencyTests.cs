@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Praetor.Api.Http.Watch;
 using Praetor.Core.Mvcc;
 using Praetor.Tests.Support;
 
@@ -9,7 +10,11 @@ public class KvConcurrencyTests
 {
     private const int Keys = 300;
 
-    private static Task<TestServer> StartAsync() => TestServer.StartAsync(new TestServerOptions { History = new HistoryOptions(MaxIndexes: 0, MaxAgeMs: 0) });
+    private static Task<TestServer> StartAsync() => TestServer.StartAsync(new TestServerOptions
+    {
+        History = new HistoryOptions(MaxIndexes: 0, MaxAgeMs: 0),
+        Map = static (routes, _) => WatchEndpoints.Map(routes),
+    });
 
     [Fact]
     public async Task A_list_is_always_whole_and_every_value_is_one_that_was_written()

@@ -49,9 +49,13 @@ internal sealed class WaitScenario(int seed, WaitSabotage sabotage = WaitSabotag
         Demand(_answer.Value == _log[^1].Seen, "asleep: the watcher has an old answer");
         if (_random.Next(2) == 0)
             ChangeRightsAtRest();
-        // A restore may let the index fall once.
-        TimeOut();
-        Settle();
+        // The wait may still show the index of a restore or of earlier rights. The next one lets the index fall, once.
+        for (int wait = 0; wait < 2; wait++)
+        {
+            TimeOut();
+            Settle();
+        }
+
         long index = _answer.Index;
         int answers = _answers;
         for (int round = 1; round <= 5; round++)
