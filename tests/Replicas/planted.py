@@ -155,7 +155,7 @@ class Planted:
 
     def heal(self, odd, table):
         output = self.run(self.client, "operator", "state", "heal", odd.name)
-        demand(f"{odd.name} is healed" in output, f"heal says: {output}")
+        demand(f"\n{odd.name} is healed" in output, f"heal says: {output}")
         standing = self.standing_of(odd)
         demand(not standing["SetAside"] and len(standing["Archives"]) == 2, f"after the healing: {standing}")
         if table == "kv":

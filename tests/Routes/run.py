@@ -18,10 +18,10 @@ from Lab.report import say, violation
 from Lab.shapes import GIB, Release, Shape
 from Lab.waits import insist, until
 
-# The routes of the agent ignore `dc`. The others would never end, or change the cluster.
-NOT_ASKED = re.compile("/v1/(agent/|watch|internal/ui/live|operator/(move|raft/transfer-leader|keyring)|acl/logout)")
+# The routes of the agent ignore `dc`. The others would never end, change the cluster, or get a bare 404 from Consul.
+NOT_ASKED = re.compile("/v1/(agent/|watch|internal/ui/live|operator/(move|raft/transfer-leader|keyring)|acl/log(out|in/))")
 # Consul ignores `dc` here, and Praetor follows it (differences.md).
-DIFFERENT = "/v1/acl/bootstrap"
+DIFFERENT = {("PUT", "/v1/acl/bootstrap"), ("DELETE", "/v1/acl/auth-method/{name}"), ("DELETE", "/v1/acl/binding-rule/{id}")}
 # How Consul says that it lacks a route.
 LACKING = re.compile(rb"Invalid URL path|method \w+ not allowed")
 NAMED = ("", "dc1", "dc2")
@@ -90,7 +90,7 @@ class Federation:
 def compare(ours, theirs):
     """Where Consul answers as it does in the primary, Praetor must do so, too, or give Consul's status."""
     operations = [(method.upper(), route) for route, methods in ours.agents[0].get("openapi.json")["paths"].items() for method in methods
-                  if method != "parameters" and not NOT_ASKED.match(route) and route != DIFFERENT]
+                  if method != "parameters" and not NOT_ASKED.match(route) and (method.upper(), route) not in DIFFERENT]
     compared = 0
     for method, route in operations:
         consul = theirs.answers(method, route)

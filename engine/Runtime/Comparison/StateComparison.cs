@@ -141,7 +141,7 @@ public sealed class StateComparison
     {
         Likeness.Equal => "its state equals that of the majority",
         Likeness.NotCompared => "its state is not compared yet",
-        _ => "no majority of the voters on its release agrees on a state",
+        _ => "no majority of the voters on its release agrees on a state. Start all servers that are down",
     };
 
     private async Task HealAsync(IReadOnlyList<string> majority, CancellationToken cancellation)

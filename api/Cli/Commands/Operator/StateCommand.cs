@@ -48,13 +48,13 @@ internal sealed class StateCommand(string verb, string description) : OperatorCo
         using JsonDocument begun = answer.RequireJson("Error");
         if (verb == "heal")
             return await AwaitHealingAsync(call, client, begun.RootElement.Text("ID"), cancellation).ConfigureAwait(false);
-        call.Io.Out.Write($"{node} answers from its own state again.");
+        call.Io.Out.WriteLine($"{node} answers from its own state again.");
         return ExitCode.Success;
     }
 
     private static async Task<int> AwaitHealingAsync(CliCall call, ConsulClient client, string id, CancellationToken cancellation)
     {
-        call.Io.Out.Write("Copying the state of the majority. The server goes on if this command ends.");
+        call.Io.Out.WriteLine("Copying the state of the majority. The server goes on if this command ends.");
         for (int idleLooks = 0; idleLooks < MaxIdleLooks;)
         {
             ApiAnswer answer = await client.GetAsync(new ApiQuery("/v1/operator/state"), cancellation).ConfigureAwait(false);
@@ -80,12 +80,12 @@ internal sealed class StateCommand(string verb, string description) : OperatorCo
         if (server.Text("HealError") is { Length: > 0 } error)
             return call.Io.Fail($"Healing {node} has failed: {error}");
         if (server.Text("Status") is "differs" or "undecided")
-            return call.Io.Fail($"The state of {node} still differs. See `praetor doctor`.");
+            return call.Io.Fail($"The state of {node} still differs. If it has restarted meanwhile, repeat this command.");
         if (server.Text("Status") != "equal" || server.IsSet("SetAside"))
             return null;
-        call.Io.Out.Write($"{node} is healed: its state equals that of the majority at index {server.Text("Index")}.");
+        call.Io.Out.WriteLine($"{node} is healed: its state equals that of the majority at index {server.Text("Index")}.");
         if (server.Field("Archives").Elements().Select(static path => path.GetString()).ToArray() is [var before, var after])
-            call.Io.Out.Write($"To see what was wrong, run on {node}: praetor snapshot diff {before} {after}");
+            call.Io.Out.WriteLine($"To see what was wrong, run on {node}: praetor snapshot diff {before} {after}");
         return ExitCode.Success;
     }
 }
