@@ -65,7 +65,8 @@ public class KvConcurrencyTests
     public async Task A_slow_reader_of_a_stream_gets_the_state_that_it_began_with()
     {
         await using TestServer server = await StartAsync();
-        for (int i = 0; i < 100; i++)
+        // Nearly the most that one event may hold.
+        for (int i = 0; i < 20; i++)
             await server.PutAsync($"/v1/kv/list/{i:D3}", new string('v', 200_000));
         await server.PutAsync("/v1/kv/list/z", "old");
         const string Target = "/v1/watch?type=keyprefix&prefix=list/";
@@ -80,9 +81,11 @@ public class KvConcurrencyTests
         await server.PutAsync("/v1/kv/other", "1");
         await server.PutAsync("/v1/kv/other", "2");
 
-        while (!line!.StartsWith("data:", StringComparison.Ordinal))
-            line = await events.ReadLineAsync();
-        Assert.Contains($"\"{Convert.ToBase64String("old"u8)}\"", line[^400..], StringComparison.Ordinal);
+        var data = new List<string>();
+        while ((line = await events.ReadLineAsync())!.Length > 0)
+            data.Add(line["data:".Length..]);
+        using JsonDocument first = JsonDocument.Parse(string.Concat(data));
+        Assert.Equal("old"u8, first.RootElement.EnumerateArray().Last().GetProperty("Value").GetBytesFromBase64());
     }
 
     [Fact]
