@@ -25,16 +25,21 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     /// <summary>What a link to a policy, and an identity or template, add to the length of a token's rules.</summary>
     private const int LinkLength = 32, IdentityLength = 256;
 
+    /// <summary>Replaced policies are looked for after so many characters of rules, which take about 4 MB when they are compiled.</summary>
+    private const int LengthBetweenSweeps = 256 * 1024;
+
     private const int BytesBetweenCollections = 8 * 1024 * 1024;
 
     /// <summary>What a set of policies takes beside its key while it waits to be compiled.</summary>
     private const int WaitingBytes = 2048;
 
-    private readonly ConcurrentDictionary<string, Authorizer> _authorizers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, Compiled> _authorizers = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
     private readonly HashSet<object> _largeParts = [];
     private readonly Dictionary<string, Task> _waiting = new(StringComparer.Ordinal);
     private long _largeBytes;
+    private long _lengthSinceSweep;
+    private long _sweptAt;
     private long _waitingBytes;
     private Task _compiling = Task.CompletedTask;
     private volatile Resolved _resolved = new(AclTables.Empty);
@@ -225,17 +230,41 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     {
         AclPolicyRecord[] policies = PoliciesOf(tables, token, datacenter);
         string key = KeyOf(policies);
-        return _authorizers.TryGetValue(key, out Authorizer? known) ? known : Make(policies, key, IsLarge(tables, token));
+        return _authorizers.TryGetValue(key, out Compiled? known) ? known.Rights : Make(policies, key, IsLarge(tables, token));
     }
 
     private Authorizer Make(AclPolicyRecord[] policies, string key, bool isLarge)
     {
-        Authorizer made = AclPolicyRecord.RightsOf(policies, datacenter, allowsByDefault);
+        var made = new Compiled(AclPolicyRecord.RightsOf(policies, datacenter, allowsByDefault), policies, isLarge);
+        if (Interlocked.Add(ref _lengthSinceSweep, policies.Sum(static policy => (long)policy.Rules.Length)) > LengthBetweenSweeps)
+            ForgetReplaced();
         if (isLarge)
-            MakeRoomFor(made, key);
+            MakeRoomFor(made.Rights, key);
         if (_authorizers.Count >= MaxAuthorizers)
             _authorizers.Clear();
-        return _authorizers.GetOrAdd(key, made);
+        return _authorizers.GetOrAdd(key, made).Rights;
+    }
+
+    /// <summary>Drops the rights of policies that were changed or deleted. No token can have them again.</summary>
+    private void ForgetReplaced()
+    {
+        AclTables tables = root().Acl;
+        lock (_gate)
+        {
+            Interlocked.Exchange(ref _lengthSinceSweep, 0);
+            if (_sweptAt == tables.Policies.Index)
+                return;
+            _sweptAt = tables.Policies.Index;
+            _largeParts.Clear();
+            _largeBytes = 0;
+            foreach ((string key, Compiled kept) in _authorizers)
+            {
+                if (!kept.IsOf(tables))
+                    _authorizers.TryRemove(key, out _);
+                else if (kept.IsLarge)
+                    CountLarge(kept.Rights, key);
+            }
+        }
     }
 
     /// <summary>Small tokens are not counted: their memory is in proportion to what they take in the state.</summary>
@@ -251,9 +280,11 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
                 _largeBytes = 0;
             }
 
-            _largeBytes += large.BytesBeside(_largeParts) + (sizeof(char) * key.Length);
+            CountLarge(large, key);
         }
     }
+
+    private void CountLarge(Authorizer large, string key) => _largeBytes += large.BytesBeside(_largeParts) + (sizeof(char) * key.Length);
 
     private static AclPolicyRecord[] PoliciesOf(AclTables tables, AclToken token, string place) => [.. tables.PoliciesOf(token).Where(policy => policy.CountsIn(place))];
 
@@ -263,6 +294,20 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
         public AclTables Tables { get; } = tables;
 
         public ConcurrentDictionary<string, Entry> BySecret { get; } = new(StringComparer.Ordinal);
+    }
+
+    /// <summary>The rights of a set of policies.</summary>
+    private sealed class Compiled(Authorizer rights, AclPolicyRecord[] policies, bool isLarge)
+    {
+        /// <summary>The policies of identities and templates are not stored, and have no index.</summary>
+        private readonly AclPolicyRecord[] _stored = Array.FindAll(policies, static policy => policy.ModifyIndex > 0);
+
+        public Authorizer Rights => rights;
+
+        public bool IsLarge => isLarge;
+
+        public bool IsOf(AclTables tables) =>
+            Array.TrueForAll(_stored, policy => tables.FindPolicy(policy.Id)?.ModifyIndex == policy.ModifyIndex);
     }
 
     private sealed record Entry(Caller Caller, DateTimeOffset? ExpirationTime);

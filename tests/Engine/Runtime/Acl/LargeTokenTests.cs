@@ -7,6 +7,7 @@ using Praetor.Runtime.Acl;
 using Praetor.Runtime.Views;
 using Praetor.Tests.Acl;
 using Praetor.Tests.State;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Runtime.Acl;
 
@@ -29,6 +30,43 @@ public class LargeTokenTests
         // Compiling allocates more than 1 KB for each rule.
         Assert.InRange(allocated, 0, 100_000);
         Assert.True((await resolving).Authorizer.KeyRead("thread/1999/a"u8));
+    }
+
+    [Theory]
+    [InlineData(50, 2000)]
+    [InlineData(1000, 200)]
+    public void Edits_of_a_policy_leave_no_compiled_rules_behind(int rules, int edits)
+    {
+        StateCallers callers = Callers();
+        SetPolicy("edited", "");
+        SetToken("s", "edited");
+
+        for (int edit = 0; edit < edits; edit++)
+        {
+            SetPolicy("edited", TestRights.ManyRules($"edit-{edit}", rules), AclWrite.Put);
+            Assert.True(callers.CallerOf("s")!.Authorizer.KeyRead(StateHarness.Bytes($"edit-{edit}/7/a")));
+        }
+
+        Assert.InRange(ReachableBytes.Of(callers) - ReachableBytes.Of(_state), 0, 8 << 20);
+    }
+
+    [Fact]
+    public void Edits_of_a_policy_leave_the_rights_of_other_tokens_the_same_object()
+    {
+        StateCallers callers = Callers();
+        SetPolicy("edited", "");
+        SetPolicy("other", TestRights.ManyRules("other", 10));
+        SetToken("s", "edited");
+        SetToken("t", "other");
+        Authorizer before = callers.CallerOf("t")!.Authorizer;
+
+        for (int edit = 0; edit < 20; edit++)
+        {
+            SetPolicy("edited", TestRights.ManyRules($"edit-{edit}", 1000), AclWrite.Put);
+            callers.CallerOf("s");
+        }
+
+        Assert.Same(before, callers.CallerOf("t")!.Authorizer);
     }
 
     [Fact]
