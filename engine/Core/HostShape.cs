@@ -53,8 +53,8 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     /// <summary>Longest list in one message to another agent. It is copied several times on its way.</summary>
     public int MessageBytes => memoryBytes < AmpleBytes ? (int)Math.Max(RoundedBytes / 64, MiB) : 32 * MiB;
 
-    /// <summary>Largest view that a server encodes. That takes several times its length, and cannot wait for room.</summary>
-    public int ViewBytes => ReadBytes < 16 * MiB ? WholeListBytes : Math.Min(MessageBytes, 16 * MiB);
+    /// <summary>Most of a view that a server encodes at once. That takes several times its length, and cannot wait for room.</summary>
+    public int ViewPieceBytes => ReadBytes < 16 * MiB ? WholeListBytes : Math.Min(MessageBytes, 16 * MiB);
 
     /// <summary>Most bytes of long messages that other agents have not accepted yet.</summary>
     public long UnsentBytes => memoryBytes < AmpleBytes ? memoryBytes / 16 : ReadBytes;

@@ -51,6 +51,12 @@ internal enum DeliveryItem : byte
 
     /// <summary>A <see cref="ViewEnd"/>.</summary>
     End = 3,
+
+    /// <summary>A snapshot without its rows. They follow as changes, among the real ones. Only if <see cref="ViewCall.TakesPieces"/>.</summary>
+    Outline = 4,
+
+    /// <summary>The changes with which an outline is complete.</summary>
+    LastPiece = 5,
 }
 
 /// <summary>What a server knows of the leader.</summary>

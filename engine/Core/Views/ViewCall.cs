@@ -42,6 +42,9 @@ public sealed partial record ViewCall([Field(1)] ulong Stream)
     /// <summary>Most requests to follow in one call.</summary>
     public const int MaxFollows = 128;
 
+    /// <summary>No view has this number. Among the <see cref="Drops"/>, it stands for <see cref="TakesPieces"/>.</summary>
+    public const int PieceMark = 0;
+
     /// <summary>Longer names of datacenters have no views.</summary>
     public const int MaxDatacenterLength = 128;
 
@@ -65,6 +68,12 @@ public sealed partial record ViewCall([Field(1)] ulong Stream)
 
     /// <summary>Numbers of views that the agent has ended.</summary>
     [Field(8)] public IReadOnlyList<int> Drops { get; init; } = [];
+
+    /// <summary>
+    /// The agent takes views in pieces, and the answer may have the next piece of one. It is no field of its own, because servers up to
+    /// 0.5.0 would refuse the call.
+    /// </summary>
+    public bool TakesPieces => Drops.Contains(PieceMark);
 
     /// <summary>Encodes the call.</summary>
     [Mapping]

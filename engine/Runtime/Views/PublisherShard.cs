@@ -110,7 +110,7 @@ internal sealed class PublisherShard(ServerRuntime server, TimeProvider time, Fu
 
     private void Admit(Arrival arrival)
     {
-        bool isCostly = arrival.Of.Call.Follows.Count > 0;
+        bool isCostly = arrival.Of.Call.Follows.Count > 0 || arrival.Of.Call.TakesPieces;
         if (!isCostly && TryTakeAtOnce(arrival))
             return;
         (isCostly ? _snapshots : _quick).Enqueue(arrival);

@@ -76,9 +76,9 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
     /// <summary>Begins a view. It may have ended at once.</summary>
     public View Follow(string token, ViewTopic topic, long nowMs) => _views.Add(this, token, topic, nowMs);
 
-    /// <summary>True if a call has asked for the rows of this view, and its answer has not arrived.</summary>
+    /// <summary>True if a call has asked for rows of this view, and its answer has not arrived.</summary>
     public bool IsUnanswered(View view) => _stream is { Asking: { } asking } stream
-        && asking.Follows.Any(follow => follow.Id == view.Id)
+        && (asking.Follows.Any(follow => follow.Id == view.Id) || _views.AwaitsPiecesOf(view))
         && !stream.Early.Exists(static early => !early.Call.Waits);
 
     /// <summary>Notes a write that later reads must not miss.</summary>
@@ -100,7 +100,8 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
             return Ask(_stream = new OpenStream(newStream()), resumeIndex: Progress.Index, nowMs);
         if (_stream is not { Applied: > 0 } stream)
             return null;
-        if (stream.Asking is null && (_wanted != BarrierKind.None || _views.ToFollow.Count > 0 || _views.ToDrop.Count > 0))
+        bool hasNews = _views.ToFollow.Count > 0 || _views.ToDrop.Count > 0 || _views.AwaitsPieces;
+        if (stream.Asking is null && (_wanted != BarrierKind.None || hasNews))
             return Ask(stream, resumeIndex: null, nowMs);
         return stream.Waiting is null ? stream.Waiting = new ViewCall(stream.Id) { Datacenter = Datacenter, Waits = true } : null;
     }
@@ -125,9 +126,9 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
             return;
         _stream = null;
         Want(stream.Asking?.Barrier ?? BarrierKind.None);
-        // A snapshot that a server cannot send would make every further stream fail, too.
+        // A snapshot or piece that a server cannot send would make every further stream fail, too.
         if (stream.Asking is { } asking && nowMs - stream.AskedMs > Publisher.PulseMs)
-            _views.EndNew(asking.Follows, ViewEnd.Late);
+            _views.EndLate(asking.Follows);
         _views.LeaveAll();
         _views.Publish();
         // The second delivery shows that the server keeps the stream. Otherwise agent and server could start anew without a pause.
@@ -212,8 +213,12 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
         }
 
         // A new server may be behind the last one, and a new view must not be older than the forwarded answers before it.
-        if (follows.Count > 0)
+        if (follows.Count > 0 || _views.AwaitsPieces)
+        {
             Want(BarrierKind.Default);
+            _views.ToDrop.Add(ViewCall.PieceMark);
+        }
+
         stream.Asking = new ViewCall(stream.Id)
         {
             Datacenter = Datacenter,

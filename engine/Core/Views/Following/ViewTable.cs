@@ -13,6 +13,7 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
 
     private readonly Dictionary<int, View> _byId = [];
     private readonly Dictionary<string, TokenUse> _tokens = new(StringComparer.Ordinal);
+    private readonly Dictionary<View, Arriving> _arriving = [];
     private volatile HeldViews _published = HeldViews.None;
     private HeldViews _next = HeldViews.None;
     private int _lastId;
@@ -39,11 +40,16 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
     /// <summary>Number of times that a server has told a view to ask again.</summary>
     public long Resets { get; private set; }
 
+    /// <summary>True if the server has begun to send a view in pieces, and must be asked for the next.</summary>
+    public bool AwaitsPieces => _arriving.Count > 0 && _arriving.Values.Any(static each => each.IsFollowed);
+
     private bool HasRoomForView => Count < Publisher.MaxViewsOfAgent && budget.Views < budget.MaxViews;
 
     private bool HasRoomForToken => budget.Tokens < budget.MaxTokens;
 
     public void Publish() => _published = _next;
+
+    public bool AwaitsPiecesOf(View view) => _arriving.GetValueOrDefault(view) is { IsFollowed: true };
 
     /// <summary>Adds a view without content. It has ended already if there is no room.</summary>
     public View Add(Follower follower, string token, ViewTopic topic, long nowMs)
@@ -68,7 +74,7 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
 
     public FollowRequest RequestFor(View view)
     {
-        HeldView? held = _next.ByView.GetValueOrDefault(view);
+        HeldView? held = NewestOf(view);
         ViewRights? rights = held?.Rights ?? _tokens[view.Token].Rights;
         _tokens[view.Token].Asked[view] = rights;
         return new FollowRequest(view.Id, view.Topic, view.Token, rights?.Hash ?? 0, held?.Rows.ToDigest() ?? []);
@@ -80,7 +86,6 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
     {
         View? view = _byId.GetValueOrDefault(reader.Int32());
         var item = (DeliveryItem)reader.Byte();
-        HeldView? held = view is null ? null : _next.ByView.GetValueOrDefault(view);
         if (item == DeliveryItem.End)
         {
             var reason = (ViewEnd)reader.Byte();
@@ -91,27 +96,38 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
             return;
         }
 
-        ReadOnlySpan<byte> sentRights = item == DeliveryItem.Snapshot ? reader.Bytes() : [];
-        int[] replaced = item == DeliveryItem.Snapshot ? reader.List(1, static (ref from) => from.Int32()) ?? [] : [];
+        bool begins = item is DeliveryItem.Snapshot or DeliveryItem.Outline;
+        ReadOnlySpan<byte> sentRights = begins ? reader.Bytes() : [];
+        int[] replaced = begins ? reader.List(1, static (ref from) => from.Int32()) ?? [] : [];
         if (view is null)
         {
             SkipRows(ref reader);
             return;
         }
 
+        HeldView? held = NewestOf(view);
+        Arriving? arriving = _arriving.GetValueOrDefault(view);
         ViewRights rights = item switch
         {
-            DeliveryItem.Snapshot => RightsOf(view, sentRights),
-            DeliveryItem.Changes when held is { LeftAt: null } => held.Rights,
+            _ when begins => RightsOf(view, sentRights),
+            DeliveryItem.Changes or DeliveryItem.LastPiece when arriving is { IsFollowed: true } => held!.Rights,
+            DeliveryItem.Changes when arriving is null && held is { LeftAt: null } => held.Rights,
             _ => throw new InvalidDataException("changes of a view that has not begun"),
         };
+        bool isWhole = item is DeliveryItem.Snapshot or DeliveryItem.LastPiece || (item == DeliveryItem.Changes && arriving is null);
+        // A relay must not look at keys whose rows it cannot read yet.
+        List<string>? changedKeys = arriving?.ChangedKeys ?? (isWhole || view.ChangedKeys is null ? view.ChangedKeys : []);
         ViewRows rows = held?.Rows ?? (view.Follower.IsRelay ? ViewRows.Encoded(rights) : ViewRows.Empty(view.Topic));
-        rows = rows.Apply(ref reader, replaced, view.ChangedKeys);
-        Put(view, new HeldView(rows, rights, Math.Max(Progress.Tables.Kv.Entries, Progress.Tables.Kv.Tombstones)));
+        rows = rows.Apply(ref reader, replaced, changedKeys);
+        var next = new HeldView(rows, rights, Math.Max(Progress.Tables.Kv.Entries, Progress.Tables.Kv.Tombstones));
         if (rows.Bytes > budget.MaxBytes / 2)
             End(view, ViewEnd.TooLarge);
-        else if (held is null && rows.Head.Index == 0 && !view.HasWaiters)
-            End(view, ViewEnd.Unknown);
+        else if (isWhole)
+            Complete(view, next);
+        else if (arriving is null)
+            SetArriving(view, new Arriving(next, changedKeys, SharedBytes: rows.Bytes));
+        else
+            SetArriving(view, arriving with { SoFar = next, SharedBytes = Math.Min(arriving.SharedBytes, rows.Bytes), IsFollowed = true });
     }
 
     /// <summary>Notes that the stream has ended: all views keep their rows, and must be asked for again.</summary>
@@ -137,13 +153,24 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
         }
     }
 
-    /// <summary>Ends the views of these requests that have no content yet.</summary>
-    public void EndNew(IReadOnlyList<FollowRequest> follows, ViewEnd reason)
+    /// <summary>
+    /// After a call that got no answer in time, ends those of its views that have no rows yet. A view in pieces ends the second time: its
+    /// outline has come again since the first, so this is no outage that its earlier content must outlast.
+    /// </summary>
+    public void EndLate(IReadOnlyList<FollowRequest> follows)
     {
+        foreach ((View view, Arriving arriving) in _arriving.ToArray())
+        {
+            if (arriving is { IsFollowed: true, WasLate: true })
+                End(view, ViewEnd.Late);
+            else if (arriving.IsFollowed)
+                _arriving[view] = arriving with { WasLate = true };
+        }
+
         foreach (FollowRequest follow in follows)
         {
-            if (_byId.TryGetValue(follow.Id, out View? view) && !_next.ByView.ContainsKey(view))
-                End(view, reason);
+            if (_byId.TryGetValue(follow.Id, out View? view) && NewestOf(view) is null)
+                End(view, ViewEnd.Late);
         }
     }
 
@@ -160,6 +187,7 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
         budget.Views--;
         if (Count == 0)
             budget.Tables.Remove(this);
+        SetArriving(view, null);
         Put(view, null);
         ToDrop.Add(view.Id);
         TokenUse token = _tokens[view.Token];
@@ -168,6 +196,39 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
             token.Rights = null;
         if (--token.Views == 0 && _tokens.Remove(view.Token))
             budget.Tokens--;
+    }
+
+    /// <summary>Returns the rows on which the server builds: those of pieces, or else the content.</summary>
+    private HeldView? NewestOf(View view) => _arriving.GetValueOrDefault(view)?.SoFar ?? _next.ByView.GetValueOrDefault(view);
+
+    private void Complete(View view, HeldView whole)
+    {
+        bool isNew = !_next.ByView.ContainsKey(view);
+        if (_arriving.GetValueOrDefault(view) is { } arrived)
+        {
+            view.ChangedKeys?.AddRange(arrived.ChangedKeys!);
+            SetArriving(view, null);
+        }
+
+        Put(view, whole);
+        if (isNew && whole.Rows.Head.Index == 0 && !view.HasWaiters)
+            End(view, ViewEnd.Unknown);
+    }
+
+    private void SetArriving(View view, Arriving? arriving)
+    {
+        if (_arriving.Remove(view, out Arriving? earlier))
+            Grow(-earlier.CountedBytes);
+        if (arriving is null)
+            return;
+        _arriving[view] = arriving;
+        Grow(arriving.CountedBytes);
+    }
+
+    private void Grow(long bytes)
+    {
+        Bytes += bytes;
+        budget.Bytes += bytes;
     }
 
     private void Lag(View view, Progress at)
@@ -180,14 +241,14 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
     {
         if (_next.ByView.GetValueOrDefault(view) is { LeftAt: null } held)
             Put(view, held with { LeftAt = at });
+        if (_arriving.GetValueOrDefault(view) is { } arriving)
+            _arriving[view] = arriving with { IsFollowed = false };
         ToFollow.Enqueue(view);
     }
 
     private void Put(View view, HeldView? held)
     {
-        long growth = (held?.Rows.Bytes ?? 0) - (_next.ByView.GetValueOrDefault(view)?.Rows.Bytes ?? 0);
-        Bytes += growth;
-        budget.Bytes += growth;
+        Grow((held?.Rows.Bytes ?? 0) - (_next.ByView.GetValueOrDefault(view)?.Rows.Bytes ?? 0));
         _next = _next with { ByView = held is null ? _next.ByView.Remove(view) : _next.ByView.SetItem(view, held) };
         Changed.Add(view);
     }
@@ -207,6 +268,21 @@ internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> read
         ViewHead.Read(ref reader);
         for (long texts = 2L * reader.Int32(); texts > 0; texts--)
             reader.Bytes();
+    }
+
+    /// <summary>A view that travels in pieces. No reader sees it; they keep the earlier content, if there is one.</summary>
+    /// <param name="SoFar">What has arrived.</param>
+    /// <param name="ChangedKeys">For a relay, the keys that have changed since the content.</param>
+    /// <param name="SharedBytes">The rows that the outline has kept. They count with the content.</param>
+    private sealed record Arriving(HeldView SoFar, List<string>? ChangedKeys, long SharedBytes)
+    {
+        /// <summary>False after its stream has ended. The next request then names the rows that are here.</summary>
+        public bool IsFollowed { get; init; } = true;
+
+        /// <summary>A call for one of its pieces got no answer in time.</summary>
+        public bool WasLate { get; init; }
+
+        public long CountedBytes => SoFar.Rows.Bytes - SharedBytes;
     }
 
     private sealed class TokenUse

@@ -8,18 +8,21 @@ internal readonly record struct StreamsNow(
     ulong Epoch, long Index, TableIndexes Tables, LeaderContact Leader, long NowMs, DateTimeOffset Now);
 
 /// <summary>The streams of all agents to one source of feeds: takes their calls, and writes deliveries. Not thread-safe.</summary>
-internal sealed class AgentStreams(IFeedSource source, int shards = 1)
+/// <param name="source">The feeds.</param>
+/// <param name="pieceBytes">A longer view travels in pieces of about this length.</param>
+/// <param name="shards">Number of objects that share the limits of a server.</param>
+internal sealed class AgentStreams(IFeedSource source, int pieceBytes, int shards = 1)
 {
     private const int MaxAgents = 100_000;
     private const int MaxViews = 2_000_000;
-
-    /// <summary>Views beyond so many bytes of one delivery must ask again. With one more view, it still fits into a frame.</summary>
-    private static readonly int s_deliveryBytes = Math.Min(4 * 1024 * 1024, HostShape.Current.ViewBytes);
 
     private const int KeptBufferBytes = 64 * 1024;
 
     /// <summary>The slowest link for which a stream outlasts a long delivery: 64 kbit/s.</summary>
     private const int SlowBytesPerMs = 8;
+
+    /// <summary>Views beyond so many bytes of one delivery must ask again. With one more view, it still fits into a frame.</summary>
+    private readonly int _deliveryBytes = Math.Min(4 * 1024 * 1024, pieceBytes);
 
     private readonly Dictionary<string, Subscriber> _subscribers = new(StringComparer.Ordinal);
     private ArrayBufferWriter<byte> _output = new();
@@ -187,8 +190,10 @@ internal sealed class AgentStreams(IFeedSource source, int shards = 1)
         subscriber.Due.Clear();
         long work = _output.WrittenCount;
         foreach (FollowRequest follow in call?.Follows ?? [])
-            WriteSnapshot(writer, subscriber, follow, Math.Min(call!.MaxViewBytes, Publisher.MaxViewBytes), ref work);
-        // Only refused snapshots have added something since.
+            WriteSnapshot(writer, subscriber, follow, call!, ref work);
+        if (call is { TakesPieces: true } && work <= _deliveryBytes)
+            WritePiece(writer, subscriber, ref work);
+        // Only refused snapshots and pieces have added something since.
         subscriber.Due.Clear();
         if (_output.WrittenCount > Credit.MaxPushBytes)
             subscriber.ReceivingUntilMs = Math.Max(subscriber.ReceivingUntilMs, Now.NowMs + (_output.WrittenCount / SlowBytesPerMs));
@@ -212,7 +217,7 @@ internal sealed class AgentStreams(IFeedSource source, int shards = 1)
             Subscriptions.End(due, ViewEnd.Rights);
         else if (due.End == ViewEnd.None && due.Feed.Refresh() is not ViewEnd.None and var refusal)
             Subscriptions.End(due, refusal);
-        else if (due.Version < due.Feed.OldestVersion || _output.WrittenCount > s_deliveryBytes)
+        else if (due.Version < due.Feed.OldestVersion || _output.WrittenCount > _deliveryBytes)
             Subscriptions.End(due, ViewEnd.Lagged);
         due.IsDue = false;
         if (due.End != ViewEnd.None)
@@ -230,24 +235,23 @@ internal sealed class AgentStreams(IFeedSource source, int shards = 1)
         due.Feed.Trim();
     }
 
-    private void WriteSnapshot(FieldWriter writer, Subscriber subscriber, FollowRequest follow, int maxBytes, ref long work)
+    private void WriteSnapshot(FieldWriter writer, Subscriber subscriber, FollowRequest follow, ViewCall call, ref long work)
     {
         Drop(subscriber, follow.Id);
         // The mesh can hold thousands of these, and must leave room for DNS and the HTTP API.
         double share = follow.Topic.Kind is ViewKind.EndpointSet or ViewKind.Intentions ? 0.75 : 1;
         bool isFull = subscriber.Subscriptions.Count >= share * Publisher.MaxViewsOfAgent
             || Subscriptions.Count >= share * MaxViews / shards;
-        ViewEnd refusal = isFull ? ViewEnd.TooMany : work > s_deliveryBytes ? ViewEnd.Lagged : ViewEnd.None;
+        ViewEnd refusal = isFull ? ViewEnd.TooMany : work > _deliveryBytes ? ViewEnd.Lagged : ViewEnd.None;
         if (refusal == ViewEnd.None && Subscriptions.Add(subscriber, follow, out ViewRights? rights, out refusal) is { } added)
         {
-            _rows.ResetWrittenCount();
-            refusal = added.Feed.WriteSnapshot(new FieldWriter(_rows), follow.Digest, maxBytes, ref work);
+            refusal = BeginRows(added, follow.Digest, call, ref work);
             if (refusal == ViewEnd.None)
             {
                 ReadOnlySpan<byte> unknownRights = follow.RightsHash == 0 ? rights!.Encoded.Span : [];
                 work += unknownRights.Length;
                 writer.Int(follow.Id);
-                writer.Byte((byte)DeliveryItem.Snapshot);
+                writer.Byte((byte)(added.Unsent is null ? DeliveryItem.Snapshot : DeliveryItem.Outline));
                 writer.Bytes(unknownRights);
                 writer.Raw(_rows.WrittenSpan);
                 return;
@@ -257,6 +261,43 @@ internal sealed class AgentStreams(IFeedSource source, int shards = 1)
         }
 
         WriteEnd(writer, follow.Id, refusal);
+    }
+
+    /// <summary>Puts the snapshot into the buffer for rows, or its outline if it is longer than a piece.</summary>
+    private ViewEnd BeginRows(Subscription added, IReadOnlyList<ulong> digest, ViewCall call, ref long work)
+    {
+        int maxBytes = Math.Min(call.MaxViewBytes, Publisher.MaxViewBytes);
+        // An agent of an earlier release gets computed and relayed views of any size, as its own servers give them.
+        int wholeBytes = call.TakesPieces || added.Feed is StateFeed ? pieceBytes : maxBytes;
+        _rows.ResetWrittenCount();
+        ViewEnd refusal = added.Feed.WriteSnapshot(new FieldWriter(_rows), digest, maxBytes, wholeBytes, ref work);
+        if (refusal != ViewEnd.TooLarge || !call.TakesPieces || wholeBytes >= maxBytes)
+            return refusal;
+        refusal = added.Feed.WriteOutline(new FieldWriter(_rows), digest, maxBytes, ref work, out UnsentSlices? unsent);
+        added.Unsent = unsent is { IsEmpty: false } ? unsent : null;
+        return refusal;
+    }
+
+    /// <summary>Writes the next piece of one view, if there is any. All changes before it have been written.</summary>
+    private void WritePiece(FieldWriter writer, Subscriber subscriber, ref long work)
+    {
+        if (subscriber.Subscriptions.Values.FirstOrDefault(static each => each.Unsent is not null) is not { Unsent: { } unsent } view)
+            return;
+        _rows.ResetWrittenCount();
+        ViewEnd refusal = view.Token.ExpirationTime <= Now.Now
+            ? ViewEnd.Rights
+            : view.Feed.WritePiece(new FieldWriter(_rows), unsent.TakePiece(pieceBytes), ref work);
+        if (refusal != ViewEnd.None)
+        {
+            Drop(subscriber, view.Id);
+            WriteEnd(writer, view.Id, refusal);
+            return;
+        }
+
+        view.Unsent = unsent.IsEmpty ? null : unsent;
+        writer.Int(view.Id);
+        writer.Byte((byte)(unsent.IsEmpty ? DeliveryItem.LastPiece : DeliveryItem.Changes));
+        writer.Raw(_rows.WrittenSpan);
     }
 
     private void WriteEnd(FieldWriter writer, int id, ViewEnd reason)

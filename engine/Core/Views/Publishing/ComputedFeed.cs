@@ -37,19 +37,19 @@ internal sealed class ComputedFeed(ComputedTopic kind, ViewTopic topic, Authoriz
         return _refusal;
     }
 
-    protected override ViewEnd ReadAll(int maxBytes, ref long work, out Snapshot snapshot)
+    protected override ViewEnd Pass(IRowSink sink, ref long work)
     {
-        if (source.Snapshots.Find(this) is not { } found)
-        {
-            var rows = new ArrayBufferWriter<byte>();
-            Compute(rows);
-            (Head, found) = (new ViewHead(1), new Snapshot(Version, _hashes!.Count, rows.WrittenSpan.ToArray()));
-            if (Subscriptions.Count > 1)
-                source.Snapshots.Keep(this, found);
-        }
+        ViewEnd refusedBySink = Compute(sink);
+        Head = new ViewHead(1);
+        return _refusal == ViewEnd.None ? refusedBySink : _refusal;
+    }
 
-        snapshot = found;
-        return _refusal;
+    protected override Snapshot? FindSnapshot() => source.Snapshots.Find(this);
+
+    protected override void KeepSnapshot(Snapshot snapshot)
+    {
+        if (Subscriptions.Count > 1)
+            source.Snapshots.Keep(this, snapshot);
     }
 
     /// <summary>A failure must end only this feed. Its agents then ask the HTTP API, which reports it.</summary>
@@ -65,32 +65,37 @@ internal sealed class ComputedFeed(ComputedTopic kind, ViewTopic topic, Authoriz
         }
     }
 
-    /// <summary>Writes all rows, or else takes a step with those that have changed.</summary>
-    private void Compute(ArrayBufferWriter<byte>? all)
+    /// <summary>
+    /// Offers all rows, or else takes a step with those that have changed. Returns the refusal of the sink. That does not end the pass,
+    /// because the next step needs all hashes.
+    /// </summary>
+    private ViewEnd Compute(IRowSink? all)
     {
         if (Read() is not { } value)
         {
             (_hashes, _isStale, _refusal) = ([], false, ViewEnd.SlowFilter);
-            return;
+            return ViewEnd.None;
         }
 
         source.Computed.List(this, _state.WatchTopics);
         (Dictionary<string, ulong>? was, long next) = (all is null ? _hashes : null, BeginStep());
         (_hashes, _isStale) = (new(_hashes?.Count ?? 0, StringComparer.Ordinal), false);
         var buffer = new ArrayBufferWriter<byte>();
+        ViewEnd refusedBySink = ViewEnd.None;
         foreach ((string key, object row) in kind.RowsOf(value))
         {
             buffer.ResetWrittenCount();
             if (_refusal != ViewEnd.None || (_refusal = kind.Write(new FieldWriter(buffer), row, source.Values)) != ViewEnd.None)
-                return;
+                return refusedBySink;
             ulong hash = _hashes[key] = Digest.HashOf(buffer.WrittenSpan);
-            if (all is not null)
-                new EncodedRow(key, buffer.WrittenSpan.ToArray()).Write(new FieldWriter(all));
-            else if (!was!.Remove(key, out ulong old) || old != hash)
+            if (all is null && (!was!.Remove(key, out ulong old) || old != hash))
                 Keep(next, new EncodedRow(key, buffer.WrittenSpan.ToArray()));
+            else if (all is not null && refusedBySink == ViewEnd.None && all.Wants(key))
+                refusedBySink = all.Add(key, buffer.WrittenSpan);
         }
 
         foreach ((string key, _) in was ?? [])
             Keep(next, new EncodedRow(key, []));
+        return refusedBySink;
     }
 }

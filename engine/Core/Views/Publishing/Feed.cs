@@ -10,7 +10,7 @@ namespace Praetor.Core.Views.Publishing;
 internal abstract class Feed
 {
     /// <summary>What a row counts besides its bytes.</summary>
-    protected const int RowBytes = 16;
+    public const int RowBytes = 16;
 
     /// <summary>Agents that lack more bytes than this resume with a digest.</summary>
     private const int MaxChangedBytes = 2 * 1024 * 1024;
@@ -59,8 +59,9 @@ internal abstract class Feed
     /// <param name="writer">Receives the snapshot.</param>
     /// <param name="theirs">The agent's digest; empty if it has nothing.</param>
     /// <param name="maxBytes">Size of the largest view that the agent takes.</param>
+    /// <param name="wholeBytes">Most bytes to encode at once.</param>
     /// <param name="work">Grows by the bytes that were read, also in vain.</param>
-    public ViewEnd WriteSnapshot(FieldWriter writer, IReadOnlyList<ulong> theirs, int maxBytes, ref long work)
+    public ViewEnd WriteSnapshot(FieldWriter writer, IReadOnlyList<ulong> theirs, int maxBytes, int wholeBytes, ref long work)
     {
         if (Refresh() is not ViewEnd.None and var end)
             return end;
@@ -68,7 +69,7 @@ internal abstract class Feed
         List<int> differing = [];
         if (_digest is null || !_digest.SequenceEqual(theirs))
         {
-            if (ReadAll(maxBytes, ref work, out snapshot) is not ViewEnd.None and var refusal)
+            if (ReadAll(Math.Min(maxBytes, wholeBytes), ref work, out snapshot) is not ViewEnd.None and var refusal)
                 return refusal;
             long bytes = snapshot.Rows.Length + ((long)RowBytes * snapshot.Count);
             work += bytes;
@@ -78,15 +79,48 @@ internal abstract class Feed
                 snapshot = Differing(snapshot, theirs, differing);
         }
 
-        writer.List(differing, static (to, bucket) => to.Int(bucket));
-        Head.Write(writer);
-        writer.Int(snapshot.Count);
-        writer.Raw(snapshot.Rows);
+        WriteBuckets(writer, differing);
+        WriteRows(writer, snapshot.Count, snapshot.Rows);
         return ViewEnd.None;
     }
 
-    /// <summary>Returns all rows of the present version, or the reason why it cannot. The parameters are those of a snapshot.</summary>
-    protected abstract ViewEnd ReadAll(int maxBytes, ref long work, out Snapshot snapshot);
+    /// <summary>The same without the rows, which follow in pieces.</summary>
+    public ViewEnd WriteOutline(FieldWriter writer, IReadOnlyList<ulong> theirs, int maxBytes, ref long work, out UnsentSlices? unsent)
+    {
+        var survey = new UnsentSlices.Survey(theirs, maxBytes);
+        ViewEnd refusal = Pass(survey, ref work);
+        work += survey.Bytes;
+        unsent = refusal == ViewEnd.None ? survey.Unsent() : null;
+        if (unsent is null)
+            return refusal;
+        _digest = theirs.Count > 0 ? survey.Ours : _digest;
+        WriteBuckets(writer, DifferingBuckets(survey.Ours, theirs));
+        WriteRows(writer, 0, []);
+        return ViewEnd.None;
+    }
+
+    /// <summary>Writes the present rows of one piece, in the form of changes. Returns the reason if it cannot.</summary>
+    public ViewEnd WritePiece(FieldWriter writer, Func<string, bool> isInPiece, ref long work)
+    {
+        var piece = new RowBuffer(Publisher.MaxViewBytes, isInPiece);
+        ViewEnd refusal = Pass(piece, ref work);
+        if (refusal == ViewEnd.None)
+            WriteRows(writer, piece.Count, piece.Rows);
+        return refusal;
+    }
+
+    /// <summary>Offers all rows of the present version, and sets the head. Returns the reason if it cannot.</summary>
+    /// <param name="sink">Takes the rows.</param>
+    /// <param name="work">Grows by what hidden rows cost.</param>
+    protected abstract ViewEnd Pass(IRowSink sink, ref long work);
+
+    /// <summary>Returns the snapshot of the present version, if it was kept.</summary>
+    protected virtual Snapshot? FindSnapshot() => null;
+
+    /// <summary>May keep a snapshot for other agents.</summary>
+    protected virtual void KeepSnapshot(Snapshot snapshot)
+    {
+    }
 
     /// <summary>Returns the version for the changes of a step. Earlier changes that all agents have are forgotten.</summary>
     protected long BeginStep()
@@ -119,6 +153,40 @@ internal abstract class Feed
         }
     }
 
+    private static List<int> DifferingBuckets(ulong[] ours, IReadOnlyList<ulong> theirs) =>
+        [.. Enumerable.Range(0, ours.Length).Where(bucket => ours[bucket] != theirs[bucket])];
+
+    private static void WriteBuckets(FieldWriter writer, List<int> buckets) => writer.List(buckets, static (to, bucket) => to.Int(bucket));
+
+    private void WriteRows(FieldWriter writer, int count, ReadOnlySpan<byte> rows)
+    {
+        Head.Write(writer);
+        writer.Int(count);
+        writer.Raw(rows);
+    }
+
+    private ViewEnd ReadAll(int maxBytes, ref long work, out Snapshot snapshot)
+    {
+        if (FindSnapshot() is { } kept)
+        {
+            snapshot = kept;
+            return ViewEnd.None;
+        }
+
+        var all = new RowBuffer(maxBytes);
+        ViewEnd refusal = Pass(all, ref work);
+        if (refusal != ViewEnd.None)
+        {
+            work += all.Rows.Length + ((long)RowBytes * all.Count);
+            snapshot = Snapshot.Empty;
+            return refusal;
+        }
+
+        snapshot = new Snapshot(Version, all.Count, all.Rows.ToArray());
+        KeepSnapshot(snapshot);
+        return ViewEnd.None;
+    }
+
     private Snapshot Differing(Snapshot all, IReadOnlyList<ulong> theirs, List<int> buckets)
     {
         ulong[] ours = _digest = new ulong[theirs.Count];
@@ -128,12 +196,7 @@ internal abstract class Feed
             ours[Digest.BucketOf(key, ours.Length)] += Digest.HashOf(key, reader.Bytes());
         }
 
-        for (int bucket = 0; bucket < ours.Length; bucket++)
-        {
-            if (ours[bucket] != theirs[bucket])
-                buckets.Add(bucket);
-        }
-
+        buckets.AddRange(DifferingBuckets(ours, theirs));
         (var rows, int count) = (new ArrayBufferWriter<byte>(), 0);
         for (var reader = new FieldReader(all.Rows); buckets.Count > 0 && !reader.AtEnd;)
         {

@@ -39,8 +39,12 @@ public sealed class Publisher
     /// <param name="rightsOf">Resolves a token from the server's newest state; null if it is refused.</param>
     /// <param name="settings">How this server plans, without a proxy.</param>
     /// <param name="shards">Number of publishers that share the limits of a server.</param>
-    public Publisher(IRecordHeap values, Func<string, ViewRights?> rightsOf, PlanRequest settings, int shards = 1) =>
-        _streams = new AgentStreams(_feeds = new StateFeeds(values, rightsOf, settings) { Snapshots = new(shards) }, shards);
+    /// <param name="pieceBytes">A longer view travels in pieces. The default follows the host.</param>
+    public Publisher(IRecordHeap values, Func<string, ViewRights?> rightsOf, PlanRequest settings, int shards = 1, int? pieceBytes = null)
+    {
+        _feeds = new StateFeeds(values, rightsOf, settings) { Snapshots = new(shards) };
+        _streams = new AgentStreams(_feeds, pieceBytes ?? HostShape.Current.ViewPieceBytes, shards);
+    }
 
     /// <summary>Number of agents with a stream.</summary>
     public int Agents => _streams.Agents;

@@ -9,6 +9,12 @@ namespace Praetor.Core.Views.Publishing;
 /// <summary>A feed that selects and encodes rows of the server's own state. It holds no copy of them. Not thread-safe.</summary>
 internal sealed class StateFeed(TableTopic kind, ViewTopic topic, Authorizer rights, StateFeeds source) : Feed
 {
+    /// <summary>A step holds so many decoded rows of the catalog, and only hashes of further ones. One node can have a whole view.</summary>
+    private const int MaxDecodedRows = 512;
+
+    /// <summary>Stands for a row of the earlier state that has been compared with the later one.</summary>
+    private static readonly object s_compared = new();
+
     private int _hidden;
 
     public ViewTopic Topic => topic;
@@ -21,73 +27,77 @@ internal sealed class StateFeed(TableTopic kind, ViewTopic topic, Authorizer rig
     /// <param name="parts">The parts that may differ; null stands for all.</param>
     public ViewEnd Advance(StateRoot before, StateRoot after, IEnumerable<string?> parts)
     {
-        RowList was = new(rights), now = new(rights);
-        foreach (string? part in parts)
-        {
-            kind.AddRows(before, topic.Name, part, was);
-            kind.AddRows(after, topic.Name, part, now);
-        }
-
-        if (now.Refusal != ViewEnd.None)
-            return now.Refusal;
         long next = BeginStep();
         var buffer = new ArrayBufferWriter<byte>();
-        foreach ((string key, object row) in now.Rows)
+        var earlier = new Dictionary<string, object>(StringComparer.Ordinal);
+        var was = new RowList(rights, Note);
+        var now = new RowList(rights, Compare);
+        foreach (string? part in parts)
+            kind.AddRows(before, topic.Name, part, was);
+        if (was.Refusal != ViewEnd.None)
+            return was.Refusal;
+        foreach (string? part in parts)
+            kind.AddRows(after, topic.Name, part, now);
+        if (now.Refusal != ViewEnd.None)
+            return now.Refusal;
+        foreach ((string key, object row) in earlier)
         {
-            if (was.Rows.Remove(key, out object? old) && kind.IsSame(old, row))
-                continue;
-            if (Encode(key, row, buffer, out EncodedRow encoded) is not ViewEnd.None and var refusal)
-                return refusal;
-            Keep(next, encoded);
+            if (row != s_compared)
+                Keep(next, new EncodedRow(key, []));
         }
 
-        foreach (string key in was.Rows.Keys)
-            Keep(next, new EncodedRow(key, []));
         _hidden += now.Hidden - was.Hidden;
         EndStep(next, kind.HeadOf(after, topic.Name) with { HasHidden = _hidden > 0 });
         return ViewEnd.None;
-    }
 
-    protected override ViewEnd ReadAll(int maxBytes, ref long work, out Snapshot snapshot)
-    {
-        if (source.Snapshots.Find(this) is { } kept)
+        ViewEnd Note(string key, object row)
         {
-            snapshot = kept;
+            bool isHashed = earlier.Count >= MaxDecodedRows && kind is CatalogTopic && Encode(row, buffer) == ViewEnd.None;
+            earlier.TryAdd(key, isHashed ? Digest.HashOf(buffer.WrittenSpan) : row);
             return ViewEnd.None;
         }
 
-        ArrayBufferWriter<byte> buffer = new(), rows = new();
-        var all = new RowList(rights) { Consumer = Append };
-        kind.AddRows(source.Root, topic.Name, part: null, all);
-        ViewEnd refusal = all.Refusal;
-        work += (long)RowBytes * all.Hidden;
-        if (refusal != ViewEnd.None)
+        ViewEnd Compare(string key, object row)
         {
-            work += rows.WrittenCount + ((long)RowBytes * all.Rows.Count);
-            snapshot = Snapshot.Empty;
+            object? old = earlier.GetValueOrDefault(key);
+            earlier[key] = s_compared;
+            if (old == s_compared || (old is not (null or ulong) && kind.IsSame(old, row)))
+                return ViewEnd.None;
+            ViewEnd refusal = Encode(row, buffer);
+            if (refusal == ViewEnd.None && (old is not ulong hash || hash != Digest.HashOf(buffer.WrittenSpan)))
+                Keep(next, new EncodedRow(key, buffer.WrittenSpan.ToArray()));
             return refusal;
-        }
-
-        (_hidden, snapshot) = (all.Hidden, new Snapshot(Version, all.Rows.Count, rows.WrittenSpan.ToArray()));
-        Head = kind.HeadOf(source.Root, topic.Name) with { HasHidden = _hidden > 0 };
-        source.Snapshots.Keep(this, snapshot);
-        return ViewEnd.None;
-
-        // Row by row, because decoded rows are three times as large, and a view may prove too large only at its end.
-        ViewEnd Append(string key, object row)
-        {
-            if (Encode(key, row, buffer, out EncodedRow encoded) is not ViewEnd.None and var end)
-                return end;
-            encoded.Write(new FieldWriter(rows));
-            return rows.WrittenCount > Math.Min(maxBytes, HostShape.Current.ViewBytes) ? ViewEnd.TooLarge : ViewEnd.None;
         }
     }
 
-    private ViewEnd Encode(string key, object row, ArrayBufferWriter<byte> buffer, out EncodedRow encoded)
+    protected override ViewEnd Pass(IRowSink sink, ref long work)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        var all = new RowList(rights, Offer);
+        kind.AddRows(source.Root, topic.Name, part: null, all);
+        work += (long)RowBytes * all.Hidden;
+        if (all.Refusal != ViewEnd.None)
+            return all.Refusal;
+        _hidden = all.Hidden;
+        Head = kind.HeadOf(source.Root, topic.Name) with { HasHidden = _hidden > 0 };
+        return ViewEnd.None;
+
+        ViewEnd Offer(string key, object row)
+        {
+            if (!sink.Wants(key))
+                return ViewEnd.None;
+            ViewEnd refusal = Encode(row, buffer);
+            return refusal == ViewEnd.None ? sink.Add(key, buffer.WrittenSpan) : refusal;
+        }
+    }
+
+    protected override Snapshot? FindSnapshot() => source.Snapshots.Find(this);
+
+    protected override void KeepSnapshot(Snapshot snapshot) => source.Snapshots.Keep(this, snapshot);
+
+    private ViewEnd Encode(object row, ArrayBufferWriter<byte> buffer)
     {
         buffer.ResetWrittenCount();
-        ViewEnd refusal = kind.Write(new FieldWriter(buffer), row, source.Values);
-        encoded = new EncodedRow(key, buffer.WrittenSpan.ToArray());
-        return refusal;
+        return kind.Write(new FieldWriter(buffer), row, source.Values);
     }
 }

@@ -75,4 +75,7 @@ internal sealed class Subscription(int id, SubscriberToken token, Feed feed)
     public bool IsDue { get; set; }
 
     public ViewEnd End { get; set; }
+
+    /// <summary>Null unless the view is on its way in pieces. Its changes are sent meanwhile, too.</summary>
+    public UnsentSlices? Unsent { get; set; }
 }

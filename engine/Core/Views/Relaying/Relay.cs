@@ -26,11 +26,14 @@ public sealed class Relay
     /// <param name="readRights">Decodes the rights that the other datacenter has sent.</param>
     /// <param name="newStream">Returns a number that others cannot guess.</param>
     /// <param name="isLocalToken">True for a token that is only valid in this datacenter.</param>
-    public Relay(ViewBudget budget, Func<byte[], ViewRights> readRights, Func<ulong> newStream, Func<string, bool> isLocalToken)
+    /// <param name="pieceBytes">A longer view travels in pieces. The default follows the host.</param>
+    public Relay(
+        ViewBudget budget, Func<byte[], ViewRights> readRights, Func<ulong> newStream, Func<string, bool> isLocalToken,
+        int? pieceBytes = null)
     {
         // An election in the other datacenter should not end the views of a whole fleet.
         Upstream = new Follower(budget, readRights, newStream) { IsRelay = true, PatienceMs = Publisher.PulseMs };
-        _streams = new AgentStreams(_feeds = new RelayedFeeds(Upstream, isLocalToken));
+        _streams = new AgentStreams(_feeds = new RelayedFeeds(Upstream, isLocalToken), pieceBytes ?? HostShape.Current.ViewPieceBytes);
         _streams.OnPushed = subscriber => _feeds.CheckTokens(subscriber, _streams.Subscriptions);
     }
 

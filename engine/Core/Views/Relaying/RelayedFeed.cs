@@ -1,5 +1,3 @@
-using System.Buffers;
-using Praetor.Core.Codec;
 using Praetor.Core.Views.Following;
 using Praetor.Core.Views.Publishing;
 
@@ -28,16 +26,14 @@ internal sealed class RelayedFeed(View view) : Feed
         EndStep(next, rows.Head);
     }
 
-    protected override ViewEnd ReadAll(int maxBytes, ref long work, out Snapshot snapshot)
+    protected override ViewEnd Pass(IRowSink sink, ref long work)
     {
-        (var rows, int count) = (new ArrayBufferWriter<byte>(), 0);
         foreach ((string key, object value) in _rows!.Values())
         {
-            new EncodedRow(key, (byte[])value).Write(new FieldWriter(rows));
-            count++;
+            if (sink.Wants(key) && sink.Add(key, (byte[])value) is not ViewEnd.None and var refusal)
+                return refusal;
         }
 
-        snapshot = new Snapshot(Version, count, rows.WrittenSpan.ToArray());
         return ViewEnd.None;
     }
 }

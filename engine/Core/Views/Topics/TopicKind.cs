@@ -93,21 +93,16 @@ internal interface IChangedTopics
     IEnumerable<string> PrefixesOf(string text);
 }
 
-/// <summary>Collects the rows that one set of rights may read. Not thread-safe.</summary>
+/// <summary>Passes on the rows that one set of rights may read. It keeps none, because decoded rows are large. Not thread-safe.</summary>
 /// <param name="rights">The rights.</param>
-internal sealed class RowList(Authorizer rights)
+/// <param name="take">Takes each visible row, maybe several times, and returns a refusal.</param>
+internal sealed class RowList(Authorizer rights, Func<string, object, ViewEnd> take)
 {
-    /// <summary>A view with more rows is too large for any agent. The limit bounds the time that a request for one takes.</summary>
-    private const int MaxRows = 250_000;
+    /// <summary>Bounds the time that a request for a view takes. For visible rows, the size of the largest view does that.</summary>
+    private const int MaxHidden = 250_000;
 
     /// <summary>Decides what is visible.</summary>
     public Visibility Viewer { get; } = new(rights);
-
-    /// <summary>The rows by key.</summary>
-    public Dictionary<string, object> Rows { get; } = new(StringComparer.Ordinal);
-
-    /// <summary>Takes each new row at once, and returns a refusal. <see cref="Rows"/> then has only their keys. Optional.</summary>
-    public Func<string, object, ViewEnd>? Consumer { get; init; }
 
     /// <summary>Number of rows that were left out.</summary>
     public int Hidden { get; private set; }
@@ -118,25 +113,15 @@ internal sealed class RowList(Authorizer rights)
     /// <summary>Counts a row that is not visible. Returns its argument.</summary>
     public bool Shows(bool isVisible)
     {
-        if (!isVisible)
-            Hidden++;
-        CheckCount();
+        if (!isVisible && ++Hidden > MaxHidden)
+            Refusal = ViewEnd.TooLarge;
         return isVisible;
     }
 
     /// <summary>Adds a visible row. Adding it again has no effect.</summary>
     public void Add(string key, object row)
     {
-        if (Consumer is null)
-            Rows[key] = row;
-        else if (Refusal == ViewEnd.None && Rows.TryAdd(key, key))
-            Refusal = Consumer(key, row);
-        CheckCount();
-    }
-
-    private void CheckCount()
-    {
-        if (Rows.Count + Hidden > MaxRows)
-            Refusal = ViewEnd.TooLarge;
+        if (Refusal == ViewEnd.None)
+            Refusal = take(key, row);
     }
 }

@@ -166,11 +166,16 @@ public sealed class KindTests(KindTests.Shared shared) : IClassFixture<KindTests
         var rights = new ViewRights(new RuledCallers(new Dictionary<string, string> { ["t"] = FewRules }).CallerOf("t")!, default);
         var topic = (TableTopic)TopicKind.Of(kind)!;
         StateRoot root = server.Runtime.Root;
-        var rows = new RowList(topic.RightsFor(name, rights)!);
+        List<KeyValuePair<string, object>> found = [];
+        var rows = new RowList(topic.RightsFor(name, rights)!, (key, row) =>
+        {
+            found.Add(new(key, row));
+            return ViewEnd.None;
+        });
 
         topic.AddRows(root, name, part: null, rows);
 
-        string sent = string.Concat(rows.Rows.Select(row =>
+        string sent = string.Concat(found.Select(row =>
             row.Key + Encoding.Latin1.GetString(FieldWriter.ToBytes(to => topic.Write(to, row.Value, null!)))));
         Assert.Contains(shown, sent, StringComparison.Ordinal);
         Assert.DoesNotMatch("hidden|api|exit1|door1", sent);

@@ -34,7 +34,7 @@ internal sealed class FarDatacenter : IViewServer
     {
         (_world, Log, _anonymous) = (world, log, log.AnySecret());
         _rights = PublishedStates.RightsIn(() => log.Root);
-        Publisher = new Publisher(log.Heap, RightsOf, RandomLog.Planning);
+        Publisher = new Publisher(log.Heap, RightsOf, RandomLog.Planning, pieceBytes: _world.PieceBytes);
     }
 
     public RandomLog Log { get; }
@@ -79,7 +79,7 @@ internal sealed class FarDatacenter : IViewServer
     public void Restart()
     {
         Publisher.CloseAll();
-        Publisher = new Publisher(Log.Heap, RightsOf, RandomLog.Planning);
+        Publisher = new Publisher(Log.Heap, RightsOf, RandomLog.Planning, pieceBytes: _world.PieceBytes);
     }
 
     public void Grant(string agent, PushDelivery push, byte credit) => Publisher.Grant(agent, push, credit);
@@ -110,12 +110,20 @@ internal sealed class FarDatacenter : IViewServer
         (TopicKind kind, string name) = (TopicKind.Of(question.Topic.Kind)!, question.Topic.Name);
         if (RightsOf(question.Token) is not { } rights || kind.RightsFor(name, rights) is not { } selecting)
             return null;
-        (var rows, ulong sum) = (new RowList(selecting), 0);
+        Dictionary<string, object> found = [];
+        var rows = new RowList(selecting, Collect);
+        ulong sum = 0;
         (kind as TableTopic)?.AddRows(Log.Root, name, part: null, rows);
         foreach ((string key, object row) in kind is ComputedTopic computed
             ? computed.RowsOf(computed.Compute(Log.Root.VisibleTo(selecting), name, RandomLog.Planning, out _))
-            : rows.Rows)
+            : found)
             sum += Digest.HashOf(Digest.HashOf(key), FieldWriter.ToBytes(writer => kind.Write(writer, row, Log.Heap)));
         return new Truth(rights.Hash, sum, rows.Hidden > 0, (kind as TableTopic)?.HeadOf(Log.Root, name).Index ?? 1);
+
+        ViewEnd Collect(string key, object row)
+        {
+            found[key] = row;
+            return ViewEnd.None;
+        }
     }
 }

@@ -5,6 +5,7 @@ using Praetor.Tests.Simulation.Views;
 namespace Praetor.Tests.Simulation.Relays;
 
 /// <summary>Views of another datacenter through cuts on both networks, restarts, restores and changes of rights.</summary>
+[Seeded]
 public sealed class RelaySimulationTests
 {
     [Slow]
@@ -13,7 +14,7 @@ public sealed class RelaySimulationTests
     {
         Dictionary<string, int> counts = [];
 
-        for (int seed = 1; seed <= 16; seed++)
+        foreach (int seed in Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), TestRun.Setting("PRAETOR_SIM_SEEDS", 16)))
             Run(seed, RelaySabotage.None, counts);
 
         string[] cases = ["compared", "with hidden rows", "confirmed", "converged", "Rights", "Replaced", "Evicted", "Unreachable"];
@@ -29,7 +30,8 @@ public sealed class RelaySimulationTests
 
     private static void Run(int seed, RelaySabotage sabotage, Dictionary<string, int> counts)
     {
-        var world = new RelayWorld(seed, relays: 2, agents: 5, relayBytes: seed % 2 == 0 ? 50_000 : 64 << 20)
+        int? pieceBytes = seed % 3 == 0 ? 200 : null;
+        var world = new RelayWorld(seed, relays: 2, agents: 5, relayBytes: seed % 2 == 0 ? 50_000 : 64 << 20, pieceBytes)
         {
             Sabotage = sabotage,
             Counts = counts,
@@ -107,7 +109,8 @@ public sealed class RelaySimulationTests
         for (int i = 0; i < 10; i++)
             world.Far.Log.Write();
         world.Far.Advance();
-        world.Pass(RelayWorld.TickMs);
+        // Each piece takes a round trip between the datacenters.
+        world.Pass(world.PieceBytes is null ? RelayWorld.TickMs : 20 * RelayWorld.TickMs);
         world.Agents.ForEach(static agent => agent.CheckConvergence());
         world.Agents.ForEach(static agent => agent.Stop());
         world.Pass(Publisher.SilenceMs + 1000);

@@ -27,8 +27,9 @@ internal sealed class RelayWorld
     private readonly PriorityQueue<Action, (long AtMs, long Number)> _events = new();
     private long _scheduled;
 
-    public RelayWorld(int seed, int relays, int agents, long relayBytes = 64 << 20)
+    public RelayWorld(int seed, int relays, int agents, long relayBytes = 64 << 20, int? pieceBytes = null)
     {
+        PieceBytes = pieceBytes;
         Random = new Random(seed);
         Far = new FarDatacenter(this, new RandomLog(Random));
         for (int i = 0; i < relays; i++)
@@ -39,6 +40,9 @@ internal sealed class RelayWorld
     }
 
     public Random Random { get; }
+
+    /// <summary>The length from which servers and relays send views in pieces.</summary>
+    public int? PieceBytes { get; }
 
     public RelaySabotage Sabotage { get; init; }
 

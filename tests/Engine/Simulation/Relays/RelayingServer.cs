@@ -54,7 +54,7 @@ internal sealed class RelayingServer : IViewServer
     });
 
     private Relay NewRelay() =>
-        new(Budget, TokenRights.DecodeForRelay, () => (ulong)_world.Random.NextInt64(), _world.LocalTokens.Contains);
+        new(Budget, TokenRights.DecodeForRelay, () => (ulong)_world.Random.NextInt64(), _world.LocalTokens.Contains, _world.PieceBytes);
 
     /// <summary>Turns are short, so that calls arrive while others are left.</summary>
     private void Run(Action step)

@@ -33,7 +33,7 @@ internal sealed record DeliveredItem(int View, DeliveryItem Kind, Range Bytes, D
 
     private static void ReadRows(ref FieldReader reader, DeliveryItem kind, Dictionary<string, byte[]> rows)
     {
-        if (kind == DeliveryItem.Snapshot)
+        if (kind is DeliveryItem.Snapshot or DeliveryItem.Outline)
         {
             reader.Bytes();
             reader.List(1, static (ref from) => from.Int32());

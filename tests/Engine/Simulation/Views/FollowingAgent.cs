@@ -185,6 +185,8 @@ internal sealed class FollowingAgent
     {
         List<DeliveredItem> items = DeliveredItem.AllOf(delivery, out Delivery start);
         _invariants.CheckSent(items, _world.States[start.Leader]);
+        if (items.Exists(static item => item.Kind == DeliveryItem.LastPiece))
+            _world.Count("in pieces");
         return items.Find(static item => item.Kind == DeliveryItem.Changes) is { } lost && _world.Strikes(ViewSabotage.ChangeDropped)
             ? [.. delivery[..lost.Bytes.Start], .. delivery[lost.Bytes.End..]]
             : delivery;

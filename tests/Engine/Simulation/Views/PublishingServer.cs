@@ -126,7 +126,7 @@ internal sealed class PublishingServer
     {
         _machine = new StateMachine(_heap = new MemoryRecordHeap());
         _machine.Restore(_world.Log.SnapshotAt(index), new ChangeSet());
-        Publisher = new Publisher(_heap, RightsOf, RandomLog.Planning);
+        Publisher = new Publisher(_heap, RightsOf, RandomLog.Planning, pieceBytes: _world.PieceBytes);
     }
 
     private bool Apply(int through)

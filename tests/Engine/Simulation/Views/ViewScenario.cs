@@ -9,6 +9,7 @@ internal sealed class ViewScenario
     private const int FaultsMs = 5000;
     private const int StepMs = 20;
     private const int TickMs = 200;
+    private const int LongDeliveryMs = 900_000;
 
     /// <summary>Longer than a call without an answer lasts, and the pause after it.</summary>
     private const int CalmMs = 3 * Publisher.PulseMs;
@@ -37,6 +38,9 @@ internal sealed class ViewScenario
 
     public ViewSabotage Sabotage { get; }
 
+    /// <summary>In every third run, all but the shortest views travel in pieces.</summary>
+    public int? PieceBytes => _seed % 3 == 2 ? 200 : null;
+
     public RandomLog Log { get; }
 
     public PublishedStates States { get; } = new();
@@ -46,6 +50,8 @@ internal sealed class ViewScenario
     public long NowMs { get; private set; }
 
     public bool HasFaults => NowMs < FaultsMs;
+
+    private bool WritesMuch => _seed % 8 == 0;
 
     public void After(long delayMs, Action action) => _events.Enqueue(action, (NowMs + delayMs, _scheduled++));
 
@@ -87,7 +93,8 @@ internal sealed class ViewScenario
         for (int i = 0; i < 10; i++)
             Log.Write();
         Servers.ForEach(static server => server.OnCommit());
-        Pass(TickMs / 2);
+        // Each piece takes a round trip.
+        Pass(PieceBytes is null ? TickMs / 2 : 5 * TickMs);
         _agents.ForEach(agent => agent.CheckConvergence(violation));
     }
 
@@ -137,7 +144,8 @@ internal sealed class ViewScenario
     private void End()
     {
         _agents.ForEach(static agent => agent.Stop());
-        Pass(Publisher.SilenceMs + (2 * TickMs));
+        // A server waits longer after a long delivery.
+        Pass(Publisher.SilenceMs + (2 * TickMs) + (WritesMuch ? LongDeliveryMs : 0));
         if (Servers.Exists(static server => server.Publisher is not { Agents: 0, Views: 0, Feeds: 0 }))
             throw new InvalidOperationException("a server keeps views of agents that have gone");
     }
@@ -150,7 +158,7 @@ internal sealed class ViewScenario
             Log.ChangeRights();
         if (Random.Next(400) == 0 && Sabotage is ViewSabotage.None or ViewSabotage.RestoreUnnoticed)
             Log.Restore();
-        if (NowMs == FaultsMs - 1000 && _seed % 8 == 0)
+        if (NowMs == FaultsMs - 1000 && WritesMuch)
             Log.WriteMuch();
         Servers.ForEach(static server => server.OnCommit());
         if (Random.Next(2) == 0)

@@ -23,6 +23,7 @@ public sealed class ViewSimulationTests
             return;
         Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too few cases of {each}"));
         Assert.All(["pushed", "polled"], each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too few deliveries were {each}"));
+        Assert.True(counts.GetValueOrDefault("in pieces") > seeds, "too few views have travelled in pieces");
         // Only every eighth seed writes enough for this.
         Assert.True(counts.GetValueOrDefault("out of credit") > seeds / 16, "too few agents have run out of credit");
         Assert.True(counts.GetValueOrDefault("left") > seeds / 2, "too few agents have left a server");

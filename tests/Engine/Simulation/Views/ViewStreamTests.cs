@@ -284,6 +284,30 @@ public sealed class ViewStreamTests
         Assert.True(stream.RootOf(view).LacksHiddenRows);
     }
 
+    [Slow]
+    [Fact]
+    public void A_step_that_deletes_too_many_hidden_keys_to_look_at_ends_the_view()
+    {
+        var stream = new DirectStream(hasTokens: true);
+        SetToken(stream, "token", "key_prefix \"a/open\" { policy = \"read\" }");
+        stream.State.Put("a/open", "shown");
+        View view = stream.Follow(ViewKind.Prefix, "a/", "token");
+        for (int i = 0; i < 260_000; i++)
+        {
+            if (i % 100_000 == 0)
+                stream.Settle();
+            stream.State.Put($"a/hidden-{i}", "");
+        }
+
+        stream.Settle();
+        Assert.Equal(ViewEnd.None, view.End);
+
+        stream.State.DeleteTree("a/");
+        stream.Settle();
+
+        Assert.Equal(ViewEnd.TooLarge, view.End);
+    }
+
     [Fact]
     public void A_service_whose_instances_are_all_hidden_has_the_index_that_the_server_shows()
     {
