@@ -56,6 +56,9 @@ public sealed partial class ApiRequest
     /// <summary>The socket, if it carries nothing but this answer; otherwise null.</summary>
     internal Socket? OwnSocket => _exchange.OwnSocket;
 
+    /// <summary>Whether a long answer that finds no room is streamed.</summary>
+    internal Streaming Streaming { get; set; }
+
     /// <summary>The buffer for a body, also that of <see cref="BeginJson"/>.</summary>
     internal PooledBuffer Rendering => _rendering ??= new PooledBuffer(firstBytes: 2048);
 
@@ -226,6 +229,13 @@ public sealed partial class ApiRequest
     {
         Answer.Set(HeaderNames.ContentEncoding, "gzip");
         return SendAsItIsAsync(status, contentType, compressed);
+    }
+
+    /// <summary>Call it before a whole body is sent that the handler can also stream, if <see cref="Streaming.Wanted"/> says so.</summary>
+    internal void OfferStream()
+    {
+        if (Streaming == Streaming.None)
+            Streaming = Streaming.Possible;
     }
 
     /// <summary>Starts a JSON answer that may be too long for the memory.</summary>

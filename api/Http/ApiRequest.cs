@@ -22,7 +22,8 @@ public sealed partial class ApiRequest
 {
     private const int KeptTailBytes = 4096;
 
-    private static readonly TimeSpan s_transferLimit = TimeSpan.FromMinutes(5);
+    /// <summary>The time of <see cref="LimitTransfer"/>.</summary>
+    internal static readonly TimeSpan TransferLimit = TimeSpan.FromMinutes(5);
 
     private IExchange _exchange = null!;
     private ReadOnlyMemory<char> _target;
@@ -293,9 +294,7 @@ public sealed partial class ApiRequest
     }
 
     /// <summary>Ends the request's connection in five minutes, unless the result is disposed. A large transfer holds a place that others need (http-core 5.4).</summary>
-    /// <param name="used">The part of that time which is gone already.</param>
-    internal ITimer LimitTransfer(TimeSpan used = default) =>
-        _exchange.AbortAfter(used < s_transferLimit ? s_transferLimit - used : TimeSpan.Zero, Services.Time);
+    internal ITimer LimitTransfer() => _exchange.AbortAfter(TransferLimit, Services.Time);
 
     /// <summary>Call it before a large value is added to the answer.</summary>
     /// <exception cref="StreamNeededException">The agent that forwarded this read will repeat it as a stream.</exception>
@@ -303,6 +302,13 @@ public sealed partial class ApiRequest
     {
         if (_exchange.Agent is { MayRepeatAsStream: true })
             throw new StreamNeededException();
+    }
+
+    /// <summary>The same for an answer that has reached this length, if the agent that forwarded it holds none so long.</summary>
+    internal void ExpectAnswerOf(long bytes)
+    {
+        if (bytes > _exchange.Agent?.WholeBytes)
+            ExpectLargeAnswer();
     }
 
     /// <summary>Returns a request with the same method and another target. It can be parsed, but not answered.</summary>
@@ -325,6 +331,7 @@ public sealed partial class ApiRequest
         Rules = RouteRules.None;
         ReadOptions = default;
         IsWait = false;
+        Streaming = Streaming.None;
         LeastIndex = 1;
         Interrupted = null;
         Interruptions = 0;

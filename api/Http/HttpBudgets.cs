@@ -27,7 +27,7 @@ internal sealed class HttpBudgets(HttpOptions options)
     public OutputBudget Output { get; } = new(options.OutputBudgetBytes);
 
     /// <summary>Limits the long answers that clients have not read yet.</summary>
-    public UnreadAnswers Unread { get; } = new(options.UnreadAnswerBytes);
+    public UnreadAnswers Unread { get; } = new(options.UnreadAnswerBytes, reserveBytes: options.UnreadAnswerBytes / 4);
 
     /// <summary>Limits the bodies of long transactions in memory.</summary>
     public OutputBudget LongTransactions { get; } = new(LongTransactionBytes);

@@ -64,4 +64,5 @@ internal interface IExchange
 /// <summary>The agent that passed a request on.</summary>
 /// <param name="Node">Its node name.</param>
 /// <param name="MayRepeatAsStream">True if it has sent a read as a call, and can send it again as a stream.</param>
-internal sealed record ForwardingAgent(string Node, bool MayRepeatAsStream);
+/// <param name="WholeBytes">The longest answer that it then takes in one message.</param>
+internal sealed record ForwardingAgent(string Node, bool MayRepeatAsStream, long WholeBytes);

@@ -1,8 +1,8 @@
 namespace Praetor.Api.Http;
 
 /// <summary>
-/// Disconnects a client that reads a list too slowly, because it keeps an old state in memory (http-core 1.9). It has five minutes; each
-/// piece gives back some time, but never more than was used. A server that is short of memory waits less. Not thread-safe.
+/// Watches a client that reads a list, and so keeps an old state in memory (http-core 1.9). It is disconnected if it accepts nothing for
+/// five minutes. A server that is short of memory also disconnects one that falls behind a least pace. Not thread-safe.
 /// </summary>
 internal sealed class ReaderPace(ApiRequest request)
 {
@@ -19,7 +19,7 @@ internal sealed class ReaderPace(ApiRequest request)
         _since = time.GetTimestamp();
         TimeSpan late = _late + time.GetElapsedTime(before, _since) - TimeSpan.FromSeconds(bytes / LeastBytesPerSecond);
         _late = late > TimeSpan.Zero ? late : TimeSpan.Zero;
-        return new Wait(request.LimitTransfer(_late), request.Services.StalledReaders?.Add(_begun, _late, request.Abort));
+        return new Wait(request.LimitTransfer(), request.Services.StalledReaders?.Add(_begun, _late, request.Abort));
     }
 
     private sealed class Wait(IDisposable limit, IDisposable? noted) : IDisposable

@@ -87,6 +87,7 @@ public sealed class StreamedJson : IDisposable
         _hold = unread.TryHoldStream(_request, grown, mayWait: true);
         if ((_sentBytes += bytes) > _request.Options.WholeListBytes || _hold is null)
             _request.ExpectLargeAnswer();
+        _request.ExpectAnswerOf(_sentBytes);
         _hold ??= unread.TryHoldStream(_request, grown, mayWait: false);
     }
 

@@ -82,7 +82,7 @@ public class FrozenEnumTests
         Assert.Equal("None=0 Lagged=1 Rights=2 TooLarge=3 TooMany=4 Unsupported=5 Replaced=6 Idle=7 Evicted=8 Unknown=9"
             + " Unreachable=10 SlowFilter=11 Late=12", Values<ViewEnd>());
         Assert.Equal("None=0 Default=1 Consistent=2", Values<BarrierKind>());
-        Assert.Equal("Changes=1 Snapshot=2 End=3", Values<DeliveryItem>());
+        Assert.Equal("Changes=1 Snapshot=2 End=3 Outline=4 LastPiece=5", Values<DeliveryItem>());
         Assert.Equal("Now=0 Watch=1 Release=2", Values<Praetor.Core.Views.Following.LeaderQuestion>());
     }
 

@@ -10,8 +10,15 @@ namespace Praetor.Transport.Rpc;
 /// </summary>
 internal sealed class ReplyStream(Stream output, RpcOptions options, Action abort) : AsyncStream
 {
+    /// <summary>The receiver's kernel takes so much, even if its program reads nothing.</summary>
+    private const int ShortBytes = 32 * 1024;
+
     private readonly FrameBuffer _frames = new();
     private readonly SemaphoreSlim _turn = new(1, 1);
+    private long _sentBytes;
+
+    /// <summary>Called once, before the data become so long that a receiver who pauses can hold them up. Optional.</summary>
+    public Action? OnLong { get; init; }
 
     /// <inheritdoc/>
     public override bool CanRead => false;
@@ -19,6 +26,10 @@ internal sealed class ReplyStream(Stream output, RpcOptions options, Action abor
     /// <inheritdoc/>
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        bool wasShort = _sentBytes <= ShortBytes;
+        _sentBytes += buffer.Length;
+        if (wasShort && _sentBytes > ShortBytes)
+            OnLong?.Invoke();
         for (; !buffer.IsEmpty; buffer = buffer[Math.Min(buffer.Length, options.StreamPieceBytes)..])
             await SendPieceAsync(buffer[..Math.Min(buffer.Length, options.StreamPieceBytes)], cancellationToken).ConfigureAwait(false);
     }

@@ -124,6 +124,9 @@ public sealed record RpcOptions
     /// <summary>The same limit for streams, whose receiver may be slow.</summary>
     public TimeSpan StreamUnacknowledgedTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The same limit for a long answer that an agent passes on to a client, which may pause.</summary>
+    public TimeSpan ReaderPauseTimeout { get; init; } = TimeSpan.FromMinutes(5);
+
     /// <summary>True to compress large bodies if the other side supports it.</summary>
     public bool Compress { get; init; } = true;
 

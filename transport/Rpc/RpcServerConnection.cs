@@ -215,6 +215,7 @@ internal sealed class RpcServerConnection(
         (byte method, byte[] header) = await _stream.OpenAsync().ConfigureAwait(false);
         CancellationToken gone = socket.Gone;
         byte[] answer = FrameHeader.Frame(FrameType.Answer, method, default);
+        TimeSpan patience = options.StreamStallTimeout;
         try
         {
             if (accepted.Refusal(MethodForm.Stream, method) is { } reason)
@@ -223,7 +224,8 @@ internal sealed class RpcServerConnection(
                 throw new ServerErrorException(0, reason);
             }
 
-            var reply = new ReplyStream(accepted.Output, options, socket.Abort);
+            Action? onLong = accepted.Hello.Lane == Lane.AgentStream ? AllowPauses : null;
+            var reply = new ReplyStream(accepted.Output, options, socket.Abort) { OnLong = onLong };
             Task taken = callee.TakeStreamAsync(accepted.Hello.Caller, (ServerMethod)method, header, _stream, reply, gone);
             bool mayPause = accepted.Hello.Lane == Lane.AgentStream || method == (byte)ServerMethod.CopyState;
             bool isHeard = mayPause && accepted.Hello.Features.HasFlag(Features.Pulse);
@@ -240,8 +242,15 @@ internal sealed class RpcServerConnection(
         }
 
         // Closing with unread bytes would send a reset, which could destroy the answer on its way.
-        using ITimer limit = socket.AbortAfter(options.StreamStallTimeout, time);
+        using ITimer limit = socket.AbortAfter(patience, time);
         await accepted.Output.WriteAsync(answer, gone).ConfigureAwait(false);
         await _stream.CopyToAsync(Stream.Null, CancellationToken.None).ConfigureAwait(false);
+
+        // The agent reads at its client's pace, and Linux counts a closed window as unacknowledged bytes.
+        void AllowPauses()
+        {
+            patience = options.ReaderPauseTimeout;
+            KeepAlive.SetBetweenNodes(socket.Socket!, patience);
+        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Globalization;
 using System.IO.Pipelines;
 using System.Net;
 using Praetor.Api.Http.Connections;
@@ -9,7 +10,9 @@ using Praetor.Transport.Http1;
 namespace Praetor.Api.Http.Forwarding;
 
 /// <summary>A request that another agent has passed on.</summary>
-internal abstract class ForwardedExchange(ForwardedRequest given, bool mayRepeatAsStream) : IExchange
+/// <param name="given">The request.</param>
+/// <param name="streamHeader">The value of <see cref="HeaderNames.MayStream"/>, if it can be repeated as a stream.</param>
+internal abstract class ForwardedExchange(ForwardedRequest given, string? streamHeader) : IExchange
 {
     public string Method => given.Method;
 
@@ -21,7 +24,7 @@ internal abstract class ForwardedExchange(ForwardedRequest given, bool mayRepeat
 
     public IPEndPoint? Client { get; } = given.Client is { } address ? new(address, 0) : null;
 
-    public ForwardingAgent Agent { get; } = new(given.Agent, mayRepeatAsStream);
+    public ForwardingAgent Agent { get; } = new(given.Agent, streamHeader is not null, WholeBytesOf(streamHeader));
 
     public abstract long? ContentLength { get; }
 
@@ -34,11 +37,15 @@ internal abstract class ForwardedExchange(ForwardedRequest given, bool mayRepeat
     public abstract PipeWriter Start(AnswerHead head);
 
     public abstract void Abort();
+
+    /// <summary>Agents up to 0.5.0 send 1, and take any length.</summary>
+    private static long WholeBytesOf(string? header) =>
+        long.TryParse(header, CultureInfo.InvariantCulture, out long bytes) && bytes > 1 ? bytes : long.MaxValue;
 }
 
 /// <summary>A forwarded request whose answer leaves as one frame. Until then another answer can replace it. Dispose it.</summary>
 internal sealed class ForwardedCall(ForwardedRequest request, CancellationToken cancellation)
-    : ForwardedExchange(request, request.Headers.First(HeaderNames.MayStream) is not null), IDisposable
+    : ForwardedExchange(request, request.Headers.First(HeaderNames.MayStream)), IDisposable
 {
     /// <summary>Longest answer that fits a frame between nodes.</summary>
     public const int MaxBytes = 30 * 1024 * 1024;
@@ -78,7 +85,7 @@ internal sealed class ForwardedCall(ForwardedRequest request, CancellationToken 
     /// <exception cref="StreamNeededException">It is too long for one message.</exception>
     public void Take(AnswerHead head, ReadOnlyMemory<byte> body)
     {
-        if (body.Length > HostShape.Current.MessageBytes && Agent.MayRepeatAsStream)
+        if (body.Length > Math.Min(HostShape.Current.MessageBytes, Agent.WholeBytes) && Agent.MayRepeatAsStream)
             throw new StreamNeededException();
         Length = body.Length;
         if (Length <= MaxBytes)
@@ -122,7 +129,7 @@ internal sealed class ForwardedCall(ForwardedRequest request, CancellationToken 
 
 /// <summary>A request of a <see cref="StreamForwarder"/>. Its answer is the head with its length in front, then the body.</summary>
 internal sealed class StreamedCall(ForwardedRequest request, long? length, Stream body, Stream reply, CancellationTokenSource ended)
-    : ForwardedExchange(request, mayRepeatAsStream: false)
+    : ForwardedExchange(request, streamHeader: null)
 {
     private readonly PipeWriter _output = PipeWriter.Create(reply, new StreamPipeWriterOptions(leaveOpen: true));
     private bool _hasStarted;

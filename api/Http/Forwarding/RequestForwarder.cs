@@ -29,7 +29,11 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     /// <summary>Longest body that is passed on as a call; a key's value and a transaction have smaller bounds of their own on the server.</summary>
     private const int MaxBodyBytes = 24 * 1024 * 1024;
 
+    /// <summary>Any agent takes an answer of this length in one message.</summary>
+    private const int LeastWholeBytes = 1024 * 1024;
+
     private readonly SharedWaits _waits = new(ask);
+    private string? _wholeBytes;
 
     /// <summary>The way for large bodies and values, which must not delay other requests (http-core 5.4). Optional.</summary>
     public ForwardedStream? Large { get; init; }
@@ -74,7 +78,13 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         using TraceSpan? span = RequestTraces.BeginForward(request, isForeign);
         sign(request);
         WanAddresses.Ask(request);
-        request.RequestHeaders.Set(HeaderNames.MayStream, MayStream(request) ? "1" : null);
+        request.RequestHeaders.Set(HeaderNames.MayStream, MayStream(request) ? WholeBytesOf(request) : null);
+        if (request.Streaming == Streaming.Wanted && MayStream(request))
+        {
+            await StreamAsync(request, Large!).ConfigureAwait(false);
+            return;
+        }
+
         ReadOnlyMemory<byte> answer;
         try
         {
@@ -113,6 +123,10 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         request.Method == "GET" && GoStrconv.TryParseUint(request.Query.Get("index"), out ulong index, out _) && index > 0
         && (!request.Query.HasValue("wait") || GoDuration.TryParse(request.Query.Get("wait"), out _, out _));
 
+    /// <summary>An answer that is longer than the limit of all unread ones is asked for as a stream.</summary>
+    private string WholeBytesOf(ApiRequest request) =>
+        _wholeBytes ??= Math.Max(request.Options.UnreadAnswerBytes, LeastWholeBytes).ToString(CultureInfo.InvariantCulture);
+
     private bool MayStream(ApiRequest request) => Large is not null && request.Method == "GET";
 
     /// <summary>Passes on a request that is signed already. Signing again could add the default token where a local one was removed.</summary>
@@ -139,8 +153,8 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         }
 
         using (place)
-        using (request.LimitTransfer())
-            await forwarder.ForwardAsync(request, new PassedAnswer(request, place)).ConfigureAwait(false);
+        using (ITimer limit = request.LimitTransfer())
+            await forwarder.ForwardAsync(request, new PassedAnswer(request, place, limit)).ConfigureAwait(false);
     }
 
     private static Task StreamRequestAsync(ApiRequest request, StreamForwarder forwarder)
@@ -164,21 +178,6 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         return wait < request.Options.Config.MaxQueryTime ? wait : request.Options.Config.MaxQueryTime;
     }
 
-    /// <summary>A current answer of a server is a miss here, even if it was reused there. One with an age stays a hit.</summary>
-    private static void CorrectCacheHeaders(ApiRequest request, HeaderList headers)
-    {
-        if (headers.First(HeaderNames.Age) is not (null or "0"))
-            return;
-        headers.Remove(HeaderNames.Age);
-        headers.Set(HeaderNames.Cache, request.Options.UseCache ? "MISS" : null);
-    }
-
-    private static void RaiseIndex(HeaderList headers, long least)
-    {
-        if (long.TryParse(headers.First(HeaderNames.Index), CultureInfo.InvariantCulture, out long index) && index < least)
-            headers.Set(HeaderNames.Index, least.ToString(CultureInfo.InvariantCulture));
-    }
-
     private async ValueTask RespondAsync(ApiRequest request, ReadOnlyMemory<byte> answer)
     {
         (int status, var headers, int bodyOffset) = ForwardedCodec.ReadAnswer(answer.Span);
@@ -200,16 +199,14 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
 
         if (isForeign)
             ForeignAnswer.Restrict(headers);
-        if (headers.First(HeaderNames.Cache) is not null)
-            CorrectCacheHeaders(request, headers);
-        if (request.LeastIndex > 1)
-            RaiseIndex(headers, request.LeastIndex);
-        request.Answer.Take(headers);
+        PassedAnswer.TakeHeaders(request, headers);
         bool isText = headers.First(HeaderNames.ContentType) == ContentTypes.Text && headers.First(HeaderNames.ContentEncoding) is null;
         if (FairGate.IsRefusal(request, status))
             await FairGate.DelayForwardedAsync(request).ConfigureAwait(false);
         else if (status >= 400 && isText)
             request.LogError(status, Encoding.UTF8.GetString(answer.Span[bodyOffset..]));
+        if (MayStream(request) && answer.Length > UnreadAnswers.ShortBytes)
+            request.OfferStream();
         // The server has compressed it already if that was wanted.
         await request.SendAsItIsAsync(status, contentType: null, answer[bodyOffset..]).ConfigureAwait(false);
     }

@@ -88,6 +88,11 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
         {
             await answered.ConfigureAwait(false);
         }
+        catch (NoRoomException) when (request.Streaming == Streaming.Possible)
+        {
+            request.Streaming = Streaming.Wanted;
+            await FinishAsync(request, request.RepeatAsync(roomBytes: null, DispatchAsync).AsTask()).ConfigureAwait(false);
+        }
         catch (NoRoomException full)
         {
             await FinishAsync(request, request.RepeatAsync(full.Bytes, DispatchAsync).AsTask()).ConfigureAwait(false);

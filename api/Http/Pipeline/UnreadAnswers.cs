@@ -8,14 +8,18 @@ using Praetor.Transport.Sockets;
 namespace Praetor.Api.Http.Pipeline;
 
 /// <summary>
-/// Limits the memory of long answers that clients have not read yet (http-core 1.9). Bytes that several answers share count once. While the
-/// limit is reached, further long answers wait, and clients that read nothing are disconnected. Thread-safe.
+/// Limits the memory of long answers that clients have not read yet (http-core 1.9). Bytes that several answers share count once. An answer
+/// without room waits, and a client that reads nothing is disconnected for it. Thread-safe.
 /// </summary>
-/// <param name="limitBytes">The limit. The last answer that is admitted may exceed it.</param>
-internal sealed class UnreadAnswers(long limitBytes)
+/// <param name="limitBytes">The limit for all answers but the longest, so that none can take the room of all others.</param>
+/// <param name="reserveBytes">Further room for short answers.</param>
+internal sealed class UnreadAnswers(long limitBytes, long reserveBytes = 0)
 {
     /// <summary>Shorter answers do not count. The kernel's buffer takes them, and connections have their own limit.</summary>
     public const int MinBytes = 64 * 1024;
+
+    /// <summary>An answer up to this length is short. The kernel mostly takes it at once, so it soon gives its room back.</summary>
+    public const int ShortBytes = 256 * 1024;
 
     /// <summary>A client is stalled after so many seconds in which its machine has accepted no byte.</summary>
     private const int StalledSeconds = 10;
@@ -81,7 +85,7 @@ internal sealed class UnreadAnswers(long limitBytes)
         {
             if (!_readers.TryGetValue(memory, out List<Hold>? readers))
             {
-                if (mayWait && _heldBytes >= limitBytes)
+                if (mayWait && !HasRoomFor(bytes, request.Streaming == Streaming.Possible))
                     return null;
                 _readers[memory] = readers = [];
                 Count(bytes);
@@ -124,12 +128,28 @@ internal sealed class UnreadAnswers(long limitBytes)
         }
     }
 
+    /// <summary>A long answer that could also be streamed gets only half of the limit. The rest is for streams. Requires the lock.</summary>
+    private bool HasRoomFor(long bytes, bool mayStream = false)
+    {
+        long room = limitBytes;
+        if (bytes <= ShortBytes)
+            room += reserveBytes;
+        else if (mayStream)
+            room /= 2;
+        // The usual case needs no search for the longest answer.
+        if (_heldBytes < room)
+            return true;
+        long longest = bytes;
+        foreach (List<Hold> readers in _readers.Values)
+            longest = Math.Max(longest, readers[0].Bytes);
+        return _heldBytes + bytes - longest < room;
+    }
+
     /// <summary>Requires the lock.</summary>
     private void Admit()
     {
-        while (_heldBytes < limitBytes && _waiting.Count > 0)
+        while (TakeNext() is { } room)
         {
-            Room room = _newestFirst > 0 ? TakeNewest() : _waiting.Dequeue();
             Count(room.Bytes);
             room.Granted.SetResult();
         }
@@ -141,13 +161,26 @@ internal sealed class UnreadAnswers(long limitBytes)
         HostShape.ReadBudget.Hold(bytes);
     }
 
-    private Room TakeNewest()
+    /// <summary>Returns the answer whose turn it is, if there is room for it.</summary>
+    private Room? TakeNext()
+    {
+        if (_waiting.Count == 0)
+            return null;
+        if (_newestFirst > 0 && Newest() is var newest && HasRoomFor(newest.Bytes))
+        {
+            _waiting.Remove(newest, out _, out _);
+            _newestFirst--;
+            return newest;
+        }
+
+        return HasRoomFor(_waiting.Peek().Bytes) ? _waiting.Dequeue() : null;
+    }
+
+    private Room Newest()
     {
         Room newest = _waiting.Peek();
         foreach ((Room room, _) in _waiting.UnorderedItems)
             newest = room.Arrival > newest.Arrival ? room : newest;
-        _waiting.Remove(newest, out _, out _);
-        _newestFirst--;
         return newest;
     }
 
@@ -180,7 +213,7 @@ internal sealed class UnreadAnswers(long limitBytes)
     /// <summary>Counts its own runs and not the time, so that a pause of this process is not blamed on the clients.</summary>
     private void Sweep(ApiServices services)
     {
-        List<Hold> stalled = [];
+        List<Hold> stalled;
         string client;
         bool isMemoryShort = services.StalledReaders is { IsMemoryShort: true };
         lock (_gate)
@@ -192,10 +225,9 @@ internal sealed class UnreadAnswers(long limitBytes)
                 return;
             }
 
-            if (_heldBytes < limitBytes && !isMemoryShort)
+            if (_waiting.Count == 0 && !isMemoryShort)
                 return;
-            foreach (List<Hold> readers in _readers.Values)
-                stalled.AddRange(readers.FindAll(static hold => hold.HasJustStalled()));
+            stalled = StalledReadersOf(isMemoryShort ? int.MaxValue : _waiting.Count);
             if (stalled.Count > 0)
                 _newestFirst = stalled.Count;
             if (Age() >= SlowSeconds && stalled.Count == 0)
@@ -205,11 +237,25 @@ internal sealed class UnreadAnswers(long limitBytes)
             // Under the lock no request ends, so none of these objects serves another request yet.
             client = stalled[0].Request.LoggedClient;
             foreach (Hold hold in stalled)
-                hold.Request.Abort();
+                hold.CutOff();
         }
 
         services.Meters?.UnreadClosed.Add(stalled.Count);
         HttpLog.StalledClientsClosed(services.Log, stalled.Count, client);
+    }
+
+    /// <summary>Counts a second for all readers. Returns the stalled ones of at most so many answers, the longest first.</summary>
+    private List<Hold> StalledReadersOf(int answers)
+    {
+        List<List<Hold>> found = [];
+        foreach (List<Hold> readers in _readers.Values)
+        {
+            if (readers.FindAll(static hold => hold.CountSecond()) is { Count: > 0 } stalled)
+                found.Add(stalled);
+        }
+
+        found.Sort(static (one, other) => other[0].Bytes.CompareTo(one[0].Bytes));
+        return [.. found.Take(answers).SelectMany(static stalled => stalled)];
     }
 
     /// <summary>One client's use of the memory of an answer. Dispose it before its request ends.</summary>
@@ -220,11 +266,12 @@ internal sealed class UnreadAnswers(long limitBytes)
         private long _progress = -1;
         private int _idleSeconds;
         private int _writingSeconds;
+        private bool _isCutOff;
         private volatile bool _isWriting = true;
 
         public long Bytes => bytes;
 
-        public bool IsSlow => _writingSeconds >= SlowSeconds;
+        public bool IsSlow => _writingSeconds >= SlowSeconds && !_isCutOff;
 
         public ApiRequest Request => request;
 
@@ -244,15 +291,21 @@ internal sealed class UnreadAnswers(long limitBytes)
             Wrote();
         }
 
-        /// <summary>Called once a second.</summary>
-        public bool HasJustStalled()
+        public void CutOff()
+        {
+            _isCutOff = true;
+            request.Abort();
+        }
+
+        /// <summary>Called for each second in which room is wanted. True if the client has stalled, and is still connected.</summary>
+        public bool CountSecond()
         {
             long? acknowledged = SocketProgress.AcknowledgedBytes(_socket);
             long progress = Interlocked.Read(ref _writes) + (acknowledged ?? 0);
             _idleSeconds = _isWriting && progress == _progress ? _idleSeconds + 1 : 0;
             _progress = progress;
             _writingSeconds += _isWriting ? 1 : 0;
-            return _idleSeconds == (acknowledged is null ? StalledBehindBuffersSeconds : StalledSeconds);
+            return !_isCutOff && _idleSeconds >= (acknowledged is null ? StalledBehindBuffersSeconds : StalledSeconds);
         }
 
         public void Dispose()
@@ -308,7 +361,20 @@ internal sealed class UnreadAnswers(long limitBytes)
     }
 }
 
-/// <summary>Ends a read whose long answer finds no room. The read is repeated when there is room.</summary>
+/// <summary>Whether the answer to a read leaves in pieces, which need little room.</summary>
+internal enum Streaming : byte
+{
+    /// <summary>The handler has not offered that.</summary>
+    None,
+
+    /// <summary>The handler tries a whole body first.</summary>
+    Possible,
+
+    /// <summary>A whole body has found no room. A handler that cannot stream after all waits for room.</summary>
+    Wanted,
+}
+
+/// <summary>Ends a read whose long answer finds no room. The read is repeated as a stream, or when there is room.</summary>
 /// <param name="bytes">Length of the answer.</param>
 public sealed class NoRoomException(int bytes) : Exception("unread answers take all the memory that they may")
 {

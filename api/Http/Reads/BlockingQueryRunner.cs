@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Fairness;
+using Praetor.Api.Http.Pipeline;
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Ports;
@@ -219,7 +220,7 @@ internal static class BlockingQueryRunner
         using WorkTimer work = request.Bill.Measure();
         if (EventLoop.Current is not null)
         {
-            return RenderedAnswer.ReadyOf(query, root, request) is { } ready
+            return request.Streaming != Streaming.Wanted && RenderedAnswer.ReadyOf(query, root, request) is { } ready
                 ? SendAsync(request, query, options, root, index, ready, isReused: true)
                 : request.OnPoolAsync(
                     static (request, read) => SendAsync(request, read.query, read.options, read.root, read.index),
@@ -265,13 +266,16 @@ internal static class BlockingQueryRunner
     private static ValueTask SendAsync(
         ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index, RenderedAnswer answer, bool isReused)
     {
-        if (answer.Outcome == ReadOutcome.TooLong)
+        bool hadNoRoom = request.Streaming == Streaming.Wanted && answer.Outcome == ReadOutcome.Found;
+        if (answer.Outcome == ReadOutcome.TooLong || (hadNoRoom && query.Rows(root) is not null))
             return SendLongAsync(request, query, options, root, index);
         SetHeaders(request, query, options, root, index, isReused);
         if (answer.Outcome.Text is { } text)
             return request.RespondErrorAsync(answer.Outcome.Status, text);
         if (answer.Outcome.Status != 200)
             return request.RespondStatusAsync(answer.Outcome.Status);
+        if (answer.Body.Length > UnreadAnswers.ShortBytes)
+            request.OfferStream();
         return answer.SendAsync(request);
     }
 

@@ -82,10 +82,9 @@ internal sealed class RelayedEvents(WatchEvents events, long? last, Func<long, b
     {
         if (events.Request.HasResponseStarted)
             return status == 200 ? ValueTask.CompletedTask : throw Stop();
-        var passed = new PassedAnswer(events.Request);
         if (status != 200)
-            return (_refusal = passed).TakeHeadAsync(status, headers);
-        passed.SetHeaders(headers);
+            return (_refusal = new PassedAnswer(events.Request)).TakeHeadAsync(status, headers);
+        PassedAnswer.TakeHeaders(events.Request, headers);
         return events.StartAsync();
     }
 

@@ -136,9 +136,9 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
     }
 
     [Theory]
-    [InlineData(6, true)]
-    [InlineData(60, false)]
-    public async Task A_client_must_keep_a_least_pace(int secondsForEachPiece, bool isComplete)
+    [InlineData(60, true)]
+    [InlineData(3600, false)]
+    public async Task A_slow_client_gets_its_list_unless_it_pauses_for_five_minutes(int secondsForEachPiece, bool isComplete)
     {
         var time = new ManualTime();
         await using TestServer server = await StartAsync(time, static _ => true);
@@ -150,7 +150,28 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
     }
 
     [Fact]
-    public async Task An_agent_passes_a_list_on_for_five_minutes_in_all()
+    public async Task A_list_that_finds_no_room_is_streamed_instead_of_waiting()
+    {
+        var options = new HttpOptions { UnreadAnswerBytes = 4 << 20, WholeListBytes = 64 << 20 };
+        await using TestServer server = await TestServer.StartAsync(new TestServerOptions
+        {
+            Http = options,
+            Map = static (routes, _) => routes.Map("GET", "/v1/list", new Numbers(static _ => true).AnswerAsync, RouteRules.Read),
+        });
+        Reply whole = await server.GetAsync("/v1/list");
+        var stalled = new Pipe(new PipeOptions(useSynchronizationContext: false));
+        Task served = StreamAsync(server, new Numbers(static _ => true), stalled.Writer.AsStream());
+        await stalled.Reader.ReadAsync();
+
+        Reply streamed = await server.GetAsync("/v1/list");
+
+        Assert.Equal((null, "chunked"), (whole.Header("Transfer-Encoding"), streamed.Header("Transfer-Encoding")));
+        Assert.Equal(whole.Body, streamed.Body);
+        Assert.False(served.IsCompleted);
+    }
+
+    [Fact]
+    public async Task An_agent_gives_up_a_list_of_which_nothing_arrives_for_five_minutes()
     {
         var time = new ManualTime();
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

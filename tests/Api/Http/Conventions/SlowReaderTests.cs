@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.Metrics;
+using System.Globalization;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text;
@@ -44,11 +45,15 @@ public sealed class SlowReaderTests : IDisposable
         }, RouteRules.Public);
         routes.Map("GET", "/working", static async request =>
         {
-            using (request.HoldStream(2 * Long))
+            using (request.HoldStream(Long))
                 await new TaskCompletionSource().Task.WaitAsync(request.Aborted);
         }, RouteRules.Public);
+        routes.Map("GET", "/sized", static request =>
+            request.SendAsync(200, null, new byte[int.Parse(request.Query.Get("bytes"), CultureInfo.InvariantCulture)]), RouteRules.Public);
         routes.Map("GET", "/short", static request => request.RespondTrueAsync(), RouteRules.Public);
         routes.Map("GET", "/far", static request => request.RespondTrueAsync(), RouteRules.Public with { HasDatacenter = true });
+        var forwarder = new RequestForwarder(AskElsewhereAsync, static _ => { }) { Large = StreamElsewhereAsync };
+        routes.Map("GET", "/passed", forwarder.ForwardAsync, RouteRules.Public);
         routes.Map("GET", "/event", SendEventAsync, RouteRules.Public);
         var options = new HttpOptions { UnreadAnswerBytes = 2 * Long, OutputBudgetBytes = 0 };
         var services = new ApiServices(null, options, _time, NullLoggerFactory.Instance, new HttpMeters(_meter, "n1"))
@@ -102,6 +107,85 @@ public sealed class SlowReaderTests : IDisposable
         Ask("/own");
         Assert.EndsWith("true", await Ask("/short").ReadAllAsync(), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task One_answer_above_the_limit_holds_up_no_other()
+    {
+        Ask($"/sized?bytes={10 * Long}");
+
+        Assert.True((await Ask("/own").ReadAllAsync()).Length > Long);
+    }
+
+    [Fact]
+    public void A_second_answer_above_the_limit_waits()
+    {
+        Ask($"/sized?bytes={10 * Long}");
+        Ask($"/sized?bytes={10 * Long}");
+
+        Assert.Equal((10 * Long, 1), (_unread.HeldBytes, _unread.Waiting));
+    }
+
+    [Fact]
+    public async Task An_answer_of_100_KB_passes_ten_stalled_readers()
+    {
+        for (int i = 0; i < 10; i++)
+            Ask($"/sized?bytes={Long * 3 / 4}");
+        Ask($"/sized?bytes={Long / 2 - 1}");
+
+        Assert.True((await Ask("/sized?bytes=100000").ReadAllAsync()).Length > 100_000);
+    }
+
+    [Fact]
+    public async Task At_the_limit_a_client_may_pause_while_nobody_waits()
+    {
+        Client[] clients = [Ask("/own"), Ask($"/sized?bytes={10 * Long}")];
+
+        _time.Advance(TimeSpan.FromHours(1));
+
+        foreach (Client client in clients)
+            Assert.True((await client.ReadAllAsync()).Length > Long);
+    }
+
+    [Fact]
+    public async Task One_answer_that_waits_ends_only_one_of_the_stalled_ones()
+    {
+        Ask("/own");
+        Ask("/own");
+        Client waiting = Ask("/own");
+
+        _time.Advance(TimeSpan.FromSeconds(61));
+
+        Assert.True((await waiting.ReadAllAsync()).Length > Long);
+        Assert.Equal(1, _closed);
+    }
+
+    [Fact]
+    public async Task A_passed_answer_that_finds_no_room_is_asked_for_as_a_stream()
+    {
+        Ask("/own");
+        Ask("/own");
+
+        Assert.EndsWith("streamed", await Ask("/passed").ReadAllAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_current_answer_that_is_passed_on_as_a_stream_is_no_cache_hit()
+    {
+        Ask("/own");
+        Ask("/own");
+
+        Assert.Contains("MISS", await Ask("/passed").ReadAllAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_call_is_answered_whole_only_up_to_the_length_that_its_agent_names()
+    {
+        Assert.Equal(200, await StatusOfCallAsync($"{Long}"));
+        Assert.Equal(StreamNeededException.Status, await StatusOfCallAsync($"{Long - 1}"));
+    }
+
+    [Fact]
+    public async Task An_agent_of_an_earlier_release_names_no_length() => Assert.Equal(200, await StatusOfCallAsync("1"));
 
     [Fact]
     public async Task A_repeated_blocking_query_does_not_wait_again_and_has_no_old_headers()
@@ -177,6 +261,7 @@ public sealed class SlowReaderTests : IDisposable
     public async Task An_answer_that_finds_no_room_for_two_minutes_is_refused()
     {
         Ask("/working");
+        Ask("/working");
         Client waiting = Ask("/own");
 
         _time.Advance(TimeSpan.FromMinutes(2));
@@ -198,12 +283,14 @@ public sealed class SlowReaderTests : IDisposable
         using RawConnection stalled = await server.ConnectAsync();
         await stalled.SendAsync("GET /v1/long HTTP/1.1\r\nHost: h\r\n\r\n");
         await Wire.UntilAsync(() => unread.HeldBytes > 0);
+        Task<Reply> waiting = server.GetAsync("/v1/long");
+        await Wire.UntilAsync(() => unread.Waiting == 1);
         await Wire.UntilAsync(() =>
         {
             _time.Advance(TimeSpan.FromSeconds(1));
-            return unread.HeldBytes == 0;
+            return unread.Waiting == 0;
         });
-        Assert.Equal(48 * Long, (await server.GetAsync("/v1/long")).Bytes.Length);
+        Assert.Equal(48 * Long, (await waiting).Bytes.Length);
     }
 
     [Theory]
@@ -220,6 +307,24 @@ public sealed class SlowReaderTests : IDisposable
 
         Assert.InRange((await far.ReadAllAsync()).Length, Long, 2 * Long);
         Assert.Equal([token, token], _tokensElsewhere);
+    }
+
+    private static async Task StreamElsewhereAsync(ReadOnlyMemory<byte> request, Stream body, Stream reply, CancellationToken cancellation)
+    {
+        var headers = new HeaderList();
+        headers.Set(HeaderNames.Cache, "HIT");
+        ReadOnlyMemory<byte> head = ForwardedCodec.EncodeAnswer(200, headers, []);
+        byte[] answer = [.. BitConverter.GetBytes(head.Length), .. head.Span, .. "streamed"u8];
+        await reply.WriteAsync(answer, cancellation);
+    }
+
+    private async Task<int> StatusOfCallAsync(string streamHeader)
+    {
+        var headers = new HeaderList();
+        headers.Set(HeaderNames.MayStream, streamHeader);
+        var request = new ArrayBufferWriter<byte>();
+        ForwardedCodec.Write(request, "n2", IPAddress.Loopback, "GET", "/own", headers, []);
+        return ForwardedCodec.ReadAnswer((await _http.AnswerAsync(request.WrittenMemory, _end.Token)).Span).Status;
     }
 
     private ValueTask<ReadOnlyMemory<byte>> AskElsewhereAsync(
