@@ -52,7 +52,7 @@ public sealed class AclDuty(ServerRuntime server, Func<string> initialManagement
             (long?, string) now = (server.ReadyTerm, server.Root.LastRestore);
             foreach (CommandBuffer command in Missing(server.Root.Acl, isFirst: now != _managedAt))
             {
-                CommandResult result = await server.Writes.ProposeAsLeaderAsync(command).ConfigureAwait(false);
+                CommandResult result = await server.ProposeAsLeaderAsync(command).ConfigureAwait(false);
                 if (result.Refusal is { } refusal)
                     AclLog.NotWritten(log, refusal);
                 isWritten &= result.Refusal is null;

@@ -103,7 +103,7 @@ internal sealed class RestoreSender(ServerRuntime server, string idSuffix, TimeP
     {
         Settle();
         ended.ThrowIfCancellationRequested();
-        _open = new Attempt(command, firstAt ?? time.GetTimestamp(), server.Writes.ProposeAsync(command(), ended).AsTask());
+        _open = new Attempt(command, firstAt ?? time.GetTimestamp(), server.ProposeAsync(command(), ended).AsTask());
     }
 
     /// <summary>Retries the open command until it is applied. All commands of a restore are safe to repeat.</summary>

@@ -34,12 +34,12 @@ public sealed class StagedArchive(ServerRuntime server, CommitRestore commit, lo
         if (Basis is not null)
         {
             CommandResult result = next.Revision == server.Root.Move?.Revision + 1
-                ? await server.Writes.ProposeToCopyAsync(new CommitRestoreIf(commit, Basis).Encode()).ConfigureAwait(false)
+                ? await ImportAsync(new CommitRestoreIf(commit, Basis).Encode()).ConfigureAwait(false)
                 : new CommandResult(server.Root.ClientIndex, CommandOutcome.NotApplied);
             if (!result.IsApplied)
                 return result;
             if (HasRemovals)
-                await server.Writes.ProposeToCopyAsync(new ReapTombstones(KeyDifference.RemovalIndex).Encode()).ConfigureAwait(false);
+                await ImportAsync(new ReapTombstones(KeyDifference.RemovalIndex).Encode()).ConfigureAwait(false);
         }
 
         return await server.ProposeAsLeaderAsync(new SetMove(next, commit).Encode()).ConfigureAwait(false);
@@ -47,4 +47,6 @@ public sealed class StagedArchive(ServerRuntime server, CommitRestore commit, lo
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => new(server.Restores.EndAsync(commit.Id, isCommitted: server.Root.LastRestore == commit.Id));
+
+    private ValueTask<CommandResult> ImportAsync(CommandBuffer command) => server.ProposeAsLeaderAsync(command, WriteOrigin.Import);
 }

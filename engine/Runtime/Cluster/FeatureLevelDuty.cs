@@ -36,7 +36,7 @@ public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory direc
         int level = server.Status.Servers.Min(LevelOf);
         if (level <= server.Root.FeatureLevel)
             return true;
-        if (await server.Writes.TryProposeAsLeaderAsync(new SetFeatureLevel(level).Encode()).ConfigureAwait(false) is null)
+        if (await server.TryProposeAsLeaderAsync(new SetFeatureLevel(level).Encode()).ConfigureAwait(false) is null)
             return false;
         FeatureLevelLog.Raised(log, level);
         return true;

@@ -71,7 +71,7 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
             return true;
         if (server.Root.FeatureLevel < FeatureLevel.History)
             return true;
-        if (await server.Writes.TryProposeAsLeaderAsync(new LimitHistory(wanted).Encode()).ConfigureAwait(false) is null)
+        if (await server.TryProposeAsLeaderAsync(new LimitHistory(wanted).Encode()).ConfigureAwait(false) is null)
             return false;
         if (wanted < maxBytes)
             HistoryLog.Held(log, wanted);

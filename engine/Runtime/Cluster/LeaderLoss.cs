@@ -25,7 +25,7 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
     private readonly ChangeSignal _lost = new();
 
     /// <summary>While this number stays the same, no write of this server has got a result.</summary>
-    public long WriteMark => server.Writes.Mark;
+    public long WriteMark => server.Router.Mark;
 
     /// <summary>Tells whether this server can call its leader. Optional.</summary>
     public CallCheck? Calls { get; init; }
@@ -50,7 +50,7 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
         }
         else if (question == LeaderQuestion.Release && !await FindsLeaderAsync(s_releaseDelay, cancellation).ConfigureAwait(false))
         {
-            server.Writes.EndHolds();
+            server.Router.EndHolds();
         }
 
         return FieldWriter.ToBytes(writer => new LeaderAnswer(Contact).Write(writer));

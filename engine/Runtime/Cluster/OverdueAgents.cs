@@ -89,7 +89,7 @@ public sealed class OverdueAgents(
             SkipNodeUpdate = true,
             Checks = [check with { Status = CheckStatus.Critical }],
         };
-        if (await server.Writes.TryProposeAsLeaderAsync(request.Encode()).ConfigureAwait(false) is { IsApplied: true })
+        if (await server.TryProposeAsLeaderAsync(request.Encode()).ConfigureAwait(false) is { IsApplied: true })
             AgentLog.MemberFailed(log, check.Node);
     }
 }

@@ -51,7 +51,7 @@ public sealed class VirtualRangeDuty(ServerRuntime server, VirtualRange? ipv4, V
             return false;
         }
 
-        if (await server.Writes.TryProposeAsLeaderAsync(new SetVirtualRanges(wanted).Encode()).ConfigureAwait(false) is null)
+        if (await server.TryProposeAsLeaderAsync(new SetVirtualRanges(wanted).Encode()).ConfigureAwait(false) is null)
             return false;
         VirtualRangeLog.Moved(log, wanted.IPv4.Text, wanted.IPv6.Text);
         Finished?.Invoke();

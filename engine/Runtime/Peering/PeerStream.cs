@@ -166,7 +166,7 @@ internal sealed class PeerStream(ServerRuntime server, PeerStreams streams, Peer
             (import, problem) = (import.WithoutGrowth(server.Root), $"new and larger instances are not imported: {shortage}");
         if (problem is not null && _refused.Length == 0)
             streams.Report(opened, _refused = problem);
-        await server.Writes.ProposeAsLeaderAsync(import.Encode()).ConfigureAwait(false);
+        await server.ProposeAsLeaderAsync(import.Encode(), WriteOrigin.Replication).ConfigureAwait(false);
     }
 
     private async Task<string?> ShortageAsync(ImportServices import)

@@ -47,7 +47,7 @@ internal sealed class AbandonedRestores : IDisposable
         _duties = new Duties(time);
         (_server, _ownId, _time) = (server, server.Status.ServerId, time);
         _timer = _duties.Timer("abandoned restore", Look);
-        var uploads = new IdleUploads((command, _) => server.Writes.ProposeHere(command));
+        var uploads = new IdleUploads((command, _) => server.Writes.ProposeAsync(command, WriteOrigin.Duty));
         _duties.Timer("abandoned upload", () => uploads.Sweep(server.IsReadyLeader ? server.Root : null)).Every(IdleUploads.Interval);
         OnApplied(server.Root);
     }
@@ -128,7 +128,7 @@ internal sealed class AbandonedRestores : IDisposable
     private async Task AbortStillAsync(string id, string? sender, bool isOverdue)
     {
         if (isOverdue || !await IsHeardAsync(sender).ConfigureAwait(false))
-            await _server.Writes.TryProposeAsLeaderAsync(new AbandonRestore(id).Encode()).ConfigureAwait(false);
+            await _server.TryProposeAsLeaderAsync(new AbandonRestore(id).Encode()).ConfigureAwait(false);
     }
 
     /// <summary>An unknown sender may be any other server.</summary>

@@ -131,7 +131,7 @@ internal sealed class ConsensusRpcHandler(string serverId, ConsensusView consens
         if (!consensus.IsReadyLeader)
             throw new NotLeaderException();
         using CommandBuffer command = Checked(request);
-        return await Writes.ProposeWithinLimits(command).ConfigureAwait(false);
+        return await Writes.ProposeAsync(command, WriteOrigin.Client).ConfigureAwait(false);
     }
 
     /// <summary>Commands from other nodes must decode before they enter the log.</summary>

@@ -44,7 +44,7 @@ public static class LargeRemovals
     {
         while (server.Admission is { FitsTwice: false } && RemovalSteps.OfNode(server.Root.Catalog, node) is { } step)
         {
-            if (!(await server.Writes.ProposeAsLeaderAsync(step).ConfigureAwait(false)).IsApplied)
+            if (!(await server.ProposeAsLeaderAsync(step).ConfigureAwait(false)).IsApplied)
                 return;
         }
     }

@@ -41,6 +41,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     private readonly ConsensusView _consensus;
     private readonly LeaderClient _leader;
     private readonly ServerWrites _writes;
+    private readonly WriteRouter _router;
     private readonly ServerReads _reads;
     private readonly SessionRenewals _renewals;
     private readonly ServerMembership _membership;
@@ -106,7 +107,8 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _raftLoop = raftLoop = new RaftLoop(raft, stores.Log, time, sinks, Fail);
         Freshness = new Freshness(_consensus, _raftLoop);
         _leader = new LeaderClient(_consensus, calls, options, time) { HoldsEnded = AbandonUnlessLeader };
-        _writes = new ServerWrites(_consensus, _leader, _raftLoop, options, time);
+        _writes = new ServerWrites(_consensus, _raftLoop, options, time);
+        _router = new WriteRouter(_consensus, _leader, _writes, options);
         _reads = new ServerReads(_consensus, _leader, _raftLoop, recovered.Start.Log.LastIndex);
         _membership = new ServerMembership(_consensus, _leader, _raftLoop);
         _ = _stopping.Token.UnsafeRegister(static signal => ((ChangeSignal)signal!).Raise(), _consensus.Applied);
@@ -228,16 +230,6 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     }
 
     /// <summary>
-    /// Proposes a command and waits until it is durable and applied. Takes ownership of the buffer at once. An acknowledged command is
-    /// never lost. Without a leader the command is retried within the hold time. It is applied only once, however often it is sent.
-    /// </summary>
-    /// <exception cref="NoLeaderException">No leader was found within the hold time. Nothing was written.</exception>
-    /// <exception cref="OverloadedException">The proposal queue is full. Nothing was written.</exception>
-    /// <exception cref="LeadershipLostException">The command may or may not be applied.</exception>
-    /// <exception cref="ServerStoppedException">This server has died. The command may or may not be applied.</exception>
-    public ValueTask<CommandResult> ProposeAsync(CommandBuffer command, CancellationToken cancellation) => _writes.ProposeAsync(command, cancellation);
-
-    /// <summary>
     /// Returns a root that satisfies the consistency. Completes synchronously on a leader with a lease that has applied all committed
     /// entries.
     /// </summary>
@@ -323,19 +315,17 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     /// <summary>Called when a restore or a leader's snapshot has replaced the whole state. Runs on the apply loop; must not block.</summary>
     public event Action? StateReplaced;
 
-    /// <summary>For duties whose writes must not be passed to another leader.</summary>
+    /// <summary>The way into this server's log.</summary>
     internal ServerWrites Writes => _writes;
+
+    /// <summary>The way of clients' writes to the leader.</summary>
+    internal WriteRouter Router => _router;
 
     /// <summary>For jobs that wait for the state, and end with the server.</summary>
     internal ConsensusView Consensus => _consensus;
 
-    ValueTask<CommandResult?> ILeadership.TryProposeAsLeaderAsync(CommandBuffer command) => _writes.TryProposeAsLeaderAsync(command);
-
     /// <summary>The timers leave a copy alone, and so begin with their full times at the switch.</summary>
     long? ILeadership.ReadyTerm => ReadyTerm is { } term && !_consensus.IsCopy ? term : null;
-
-    /// <inheritdoc cref="ServerWrites.ProposeAsLeaderAsync"/>
-    public ValueTask<CommandResult> ProposeAsLeaderAsync(CommandBuffer command) => _writes.ProposeAsLeaderAsync(command);
 
     /// <summary>The leader's session timers, for tests.</summary>
     internal SessionTimers Timers => _sessionTimers;

@@ -123,7 +123,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         {
             if (command is DeregisterRequest { ServiceId: "", CheckId: "" } removal)
                 await LargeRemovals.ShrinkNodeAsync(server, removal.Node).ConfigureAwait(false);
-            return isUnchanged(server.Root.Catalog) ? null : FailureOf((await server.Writes
+            return isUnchanged(server.Root.Catalog) ? null : FailureOf((await server
                 .ProposeAsLeaderAsync(server.Root.Encode(command, Caller.Unrestricted.AccessorId)).ConfigureAwait(false)).Refusal);
         }
 

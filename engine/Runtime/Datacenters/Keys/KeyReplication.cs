@@ -70,7 +70,7 @@ public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRun
         int before = server.Root.KeyReplicas.Length;
         if (!AreInForce(wanted) && server.Root.FeatureLevel >= FeatureLevel.Federation)
         {
-            if (await server.Writes.TryProposeAsLeaderAsync(new SetKeyRules(wanted).Encode()).ConfigureAwait(false) is null)
+            if (await server.TryProposeAsLeaderAsync(new SetKeyRules(wanted).Encode()).ConfigureAwait(false) is null)
                 return false;
             DatacenterLog.KeyRules(log, wanted.Count, before);
         }

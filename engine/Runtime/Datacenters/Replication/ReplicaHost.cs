@@ -64,7 +64,7 @@ public sealed class ReplicaHost : IReplicaHost
         using (command)
         {
             cancellation.ThrowIfCancellationRequested();
-            return await _server.Writes.ProposeHere(command).ConfigureAwait(false);
+            return await _server.Writes.ProposeAsync(command, WriteOrigin.Replication).ConfigureAwait(false);
         }
     }
 
