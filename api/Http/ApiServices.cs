@@ -38,6 +38,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>True on a server whose state is not yet as new as before its start.</summary>
     internal bool IsRecovering => runtime is { HasHadLeader: false };
 
+    /// <inheritdoc cref="ServerRuntime.IsFollowing"/>
+    internal bool IsFollowing => runtime is { IsFollowing: true };
+
     /// <inheritdoc cref="ServerRuntime.IsLoading"/>
     internal bool IsLoading => runtime is { IsLoading: true };
 

@@ -47,7 +47,24 @@ internal sealed record Route(string Path, string[] Methods, ApiHandler Handler, 
         ValueTask<Caller> resolving = callers.ResolveAsync(request.Token, CancellationToken.None);
         if ((Rules.IsLimited || resolving.IsFaulted) && isRecovering)
             return EnterRecoveredAsync(request, callers, resolving.AsTask());
-        return resolving.IsCompletedSuccessfully ? Enter(request, resolving.Result) : EnterLater(request, resolving.AsTask());
+        if (resolving.IsCompletedSuccessfully)
+            return Enter(request, resolving.Result);
+        return request.Services.IsFollowing && !request.Query.Has("stale")
+            ? EnterCaughtUpAsync(request, callers, resolving.AsTask())
+            : EnterLater(request, resolving.AsTask());
+    }
+
+    /// <summary>A follower that does not know a token asks again when it has caught up.</summary>
+    private async ValueTask EnterCaughtUpAsync(ApiRequest request, ICallerResolver callers, Task<Caller> resolving)
+    {
+        await ((Task)resolving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (resolving.Exception?.InnerException is UnknownTokenException)
+        {
+            await request.Services.Runtime.CatchUpAsync().ConfigureAwait(false);
+            resolving = callers.ResolveAsync(request.Token, CancellationToken.None).AsTask();
+        }
+
+        await EnterLater(request, resolving).ConfigureAwait(false);
     }
 
     /// <summary>

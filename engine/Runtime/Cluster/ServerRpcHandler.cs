@@ -225,7 +225,14 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
             return new TokenAnswer(null, TokenAnswer.Disabled).Encode();
         // Questions from other datacenters are not passed on.
         if (AskPrimary is not null && elsewhere is null && !tokens.Has(secret))
-            return (await AskPrimary(secret).ConfigureAwait(false)).Encode();
+        {
+            TokenAnswer ofPrimary = await AskPrimary(secret).ConfigureAwait(false);
+            if (ofPrimary.Token is null)
+                await server.CatchUpAsync().ConfigureAwait(false);
+            if (!tokens.Has(secret))
+                return ofPrimary.Encode();
+        }
+
         if (HasNoState)
             throw LeaderLoss.Refusal();
         await server.ReadAsync(ReadConsistency.Stale, cancellation).ConfigureAwait(false);

@@ -15,6 +15,8 @@ namespace Praetor.Runtime.Server;
 /// </summary>
 internal sealed class ServerReads
 {
+    private static readonly TimeSpan s_catchUpTime = TimeSpan.FromSeconds(1);
+
     private readonly ConsensusView _consensus;
     private readonly LeaderClient _leader;
     private readonly RaftLoop _raftLoop;
@@ -58,6 +60,20 @@ internal sealed class ServerReads
         _consensus.SetUp is { HoldsCaller: true } setUp
             ? ReadAfterAsync(setUp, consistency, cancellation)
             : ReadNowAsync(consistency, cancellation);
+
+    /// <inheritdoc cref="ServerRuntime.CatchUpAsync"/>
+    public async Task CatchUpAsync(TimeProvider time)
+    {
+        using var limit = new CancellationTokenSource(s_catchUpTime, time);
+        try
+        {
+            await ReadAsync(ReadConsistency.Default, limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception late) when (late is OperationCanceledException or NoLeaderException or ServerStoppedException)
+        {
+            // The present state decides.
+        }
+    }
 
     /// <summary>Returns the index that a follower must have applied before reading.</summary>
     /// <exception cref="NotLeaderException">This server does not lead.</exception>

@@ -42,6 +42,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     private readonly LeaderClient _leader;
     private readonly ServerWrites _writes;
     private readonly WriteRouter _router;
+    private readonly TimeProvider _time;
     private readonly ServerReads _reads;
     private readonly SessionRenewals _renewals;
     private readonly ServerMembership _membership;
@@ -108,6 +109,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         Freshness = new Freshness(_consensus, _raftLoop);
         _leader = new LeaderClient(_consensus, calls, options, time) { HoldsEnded = AbandonUnlessLeader };
         _writes = new ServerWrites(_consensus, _raftLoop, options, time);
+        _time = time;
         _router = new WriteRouter(_consensus, _leader, _writes, options);
         _reads = new ServerReads(_consensus, _leader, _raftLoop, recovered.Start.Log.LastIndex);
         _membership = new ServerMembership(_consensus, _leader, _raftLoop);
@@ -235,6 +237,15 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     /// </summary>
     /// <exception cref="NoLeaderException">No leader was found within the hold time.</exception>
     public ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation) => _reads.ReadAsync(consistency, cancellation);
+
+    /// <summary>
+    /// Lets a follower apply all acknowledged writes. Call it before a token is refused as unknown, because it may be new. It waits for
+    /// at most a second, and not at all without a leader, so that a wrong token gets its answer in an outage, too.
+    /// </summary>
+    public Task CatchUpAsync() => IsFollowing ? _reads.CatchUpAsync(_time) : Task.CompletedTask;
+
+    /// <summary>True on a follower that knows a leader, and answers from its own state.</summary>
+    public bool IsFollowing => !IsReadyLeader && Freshness is { IsAside: false, Contact.IsKnown: true };
 
     /// <summary>
     /// True if <see cref="Root"/> currently satisfies <see cref="ReadConsistency.Default"/>. This holds on a leader with a lease that has
