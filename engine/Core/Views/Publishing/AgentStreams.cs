@@ -242,8 +242,13 @@ internal sealed class AgentStreams(IFeedSource source, int pieceBytes, int shard
         double share = follow.Topic.Kind is ViewKind.EndpointSet or ViewKind.Intentions ? 0.75 : 1;
         bool isFull = subscriber.Subscriptions.Count >= share * Publisher.MaxViewsOfAgent
             || Subscriptions.Count >= share * MaxViews / shards;
-        ViewEnd refusal = isFull ? ViewEnd.TooMany : work > _deliveryBytes ? ViewEnd.Lagged : ViewEnd.None;
-        if (refusal == ViewEnd.None && Subscriptions.Add(subscriber, follow, out ViewRights? rights, out refusal) is { } added)
+        if (isFull || work > _deliveryBytes)
+        {
+            WriteEnd(writer, follow.Id, isFull ? ViewEnd.TooMany : ViewEnd.Lagged);
+            return;
+        }
+
+        if (Subscriptions.Add(subscriber, follow, out ViewRights? rights, out ViewEnd refusal) is { } added)
         {
             refusal = BeginRows(added, follow.Digest, call, ref work);
             if (refusal == ViewEnd.None)
