@@ -25,7 +25,7 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     /// <summary>What a link to a policy, and an identity or template, add to the length of a token's rules.</summary>
     private const int LinkLength = 32, IdentityLength = 256;
 
-    /// <summary>Replaced policies are looked for after so many characters of rules, which take about 4 MB when they are compiled.</summary>
+    /// <summary>Replaced rights are looked for after so many characters of rules, which take about 4 MB when they are compiled.</summary>
     private const int LengthBetweenSweeps = 256 * 1024;
 
     private const int BytesBetweenCollections = 8 * 1024 * 1024;
@@ -230,10 +230,12 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     {
         AclPolicyRecord[] policies = PoliciesOf(tables, token, datacenter);
         string key = KeyOf(policies);
-        return _authorizers.TryGetValue(key, out Compiled? known) ? known.Rights : Make(policies, key, IsLarge(tables, token));
+        Compiled compiled = _authorizers.GetValueOrDefault(key) ?? Make(policies, key, IsLarge(tables, token));
+        compiled.LastUser = token;
+        return compiled.Rights;
     }
 
-    private Authorizer Make(AclPolicyRecord[] policies, string key, bool isLarge)
+    private Compiled Make(AclPolicyRecord[] policies, string key, bool isLarge)
     {
         var made = new Compiled(AclPolicyRecord.RightsOf(policies, datacenter, allowsByDefault), policies, isLarge);
         if (Interlocked.Add(ref _lengthSinceSweep, policies.Sum(static policy => (long)policy.Rules.Length)) > LengthBetweenSweeps)
@@ -242,19 +244,20 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
             MakeRoomFor(made.Rights, key);
         if (_authorizers.Count >= MaxAuthorizers)
             _authorizers.Clear();
-        return _authorizers.GetOrAdd(key, made).Rights;
+        return _authorizers.GetOrAdd(key, made);
     }
 
-    /// <summary>Drops the rights of policies that were changed or deleted. No token can have them again.</summary>
+    /// <summary>Drops the rights of policies, and those of the identities of tokens, that were changed or deleted.</summary>
     private void ForgetReplaced()
     {
         AclTables tables = root().Acl;
         lock (_gate)
         {
             Interlocked.Exchange(ref _lengthSinceSweep, 0);
-            if (_sweptAt == tables.Policies.Index)
+            long index = Math.Max(tables.Policies.Index, tables.Tokens.Index);
+            if (_sweptAt == index)
                 return;
-            _sweptAt = tables.Policies.Index;
+            _sweptAt = index;
             _largeParts.Clear();
             _largeBytes = 0;
             foreach ((string key, Compiled kept) in _authorizers)
@@ -301,13 +304,21 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     {
         /// <summary>The policies of identities and templates are not stored, and have no index.</summary>
         private readonly AclPolicyRecord[] _stored = Array.FindAll(policies, static policy => policy.ModifyIndex > 0);
+        private readonly bool _hasIdentities = Array.Exists(policies, static policy => policy.ModifyIndex == 0);
 
         public Authorizer Rights => rights;
 
         public bool IsLarge => isLarge;
 
-        public bool IsOf(AclTables tables) =>
-            Array.TrueForAll(_stored, policy => tables.FindPolicy(policy.Id)?.ModifyIndex == policy.ModifyIndex);
+        /// <summary>The token that was last resolved to these rights. Those of identities end with it.</summary>
+        public AclToken? LastUser { get; set; }
+
+        public bool IsOf(AclTables tables)
+        {
+            if (_hasIdentities && LastUser is { } user && tables.FindToken(user.AccessorId)?.ModifyIndex != user.ModifyIndex)
+                return false;
+            return Array.TrueForAll(_stored, policy => tables.FindPolicy(policy.Id)?.ModifyIndex == policy.ModifyIndex);
+        }
     }
 
     private sealed record Entry(Caller Caller, DateTimeOffset? ExpirationTime);

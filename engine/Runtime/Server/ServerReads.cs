@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Praetor.Core.Background;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -64,7 +65,7 @@ internal sealed class ServerReads
     /// <inheritdoc cref="ServerRuntime.CatchUpAsync"/>
     public async Task CatchUpAsync(TimeProvider time)
     {
-        using var limit = new CancellationTokenSource(s_catchUpTime, time);
+        using CancellationTokenSource limit = time.Deadline(s_catchUpTime);
         try
         {
             await ReadAsync(ReadConsistency.Default, limit.Token).ConfigureAwait(false);

@@ -50,6 +50,25 @@ public class LargeTokenTests
         Assert.InRange(ReachableBytes.Of(callers) - ReachableBytes.Of(_state), 0, 8 << 20);
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(20)]
+    public void Deleted_tokens_leave_no_rules_of_their_identities_behind(int identities)
+    {
+        StateCallers callers = Callers();
+
+        for (int number = 0; number < 1000; number++)
+        {
+            ServiceIdentity[] own = [.. Enumerable.Range(0, identities).Select(each => new ServiceIdentity($"s{number}-{each}", []))];
+            var token = new AclToken { AccessorId = "a", SecretId = "s", ServiceIdentities = own };
+            _state.Apply(new SetToken(token, AclWrite.Create).Encode());
+            Assert.NotNull(callers.CallerOf("s"));
+            _state.Apply(new DeleteTokens(["a"]).Encode());
+        }
+
+        Assert.InRange(ReachableBytes.Of(callers) - ReachableBytes.Of(_state), 0, 12 << 20);
+    }
+
     [Fact]
     public void Edits_of_a_policy_leave_the_rights_of_other_tokens_the_same_object()
     {
