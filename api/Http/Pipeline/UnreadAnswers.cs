@@ -27,6 +27,9 @@ internal sealed class UnreadAnswers(long limitBytes, long reserveBytes = 0)
     /// <summary>The same where only completed writes show progress. They wait until large buffers have drained.</summary>
     private const int StalledBehindBuffersSeconds = 60;
 
+    /// <summary>The same for an agent that passes a stream on. It is shorter, because its clients hold up those of all agents.</summary>
+    private const int StalledAgentSeconds = 30;
+
     /// <summary>A GET that has waited so long for room is refused.</summary>
     private const int LongestWaitSeconds = 120;
 
@@ -262,6 +265,7 @@ internal sealed class UnreadAnswers(long limitBytes, long reserveBytes = 0)
     internal sealed class Hold(UnreadAnswers owner, ApiRequest request, object memory, long bytes) : IDisposable
     {
         private readonly Socket? _socket = request.OwnSocket;
+        private readonly int _stalledBehindBuffersSeconds = request.IsForwarded ? StalledAgentSeconds : StalledBehindBuffersSeconds;
         private long _writes;
         private long _progress = -1;
         private int _idleSeconds;
@@ -305,7 +309,7 @@ internal sealed class UnreadAnswers(long limitBytes, long reserveBytes = 0)
             _idleSeconds = _isWriting && progress == _progress ? _idleSeconds + 1 : 0;
             _progress = progress;
             _writingSeconds += _isWriting ? 1 : 0;
-            return !_isCutOff && _idleSeconds >= (acknowledged is null ? StalledBehindBuffersSeconds : StalledSeconds);
+            return !_isCutOff && _idleSeconds >= (acknowledged is null ? _stalledBehindBuffersSeconds : StalledSeconds);
         }
 
         public void Dispose()

@@ -153,7 +153,7 @@ public sealed class SlowReaderTests : IDisposable
         Ask("/own");
         Client waiting = Ask("/own");
 
-        _time.Advance(TimeSpan.FromSeconds(61));
+        _time.Advance(TimeSpan.FromSeconds(31));
 
         Assert.True((await waiting.ReadAllAsync()).Length > Long);
         Assert.Equal(1, _closed);
@@ -223,9 +223,9 @@ public sealed class SlowReaderTests : IDisposable
     public async Task At_the_limit_a_stalled_client_is_disconnected_and_a_slow_one_is_not(string target)
     {
         Client stalled = Ask(target), slow = Ask(target), waiting = Ask(target);
-        _time.Advance(TimeSpan.FromSeconds(40));
+        _time.Advance(TimeSpan.FromSeconds(20));
         await slow.ReadAsync(Long / 4);
-        _time.Advance(TimeSpan.FromSeconds(21));
+        _time.Advance(TimeSpan.FromSeconds(11));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stalled.Served);
         Assert.Equal(1, _closed);
         Assert.Equal(await waiting.ReadAllAsync(), await slow.ReadAllAsync());
@@ -238,7 +238,7 @@ public sealed class SlowReaderTests : IDisposable
             Ask("/own");
         Client reader = Ask("/own");
 
-        _time.Advance(TimeSpan.FromSeconds(61));
+        _time.Advance(TimeSpan.FromSeconds(31));
 
         Assert.True((await reader.ReadAllAsync()).Length > Long);
     }
@@ -247,10 +247,10 @@ public sealed class SlowReaderTests : IDisposable
     public async Task A_slow_client_gives_way_to_an_answer_that_has_waited_for_ninety_seconds()
     {
         Client one = Ask("/own"), other = Ask("/own"), waiting = Ask("/own");
-        for (int i = 0; i < 3; i++)
+        for (int i = 0; i < 4; i++)
         {
-            await Task.WhenAll(one.ReadAsync(Long / 4), other.ReadAsync(Long / 4));
-            _time.Advance(TimeSpan.FromSeconds(30));
+            await Task.WhenAll(one.ReadAsync(Long / 5), other.ReadAsync(Long / 5));
+            _time.Advance(TimeSpan.FromSeconds(22.5));
         }
 
         Assert.True((await waiting.ReadAllAsync()).Length > Long);

@@ -32,6 +32,7 @@ public class LargeTokenTests
         Assert.True((await resolving).Authorizer.KeyRead("thread/1999/a"u8));
     }
 
+    [Slow]
     [Theory]
     [InlineData(50, 2000)]
     [InlineData(1000, 200)]
@@ -50,6 +51,7 @@ public class LargeTokenTests
         Assert.InRange(ReachableBytes.Of(callers) - ReachableBytes.Of(_state), 0, 8 << 20);
     }
 
+    [Slow]
     [Theory]
     [InlineData(10)]
     [InlineData(20)]
