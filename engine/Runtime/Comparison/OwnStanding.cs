@@ -107,6 +107,9 @@ internal sealed class OwnStanding(ServerRuntime server, TimeProvider time, ILogg
     {
         lock (_gate)
         {
+            // A rule that finds no series cannot tell a healthy server from a misspelt name.
+            if (_accused.Count == 0)
+                return [new Measurement<long>(0, KeyValuePair.Create<string, object?>("table", ""))];
             return [.. _accused.Select(table =>
                 new Measurement<long>(_rule.Last.Tables.Contains(table) ? 1 : 0, KeyValuePair.Create<string, object?>("table", table)))];
         }

@@ -13,7 +13,7 @@ public sealed partial class ConformanceTests
     /// <summary>Streams without an end and what ends the agent are tested elsewhere; the rest is not of Consul.</summary>
     private static readonly string[] s_elsewhere =
         ["GET /v1/agent/metrics/stream", "GET /v1/agent/monitor", "PUT /v1/agent/leave", "GET /v1/watch", "GET /v1/openapi.json", "POST /v1/operator/raft/transfer-leader", "DELETE /v1/operator/raft/peer",
-         "PUT /v1/internal/connect/sign", "GET /v1/internal/ui/live"];
+         "PUT /v1/internal/connect/sign", "GET /v1/internal/ui/live", "POST /v1/operator/state/heal", "POST /v1/operator/state/release"];
 
     private sealed record Row(string Method, string Target, string Header, string Body, int Status, string Text)
     {
