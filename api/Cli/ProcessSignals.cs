@@ -19,10 +19,11 @@ internal static partial class ProcessSignals
 
     /// <summary>Stays as well: a signal that was sent just before SIGTERM may be handled after it.</summary>
     private static readonly Lazy<PosixSignalRegistration?> s_hangUp = new(static () =>
-        OperatingSystem.IsWindows() ? null : Take(PosixSignal.SIGHUP, static context => HasHungUp = context.Cancel = true));
+        OperatingSystem.IsWindows() ? null : Take(PosixSignal.SIGHUP, HangUp));
 
-    /// <summary>True if SIGHUP has arrived since <see cref="SurviveHangUp"/>.</summary>
-    public static bool HasHungUp { get; private set; }
+    private static readonly Lock s_gate = new();
+    private static bool s_hasHungUp;
+    private static Action? s_onHangUp;
 
     /// <summary>Lets the signals pass that have no effect on a Go program, and would end this one. Log rotation often sends them.</summary>
     public static void IgnoreStray() => _ = s_stray.Value;
@@ -32,7 +33,22 @@ internal static partial class ProcessSignals
     /// </summary>
     public static void SurviveHangUp() => _ = s_hangUp.Value;
 
-    /// <summary>The same for a command that people also type: it must end with their terminal.</summary>
+    /// <summary>
+    /// The same, and passes each SIGHUP to an action, which replaces the one before. It runs at once if one has come earlier. A second
+    /// registration could miss a signal, because the runtime chooses the handlers some time before it runs them.
+    /// </summary>
+    public static void OnHangUp(Action action)
+    {
+        SurviveHangUp();
+        lock (s_gate)
+        {
+            s_onHangUp = action;
+            if (s_hasHungUp)
+                action();
+        }
+    }
+
+    /// <summary>As <see cref="SurviveHangUp"/>, for a command that people also type: it must end with their terminal.</summary>
     public static void SurviveHangUpAsService()
     {
         if (Console.IsInputRedirected && Console.IsOutputRedirected && Console.IsErrorRedirected)
@@ -67,6 +83,16 @@ internal static partial class ProcessSignals
         _ when signal > 0 => (int)signal,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "no command takes this signal"),
     };
+
+    private static void HangUp(PosixSignalContext context)
+    {
+        context.Cancel = true;
+        lock (s_gate)
+        {
+            s_hasHungUp = true;
+            s_onHangUp?.Invoke();
+        }
+    }
 
     /// <summary>Resets a signal only if it is ignored: any other disposition is a handler of the runtime.</summary>
     private static void StopIgnoring(PosixSignal signal)

@@ -26,15 +26,13 @@ internal sealed class AgentSignals : IDisposable
         [
             ProcessSignals.Take(PosixSignal.SIGINT, Arrive),
             ProcessSignals.Take(PosixSignal.SIGTERM, Arrive),
-            ProcessSignals.Take(PosixSignal.SIGHUP, Arrive),
             .. OperatingSystem.IsLinux() ? [ProcessSignals.Take((PosixSignal)SigUsr1, Arrive)] : Array.Empty<PosixSignalRegistration>(),
+            .. OperatingSystem.IsWindows() ? [ProcessSignals.Take(PosixSignal.SIGHUP, Arrive)] : Array.Empty<PosixSignalRegistration>(),
             .. OperatingSystem.IsWindows() ? [ProcessSignals.Take(PosixSignal.SIGQUIT, Arrive)] : Array.Empty<PosixSignalRegistration>(),
         ];
         ProcessSignals.IgnoreStray();
-        ProcessSignals.SurviveHangUp();
-        // The files may have changed since they were read.
-        if (ProcessSignals.HasHungUp)
-            Repeat(PosixSignal.SIGHUP);
+        // An earlier one counts, too: the files may have changed since they were read.
+        ProcessSignals.OnHangUp(() => Repeat(PosixSignal.SIGHUP));
     }
 
     /// <summary>The signals in order of arrival.</summary>
