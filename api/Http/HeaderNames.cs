@@ -30,7 +30,7 @@ internal static class HeaderNames
     public const string MissingDatacenters = "X-Praetor-Missing-Datacenters";
     public const string Stamp = "X-Praetor-Stamp";
 
-    /// <summary>Between agents: the sender repeats this read as a stream if its answer has a large value, or more bytes than this says.</summary>
+    /// <summary>Between agents: the sender repeats this read as a stream if its answer has a large value, or exceeds these bytes.</summary>
     public const string MayStream = "X-Praetor-Stream";
 
     /// <summary>Between servers: makes a bootstrap that is sent again create the same token. Secret.</summary>

@@ -23,8 +23,7 @@ def play_planted(options):
     story = Planted(Release(options.praetor))
     for table in options.tables:
         story.play(table, leads=False)
-        if table not in MENDED_BY_A_LEADER:
-            story.play(table, leads=True)
+        story.play(table, leads=True)
     story.end()
 
 
@@ -86,6 +85,10 @@ class Planted:
             self.heal(odd, table)
             odd = self.damage(table)
         begun = time.monotonic()
+        if leads and table in MENDED_BY_A_LEADER and self.has_mended_itself(odd):
+            demand_equal(self.servers)
+            say(f"{table} at a leader: its own duty has ended the difference")
+            return
         until(f"{odd.name} is set aside", lambda: self.standing_of(odd)["SetAside"])
         found_seconds = time.monotonic() - begun
         self.demand_named(odd, table)
@@ -95,6 +98,17 @@ class Planted:
         self.heal(odd, table)
         self.demand_right_answers(odd)
         say(f"{table} at a {'leader' if leads else 'follower'}: set aside after {found_seconds:.1f} s, and healed")
+
+    def has_mended_itself(self, odd):
+        index = self.peer_of(odd)["LastIndex"]
+
+        def verdict():
+            standing = self.standing_of(odd)
+            is_equal = standing["Status"] == "equal" and standing["Index"] >= index
+            return standing if is_equal or standing["SetAside"] else None
+
+        until(f"{odd.name} is equal or set aside", verdict)
+        return not self.standing_of(odd)["SetAside"]
 
     def damage(self, table):
         """Returns a follower that has just started with a difference."""

@@ -70,6 +70,8 @@ PLANTS = {
     "federation-states": add(53, number(3)),
     "leases": add(60, b"\0", text(b"seen/leased"), number(7_200_000), number(3)),
     "uploads": add(65, text(b"planted"), number(1), b"piece"),
+    # A finished move. Its other eleven fields are empty.
+    "move": add(80, number(1), b"\7", bytes(11)),
 }
 
 

@@ -131,7 +131,7 @@ internal sealed class UnreadAnswers(long limitBytes, long reserveBytes = 0)
         }
     }
 
-    /// <summary>A long answer that could also be streamed gets only half of the limit. The rest is for streams. Requires the lock.</summary>
+    /// <summary>A long answer that could also be streamed gets half of the limit. The rest is for streams. Requires the lock.</summary>
     private bool HasRoomFor(long bytes, bool mayStream = false)
     {
         long room = limitBytes;

@@ -56,11 +56,12 @@ public sealed partial class ServerRuntime
     }
 
     /// <summary>
-    /// As <see cref="ProposeAsync"/>, for a write of one key that was encoded with an empty value. The value goes to the log in pieces while it is
-    /// read. Nothing is written if reading fails.
+    /// As <see cref="ProposeAsync"/>, for a write of one key that was encoded with an empty value. The value goes to the log in pieces
+    /// while it is read. Nothing is written if reading fails.
     /// </summary>
     /// <exception cref="CommandTooLongException">The value is longer than <paramref name="maxBytes"/>.</exception>
-    public ValueTask<CommandResult> ProposeWithValueAsync(CommandBuffer write, Stream value, int maxBytes, CancellationToken cancellation) =>
+    public ValueTask<CommandResult> ProposeWithValueAsync(
+        CommandBuffer write, Stream value, int maxBytes, CancellationToken cancellation) =>
         _router.ProposeWithValueAsync(write, value, maxBytes, cancellation);
 
     /// <summary>False if a write should be one log entry, because it fits into one and not all servers know pieces yet.</summary>

@@ -64,7 +64,8 @@ internal sealed class WriteRouter(ConsensusView consensus, LeaderClient leader, 
     }
 
     /// <inheritdoc cref="ServerRuntime.ProposeWithValueAsync"/>
-    public async ValueTask<CommandResult> ProposeWithValueAsync(CommandBuffer write, Stream value, int maxBytes, CancellationToken cancellation)
+    public async ValueTask<CommandResult> ProposeWithValueAsync(
+        CommandBuffer write, Stream value, int maxBytes, CancellationToken cancellation)
     {
         using (write)
         {
@@ -74,7 +75,8 @@ internal sealed class WriteRouter(ConsensusView consensus, LeaderClient leader, 
     }
 
     /// <inheritdoc cref="ServerRuntime.MayUsePieces"/>
-    public bool MayUsePieces(long lengthBytes) => consensus.Root.FeatureLevel >= UploadPiece.Level || lengthBytes > CommandEncoding.MaxBytes;
+    public bool MayUsePieces(long lengthBytes) =>
+        consensus.Root.FeatureLevel >= UploadPiece.Level || lengthBytes > CommandEncoding.MaxBytes;
 
     /// <inheritdoc cref="LeaderClient.EndHolds"/>
     public void EndHolds() => leader.EndHolds();
@@ -104,7 +106,8 @@ internal sealed class WriteRouter(ConsensusView consensus, LeaderClient leader, 
         bool mayBeWritten = false;
         try
         {
-            using CommandBuffer forwarded = new ForwardedCommand(_writeNumbers.Origin, number, settled, command.Span).Encode(command.Length);
+            using CommandBuffer forwarded =
+                new ForwardedCommand(_writeNumbers.Origin, number, settled, command.Span).Encode(command.Length);
             HoldTime hold = consensus.Hold();
             do
             {
@@ -136,7 +139,8 @@ internal sealed class WriteRouter(ConsensusView consensus, LeaderClient leader, 
                 }
                 catch (Exception again) when (LeaderClient.IsWorthAnotherTry(again))
                 {
-                    mayBeWritten |= again is LeadershipLostException or ServerCallException { MayHaveRun: true } or ServerErrorException { Code: (byte)ServerError.LeadershipLost };
+                    mayBeWritten |= again is LeadershipLostException or ServerCallException { MayHaveRun: true }
+                        or ServerErrorException { Code: (byte)ServerError.LeadershipLost };
                 }
             }
             while (await leader.WaitForChangeAsync(hold, cancellation).ConfigureAwait(false));
@@ -149,11 +153,15 @@ internal sealed class WriteRouter(ConsensusView consensus, LeaderClient leader, 
         throw mayBeWritten ? new LeadershipLostException() : new NoLeaderException();
     }
 
-    /// <summary>A leader of the release before would refuse a traced write, so the trace ends here until all servers know the method.</summary>
-    private ValueTask<ReadOnlyMemory<byte>> SendAsync(ServerAddress to, ReadOnlyMemory<byte> command, TraceSpan? span, CancellationToken cancellation) =>
-        span is null || consensus.Root.FeatureLevel < FeatureLevel.Leases
-            ? leader.CallAsync(to, ServerMethod.Propose, command, cancellation)
-            : leader.CallAsync(to, ServerMethod.ProposeTraced, (byte[])[.. Encoding.ASCII.GetBytes(TraceParent.Of(span)), .. command.Span], cancellation);
+    /// <summary>An older leader would refuse a traced write, so the trace ends here until all servers know the method.</summary>
+    private ValueTask<ReadOnlyMemory<byte>> SendAsync(
+        ServerAddress to, ReadOnlyMemory<byte> command, TraceSpan? span, CancellationToken cancellation)
+    {
+        if (span is null || consensus.Root.FeatureLevel < FeatureLevel.Leases)
+            return leader.CallAsync(to, ServerMethod.Propose, command, cancellation);
+        byte[] traced = [.. Encoding.ASCII.GetBytes(TraceParent.Of(span)), .. command.Span];
+        return leader.CallAsync(to, ServerMethod.ProposeTraced, traced, cancellation);
+    }
 
     private async ValueTask<CommandResult> ProposeAloneAsync(CommandBuffer command, CancellationToken cancellation)
     {

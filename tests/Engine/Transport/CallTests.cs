@@ -307,10 +307,11 @@ public class CallTests
         await raw.WriteAsync(Wire.Opening(Wire.NewHello()));
         Assert.Equal(FrameType.Welcome, (await Wire.ReadFrameAsync(raw))!.Value.Header.Type);
         for (uint id = 1; id <= asked; id++)
+        {
             await raw.WriteAsync(Wire.Frame(FrameType.Call, 2, id, []));
-        // The server answers other callers. This also gives it time to read too many calls.
-        for (int i = 0; i < 200; i++)
+            // A long answer is queued by the thread pool, and counts only from then on. Another caller's answer comes behind it there.
             await pair.CallAsync([1]);
+        }
 
         for (int i = 0; i < asked; i++)
         {

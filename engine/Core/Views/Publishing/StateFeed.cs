@@ -9,7 +9,7 @@ namespace Praetor.Core.Views.Publishing;
 /// <summary>A feed that selects and encodes rows of the server's own state. It holds no copy of them. Not thread-safe.</summary>
 internal sealed class StateFeed(TableTopic kind, ViewTopic topic, Authorizer rights, StateFeeds source) : Feed
 {
-    /// <summary>A step holds so many decoded rows of the catalog, and only hashes of further ones. One node can have a whole view.</summary>
+    /// <summary>A step holds so many decoded rows of the catalog, and hashes of further ones. One node can fill a view.</summary>
     private const int MaxDecodedRows = 512;
 
     /// <summary>Stands for a row of the earlier state that has been compared with the later one.</summary>
