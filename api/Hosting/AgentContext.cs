@@ -5,9 +5,11 @@ using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Mesh;
 using Praetor.Core.Background;
+using Praetor.Core.Memory;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Telemetry;
@@ -62,6 +64,10 @@ internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
 
     /// <summary>The meter of all parts. Other listeners, such as OpenTelemetry, find it by this name.</summary>
     public Meter Meter { get; } = new("Praetor");
+
+    /// <summary>The owner of the memory. Ask for it first during the start.</summary>
+    public AgentMemory Memory => field ??= new AgentMemory(new ProcessHeap(), MemoryLedger.OfProcess,
+        () => Config.Server ? Current.Limits.State.MemoryPercent : 0, Time, LogOf(Config.Server ? "agent.server.limits" : "agent"));
 
     /// <summary>The certificates of services and proxies, for the metrics.</summary>
     public LeafGauges Leaves { get; } = new();

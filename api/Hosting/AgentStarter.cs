@@ -13,6 +13,7 @@ using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Connections;
 using Praetor.Core.Background;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Events;
 
 namespace Praetor.Api.Hosting;
@@ -59,6 +60,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
             DataRights.Narrow(context.Config.DataDirectory, context.Log);
         }
 
+        context.Keep(new CollectorWatch(context.Memory));
         _autoReload = new AutoReload(context);
         _proxies = await AgentProxies.OpenAsync(context, handover, inherited).ConfigureAwait(false);
         Certificates = AgentCertificates.Load(config);
@@ -106,7 +108,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
             AgentDoctor.Start(context, certificates, datacenter, reload), proxies, listeners);
         proxies?.Start(services.Agent, datacenter.Followers);
         _grpc.Start(new GrpcParts(context, datacenter, agent, http.Services, http.Routes, proxies));
-        IdleCompaction.StartForProcess(context.Duties);
+        IdleCompaction.StartForProcess(context.Duties, context.Memory);
 
         await context.Keep(watches).StartAsync().ConfigureAwait(false);
         RemoteExecution.Start(context, events);

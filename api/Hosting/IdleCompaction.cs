@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
 using Praetor.Core.Background;
+using Praetor.Core.Memory;
+using Praetor.Runtime.Admission;
 
 namespace Praetor.Api.Hosting;
 
@@ -46,13 +48,13 @@ internal sealed partial class IdleCompaction(
     private bool _isSwept;
 
     /// <summary>Starts it for this process.</summary>
-    public static void StartForProcess(Duties duties)
+    public static void StartForProcess(Duties duties, AgentMemory memory)
     {
         var compaction = new IdleCompaction(
             static () => GC.CollectionCount(0),
-            static () => GC.GetTotalMemory(forceFullCollection: false),
-            static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false),
-            static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true),
+            () => memory.UsedBytes,
+            () => memory.Offer(Upkeep.Sweep),
+            () => memory.Offer(Upkeep.Compaction),
             static () => Environment.CpuUsage.TotalTime,
             TrimMalloc);
         compaction.Start(duties);

@@ -58,6 +58,7 @@ internal sealed class Telemetry : IDisposable
         if (config.Telemetry.PrometheusRetention > TimeSpan.Zero)
             AnnounceMeshCounters(context.Meter);
         ProcessGauges.Create(context.Meter, ProductVersion.ConsulLevel);
+        context.Memory.Measure(context.Meter);
         context.Pauses = context.Keep(new CollectorPauses(context.Meter, context.Time));
         if (config.Telemetry.OfHost)
             HostGauges.Create(context.Meter, config.DataDirectory);

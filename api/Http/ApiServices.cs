@@ -44,8 +44,8 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <inheritdoc cref="ServerRuntime.IsLoading"/>
     internal bool IsLoading => runtime is { IsLoading: true };
 
-    /// <summary>The reads that a server cuts off when memory is short; null on a client agent.</summary>
-    internal StalledReaders? StalledReaders => runtime?.Admission?.Readers;
+    /// <summary>The reads that are cut off when memory is short. Optional.</summary>
+    public StalledReaders? StalledReaders { get; init; } = runtime?.Admission?.Memory.Readers;
 
     /// <summary>Health of the servers. Only on a server, as <see cref="Runtime"/>.</summary>
     public Autopilot Autopilot { get => field ?? throw new InvalidOperationException("this agent has no autopilot"); init; }

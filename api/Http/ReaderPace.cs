@@ -2,7 +2,7 @@ namespace Praetor.Api.Http;
 
 /// <summary>
 /// Watches a client that reads a list, and so keeps an old state in memory (http-core 1.9). It is disconnected if it accepts nothing for
-/// five minutes. A server that is short of memory also disconnects one that falls behind a least pace. Not thread-safe.
+/// five minutes. An agent that is short of memory also disconnects one that falls behind a least pace. Not thread-safe.
 /// </summary>
 internal sealed class ReaderPace(ApiRequest request)
 {

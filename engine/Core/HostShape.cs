@@ -5,7 +5,7 @@ namespace Praetor.Core;
 
 /// <summary>
 /// Every size that follows the host's memory or cores, so that tests can try each with any host. The sizing guide lists them in this
-/// order. The marks of admission also follow a setting, and <c>MemoryGuard</c> derives them from <see cref="MemoryBytes"/>.
+/// order. The marks of admission also follow a setting, and <c>MemoryMarks</c> derives them from <see cref="MemoryBytes"/>.
 /// </summary>
 /// <param name="memoryBytes">The limit of the managed heap.</param>
 /// <param name="cores">The processors that the process may use.</param>
@@ -20,9 +20,6 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     /// <summary>This process. The runtime takes both figures from a setting, the cgroup or the machine.</summary>
     public static HostShape Current { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, Environment.ProcessorCount);
 
-    /// <summary>The one budget of this process for all that is decoded or rendered.</summary>
-    public static ReadBudget ReadBudget { get; } = new(Current.ReadBytes);
-
     /// <summary>The limit of the managed heap.</summary>
     public long MemoryBytes => memoryBytes;
 
@@ -31,6 +28,9 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
 
     /// <summary>Old roots are kept over so many written bytes. The upper bound is a whole window of values of the default limit.</summary>
     public long HistoryWindowBytes => Math.Clamp(memoryBytes / 16, 16 * MiB, 512 * MiB);
+
+    /// <summary>What each kind of account in the ledger may keep, however full the heap is.</summary>
+    public long LeastAccountBytes => memoryBytes / 64;
 
     /// <summary>The size of <see cref="ReadBudget"/>. Of the quarter that writes leave, collector and connections need 19 MiB.</summary>
     public long ReadBytes => Math.Clamp(Math.Min(memoryBytes / 8, (memoryBytes / 4) - (19 * MiB)), 5 * MiB, 512 * MiB);

@@ -71,7 +71,7 @@ public class FrozenEnumTests
         + " Authority=19 PeeringStreams=20 AutoEncrypt=24 AutoConfig=25 CopyKeys=27 ReportGateways=28 SyncTime=30 WanPacket=31"
         + " WanExchange=32 ProposeTraced=46 Views=47 Doctor=48 Backups=52 Leader=56"
         + " MoveReport=60 MoveServerReport=61 MoveControl=62 Identify=63 ConfirmKeyChange=64 ReportClock=65"
-        + " CatchUpCopy=66 ProbeLink=67 Comparison=68 CopyState=69", Values<ServerMethod>());
+        + " CatchUpCopy=66 ProbeLink=67 Comparison=68 CopyState=69 Room=70", Values<ServerMethod>());
 
     [Fact]
     public void Views_keep_their_values_on_the_wire()

@@ -16,7 +16,7 @@ public class RoomOrderTests
         ("engine/Core", "Caching"),
         ("engine/Core", "Codec Fairness Mvcc Ports"),
         ("engine/Core", ". Filtering Hcl Json"),
-        ("engine/Core", "Acl Background Consensus Gossip"),
+        ("engine/Core", "Acl Background Consensus Gossip Memory"),
         ("engine/Core", "State"),
         ("engine/Core", "Comparison Mesh"),
         ("engine/Core", "Doctor Mesh/Plans Mesh/Xds Move"),

@@ -1,4 +1,5 @@
 using Praetor.Core;
+using Praetor.Core.Memory;
 
 namespace Praetor.Transport.Framing;
 
@@ -27,7 +28,7 @@ internal sealed class FrameBuffer(ByteBudget? budget = null)
         if (!budget.TryTake(sizeBytes))
             return false;
         _takenBytes += sizeBytes;
-        HostShape.ReadBudget.Hold(sizeBytes);
+        MemoryLedger.OfProcess.Reads.Hold(sizeBytes);
         return true;
     }
 
@@ -50,7 +51,7 @@ internal sealed class FrameBuffer(ByteBudget? budget = null)
         if (_takenBytes > 0)
         {
             budget!.Return(_takenBytes);
-            HostShape.ReadBudget.Hold(-_takenBytes);
+            MemoryLedger.OfProcess.Reads.Hold(-_takenBytes);
         }
 
         (_bytes, _takenBytes, Length) = ([], 0, 0);

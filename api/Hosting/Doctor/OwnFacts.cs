@@ -6,6 +6,7 @@ using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Doctor;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
+using Praetor.Core.Memory;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Hosting.Doctor;
@@ -33,6 +34,7 @@ internal sealed class OwnFacts(
         // No restart gives those an effect.
         string[] pending = [.. reload.PendingKeys.Where(key => !IsOnlyForStart(key) && !warnings.Exists(each => each.Voids(key)))];
         string[] notes = [.. IdleKeys.Notes(context.Loaded)];
+        (AccountKind largest, long largestBytes) = gauges.LargestAccount(context.Memory.Ledger);
         return new AgentFacts
         {
             Now = gauges.Now(context.Time),
@@ -45,6 +47,8 @@ internal sealed class OwnFacts(
             SyncMs = (long)(gauges.SyncTime(syncTime)?.TotalMilliseconds ?? 0),
             HeapBytes = heapBytes,
             HeapLimitBytes = heapLimit / 100 * percent,
+            LargestAccount = largest,
+            LargestAccountBytes = largestBytes,
             PauseMs = (long)gauges.Pause(context.Pauses?.Longest() ?? default).TotalMilliseconds,
             ElectionTimeoutMs = config.Server ? ServerStart.RaftOf(current).ElectionTimeoutMs : 0,
             WarningDays = current.Telemetry.Expiry.WarningDays,

@@ -2,6 +2,7 @@ using Praetor.Api.Config;
 using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Consensus;
+using Praetor.Core.Memory;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Admission;
 using Praetor.Runtime.Consensus;
@@ -99,8 +100,7 @@ internal static class ServerStart
         RpcHoldTime = context.Config.Raft.RpcHoldTimeout,
         CallTimeout = () => context.CallTimeout,
         Admission = new WriteAdmission(
-            () => context.Current.Limits.State, new ProcessHeap(), context.Time, context.LogOf("agent.server.limits"), context.Meter,
-            HostShape.ReadBudget),
+            () => context.Current.Limits.State, context.Memory, context.Time, context.LogOf("agent.server.limits"), context.Meter),
         Raft = RaftOf(context.Config),
         Snapshots = SnapshotsOf(context.Config),
         History = new(MaxBytes: HostShape.Current.HistoryWindowBytes),

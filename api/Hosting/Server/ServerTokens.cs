@@ -28,7 +28,7 @@ internal sealed class ServerTokens
         if (!acl.Enabled)
             return;
         bool allowsByDefault = acl.DefaultPolicy == "allow";
-        InState = new StateCallers(() => server.Root, config.Datacenter, allowsByDefault, context.Time);
+        InState = new StateCallers(() => server.Root, config.Datacenter, allowsByDefault, context.Time) { Memory = context.Memory };
         _ofPrimary = config.IsPrimary ? null : RemoteTokens.Of(context, AskPrimaryAsync);
         ICallerResolver own = _ofPrimary is null ? InState : new SecondaryCallers(InState, _ofPrimary);
         Callers = new StandInCallers(own, AskStandInAsync, allowsByDefault, context.Time, context.LogOf("agent.acl"))

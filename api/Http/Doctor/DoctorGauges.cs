@@ -1,4 +1,5 @@
 using Praetor.Core;
+using Praetor.Core.Memory;
 
 namespace Praetor.Api.Http.Doctor;
 
@@ -36,6 +37,10 @@ internal class DoctorGauges
             return (0, 0);
         }
     }
+
+    /// <summary>The kind of account with the most bytes, and those bytes.</summary>
+    public virtual (AccountKind Kind, long Bytes) LargestAccount(MemoryLedger ledger) =>
+        AccountKinds.All.Select(kind => (kind, Bytes: ledger.BytesOf(kind))).MaxBy(static account => account.Bytes);
 
     /// <summary>What the last full collection has left of the heap, and its limit. Asking causes no collection.</summary>
     public virtual (long Live, long Limit) Heap()

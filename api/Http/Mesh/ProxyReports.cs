@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Core.Json;
+using Praetor.Core.Memory;
 using Praetor.Runtime;
 
 namespace Praetor.Api.Http.Mesh;
@@ -64,7 +65,9 @@ internal sealed class ProxyReports(TimeSpan lifetime)
     private readonly Dictionary<string, ProxyReport> _reports = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _bytesBySender = new(StringComparer.Ordinal);
     private Moment? _swept;
-    private long _sizeBytes;
+
+    /// <summary>Requires the lock.</summary>
+    private MemoryAccount Account => field ??= new(MemoryLedger.OfProcess, AccountKind.Reports, Trim) { CeilingBytes = MaxBytes };
 
     /// <summary>Replaces the report of a proxy. False if there is no room: a token may grow to half of what the others leave.</summary>
     public bool TryPut(ProxyReport report)
@@ -75,7 +78,8 @@ internal sealed class ProxyReports(TimeSpan lifetime)
             string key = KeyOf(report);
             ProxyReport? old = _reports.GetValueOrDefault(key);
             long growthBytes = report.SizeBytes - (old?.Sender == report.Sender ? old.SizeBytes : 0);
-            if (growthBytes > 0 && _bytesBySender.GetValueOrDefault(report.Sender) + growthBytes > MaxBytes - _sizeBytes - growthBytes)
+            long leftBytes = Account.RoomBytes - Account.Bytes - growthBytes;
+            if (growthBytes > 0 && _bytesBySender.GetValueOrDefault(report.Sender) + growthBytes > leftBytes)
                 return false;
             if (old is not null)
                 Count(old.Sender, -old.SizeBytes);
@@ -121,9 +125,22 @@ internal sealed class ProxyReports(TimeSpan lifetime)
 
     private static string KeyOf(ProxyReport report) => $"{report.Node}\0{report.Id}";
 
+    /// <summary>Drops any reports until the rest fits. Their proxies send new ones.</summary>
+    private void Trim(long roomBytes)
+    {
+        lock (_gate)
+        {
+            foreach ((string key, ProxyReport report) in _reports)
+            {
+                if (Account.Bytes > roomBytes && _reports.Remove(key))
+                    Count(report.Sender, -report.SizeBytes);
+            }
+        }
+    }
+
     private void Count(string sender, long bytes)
     {
-        _sizeBytes += bytes;
+        Account.Add(bytes);
         if ((_bytesBySender[sender] = _bytesBySender.GetValueOrDefault(sender) + bytes) == 0)
             _bytesBySender.Remove(sender);
     }

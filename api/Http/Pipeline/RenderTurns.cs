@@ -1,5 +1,6 @@
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Memory;
 
 namespace Praetor.Api.Http.Pipeline;
 
@@ -60,13 +61,13 @@ internal sealed class RenderTurns(int count, long bytes)
     {
         try
         {
-            HostShape.ReadBudget.Hold(bytes);
+            MemoryLedger.OfProcess.Reads.Hold(bytes);
             using (request.Bill.Measure())
                 return work();
         }
         finally
         {
-            HostShape.ReadBudget.Hold(-bytes);
+            MemoryLedger.OfProcess.Reads.Hold(-bytes);
             _free.Release();
         }
     }

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Memory;
 using Praetor.Runtime;
 using Praetor.Transport.Sockets;
 
@@ -161,7 +162,7 @@ internal sealed class UnreadAnswers(long limitBytes, long reserveBytes = 0)
     private void Count(long bytes)
     {
         _heldBytes += bytes;
-        HostShape.ReadBudget.Hold(bytes);
+        MemoryLedger.OfProcess.Reads.Hold(bytes);
     }
 
     /// <summary>Returns the answer whose turn it is, if there is room for it.</summary>

@@ -5,6 +5,7 @@ using Microsoft.IdentityModel.JsonWebTokens;
 using Praetor.Api.Client;
 using Praetor.Api.Jwt;
 using Praetor.Api.Proxy.Messages;
+using Praetor.Core.Memory;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Transport.Http1;
 
@@ -27,10 +28,13 @@ internal sealed class TokenVerifier(JwtProvider provider, TimeProvider time, ILo
     private readonly Place[] _places = provider.Locations is { Count: > 0 } locations
         ? [.. locations.Select(static each => new Place(each.Header?.Name, each.Header?.ValuePrefix ?? "", each.QueryParam?.Name, each.Cookie?.Name, each.Header?.Forward == true))]
         : [new Place(Header: "authorization", Prefix: "Bearer "), new Place(Parameter: "access_token")];
-    private long _knownBytes;
+    private MemoryAccount? _account;
 
-    /// <summary>Memory for verified tokens, whatever number the provider allows. Above it the cache is cleared.</summary>
+    /// <summary>Most memory for verified tokens, whatever number the provider allows. Beyond its room the cache is cleared.</summary>
     public long MaxBytes { get; init; } = 32 * 1024 * 1024;
+
+    private MemoryAccount Account => LazyInitializer.EnsureInitialized(ref _account,
+        () => new MemoryAccount(MemoryLedger.OfProcess, AccountKind.Jwts, _ => Forget()) { CeilingBytes = MaxBytes });
 
     /// <summary>Returns the valid tokens of a request. It takes them out of the request and puts their claims in, as the providers say.</summary>
     /// <remarks>With <paramref name="asked"/>, the tokens of other providers stay in the request.</remarks>
@@ -91,11 +95,11 @@ internal sealed class TokenVerifier(JwtProvider provider, TimeProvider time, ILo
             if (!IsValid(claims) || await _keys.FindSignerAsync(token, cancellation).ConfigureAwait(false) is not { } signer)
                 return null;
             long bytes = (long)BytesPerCharacter * text.Length;
-            if (Interlocked.Add(ref _knownBytes, bytes) > MaxBytes
+            if (Account.Add(bytes) > Account.RoomBytes
                 || _known.Count >= (provider.CacheConfig is { Size: > 0 } cache ? cache.Size : DefaultCacheSize))
             {
-                Interlocked.Exchange(ref _knownBytes, bytes);
-                _known.Clear();
+                Forget();
+                Account.Add(bytes);
             }
 
             return _known[text] = new VerifiedToken(provider.Name, claims, token.EncodedPayload, signer);
@@ -104,6 +108,12 @@ internal sealed class TokenVerifier(JwtProvider provider, TimeProvider time, ILo
         {
             return null;
         }
+    }
+
+    private void Forget()
+    {
+        _known.Clear();
+        Account.Bytes = 0;
     }
 
     private bool IsValid(JsonElement? claims)

@@ -1,5 +1,6 @@
 using Praetor.Core.Codec;
 using Praetor.Core.Consensus;
+using Praetor.Core.Memory;
 
 namespace Praetor.Core.Doctor;
 
@@ -113,6 +114,12 @@ public sealed partial record AgentFacts
 
     /// <summary>How far the state of a server is behind, and why. It travels after the election timeout.</summary>
     [Field(FieldStyle.Unstored)] public Holdup Holdup { get; init; }
+
+    /// <summary>The account of its ledger that has the most bytes. It travels after the standing of a server.</summary>
+    [Field(FieldStyle.Unstored)] public AccountKind LargestAccount { get; init; }
+
+    /// <summary>The bytes of that account.</summary>
+    [Field(FieldStyle.Unstored)] public long LargestAccountBytes { get; init; }
 
     [Mapping]
     internal partial void Write(FieldWriter writer);

@@ -14,6 +14,7 @@ public static class Diagnosis
         MemberChecks.Check(agents, quorum, found);
         SickServers.Check(agents, found);
         StateCheck.Check(agents, found);
+        MemoryChecks.Check(agents, found);
         HashSet<string> wrongClocks = ClockCheck.Check(agents, found);
         foreach (SeenAgent agent in agents)
         {

@@ -1,6 +1,6 @@
 namespace Praetor.Core.Doctor;
 
-/// <summary>Findings about one agent's disk and memory.</summary>
+/// <summary>Findings about one agent's disk and collector.</summary>
 internal static class ResourceChecks
 {
     public static void Check(SeenAgent agent, AgentFacts facts, FindingList found)
@@ -14,14 +14,6 @@ internal static class ResourceChecks
             found.Add(isFull && agent.IsServer, Topics.Disk, [agent],
                 $"The disk of the data directory has {Words.Size(facts.FreeBytes)} of {Words.Size(facts.DiskBytes)} free.",
                 "Free or add space, but delete nothing in the data directory. A server stops when it cannot write its log.");
-        }
-
-        if (facts.HeapLimitBytes > 0 && facts.HeapBytes >= facts.HeapLimitBytes / 100 * Thresholds.MemoryWarningPercent)
-        {
-            found.Add(facts.HeapBytes >= facts.HeapLimitBytes, Topics.Memory, [agent],
-                $"{Words.Size(facts.HeapBytes)} of memory are in use. At {Words.Size(facts.HeapLimitBytes)} "
-                + (agent.IsServer ? "the server takes no more data." : "the agent exits."),
-                agent.IsServer ? "Give the servers more memory, or delete data." : "Give the agent more memory, or lower views.max_bytes.");
         }
 
         // No other server can replace a development server.

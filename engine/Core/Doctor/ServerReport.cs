@@ -1,6 +1,7 @@
 using Praetor.Core.Codec;
 using Praetor.Core.Comparison;
 using Praetor.Core.Consensus;
+using Praetor.Core.Memory;
 
 namespace Praetor.Core.Doctor;
 
@@ -49,8 +50,9 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
         writer.Int(Facts?.PauseMs ?? 0);
         writer.Int(Facts?.ElectionTimeoutMs ?? 0);
         (Facts?.Holdup ?? default).Write(writer);
-        if (Standing is not null)
-            writer.Bytes(Standing.Encode());
+        writer.Bytes(Standing?.Encode() ?? []);
+        writer.Byte((byte)(Facts?.LargestAccount ?? default));
+        writer.Int(Facts?.LargestAccountBytes ?? 0);
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -71,7 +73,10 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
             facts = facts with { PauseMs = reader.Int(), ElectionTimeoutMs = reader.Int() };
         if (!reader.AtEnd)
             facts = facts with { Holdup = Holdup.Read(ref reader) };
-        return report with { Facts = facts, Standing = reader.AtEnd ? null : Standing.Decode(reader.Bytes()) };
+        ReadOnlySpan<byte> standing = reader.AtEnd ? [] : reader.Bytes();
+        if (!reader.AtEnd)
+            facts = facts with { LargestAccount = (AccountKind)reader.Byte(), LargestAccountBytes = reader.Int() };
+        return report with { Facts = facts, Standing = standing.IsEmpty ? null : Standing.Decode(standing) };
     }
 
     private static Symptom ReadSymptom(ref FieldReader reader) => new((SymptomKind)reader.Byte(), reader.Text(), reader.Text());

@@ -53,7 +53,7 @@ public static class CallerRights
         // The gossip key protects these, as it does on the gossip port.
         ServerMethod.WanPacket or ServerMethod.WanExchange => form == MethodForm.Call,
 
-        ServerMethod.Backups or ServerMethod.MoveServerReport or ServerMethod.CatchUpCopy or ServerMethod.Comparison =>
+        ServerMethod.Backups or ServerMethod.MoveServerReport or ServerMethod.CatchUpCopy or ServerMethod.Comparison or ServerMethod.Room =>
             form == MethodForm.Call && role == CallerRole.Server,
         ServerMethod.ProbeLink or ServerMethod.CopyState => form == MethodForm.Stream && role == CallerRole.Server,
 
@@ -75,7 +75,7 @@ public static class CallerRights
         ServerMethod.Raft or ServerMethod.Propose or ServerMethod.ProposeTraced or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.Http => null,
         ServerMethod.ReadNode or ServerMethod.ResolveToken or ServerMethod.WanPacket or ServerMethod.Doctor => 4 * 1024,
         ServerMethod.Leader or ServerMethod.Identify or ServerMethod.ConfirmKeyChange or ServerMethod.CatchUpCopy => 64,
-        ServerMethod.ReportClock or ServerMethod.Comparison => 1024,
+        ServerMethod.ReportClock or ServerMethod.Comparison or ServerMethod.Room => 1024,
         ServerMethod.AutoEncrypt or ServerMethod.AutoConfig => 64 * 1024,
         ServerMethod.MoveReport or ServerMethod.MoveServerReport or ServerMethod.MoveControl => 128 * 1024,
         _ => 1024 * 1024,

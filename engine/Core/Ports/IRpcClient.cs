@@ -134,6 +134,9 @@ public enum ServerMethod : byte
 
     /// <summary>A stream that returns a server's present state as a snapshot, to heal the caller.</summary>
     CopyState = 69,
+
+    /// <summary>Asks another voter whether its memory has room for a write.</summary>
+    Room = 70,
 }
 
 /// <summary>Address of another server.</summary>

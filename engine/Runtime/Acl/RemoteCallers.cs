@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
+using Praetor.Core.Memory;
 using Praetor.Core.State.Acl;
 
 namespace Praetor.Runtime.Acl;
@@ -44,8 +45,8 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>Maximum number of cached tokens. The least recently used one makes room.</summary>
     public const int MaxTokens = 1024;
 
-    /// <summary>Memory of a token from which all are measured again. Smaller ones are limited by their number.</summary>
-    private const int LargeBytes = 32 * 1024;
+    /// <summary>New tokens are counted alone, although they share rules and replace others. So much growth has all measured again.</summary>
+    private const int BytesBetweenCounts = 256 * 1024;
 
     /// <summary>Time without enforcement after a server has said that access control is off.</summary>
     private static readonly TimeSpan s_disabledTime = TimeSpan.FromSeconds(30);
@@ -65,8 +66,9 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
 
     /// <summary>Counts <see cref="Outdate"/>. The answer to a question from before it may be outdated, too.</summary>
     private long _generation;
+    private long _countedBytes;
 
-    /// <summary>Memory for the rules of all tokens. The least recently used ones make room.</summary>
+    /// <summary>Most memory for the rules of all tokens. The least recently used ones make room.</summary>
     public long MaxBytes { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>
@@ -77,6 +79,9 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
 
     /// <summary>False while gossip holds no server alive.</summary>
     public Func<bool> HasServers { get; init; } = static () => true;
+
+    /// <summary>Requires the lock.</summary>
+    private MemoryAccount Account => field ??= new(MemoryLedger.OfProcess, AccountKind.Tokens, Trim) { CeilingBytes = MaxBytes };
 
     /// <summary>The answer for a token that is not cached, while no server answers.</summary>
     private Entry OfDownPolicy { get; } = new(new Caller(Unresolved, new Authorizer(
@@ -207,10 +212,11 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
                 return found;
             if (_cache.Count >= MaxTokens)
                 _cache.Remove(_cache.MinBy(static entry => entry.Value.LastUse).Key);
-            if (found != cached && found.BytesBeside([]) >= LargeBytes)
-                MakeRoomFor(found);
             (found.FreshUntil, found.LastUse) = (isCurrent ? now + options.Ttl : now, now);
-            return _cache[secret] = found;
+            _cache[secret] = found;
+            if (found != cached && Account.Add(found.BytesBeside([])) > Math.Min(_countedBytes + BytesBetweenCounts, Account.RoomBytes))
+                Trim(Account.RoomBytes, spared: found);
+            return found;
         }
     }
 
@@ -231,18 +237,30 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         return new Entry(caller, token with { Policies = [.. token.Policies.Select(Shared)] });
     }
 
-    private void MakeRoomFor(Entry large)
+    private void Trim(long roomBytes)
+    {
+        lock (_gate)
+            Trim(roomBytes, spared: null);
+    }
+
+    /// <summary>Measures all tokens, and keeps the most recently used ones that fit. Requires the lock.</summary>
+    private void Trim(long roomBytes, Entry? spared)
     {
         HashSet<object> counted = [];
-        long bytes = large.BytesBeside(counted);
+        long bytes = spared?.BytesBeside(counted) ?? 0;
+        _countedBytes = bytes;
         List<string> secrets = [.. _cache.Keys];
         secrets.Sort((one, other) => _cache[other].LastUse.CompareTo(_cache[one].LastUse));
-        foreach (string secret in secrets)
+        foreach (string secret in secrets.Where(secret => _cache[secret] != spared))
         {
             bytes += _cache[secret].BytesBeside(counted);
-            if (bytes > MaxBytes)
+            if (bytes > roomBytes)
                 _cache.Remove(secret);
+            else
+                _countedBytes = bytes;
         }
+
+        Account.Bytes = _countedBytes;
     }
 
     private static bool AreEqual(ResolvedToken one, ResolvedToken other) => new TokenAnswer(one).Encode().AsSpan().SequenceEqual(new TokenAnswer(other).Encode());

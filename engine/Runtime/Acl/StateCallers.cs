@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using Praetor.Core.Acl;
+using Praetor.Core.Memory;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
+using Praetor.Runtime.Admission;
 
 namespace Praetor.Runtime.Acl;
 
@@ -35,20 +37,25 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
 
     private readonly ConcurrentDictionary<string, Compiled> _authorizers = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
-    private readonly HashSet<object> _largeParts = [];
+    private readonly HashSet<object> _countedParts = [];
     private readonly Dictionary<string, Task> _waiting = new(StringComparer.Ordinal);
-    private long _largeBytes;
     private long _lengthSinceSweep;
     private long _sweptAt;
     private long _waitingBytes;
     private Task _compiling = Task.CompletedTask;
     private volatile Resolved _resolved = new(AclTables.Empty);
 
-    /// <summary>Memory for the rules of large tokens. Above it all tokens are forgotten, and compiled again at their next use.</summary>
+    /// <summary>Most memory for compiled rules. Beyond their room all tokens are forgotten, and compiled again at their next use.</summary>
     public long MaxBytes { get; init; } = 256 * 1024 * 1024;
+
+    /// <summary>Is offered the moments between large policies for a short collection. Optional.</summary>
+    public AgentMemory? Memory { get; init; }
 
     /// <summary>Memory for sets of policies that wait to be compiled. Above it, others get an <see cref="OverloadedException"/>.</summary>
     public long MaxWaitingBytes { get; init; } = 32 * 1024 * 1024;
+
+    /// <summary>Requires the lock.</summary>
+    private MemoryAccount Account => field ??= new(MemoryLedger.OfProcess, AccountKind.Rights, _ => ForgetRights()) { CeilingBytes = MaxBytes };
 
     /// <inheritdoc/>
     /// <remarks>
@@ -83,7 +90,7 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     /// <summary>Lets go of the tables that it last read, and of their rules. A healed policy has other rules under the same key.</summary>
     public void ForgetState()
     {
-        _authorizers.Clear();
+        ForgetRights();
         _resolved = new Resolved(AclTables.Empty);
     }
 
@@ -208,12 +215,12 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
             parsed.Add(policy.Compile());
             if (GC.GetAllocatedBytesForCurrentThread() - collectedAt < BytesBetweenCollections)
                 continue;
-            GC.Collect(1);
+            Memory?.Offer(Upkeep.Young);
             collectedAt = GC.GetAllocatedBytesForCurrentThread();
         }
 
         if (!_authorizers.ContainsKey(key))
-            Make(policies, key, isLarge: true);
+            Make(policies, key);
         GC.KeepAlive(parsed);
     }
 
@@ -230,21 +237,44 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     {
         AclPolicyRecord[] policies = PoliciesOf(tables, token, datacenter);
         string key = KeyOf(policies);
-        Compiled compiled = _authorizers.GetValueOrDefault(key) ?? Make(policies, key, IsLarge(tables, token));
+        Compiled compiled = _authorizers.GetValueOrDefault(key) ?? Make(policies, key);
         compiled.LastUser = token;
         return compiled.Rights;
     }
 
-    private Compiled Make(AclPolicyRecord[] policies, string key, bool isLarge)
+    private Compiled Make(AclPolicyRecord[] policies, string key)
     {
-        var made = new Compiled(AclPolicyRecord.RightsOf(policies, datacenter, allowsByDefault), policies, isLarge);
+        var made = new Compiled(AclPolicyRecord.RightsOf(policies, datacenter, allowsByDefault), policies);
         if (Interlocked.Add(ref _lengthSinceSweep, policies.Sum(static policy => (long)policy.Rules.Length)) > LengthBetweenSweeps)
             ForgetReplaced();
-        if (isLarge)
-            MakeRoomFor(made.Rights, key);
-        if (_authorizers.Count >= MaxAuthorizers)
-            _authorizers.Clear();
-        return _authorizers.GetOrAdd(key, made);
+        lock (_gate)
+        {
+            if (Account.Bytes > Account.RoomBytes)
+                ForgetRights();
+            else if (_authorizers.Count >= MaxAuthorizers)
+                ForgetAuthorizers();
+            Compiled kept = _authorizers.GetOrAdd(key, made);
+            if (kept == made)
+                Account.Add(BytesOf(made, key));
+            return kept;
+        }
+    }
+
+    private void ForgetRights()
+    {
+        lock (_gate)
+        {
+            ForgetAuthorizers();
+            _resolved.BySecret.Clear();
+        }
+    }
+
+    /// <summary>Requires the lock.</summary>
+    private void ForgetAuthorizers()
+    {
+        _authorizers.Clear();
+        _countedParts.Clear();
+        Account.Bytes = 0;
     }
 
     /// <summary>Drops the rights of policies, and those of the identities of tokens, that were changed or deleted.</summary>
@@ -258,36 +288,22 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
             if (_sweptAt == index)
                 return;
             _sweptAt = index;
-            _largeParts.Clear();
-            _largeBytes = 0;
+            _countedParts.Clear();
+            long bytes = 0;
             foreach ((string key, Compiled kept) in _authorizers)
             {
                 if (!kept.IsOf(tables))
                     _authorizers.TryRemove(key, out _);
-                else if (kept.IsLarge)
-                    CountLarge(kept.Rights, key);
+                else
+                    bytes += BytesOf(kept, key);
             }
+
+            Account.Bytes = bytes;
         }
     }
 
-    /// <summary>Small tokens are not counted: their memory is in proportion to what they take in the state.</summary>
-    private void MakeRoomFor(Authorizer large, string key)
-    {
-        lock (_gate)
-        {
-            if (_largeBytes > MaxBytes)
-            {
-                _authorizers.Clear();
-                _resolved.BySecret.Clear();
-                _largeParts.Clear();
-                _largeBytes = 0;
-            }
-
-            CountLarge(large, key);
-        }
-    }
-
-    private void CountLarge(Authorizer large, string key) => _largeBytes += large.BytesBeside(_largeParts) + (sizeof(char) * key.Length);
+    /// <summary>Parts that it shares with counted rights are free. Requires the lock.</summary>
+    private long BytesOf(Compiled compiled, string key) => compiled.Rights.BytesBeside(_countedParts) + (sizeof(char) * key.Length);
 
     private static AclPolicyRecord[] PoliciesOf(AclTables tables, AclToken token, string place) => [.. tables.PoliciesOf(token).Where(policy => policy.CountsIn(place))];
 
@@ -300,15 +316,13 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     }
 
     /// <summary>The rights of a set of policies.</summary>
-    private sealed class Compiled(Authorizer rights, AclPolicyRecord[] policies, bool isLarge)
+    private sealed class Compiled(Authorizer rights, AclPolicyRecord[] policies)
     {
         /// <summary>The policies of identities and templates are not stored, and have no index.</summary>
         private readonly AclPolicyRecord[] _stored = Array.FindAll(policies, static policy => policy.ModifyIndex > 0);
         private readonly bool _hasIdentities = Array.Exists(policies, static policy => policy.ModifyIndex == 0);
 
         public Authorizer Rights => rights;
-
-        public bool IsLarge => isLarge;
 
         /// <summary>The token that was last resolved to these rights. Those of identities end with it.</summary>
         public AclToken? LastUser { get; set; }

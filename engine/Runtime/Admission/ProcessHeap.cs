@@ -1,5 +1,6 @@
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Memory;
 
 namespace Praetor.Runtime.Admission;
 
@@ -14,8 +15,14 @@ public interface IManagedHeap
 
     /// <summary>Collects garbage and returns what is left. Expensive.</summary>
     Task<long> CollectAsync();
+
+    /// <summary>Runs a collection that measures nothing.</summary>
+    void Tend(Upkeep upkeep)
+    {
+    }
 }
 
+#pragma warning disable RS0030 // The one place that runs the collector.
 /// <summary>The heap of this process. The runtime derives its limit from a setting, the cgroup or the machine.</summary>
 public sealed class ProcessHeap : IManagedHeap
 {
@@ -40,6 +47,17 @@ public sealed class ProcessHeap : IManagedHeap
         // Requests have left new garbage meanwhile.
         GC.Collect(1);
         return UsedBytes;
+    }
+
+    /// <inheritdoc/>
+    public void Tend(Upkeep upkeep)
+    {
+        if (upkeep == Upkeep.Young)
+            GC.Collect(1);
+        else if (upkeep == Upkeep.Sweep)
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+        else
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
     }
 
     private static long LastFullCollection() =>

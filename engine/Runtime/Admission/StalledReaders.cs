@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace Praetor.Runtime.Admission;
 
 /// <summary>
-/// The reads that wait for their clients while they hold a state. Each may keep a whole old catalog in memory, so a server that is short
+/// The reads that wait for their clients while they hold a state. Each may keep a whole old catalog in memory, so an agent that is short
 /// of memory cuts them off before it refuses writes (config 5.13). Thread-safe.
 /// </summary>
 public sealed partial class StalledReaders(TimeProvider time, ILogger log)
@@ -22,16 +22,6 @@ public sealed partial class StalledReaders(TimeProvider time, ILogger log)
     /// <summary>True if a write has lacked memory lately. Those who hold whole answers for stalled clients then cut them off.</summary>
     public bool IsMemoryShort => time.GetElapsedTime(0).Ticks < Volatile.Read(ref _shortUntil);
 
-    /// <summary>True if a client has stalled.</summary>
-    internal bool Exist
-    {
-        get
-        {
-            lock (_gate)
-                return _waits.Exists(IsStalled);
-        }
-    }
-
     /// <summary>Notes that a read waits for its client. Dispose the result before the request ends.</summary>
     /// <param name="begun">Timestamp of the start of the read.</param>
     /// <param name="late">How far the client is behind already.</param>
@@ -42,6 +32,16 @@ public sealed partial class StalledReaders(TimeProvider time, ILogger log)
         lock (_gate)
             _waits.Add(wait);
         return wait;
+    }
+
+    /// <summary>As <see cref="CutOff"/>, but no write has lacked memory: without a stalled read, whole answers stay, too.</summary>
+    internal void GiveWay(bool all)
+    {
+        lock (_gate)
+        {
+            if (all || _waits.Exists(IsStalled))
+                CutOff(all);
+        }
     }
 
     /// <summary>Cuts off the older half of the stalled reads, or all. True while the memory of a cut may still come back.</summary>

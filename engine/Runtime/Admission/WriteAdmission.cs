@@ -1,35 +1,66 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
-using Praetor.Core.Caching;
+using Praetor.Core.Memory;
 using Praetor.Core.State;
 using Praetor.Core.State.Limits;
 
 namespace Praetor.Runtime.Admission;
 
-/// <summary>Refuses writes that exceed a limit of the state, or that add state near the memory limit (config 5.13). Thread-safe.</summary>
+/// <summary>
+/// Refuses writes that exceed a limit of the state, or for which this server or a majority lacks memory (config 5.13). It turns a command
+/// into claims; <see cref="AgentMemory"/> and <see cref="VoterRooms"/> decide them. Thread-safe.
+/// </summary>
 /// <param name="limits">Returns the current limits. Called for every write.</param>
-/// <param name="heap">The memory.</param>
+/// <param name="memory">The memory of this server.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">Takes a line for each limit, at most every ten seconds.</param>
 /// <param name="meter">Counts refusals. Optional.</param>
-/// <param name="reads">Its caches give way before anything else. Optional.</param>
-public sealed partial class WriteAdmission(
-    Func<StateLimits> limits, IManagedHeap heap, TimeProvider time, ILogger log, Meter? meter, ReadBudget? reads = null)
+public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory memory, TimeProvider time, ILogger log, Meter? meter)
 {
     /// <summary>How much of a check's output stays while memory is short, until the reserve is used up.</summary>
     private const int KeptOutputChars = 100;
 
+    /// <summary>Bytes of commands between two looks at the heap.</summary>
+    private const int LookBytes = 64 * 1024;
+
+    /// <summary>What a write counts beside its command.</summary>
+    private const int WriteBytes = 256;
+
+    /// <summary>The credit that a byte of a command takes. A transaction of short keys needs about this much memory.</summary>
+    private const int CreditPerByte = 16;
+
+    /// <summary>Larger work and values wait for recent reports of the other voters, whatever is known of them.</summary>
+    private const int LargeBytes = 1 << 20;
+
+    private const string Setting = "(limits.state.memory_percent)";
+
     private static readonly string[] s_names = ["memory_percent", .. StateLimit.All.Select(static limit => limit.Name)];
 
-    private readonly MemoryGuard _memory = new(heap, time, new StalledReaders(time, log), reads ?? new ReadBudget(0));
+    private readonly Lock _gate = new();
+    private readonly PendingDeletes _deletes = new();
+    private readonly StateShrinking _shrinking = new();
     // The last place is for cut outputs.
     private readonly LogPace _pace = new(s_names.Length + 1, pauseMs: 10_000);
     // Counter [limit]: Writes refused at a limit of `limits.state`.
     private readonly Counter<long>? _refused = meter?.CreateCounter<long>("state.write_refused");
 
-    /// <summary>The reads that wait for their clients.</summary>
-    public StalledReaders Readers => _memory.Readers;
+    // Not atomic: a lost update delays a look by one write.
+    private long _unseenBytes;
+    private long _bytesBetweenLooks;
+
+    // The heap at the last look, and the marks of this server or of a majority, whichever are lower.
+    private long _seenBytes;
+    private MemoryMarks _tightMarks;
+
+    /// <summary>The memory of this server.</summary>
+    public AgentMemory Memory => memory;
+
+    /// <summary>True if a second state of this size certainly fits, here and at a majority. Cheap.</summary>
+    public bool FitsTwice => TightMarks.FitsTwice(memory.UsedBytes);
+
+    /// <summary>The other voters; null on a server that calls none. Set before the start.</summary>
+    internal VoterRooms? Voters { get; set; }
 
     /// <summary>True from when a check finds the reserve used up, until the heap has room again.</summary>
     internal bool IsExhausted { get; private set; }
@@ -37,43 +68,29 @@ public sealed partial class WriteAdmission(
     /// <summary>Called when <see cref="IsExhausted"/> has changed. Optional.</summary>
     internal Action? ExhaustionChanged { get; set; }
 
-    /// <summary>True if the server should let go of what it keeps only for convenience.</summary>
-    internal bool IsMemoryHigh => _memory.IsHigh(limits().MemoryPercent);
+    private MajorityFigures Majority => Voters?.Figures ?? MajorityFigures.Unlimited;
 
-    /// <summary>True if a second state of this size certainly fits. Cheap.</summary>
-    public bool FitsTwice => _memory.FitsTwice(limits().MemoryPercent);
+    private MemoryMarks TightMarks => memory.Marks is var own && Majority.Marks.FullBytes < own.FullBytes ? Majority.Marks : own;
+
+    private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
     /// <summary>Returns why this state could take no new key, or null. It may wait for a collection.</summary>
-    public ValueTask<string?> ShortageAsync(StateRoot root)
+    public ValueTask<string?> ShortageAsync(StateRoot root) => ShortageAsync(root, MemoryClaim.Ordinary with { IsExact = true });
+
+    /// <summary>Returns why this server must end a restore that it sends, or null. A restore grows faster than a collection runs.</summary>
+    internal async ValueTask<string?> RestoreShortageAsync(StateRoot root) =>
+        await ShortageAsync(root, MemoryClaim.OfWork(0)).ConfigureAwait(false) is { } reason ? Refuse(s_names[0], reason) : null;
+
+    /// <summary>Answers another server. A null state is one that is being loaded.</summary>
+    internal async ValueTask<RoomReport> ReportAsync(MemoryClaim claim, StateRoot? root)
     {
-        _memory.Notice(root);
-        return limits().MemoryPercent is > 0 and int percent ? _memory.ShortageAsync(percent) : default;
+        if (limits().MemoryPercent == 0)
+            return RoomReport.Unlimited;
+        if (root is not null)
+            Notice(root);
+        bool fits = await memory.FitsAsync(claim).ConfigureAwait(false);
+        return RoomReport.Of(claim, fits, memory.UsedBytes, memory.Marks);
     }
-
-    /// <summary>Returns why this server must end a restore that it sends, or null. It may wait for a collection.</summary>
-    internal async ValueTask<string?> RestoreShortageAsync(StateRoot root)
-    {
-        _memory.Notice(root);
-        return limits().MemoryPercent > 0 && await _memory.RestoreRefusalAsync().ConfigureAwait(false) is { } reason
-            ? Refuse(s_names[0], reason)
-            : null;
-    }
-
-    /// <summary>False if deletes that were admitted one by one may exhaust the heap when they are applied together.</summary>
-    internal bool FitsAnyBatch(StateRoot root) => limits().MemoryPercent == 0 || _memory.FitsAnyDelete(root);
-
-    /// <inheritdoc cref="MemoryGuard.FitsSecondState"/>
-    internal bool FitsSecondState(long snapshotBytes, long valueBytes = 0, int longestRecord = 0) =>
-        MemoryGuard.FitsSecondState(snapshotBytes, heap.UsedBytes, heap.LimitBytes, valueBytes, longestRecord);
-
-    /// <inheritdoc cref="MemoryGuard.CutOffReadersIfShort"/>
-    internal void CutOffReadersIfShort() => _memory.CutOffReadersIfShort(limits().MemoryPercent);
-
-    /// <inheritdoc cref="MemoryGuard.HasGrownFrom"/>
-    internal bool HasGrownFrom(long liveBytes) => _memory.HasGrownFrom(liveBytes, limits().MemoryPercent);
-
-    /// <inheritdoc cref="IManagedHeap.CollectAsync"/>
-    internal Task<long> CollectAsync() => heap.CollectAsync();
 
     /// <summary>Returns why a command is refused, or null. Far from all limits it completes at once.</summary>
     /// <param name="command">The command. When memory is short, the outputs of its checks are cut in place.</param>
@@ -82,17 +99,17 @@ public sealed partial class WriteAdmission(
     internal ValueTask<string?> RefusalAsync(CommandBuffer command, StateRoot root, int uploadBytes = 0)
     {
         StateLimits current = limits();
-        bool mayBeShort = _memory.MayBeShort(command.Length + uploadBytes, current.MemoryPercent, root);
-        if (IsExhausted && !mayBeShort)
+        long bytes = (long)command.Length + uploadBytes + WriteBytes;
+        Shortness shortness = current.MemoryPercent > 0 ? ShortnessFor(bytes, root) : Shortness.None;
+        if (IsExhausted && !shortness.HasFlag(Shortness.Here))
             SetExhausted(false);
         CommandKind kind = CommandTable.KindOf(command.Span);
-        if (!mayBeShort && !Growth.MayExceed(kind, command.Length, root, current) && !_memory.MayBeLarge(kind, root))
+        if (shortness == Shortness.None && !Growth.MayExceed(kind, command.Length, root, current) && !MayBeLarge(kind, root))
             return default;
-        _memory.Notice(root);
         var growth = new Growth(command.Span, root, current, uploadBytes);
         if (growth.Exceeded is { } limit)
             return new(Refuse(limit.Name, $"there may be at most {current[limit]} {limit.Counted} (limits.state.{limit.Name})"));
-        return current.MemoryPercent == 0 ? default : AdmitAsync(command, root, growth, current.MemoryPercent, mayBeShort);
+        return current.MemoryPercent == 0 ? default : AdmitAsync(command, root, growth, shortness, bytes);
     }
 
     [LoggerMessage(160, LogLevel.Error, "refusing writes that add state: {Reason}{More}")]
@@ -101,32 +118,134 @@ public sealed partial class WriteAdmission(
     [LoggerMessage(161, LogLevel.Warning, "low on memory, cutting the outputs of checks (limits.state.memory_percent){More}")]
     private static partial void LogCut(ILogger logger, string more);
 
-    private async ValueTask<string?> AdmitAsync(CommandBuffer command, StateRoot root, Growth growth, int percent, bool mayBeShort)
+    /// <summary>Called for every write. Most only count their bytes.</summary>
+    private Shortness ShortnessFor(long bytes, StateRoot root)
     {
-        string? reason = _memory.MayLackRoomForWork(growth) ? await _memory.WorkRefusalAsync(growth).ConfigureAwait(false) : null;
-        if (reason is null && _memory.Announce(growth, root) is var deletingBytes && _memory.MayLackRoom(growth, deletingBytes))
-            reason = await _memory.DeleteRefusalAsync(growth, deletingBytes).ConfigureAwait(false);
-        if (reason is null && mayBeShort)
-        {
-            MemoryNeed need = growth.TakesLock && _memory.HasManyLocks(percent) ? MemoryNeed.Ordinary : growth.Need;
-            reason = await _memory.RefusalAsync(need, percent).ConfigureAwait(false);
-        }
+        long unseenBytes = _unseenBytes += bytes;
+        if (unseenBytes < _bytesBetweenLooks && unseenBytes * CreditPerByte < Majority.CreditBytes)
+            return Shortness.None;
+        _unseenBytes = 0;
+        Notice(root);
+        _seenBytes = memory.Look();
+        _tightMarks = TightMarks;
+        bool isHigh = _seenBytes >= memory.Marks.SheddingBytes;
+        _bytesBetweenLooks = isHigh ? 0 : LookBytes;
+        bool needsCredit = bytes > LargeBytes || unseenBytes * CreditPerByte >= Majority.CreditBytes;
+        // A write that must wait for credit takes it when it is admitted.
+        Voters?.Spend((needsCredit ? unseenBytes - bytes : unseenBytes) * CreditPerByte);
+        return (isHigh ? Shortness.Here : Shortness.None) | (needsCredit ? Shortness.Elsewhere : Shortness.None);
+    }
 
+    /// <summary>False if applying a command of a frequent kind certainly fits. Judges by the last look at the heap.</summary>
+    private bool MayBeLarge(CommandKind kind, StateRoot root)
+    {
+        long mostBytes = ApplyCost.Most(kind, root.Catalog);
+        if (mostBytes == 0 || _seenBytes == 0)
+            return false;
+        if (kind is CommandKind.Txn or CommandKind.Fenced)
+            mostBytes = Math.Max(mostBytes, Growth.MostDeletingBytes(root, _seenBytes));
+        return _seenBytes >= _tightMarks.Before(mostBytes);
+    }
+
+    /// <summary>Tells the judges what they must know of a state.</summary>
+    private void Notice(StateRoot root)
+    {
+        memory.LockBytes = ApplyCost.OfLosingLocks(root.Kv) + ApplyCost.OfLosingPeers(root.Peerings);
+        lock (_gate)
+        {
+            if (!_shrinking.HasShrunk(root))
+                return;
+            memory.Outdate();
+            Voters?.Outdate();
+        }
+    }
+
+    private async ValueTask<string?> AdmitAsync(CommandBuffer command, StateRoot root, Growth growth, Shortness shortness, long bytes)
+    {
+        string? reason = await WorkRefusalAsync(growth, root).ConfigureAwait(false)
+            ?? await DeleteRefusalAsync(growth, root).ConfigureAwait(false)
+            ?? await GrowthRefusalAsync(growth, shortness, bytes * CreditPerByte).ConfigureAwait(false);
         if (reason is not null)
             return Refuse(s_names[0], reason);
-        if (mayBeShort && growth.UpdatesCheck)
-            await CutIfShortAsync(command, root, percent).ConfigureAwait(false);
+        if (shortness != Shortness.None && growth.UpdatesCheck)
+            await CutIfShortAsync(command, root).ConfigureAwait(false);
         return null;
     }
 
-    private async ValueTask CutIfShortAsync(CommandBuffer command, StateRoot root, int percent)
+    /// <summary>A command whose work does not fit would end every server that applies it.</summary>
+    private async ValueTask<string?> WorkRefusalAsync(Growth growth, StateRoot root)
     {
-        if (!await _memory.IsNearlyFullAsync(percent).ConfigureAwait(false))
+        if (growth.WorkingBytes == 0 || growth.WorkingBytes <= Math.Min(_tightMarks.SmallBytes, LargeBytes))
+            return null;
+        long workBytes = growth.WorkingBytes + growth.DeletingBytes;
+        return await LackingAsync(workBytes, isSmallHere: growth.WorkingBytes <= memory.Marks.SmallBytes, root).ConfigureAwait(false)
+            is { } lacking ? $"{lacking} low on memory for {growth.Work} {Setting}" : null;
+    }
+
+    /// <summary>A small delete frees what it takes, unless its keys go into the history.</summary>
+    private async ValueTask<string?> DeleteRefusalAsync(Growth growth, StateRoot root)
+    {
+        if (growth is { DeletingBytes: 0, FillsHistory: false })
+            return null;
+        long bytes;
+        lock (_gate)
+            bytes = _deletes.Announce(growth, root, NowMs);
+        if (!growth.FillsHistory && bytes <= Math.Min(_tightMarks.SmallBytes, LargeBytes))
+            return null;
+        bool isSmallHere = !growth.FillsHistory && bytes <= memory.Marks.SmallBytes;
+        if (await LackingAsync(bytes, isSmallHere, root).ConfigureAwait(false) is not { } lacking)
+            return null;
+        lock (_gate)
+            _deletes.Withdraw(growth);
+        return growth.FillsHistory
+            ? $"{lacking} low on memory for the history of these keys; delete fewer at once, or with ?purge, which keeps none {Setting}"
+            : $"{lacking} low on memory for so many deletes at once; delete longer prefixes first {Setting}";
+    }
+
+    /// <summary>Returns who lacks the room for some work, as the beginning of a sentence; null if it fits.</summary>
+    private async ValueTask<string?> LackingAsync(long workBytes, bool isSmallHere, StateRoot root)
+    {
+        Notice(root);
+        var claim = MemoryClaim.OfWork(workBytes);
+        if (!isSmallHere && !await memory.FitsAsync(claim).ConfigureAwait(false))
+            return "the server is";
+        bool mayLack = workBytes > LargeBytes || workBytes >= Majority.CreditBytes;
+        return mayLack && Voters is { } voters && !await voters.FitsAsync(claim, costBytes: 0).ConfigureAwait(false)
+            ? "too many servers are"
+            : null;
+    }
+
+    private async ValueTask<string?> GrowthRefusalAsync(Growth growth, Shortness shortness, long costBytes)
+    {
+        bool isOneLockTooMany = growth.TakesLock && (memory.Marks.HasManyLocks || Majority.Marks.HasManyLocks);
+        var claim = new MemoryClaim(isOneLockTooMany ? MemoryNeed.Ordinary : growth.Need);
+        if (claim.Need == MemoryNeed.None)
+            return null;
+        if (shortness.HasFlag(Shortness.Here) && !await memory.FitsAsync(claim).ConfigureAwait(false))
+            return OwnShortage();
+        if (shortness.HasFlag(Shortness.Elsewhere) && Voters is { } voters && !await voters.FitsAsync(claim, costBytes).ConfigureAwait(false))
+            return $"too many servers are low on memory; delete data or give the servers more memory {Setting}";
+        return null;
+    }
+
+    private async ValueTask<string?> ShortageAsync(StateRoot root, MemoryClaim claim)
+    {
+        Notice(root);
+        return limits().MemoryPercent == 0 || await memory.FitsAsync(claim).ConfigureAwait(false) ? null : OwnShortage();
+    }
+
+    private string OwnShortage() => $"the server is low on memory ({memory.LiveBytes >> 20} of {memory.Marks.LimitBytes >> 20} MiB in use); "
+        + $"delete data or give the servers more memory {Setting}";
+
+    private async ValueTask CutIfShortAsync(CommandBuffer command, StateRoot root)
+    {
+        MemoryState state = await memory.StateAsync().ConfigureAwait(false);
+        if (state == MemoryState.Ample && !Majority.IsFull)
             return;
-        if (!IsExhausted && _memory.LacksReserve(percent))
+        if (!IsExhausted && state == MemoryState.Exhausted)
             SetExhausted(true);
         var cut = new OutputCut(root.Catalog, IsExhausted ? 0 : KeptOutputChars);
-        if (cut.Rewrite(command) > 0 && _pace.MayWrite(s_names.Length, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
+        if (cut.Rewrite(command) > 0 && _pace.MayWrite(s_names.Length, NowMs, out long leftOut))
             LogCut(log, LogPace.More(leftOut));
     }
 
@@ -139,8 +258,17 @@ public sealed partial class WriteAdmission(
     private string Refuse(string name, string reason)
     {
         _refused?.Add(1, KeyValuePair.Create<string, object?>("limit", name));
-        if (_pace.MayWrite(Array.IndexOf(s_names, name), (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
+        if (_pace.MayWrite(Array.IndexOf(s_names, name), NowMs, out long leftOut))
             LogRefusal(log, reason, LogPace.More(leftOut));
         return RequestFailure.LimitPrefix + reason;
+    }
+
+    /// <summary>Where a write may lack memory.</summary>
+    [Flags]
+    private enum Shortness
+    {
+        None = 0,
+        Here = 1,
+        Elsewhere = 2,
     }
 }

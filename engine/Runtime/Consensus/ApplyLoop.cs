@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Praetor.Core.Consensus;
+using Praetor.Core.Memory;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -22,9 +23,6 @@ internal sealed class ApplyLoop : LoopThread
     /// <summary>Maximum number of entries per root. It limits how long a batch delays its first answer.</summary>
     private const int MaxBatch = 1024;
 
-    /// <summary>Number of deleted keys and changed names of the catalog between two looks at the heap.</summary>
-    private const int ChangesPerLook = 256;
-
     /// <summary>Longest wait for the readers of a released state. A stalled client must not keep the server behind.</summary>
     private static readonly TimeSpan s_readersPatience = TimeSpan.FromSeconds(20);
 
@@ -40,7 +38,9 @@ internal sealed class ApplyLoop : LoopThread
     private readonly List<Proposal> _passed = [];
     private readonly List<Proposal> _lost = [];
     private readonly ISnapshotStore _snapshots;
+    private readonly AgentMemory? _owner;
     private readonly RowUpkeep _rows;
+    private readonly ApplyMemory _memory;
     private readonly ChangeSet _changes = new();
     private readonly LogEntry[] _batch = new LogEntry[MaxBatch];
     private readonly Proposal?[] _owners = new Proposal?[MaxBatch];
@@ -48,11 +48,10 @@ internal sealed class ApplyLoop : LoopThread
     private readonly List<long> _freed = [];
     private readonly Action<CommandKind> _onCommand;
     private long _appliedAt;
-    private long _changesSinceLook;
     private bool _isReportDue;
 
     public ApplyLoop(IRaftLog log, IRecordHeap heap, ISnapshotStore snapshots, StateMachine state, WatchHub watches, TimeProvider time,
-        HistoryOptions history, Action<AppliedBatch> onApplied, Action<ChangeSet> onChanged, Action<Exception> onDeath)
+        HistoryOptions history, AgentMemory? owner, Action<AppliedBatch> onApplied, Action<ChangeSet> onChanged, Action<Exception> onDeath)
         : base("praetor-apply", onDeath)
     {
         _log = log;
@@ -65,7 +64,14 @@ internal sealed class ApplyLoop : LoopThread
         _onApplied = onApplied;
         _onChanged = onChanged;
         _onCommand = OnCommand;
-        _rows = new RowUpkeep(state, new ProcessHeap(), time);
+        _owner = owner;
+        _rows = new RowUpkeep(state, owner, time);
+        _memory = new ApplyMemory(state, owner, _rows, _history.ForgetOldRoots);
+        owner?.ForgetOldRoots = () =>
+        {
+            _memory.Demand();
+            Wake();
+        };
         Published = new PublishedState(state.Root.ForReaders());
         States = new HeldStates(heap, () => Published.RootAtOnce, () => state.LastVersion);
         _queue = new ApplyQueue<Proposal>(AppliedIndex);
@@ -80,9 +86,6 @@ internal sealed class ApplyLoop : LoopThread
 
     /// <summary>Measures the commits that this server leads. Optional.</summary>
     public SyncTimes? Commits { get; init; }
-
-    /// <summary>Tells when memory is short. Optional.</summary>
-    public WriteAdmission? Admission { get; init; }
 
     /// <summary>Entries of traced writes. Optional; set before the start.</summary>
     public TracedEntries? Traces { get; set; }
@@ -101,8 +104,6 @@ internal sealed class ApplyLoop : LoopThread
 
     /// <summary>The newest root.</summary>
     public PublishedState Published { get; }
-
-    private ReplayPace Pace => field ??= new ReplayPace(_state, Admission, _history.ForgetOldRoots);
 
     private long AppliedIndex => Published.Index;
 
@@ -242,6 +243,7 @@ internal sealed class ApplyLoop : LoopThread
             Meters?.Raft.ApplyThread.Waits();
             while (!_queue.IsAheadOf(AppliedIndex) && !Stopping && !_isReportDue)
             {
+                _memory.GiveWay();
                 if (_history.Count <= 1 && !_rows.IsDue && !States.KeepsValues)
                 {
                     Sleep();
@@ -250,7 +252,7 @@ internal sealed class ApplyLoop : LoopThread
                 {
                     _rows.Step();
                     TrimHistory();
-                    FreeMemoryIfShort();
+                    _memory.Look();
                     // Deleted values may have made a snapshot due.
                     _isReportDue |= _freed.Count > 0;
                 }
@@ -273,11 +275,11 @@ internal sealed class ApplyLoop : LoopThread
         Restoring();
         using (ISnapshotSource source = _snapshots.OpenLatest() ?? throw new InvalidDataException("the snapshot that was just stored is gone"))
         {
-            if (Admission is { } admission && !FitsBeside(source, admission))
+            if (_owner is { } owner && !FitsBeside(source, owner.Marks, owner.UsedBytes))
             {
                 List<WeakReference> old = Release(source.Meta.Index);
                 Released(source.Bytes);
-                WaitForReaders(old, admission);
+                WaitForReaders(old, owner);
             }
 
             _state.Restore(source.Body, _changes);
@@ -294,15 +296,15 @@ internal sealed class ApplyLoop : LoopThread
     }
 
     /// <summary>In doubt it reads the snapshot once more, to count its values. An empty state is not worth that.</summary>
-    private bool FitsBeside(ISnapshotSource source, WriteAdmission admission)
+    private bool FitsBeside(ISnapshotSource source, MemoryMarks marks, long usedBytes)
     {
-        if (admission.FitsSecondState(source.Bytes))
+        if (marks.FitsSecondState(source.Bytes, usedBytes))
             return true;
-        if (AppliedIndex == 0 || !admission.FitsSecondState(source.Bytes, valueBytes: source.Bytes))
+        if (AppliedIndex == 0 || !marks.FitsSecondState(source.Bytes, usedBytes, valueBytes: source.Bytes))
             return false;
         using ISnapshotSource? again = _snapshots.OpenForLoading(static (_, _) => { });
         return again?.Meta.Index == source.Meta.Index
-            && admission.FitsSecondState(source.Bytes, StateMachine.MeasureValues(again.Body, out int longest), longest);
+            && marks.FitsSecondState(source.Bytes, usedBytes, StateMachine.MeasureValues(again.Body, out int longest), longest);
     }
 
     /// <summary>Lets go of all roots and values, and returns what readers may hold. Not inlined, so that no frame keeps it.</summary>
@@ -323,7 +325,7 @@ internal sealed class ApplyLoop : LoopThread
     }
 
     /// <summary>Requests that have begun still read the old state. It runs in real time, as the collector does.</summary>
-    private void WaitForReaders(List<WeakReference> old, WriteAdmission admission)
+    private void WaitForReaders(List<WeakReference> old, AgentMemory owner)
     {
         long begun = Stopwatch.GetTimestamp();
         for (int pauseMs = 20; old.Exists(static part => part.IsAlive); pauseMs = Math.Min(2 * pauseMs, 2000))
@@ -345,7 +347,8 @@ internal sealed class ApplyLoop : LoopThread
             }
 
             // This thread has nothing else to do until the old state is gone.
-            admission.CollectAsync().GetAwaiter().GetResult();
+            owner.NoteGarbage(isNew: true);
+            _memory.AwaitCollection();
         }
     }
 
@@ -363,9 +366,7 @@ internal sealed class ApplyLoop : LoopThread
         // The history ends at a restore, and older roots would keep a whole state in memory.
         if (_changes.Everything)
             _history.ForgetOldRoots();
-        _changesSinceLook += Math.Max(0, (Published.Loaded ?? root).Kv.Count - root.Kv.Count) + _changes.Names.Count;
-        if (_changesSinceLook >= ChangesPerLook)
-            FreeMemoryIfShort();
+        _memory.AfterChanges(Math.Max(0, (Published.Loaded ?? root).Kv.Count - root.Kv.Count) + _changes.Names.Count);
         Published.Publish(root);
         _watches.Publish(_changes);
         Signals.Raise(root.FeatureLevel, Servers, _changes);
@@ -377,7 +378,7 @@ internal sealed class ApplyLoop : LoopThread
     /// </summary>
     private void Replay(long through)
     {
-        IReadOnlyList<LogEntry> entries = _log.Read(AppliedIndex + 1, Pace.ReadBytes);
+        IReadOnlyList<LogEntry> entries = _log.Read(AppliedIndex + 1, _memory.ReadBytes);
         if (entries.Count == 0 || entries[0].Index != AppliedIndex + 1)
         {
             if (!IsRestoreDue())
@@ -387,13 +388,13 @@ internal sealed class ApplyLoop : LoopThread
 
         for (int from = 0; from < entries.Count && entries[from].Index <= through;)
         {
-            int most = Pace.IsTight ? 1 : MaxBatch;
+            int most = _memory.IsTight ? 1 : MaxBatch;
             int count = 0;
             while (count < most && from < entries.Count && entries[from].Index <= through)
                 _batch[count++] = entries[from++];
             Apply(count);
             if (most == 1)
-                Pace.MakeRoom();
+                _memory.MakeRoom();
         }
     }
 
@@ -469,17 +470,6 @@ internal sealed class ApplyLoop : LoopThread
 
     /// <summary>Term of the last applied entry. Set before the start; afterwards used on the apply thread.</summary>
     public required long LastTerm { get; set; }
-
-    /// <summary>Old roots keep deleted keys and rows, so without this a delete would take memory and free none.</summary>
-    private void FreeMemoryIfShort()
-    {
-        _changesSinceLook = 0;
-        Admission?.CutOffReadersIfShort();
-        if (Admission is not { IsMemoryHigh: true })
-            return;
-        _history.ForgetOldRoots();
-        _rows.Step();
-    }
 
     private void TrimHistory()
     {

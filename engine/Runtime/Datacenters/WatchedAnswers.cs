@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Memory;
 using Praetor.Runtime.Views;
 using Praetor.Runtime.Watches;
 
@@ -36,9 +37,8 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Target, string Token), WatchedQuery> _queries = [];
     private readonly Duties _duties = new(time);
-    private long _bytes;
 
-    /// <summary>Memory of all answers with their targets and tokens. Those without readers make room.</summary>
+    /// <summary>Most memory for all answers with their targets and tokens. Those without readers make room.</summary>
     public long MaxBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>Null on an agent without views.</summary>
@@ -53,6 +53,9 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 return _queries.Count;
         }
     }
+
+    /// <summary>Requires the lock.</summary>
+    private MemoryAccount Account => field ??= new(MemoryLedger.OfProcess, AccountKind.Answers, Trim) { CeilingBytes = MaxBytes };
 
     /// <summary>
     /// Returns the current answer. With an index, waits for an answer with a higher one, at most for the given time. An error is returned as the answer; the next
@@ -78,7 +81,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
             lock (_gate)
             {
                 query.EndRead();
-                Trim();
+                Trim(Account.RoomBytes);
             }
         }
     }
@@ -133,10 +136,13 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         return true;
     }
 
-    private void Trim()
+    private void Trim(long roomBytes)
     {
-        while (_bytes > MaxBytes && TryMakeRoom())
+        lock (_gate)
         {
+            while (Account.Bytes > roomBytes && TryMakeRoom())
+            {
+            }
         }
     }
 
@@ -148,8 +154,9 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
             {
                 // The request under way has a copy of target and token.
                 long bytes = (2L * sizeof(char) * (key.Target.Length + key.Token.Length)) + answer.Bytes;
-                (_bytes, query.Bytes) = (_bytes + bytes - query.Bytes, bytes);
-                Trim();
+                Account.Add(bytes - query.Bytes);
+                query.Bytes = bytes;
+                Trim(Account.RoomBytes);
             }
         }
 
@@ -275,7 +282,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         lock (_gate)
         {
             if (_queries.GetValueOrDefault(key) == query && _queries.Remove(key))
-                _bytes -= query.Bytes;
+                Account.Add(-query.Bytes);
         }
     }
 

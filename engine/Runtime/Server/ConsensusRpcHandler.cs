@@ -30,6 +30,8 @@ internal sealed class ConsensusRpcHandler(string serverId, ConsensusView consens
 
     public required BootstrapPromises Bootstrap { get; init; }
 
+    public required RoomCalls Rooms { get; init; }
+
     public Tracer? Tracer { get; init; }
 
     /// <inheritdoc cref="ServerRuntime.HasHeardFrom"/>
@@ -68,6 +70,7 @@ internal sealed class ConsensusRpcHandler(string serverId, ConsensusView consens
                 ServerMethod.Configuration => (await Membership.ConfigurationHereAsync().ConfigureAwait(false)).Encode(),
                 ServerMethod.RemoveServer => Encoding.UTF8.GetBytes(await Membership.RemoveHereAsync(Encoding.UTF8.GetString(request.Span)).ConfigureAwait(false) ?? ""),
                 ServerMethod.RenewSession => await Sessions.AnswerAsync(request).ConfigureAwait(false),
+                ServerMethod.Room => await Rooms.AnswerAsync(request, cancellation).ConfigureAwait(false),
                 ServerMethod.Birth => Encoding.UTF8.GetBytes(await Bootstrap.AnswerAsync(request).ConfigureAwait(false) ?? ""),
                 ServerMethod.TransferLeadership => Encoding.UTF8.GetBytes(await Membership.TransferHereAsync(Encoding.UTF8.GetString(request.Span)).ConfigureAwait(false) ?? ""),
                 _ => throw new ServerErrorException((byte)ServerError.Other, $"method {(byte)method} is not known"),

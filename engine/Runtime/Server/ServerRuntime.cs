@@ -68,12 +68,11 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         (_lastSnapshotIndex, _lastSnapshotTerm) = (recovered.Start.SnapshotIndex, recovered.SnapshotTerm);
         Watches = new WatchHub(time);
         _apply = new ApplyLoop(stores.Log, stores.Heap, stores.Snapshots, recovered.State, Watches, time, options.History,
-            OnApplied, OnChanged, Fail)
+            options.Admission?.Memory, OnApplied, OnChanged, Fail)
         {
             Servers = recovered.Start.SnapshotServers,
             LastTerm = recovered.SnapshotTerm,
             Commits = options.Commits,
-            Admission = options.Admission,
             Restoring = () => Custody!.OnLoading(),
             Released = OnReleased,
             StillRead = () => RuntimeLog.StateStillRead(logger),
@@ -121,6 +120,9 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _abandonedRestores = new AbandonedRestores(this, time);
         _renewals = new SessionRenewals(_consensus, _leader, _reads, _sessionTimers);
         _promises = new BootstrapPromises(_consensus, options.ServerId, BootstrapAsync, time);
+        var rooms = new RoomCalls(_consensus, options.Admission, stores.Log, time);
+        if (calls is not null)
+            rooms.Connect(options.ServerId, calls);
         _rpc = new ConsensusRpcHandler(options.ServerId, _consensus, _raftLoop, stores.Snapshots, logger)
         {
             Writes = _writes,
@@ -129,6 +131,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
             Sessions = _renewals,
             Tracer = options.Tracer,
             Bootstrap = _promises,
+            Rooms = rooms,
         };
         _meters = meter is null ? null : new ServerMeters(meter);
         _gauges = meter is null ? null : new ServerGauges(meter, this, time);

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using Praetor.Core;
 
 namespace Praetor.Runtime.Telemetry;
 
@@ -12,12 +11,6 @@ public static class ProcessGauges
         // Gauge: Bytes of the managed heap.
         meter.CreateObservableGauge("runtime.alloc_bytes", static () => GC.GetTotalMemory(forceFullCollection: false));
         meter.CreateObservableGauge("runtime.sys_bytes", static () => Environment.WorkingSet); // Gauge: Bytes of resident memory.
-        // Gauge: Bytes of the caches for reads.
-        meter.CreateObservableGauge("reads.cached_bytes", static () => HostShape.ReadBudget.KeptBytes);
-        // Gauge: Bytes of reads under way, and of answers that clients have not read yet.
-        meter.CreateObservableGauge("reads.held_bytes", static () => HostShape.ReadBudget.HeldBytes);
-        // Gauge: The budget that cached and held bytes share.
-        meter.CreateObservableGauge("reads.budget_bytes", static () => HostShape.ReadBudget.MaxBytes);
         // Gauge: Threads of the pool, plus the work that waits for one.
         meter.CreateObservableGauge("runtime.num_goroutines", static () => ThreadPool.ThreadCount + ThreadPool.PendingWorkItemCount);
         // Gauge: Nanoseconds of all pauses of the garbage collector since the start.

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Memory;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.Views;
@@ -45,7 +46,10 @@ public sealed class ViewFollower : IDisposable
     public ViewFollower(IViewServers servers, long maxBytes, TimeProvider time, Meter meter)
     {
         _duties = new Duties(time);
-        (_servers, _time, _budget) = (servers, time, new ViewBudget(maxBytes));
+        _servers = servers;
+        _time = time;
+        var account = new MemoryAccount(MemoryLedger.OfProcess, AccountKind.Views, _ => Evict()) { CeilingBytes = maxBytes };
+        _budget = new ViewBudget(maxBytes) { Account = account };
         _followers = [_own = new Follower(_budget, TokenRights.Decode, FollowerCalls.NewStream)];
         _meters = new ViewMeters(meter, () => Figures, () => _pastStreams + Total(static each => each.Streams), () => _followers.Count - 1);
         Watches = new WatchHub(time);
@@ -225,6 +229,8 @@ public sealed class ViewFollower : IDisposable
         Run(_own, static () => { });
         Watches.Dispose();
     }
+
+    private void Evict() => Run(_own, _budget.Evict);
 
     private bool IsUnanswered(View view)
     {

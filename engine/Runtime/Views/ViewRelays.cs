@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Praetor.Core.Background;
+using Praetor.Core.Memory;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
@@ -78,7 +79,8 @@ public sealed class ViewRelays
     public async Task RunAsync(CancellationToken stopping)
     {
         _stopping = stopping;
-        _budget = new ViewBudget(_maxBytes) { MaxViews = MaxTopics, MaxTokens = MaxTopics };
+        var account = new MemoryAccount(MemoryLedger.OfProcess, AccountKind.Relays, _ => OnOutcome(_budget.Evict)) { CeilingBytes = _maxBytes };
+        _budget = new ViewBudget(_maxBytes) { MaxViews = MaxTopics, MaxTokens = MaxTopics, Account = account };
         using var ticks = new DutyTimer(_time, "view relay", OnTick);
         using CancellationTokenRegistration stop = stopping.Register(_work.Raise);
         var tickSwitch = new TickSwitch(ticks, s_tick);

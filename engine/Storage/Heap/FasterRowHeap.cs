@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using FASTER.core;
 using Praetor.Core;
+using Praetor.Core.Memory;
 using Praetor.Core.Ports;
 using Session = FASTER.core.ClientSession<long, FASTER.core.SpanByte, int, Praetor.Storage.Heap.HeapOutput, FASTER.core.Empty,
     Praetor.Storage.Heap.HeapFunctions>;
@@ -49,7 +50,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
 
     /// <summary>Settings for a process with this much memory.</summary>
     public static RowSettings SettingsFor(long availableBytes) =>
-        new(() => new FasterRowHeap(availableBytes), HostShape.ReadBudget, RunOnThreads);
+        new(() => new FasterRowHeap(availableBytes), MemoryLedger.OfProcess.Reads, RunOnThreads);
 
     /// <inheritdoc/>
     public void Put(int slot, ReadOnlySpan<byte> row)

@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Doctor;
+using Praetor.Core.Memory;
 
 namespace Praetor.Tests.Doctor;
 
@@ -19,6 +20,8 @@ internal sealed class SetGauges : DoctorGauges
 
     public long HeapMiB { get; set; } = 100;
 
+    public long ViewsMiB { get; set; }
+
     public long PauseMs { get; set; } = 10;
 
     public override TimeSpan Pause(TimeSpan measured) => TimeSpan.FromMilliseconds(PauseMs);
@@ -28,6 +31,8 @@ internal sealed class SetGauges : DoctorGauges
     public override TimeSpan? SyncTime(TimeSpan? measured) => TimeSpan.FromMilliseconds(SyncMs);
 
     public override (long Size, long Free) Disk(string directory) => (100L << 30, FreeMiB << 20);
+
+    public override (AccountKind Kind, long Bytes) LargestAccount(MemoryLedger ledger) => (AccountKind.Views, ViewsMiB << 20);
 
     public override (long Live, long Limit) Heap() => (HeapMiB << 20, 1000L << 20);
 }

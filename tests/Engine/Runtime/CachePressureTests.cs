@@ -1,8 +1,8 @@
-using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Core;
 using Praetor.Core.Caching;
+using Praetor.Core.Memory;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
-using Praetor.Core.State.Limits;
 using Praetor.Runtime.Admission;
 using Praetor.Tests.Support;
 
@@ -21,7 +21,7 @@ public sealed class CachePressureTests : IManagedHeap
 
     public CachePressureTests()
     {
-        _admission = new WriteAdmission(static () => StateLimits.Default, this, _time, NullLogger.Instance, meter: null, _budget);
+        _admission = TestMemory.AdmissionOf(this, _time, new MemoryLedger(new HostShape(100 * MiB)) { Reads = _budget });
         KeepAll();
     }
 
@@ -47,7 +47,7 @@ public sealed class CachePressureTests : IManagedHeap
     public async Task Caches_go_before_a_reader_is_cut_off_or_a_write_refused()
     {
         bool isCut = false;
-        using IDisposable stalled = _admission.Readers.Add(0, TimeSpan.FromMinutes(1), () => isCut = true);
+        using IDisposable stalled = _admission.Memory.Readers.Add(0, TimeSpan.FromMinutes(1), () => isCut = true);
 
         Assert.Null(await WriteAsync(stateMiB: 74));
         Assert.Equal((0, false), (KeptMiB, isCut));

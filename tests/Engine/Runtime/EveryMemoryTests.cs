@@ -1,10 +1,9 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
+using Praetor.Core.Memory;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.Kv;
-using Praetor.Core.State.Limits;
 using Praetor.Runtime.Admission;
 using Praetor.Tests.State;
 using Praetor.Tests.Support;
@@ -25,7 +24,7 @@ public sealed class EveryMemoryTests
         for (int percent = 2; percent < 100; percent += 4)
         {
             var heap = new FullOfGarbage(memoryBytes, memoryBytes / 100 * percent);
-            var admission = new WriteAdmission(() => StateLimits.Default, heap, new ManualTime(), NullLogger.Instance, meter: null);
+            WriteAdmission admission = TestMemory.AdmissionOf(heap, new ManualTime());
 
             Assert.Equal(percent < 75, await AdmitsAsync(new SetKey("new"u8, 0, null, "1"u8).Encode()));
             Assert.True(await AdmitsAsync(new DeleteKey("old"u8, null).Encode()));
@@ -43,8 +42,8 @@ public sealed class EveryMemoryTests
     [ClassData(typeof(EveryMemory))]
     public void A_second_state_fits_only_if_it_is_small_beside_the_memory(long memoryBytes)
     {
-        Assert.True(MemoryGuard.FitsSecondState(memoryBytes / 100, usedBytes: memoryBytes / 4, memoryBytes));
-        Assert.False(MemoryGuard.FitsSecondState(memoryBytes / 10, usedBytes: memoryBytes / 4, memoryBytes));
+        Assert.True(new MemoryMarks(memoryBytes, Percent: 75).FitsSecondState(memoryBytes / 100, usedBytes: memoryBytes / 4));
+        Assert.False(new MemoryMarks(memoryBytes, Percent: 75).FitsSecondState(memoryBytes / 10, usedBytes: memoryBytes / 4));
     }
 
     [Theory]

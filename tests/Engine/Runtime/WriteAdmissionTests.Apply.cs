@@ -154,11 +154,11 @@ public sealed partial class WriteAdmissionTests
     public async Task Stalled_readers_are_cut_off_oldest_first_before_a_write_is_refused(int live, string expected, bool isRefused)
     {
         string cut = "";
-        using IDisposable second = _admission.Readers.Add(begun: 2, TimeSpan.Zero, () => cut += "2");
-        using IDisposable first = _admission.Readers.Add(begun: 1, TimeSpan.Zero, () => cut += "1");
-        _admission.Readers.Add(begun: 0, TimeSpan.Zero, () => cut += "ended").Dispose();
+        using IDisposable second = _admission.Memory.Readers.Add(begun: 2, TimeSpan.Zero, () => cut += "2");
+        using IDisposable first = _admission.Memory.Readers.Add(begun: 1, TimeSpan.Zero, () => cut += "1");
+        _admission.Memory.Readers.Add(begun: 0, TimeSpan.Zero, () => cut += "ended").Dispose();
         _time.Advance(TimeSpan.FromSeconds(2));
-        using IDisposable reading = _admission.Readers.Add(begun: 0, TimeSpan.Zero, () => cut += "reading");
+        using IDisposable reading = _admission.Memory.Readers.Add(begun: 0, TimeSpan.Zero, () => cut += "reading");
         _heap.Fill(used: 95, live);
 
         Assert.Equal(isRefused, await RefusalAsync(Put("new")) is not null);
@@ -168,7 +168,7 @@ public sealed partial class WriteAdmissionTests
     [Fact]
     public async Task Writes_are_refused_if_cutting_off_readers_has_freed_nothing()
     {
-        using IDisposable reader = _admission.Readers.Add(begun: 0, TimeSpan.FromMinutes(1), static () => { });
+        using IDisposable reader = _admission.Memory.Readers.Add(begun: 0, TimeSpan.FromMinutes(1), static () => { });
         _heap.Fill(used: 95, live: 78);
         Assert.Null(await RefusalAsync(Put("new")));
 

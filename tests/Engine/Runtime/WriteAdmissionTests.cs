@@ -11,6 +11,7 @@ using Praetor.Core.State.Restore;
 using Praetor.Core.State.Sessions;
 using Praetor.Core.State.Txn;
 using Praetor.Runtime.Admission;
+using Praetor.Runtime.Consensus;
 using Praetor.Tests.State;
 using Praetor.Tests.Support;
 
@@ -26,7 +27,7 @@ public sealed partial class WriteAdmissionTests
     private readonly WriteAdmission _admission;
     private StateLimits _limits = StateLimits.Default;
 
-    public WriteAdmissionTests() => _admission = new WriteAdmission(() => _limits, _heap, _time, _log, meter: null);
+    public WriteAdmissionTests() => _admission = TestMemory.AdmissionOf(_heap, _time, limits: () => _limits, log: _log);
 
     [Fact]
     public async Task A_full_heap_refuses_new_and_larger_objects_with_one_log_line()
@@ -39,7 +40,7 @@ public sealed partial class WriteAdmissionTests
         Assert.NotNull(await RefusalAsync(Put("old", 2000)));
         Assert.NotNull(await RefusalAsync(StateHarness.Node("n").Encode()));
         Assert.Single(_log.Lines);
-        Assert.Equal(1, _heap.Collections);
+        Assert.Equal(2, _heap.Collections);
     }
 
     [Fact]
@@ -116,11 +117,18 @@ public sealed partial class WriteAdmissionTests
     [InlineData(10, true, false)]
     [InlineData(50, false, false)]
     [InlineData(80, false, true)]
-    public void A_filling_heap_ends_batches_of_the_log_first_and_old_roots_later(int used, bool fitsAnyBatch, bool isHigh)
+    public async Task A_filling_heap_ends_batches_of_the_log_first_and_old_roots_later(int used, bool fitsAnyBatch, bool isHigh)
     {
         _heap.Fill(used, live: used);
+        bool forgets = false;
+        var rows = new RowUpkeep(_state.Machine, memory: null, _time);
+        var apply = new ApplyMemory(_state.Machine, _admission.Memory, rows, () => forgets = true);
+        _admission.Memory.ForgetOldRoots = apply.Demand;
 
-        Assert.Equal((fitsAnyBatch, isHigh), (_admission.FitsAnyBatch(_state.Root), _admission.IsMemoryHigh));
+        apply.Look();
+        await _admission.Memory.Collection;
+
+        Assert.Equal((fitsAnyBatch, isHigh), (!apply.IsTight, forgets));
     }
 
     [Fact]
@@ -252,7 +260,7 @@ public sealed partial class WriteAdmissionTests
         public Task<long> CollectAsync()
         {
             Collections++;
-            return Task.FromResult(_live);
+            return Task.FromResult(_used = _live);
         }
     }
 }

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
-using Praetor.Core.State.Limits;
 using Praetor.Runtime;
 using Praetor.Runtime.Admission;
 using Praetor.Runtime.Server;
@@ -27,7 +26,7 @@ public sealed class WriteOriginTests
     [InlineData(WriteOrigin.Import, CommandOutcome.Applied)]
     public async Task A_full_heap_refuses_only_clients(WriteOrigin origin, CommandOutcome outcome)
     {
-        var admission = new WriteAdmission(static () => StateLimits.Default, new FullHeap(), _time, NullLogger.Instance, meter: null);
+        WriteAdmission admission = TestMemory.AdmissionOf(new FullHeap(), _time);
 
         Assert.Equal(outcome, await OutcomeAsync(s_options with { Admission = admission }, origin));
     }

@@ -1,5 +1,5 @@
 using Praetor.Core.Consensus;
-using Praetor.Runtime.Admission;
+using Praetor.Core.Memory;
 using Praetor.Runtime.Consensus;
 
 namespace Praetor.Tests.Simulation;
@@ -142,7 +142,7 @@ internal sealed partial class SimulatedCluster
         {
             server.LoadsUntilMs = _nowMs + _sizes.LoadMs;
             server.KeepsOldState = _sabotage == Sabotage.OldStateKept
-                || MemoryGuard.FitsSecondState(_sizes.StateBytes, _sizes.MemoryBytes, _sizes.LimitBytes);
+                || new MemoryMarks(_sizes.LimitBytes, Percent: 75).FitsSecondState(_sizes.StateBytes, _sizes.MemoryBytes);
             Releases += server.KeepsOldState ? 0 : 1;
         }
 

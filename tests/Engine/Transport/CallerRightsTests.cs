@@ -11,7 +11,7 @@ public sealed class CallerRightsTests : IDisposable
     private const string OfServers = "Propose ReadIndex Configuration RemoveServer TransferLeadership Birth Write ReadNode Http Dns"
         + " RenewSession WithToken ResolveToken RunQuery Replicate Authority PeeringStreams CopyKeys ReportGateways SyncTime WanPacket"
         + " WanExchange ProposeTraced Views Doctor Backups Leader MoveReport MoveServerReport MoveControl Identify ConfirmKeyChange"
-        + " CatchUpCopy Comparison, Snapshot HttpStream CopyKeys ProbeLink CopyState, Raft";
+        + " CatchUpCopy Comparison Room, Snapshot HttpStream CopyKeys ProbeLink CopyState, Raft";
 
     private readonly TlsFiles _files = new();
 

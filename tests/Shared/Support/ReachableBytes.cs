@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using Praetor.Core;
+using Praetor.Core.Memory;
 
 namespace Praetor.Tests.Support;
 
@@ -18,7 +19,7 @@ internal static class ReachableBytes
     public static long Of(object root)
     {
         long bytes = 0;
-        var seen = new HashSet<object>(ReferenceEqualityComparer.Instance) { root, HostShape.ReadBudget };
+        var seen = new HashSet<object>(ReferenceEqualityComparer.Instance) { root, MemoryLedger.OfProcess.Reads };
         var open = new Stack<object>([root]);
         while (open.TryPop(out object? next))
         {

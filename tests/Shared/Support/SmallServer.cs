@@ -3,7 +3,6 @@ using Praetor.Core.Consensus;
 using Praetor.Core.Import;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
-using Praetor.Core.State.Limits;
 using Praetor.Core.State.Move;
 using Praetor.Runtime.Admission;
 using Praetor.Runtime.Archives;
@@ -78,7 +77,7 @@ internal sealed class SmallServer : IManagedHeap, IAsyncDisposable
             ServerId = "s1",
             RpcAddress = "127.0.0.1:8300",
             Bootstrap = true,
-            Admission = new WriteAdmission(static () => StateLimits.Default, this, Time, NullLogger.Instance, meter: null),
+            Admission = TestMemory.AdmissionOf(this, Time),
         };
         Runtime = ServerRuntime.Start(options, new ServerStores(_log, new MemoryRecordHeap(), _snapshots), Time, NullLogger.Instance);
         await AgentHarness.UntilAsync(() =>

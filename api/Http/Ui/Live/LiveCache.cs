@@ -3,6 +3,7 @@ using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Caching;
+using Praetor.Core.Memory;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Runtime.Changes;
@@ -30,7 +31,7 @@ internal sealed class LiveCache : ReadCache
     private bool _isSweeping;
 
     /// <summary>Memory for all rows. Above it the least recently read are dropped, but never those that were just rendered.</summary>
-    public long MaxBytes { get; init; } = HostShape.ReadBudget.MaxBytes / 2;
+    public long MaxBytes { get; init; } = MemoryLedger.OfProcess.Reads.MaxBytes / 2;
 
     /// <summary>Memory for the rows of one topic.</summary>
     public long MaxTopicBytes { get; init; } = HostShape.Current.LiveTopicBytes;
@@ -127,7 +128,7 @@ internal sealed class LiveCache : ReadCache
             bytes -= oldest!.Bytes;
         }
 
-        HostShape.ReadBudget.Keep(this, bytes);
+        MemoryLedger.OfProcess.Reads.Keep(this, bytes);
     }
 
     /// <summary>Runs until the cache is empty.</summary>

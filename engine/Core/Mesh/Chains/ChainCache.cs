@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Praetor.Core.Memory;
 using Praetor.Core.Mesh.Entries;
 
 namespace Praetor.Core.Mesh.Chains;
@@ -11,15 +12,22 @@ public sealed class ChainCache
     /// <summary>Maximum number of chains. When it is reached, the cache starts again.</summary>
     private const int Capacity = 10_000;
 
-    /// <summary>Maximum of <see cref="Size"/>: some 100 MB. Clients choose the names, datacenters and overrides of the chains that they ask for.</summary>
-    internal const long MaxSize = 16 * 1024 * 1024;
+    /// <summary>Maximum of <see cref="Bytes"/>. Clients choose the names, datacenters and overrides of the chains that they ask for.</summary>
+    internal const long MaxBytes = 128 * 1024 * 1024;
 
-    private long _size;
+    private MemoryAccount? _account;
 
     // The dictionary takes all its locks to count.
     private int _count;
 
     private readonly ConcurrentDictionary<ChainRequest, CompiledChain> _chains = new();
+
+    /// <summary>An estimate of what all chains need.</summary>
+    internal long Bytes => _account?.Bytes ?? 0;
+
+    /// <summary>Most tables never compile a chain, so it is opened late.</summary>
+    private MemoryAccount Account => _account ?? LazyInitializer.EnsureInitialized(ref _account,
+        () => new MemoryAccount(MemoryLedger.OfProcess, AccountKind.Chains, _ => Clear()) { CeilingBytes = MaxBytes });
 
     /// <summary>Returns a compiled chain.</summary>
     /// <param name="entries">The entries.</param>
@@ -32,27 +40,32 @@ public sealed class ChainCache
         var reads = new EntryReads(entries);
         DiscoveryChain? chain = ChainCompiler.Compile(reads, request, out string refusal);
         var compiled = new CompiledChain(chain, refusal, reads.All, version);
-        long size = SizeOf(request, compiled);
-        if ((known is null && Interlocked.Increment(ref _count) > Capacity) || Interlocked.Add(ref _size, size) > MaxSize)
+        long bytes = BytesOf(request, compiled);
+        bool isOneTooMany = known is null && Interlocked.Increment(ref _count) > Capacity;
+        if (isOneTooMany || Account.Add(bytes - (known is null ? 0 : BytesOf(request, known))) > Account.RoomBytes)
         {
-            _chains.Clear();
-            Interlocked.Exchange(ref _count, 1);
-            Interlocked.Exchange(ref _size, size);
+            Clear();
+            Interlocked.Increment(ref _count);
+            Account.Add(bytes);
         }
 
         _chains[request] = compiled;
         return compiled;
     }
 
-    /// <summary>What all chains need, in units of about 8 bytes. One that was replaced counts until the cache is cleared.</summary>
-    internal long Size => Interlocked.Read(ref _size);
+    private void Clear()
+    {
+        _chains.Clear();
+        Interlocked.Exchange(ref _count, 0);
+        Account.Bytes = 0;
+    }
 
     /// <summary>Each part of a chain contains the names of its service and datacenter several times.</summary>
-    private static long SizeOf(ChainRequest request, CompiledChain compiled)
+    private static long BytesOf(ChainRequest request, CompiledChain compiled)
     {
-        const int PartSize = 64;
+        const int PartBytes = 512, BytesPerCharacter = 8;
         long parts = 1 + (compiled.Chain is { } chain ? chain.Targets.Count + chain.Nodes.Values.Sum(static node => 1L + (node.Routes?.Count ?? 0) + (node.Splits?.Count ?? 0)) : 0);
-        return parts * (PartSize + request.Service.Length + request.Datacenter.Length);
+        return parts * (PartBytes + (BytesPerCharacter * (request.Service.Length + request.Datacenter.Length)));
     }
 }
 

@@ -1,4 +1,5 @@
 using Praetor.Core.Codec;
+using Praetor.Core.Memory;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.State.Acl;
@@ -14,19 +15,6 @@ using Praetor.Core.State.Replication;
 using Praetor.Core.State.Txn;
 
 namespace Praetor.Core.State.Limits;
-
-/// <summary>The memory that a write needs.</summary>
-public enum MemoryNeed
-{
-    /// <summary>It adds nothing that matters.</summary>
-    None,
-
-    /// <summary>It adds state, but an operator may need it to free memory.</summary>
-    Reserve,
-
-    /// <summary>It adds state.</summary>
-    Ordinary,
-}
 
 /// <summary>
 /// What a command would add to a state (config 5.13). A server asks before it proposes the command. Applying never asks, so servers

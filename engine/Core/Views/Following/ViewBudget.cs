@@ -1,3 +1,4 @@
+using Praetor.Core.Memory;
 using Praetor.Core.Views.Publishing;
 
 namespace Praetor.Core.Views.Following;
@@ -18,11 +19,22 @@ public sealed class ViewBudget(long maxBytes)
     /// <summary>Most tokens, counted once for each datacenter. Each has compiled rules, and copies of the rows.</summary>
     public int MaxTokens { get; init; } = 256;
 
+    /// <summary>Counts the views, and may leave them less room than <see cref="MaxBytes"/>. Optional.</summary>
+    public MemoryAccount? Account { get; init; }
+
     /// <summary>Number of views.</summary>
     public int Views { get; internal set; }
 
     /// <summary>An estimate of their memory.</summary>
-    public long Bytes { get; internal set; }
+    public long Bytes
+    {
+        get;
+        internal set
+        {
+            field = value;
+            Account?.Bytes = value;
+        }
+    }
 
     internal int Tokens { get; set; }
 
@@ -30,9 +42,10 @@ public sealed class ViewBudget(long maxBytes)
     internal List<ViewTable> Tables { get; } = [];
 
     /// <summary>Ends the views that were read longest ago until the rest fits. Those that a reader waits for go last.</summary>
-    internal void Evict()
+    public void Evict()
     {
-        if (Bytes <= maxBytes)
+        long roomBytes = Account?.RoomBytes ?? maxBytes;
+        if (Bytes <= roomBytes)
             return;
         // Readers may change a view's last use while this sorts.
         List<Tuple<long, View, ViewTable>> order = [];
@@ -45,7 +58,7 @@ public sealed class ViewBudget(long maxBytes)
 
         order.Sort(static (one, other) => (one.Item1, other.Item2.Id).CompareTo((other.Item1, one.Item2.Id)));
         // With a tenth to spare, not each further view sorts all.
-        for (int i = 0; i < order.Count && Bytes > maxBytes - (maxBytes / 10); i++)
+        for (int i = 0; i < order.Count && Bytes > roomBytes - (roomBytes / 10); i++)
             order[i].Item3.End(order[i].Item2, ViewEnd.Evicted);
         foreach (ViewTable table in tables)
             table.Publish();

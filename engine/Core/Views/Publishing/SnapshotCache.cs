@@ -1,4 +1,5 @@
 using Praetor.Core.Caching;
+using Praetor.Core.Memory;
 
 namespace Praetor.Core.Views.Publishing;
 
@@ -29,7 +30,7 @@ internal sealed class SnapshotCache(int shards) : ReadCache
 
     public void Keep(Feed feed, Snapshot snapshot)
     {
-        ReadBudget budget = HostShape.ReadBudget;
+        ReadBudget budget = MemoryLedger.OfProcess.Reads;
         Dictionary<Feed, Snapshot> kept = _snapshots;
         if (kept.Remove(feed, out Snapshot? older))
             _bytes -= EntryBytes + older.Rows.Length;

@@ -3,7 +3,6 @@ using System.IO.Compression;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text.RegularExpressions;
-using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Health;
@@ -17,7 +16,6 @@ using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.State.Coordinates;
-using Praetor.Core.State.Limits;
 using Praetor.Runtime.Admission;
 using Praetor.Tests.Host;
 using Praetor.Tests.Http.Catalog;
@@ -222,7 +220,7 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
     public async Task A_server_that_is_short_of_memory_can_cut_off_a_client_that_reads_nothing()
     {
         var time = new ManualTime();
-        var admission = new WriteAdmission(static () => StateLimits.Default, new ProcessHeap(), time, NullLogger.Instance, meter: null);
+        WriteAdmission admission = TestMemory.AdmissionOf(new ProcessHeap(), time);
         await using TestServer server = await TestServer.StartAsync(new TestServerOptions { Http = s_inPieces, Admission = admission });
         var pipe = new Pipe(new PipeOptions(useSynchronizationContext: false));
 
@@ -230,7 +228,7 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
         await Wire.UntilAsync(() =>
         {
             time.Advance(TimeSpan.FromSeconds(2));
-            return admission.Readers.CutOff(all: true);
+            return admission.Memory.Readers.CutOff(all: true);
         });
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => served);

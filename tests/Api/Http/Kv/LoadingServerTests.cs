@@ -1,9 +1,7 @@
 using System.Buffers;
-using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
-using Praetor.Core.State.Limits;
 using Praetor.Runtime;
 using Praetor.Runtime.Admission;
 using Praetor.Tests.Agent;
@@ -28,7 +26,7 @@ public sealed class LoadingServerTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var time = new ManualTime();
-        var admission = new WriteAdmission(static () => StateLimits.Default, _memory, time, NullLogger.Instance, meter: null);
+        WriteAdmission admission = TestMemory.AdmissionOf(_memory, time);
         _server = await TestServer.StartAsync(new TestServerOptions { HasLeader = false, Admission = admission, Time = time });
     }
 

@@ -104,7 +104,7 @@ public sealed class PlanChangesTests
     public void A_sent_plan_is_kept_briefly_within_a_limit_and_only_for_the_same_rights()
     {
         var time = new ManualTime();
-        var recent = new RecentPlans(maxSize: 2 * _first.AnswerCount);
+        var recent = new RecentPlans(maxBytes: 2 * _first.AnswerCount * RecentPlans.PartBytes);
         bool Has(string proxy) => recent.Take(proxy, Authorizer.Everything, _first.ContentHash!) is not null;
         foreach (string proxy in (string[])["a", "b", "c"])
             recent.Put(proxy, Authorizer.Everything, _first, time);

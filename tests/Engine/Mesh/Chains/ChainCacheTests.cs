@@ -14,7 +14,7 @@ public class ChainCacheTests
         for (int number = 0; number < 2000; number++)
         {
             cache.Get(entries, entries, new ChainRequest($"{name}{number}", "dc1", "td"));
-            Assert.InRange(cache.Size, 1, ChainCache.MaxSize);
+            Assert.InRange(cache.Bytes, 1, ChainCache.MaxBytes);
         }
     }
 
@@ -28,9 +28,9 @@ public class ChainCacheTests
         for (int number = 0; number < 400; number++)
         {
             Assert.NotNull(cache.Get(entries, entries, new ChainRequest("web", $"dc{number}", "td")).Chain);
-            Assert.InRange(cache.Size, 1, ChainCache.MaxSize);
+            Assert.InRange(cache.Bytes, 1, ChainCache.MaxBytes);
         }
 
-        Assert.InRange(cache.Size, 1, ChainCache.MaxSize / 2);
+        Assert.InRange(cache.Bytes, 1, ChainCache.MaxBytes / 2);
     }
 }

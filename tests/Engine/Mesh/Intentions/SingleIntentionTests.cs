@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Core.Json;
+using Praetor.Core.Memory;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Graph;

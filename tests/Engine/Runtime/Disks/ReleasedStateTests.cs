@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
-using Praetor.Core.State.Limits;
 using Praetor.Runtime;
 using Praetor.Runtime.Admission;
 using Praetor.Runtime.Cluster;
@@ -31,7 +30,7 @@ public sealed class ReleasedStateTests : IAsyncDisposable
 
     public ReleasedStateTests()
     {
-        var admission = new WriteAdmission(static () => StateLimits.Default, _memory, _time, NullLogger.Instance, meter: null);
+        WriteAdmission admission = TestMemory.AdmissionOf(_memory, _time);
         var options = new ServerOptions { ServerId = "s2", RpcAddress = "a:2", Admission = admission };
         var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore());
         _follower = ServerRuntime.Start(options, stores, _time, NullLogger.Instance, new MemoryNetwork().Of("s2"));

@@ -9,33 +9,38 @@ namespace Praetor.Tests.State.Rows;
 public class RowUpkeepTests
 {
     [Fact]
-    public void The_pages_of_deleted_rows_go_without_a_further_write()
+    public async Task The_pages_of_deleted_rows_go_without_a_further_write()
     {
         WatchedRowHeap heap = null!;
         var state = new StateHarness(WatchedRowHeap.Settings(cacheBytes: 0, opened => heap = opened));
         FillAndDelete(state);
         long before = heap.MemoryBytes;
-        var upkeep = new RowUpkeep(state.Machine, new Memory(GC.Collect), new ManualTime());
+        var time = new ManualTime();
+        AgentMemory owner = TestMemory.OwnerOf(new Memory(GC.Collect), time);
+        var upkeep = new RowUpkeep(state.Machine, owner, time);
         for (int steps = 0; upkeep.IsDue; steps++)
         {
             Assert.InRange(steps, 0, 20);
             upkeep.Step();
+            await owner.Collection;
         }
 
         Assert.InRange(heap.MemoryBytes, 0, before / 4);
     }
 
     [Fact]
-    public void While_a_reader_holds_deleted_rows_collections_are_tried_ever_more_seldom()
+    public async Task While_a_reader_holds_deleted_rows_collections_are_tried_ever_more_seldom()
     {
         var state = new StateHarness(WatchedRowHeap.Settings(cacheBytes: 0));
         object? held = null;
         FillAndDelete(state, () => held = state.Root);
         (var time, int collections) = (new ManualTime(), 0);
-        var upkeep = new RowUpkeep(state.Machine, new Memory(() => collections++), time);
+        AgentMemory owner = TestMemory.OwnerOf(new Memory(() => collections++), time);
+        var upkeep = new RowUpkeep(state.Machine, owner, time);
         for (int second = 0; second < 60; second++)
         {
             upkeep.Step();
+            await owner.Collection;
             time.Advance(TimeSpan.FromSeconds(1));
         }
 
@@ -54,7 +59,7 @@ public class RowUpkeepTests
 
     private sealed class Memory(Action collect) : IManagedHeap
     {
-        public long LimitBytes => long.MaxValue;
+        public long LimitBytes => 1L << 40;
 
         public long UsedBytes => 0;
 

@@ -1,5 +1,6 @@
 using Praetor.Core.Caching;
 using Praetor.Core.Codec;
+using Praetor.Core.Memory;
 using Praetor.Core.Ports;
 
 namespace Praetor.Core.State.Catalog.Rows;
@@ -11,7 +12,7 @@ namespace Praetor.Core.State.Catalog.Rows;
 internal abstract class CatalogRows
 {
     /// <summary>Counts what readers keep of these rows.</summary>
-    public virtual ReadBudget Budget => HostShape.ReadBudget;
+    public virtual ReadBudget Budget => MemoryLedger.OfProcess.Reads;
 
     /// <summary>
     /// Returns a record. A reader that will not ask again, such as a scan of a table, does not <paramref name="keep"/> it.

@@ -1,0 +1,222 @@
+namespace Praetor.Core.Memory;
+
+/// <summary>What a server knows of the other voters that it needs for a majority. Immutable.</summary>
+/// <param name="CreditBytes">The least credit that one of them has left.</param>
+/// <param name="Marks">The marks of the smallest heap among them.</param>
+/// <param name="IsFull">True if one of them has last said that it takes no growth.</param>
+public sealed record MajorityFigures(long CreditBytes, MemoryMarks Marks, bool IsFull)
+{
+    /// <summary>For a server that needs no other, or hears from none.</summary>
+    public static MajorityFigures Unlimited { get; } = new(RoomReport.UnlimitedBytes, RoomReport.Unlimited.Marks, IsFull: false);
+}
+
+/// <summary>A claim that waits for the other voters.</summary>
+public sealed class RoomInquiry
+{
+    internal RoomInquiry()
+    {
+    }
+
+    internal MemoryClaim Claim { get; init; }
+
+    /// <summary>The credit that it takes when it is admitted.</summary>
+    internal long CostBytes { get; init; }
+
+    internal long BegunAtMs { get; init; }
+
+    /// <summary>The last question before its arrival. Questions are numbered from 1.</summary>
+    internal long Asked { get; init; }
+
+    /// <summary>The last question that may not know of a delete before its arrival.</summary>
+    internal long Outdated { get; init; }
+
+    /// <summary>The answers so far, by voter. Each voter's next answer may be for another claim.</summary>
+    internal Dictionary<string, bool> Answers { get; } = new(StringComparer.Ordinal);
+}
+
+/// <summary>
+/// Decides whether enough of the other voters have room for a claim to make a majority with this server. Each gives a credit, which
+/// writes use up. A silent voter is no part of a majority, but only a voter's own word refuses a claim. Pure, and not thread-safe.
+/// </summary>
+public sealed class MajorityRoom
+{
+    /// <summary>A claim waits no longer for credit, and a voter that gives no answer in this time is silent.</summary>
+    public const int PatienceMs = 5000;
+
+    /// <summary>A report holds so long. A question that takes longer is overdue.</summary>
+    private const int ValidMs = 1000;
+
+    /// <summary>An older release counts each question as a fault of the caller.</summary>
+    private const int UnlimitedValidMs = 60_000;
+
+    /// <summary>After so long without a report, a voter may have restarted with less memory, or another leader may have filled it.</summary>
+    private const int ForgottenMs = 10_000;
+
+    /// <summary>The credit of such a voter, and of a new one, until it answers.</summary>
+    private const int FirstCreditBytes = 4 << 20;
+
+    private List<Voter> _voters = [];
+    private int _needed;
+    private long _spentBytes;
+    private long _questions;
+    private long _outdated;
+
+    /// <summary>The voters to ask now, each with its claim. The shell takes them out, and passes each outcome to <see cref="Answer"/>.</summary>
+    public List<KeyValuePair<string, MemoryClaim>> ToAsk { get; } = [];
+
+    /// <summary>Sets the other voters, and how many of them a majority needs.</summary>
+    public void SetVoters(IEnumerable<string> ids, int needed)
+    {
+        _voters = [.. ids.Select(id => _voters.Find(known => known.Id == id) ?? new Voter(id))];
+        _needed = needed;
+    }
+
+    /// <summary>What is known of the majority.</summary>
+    public MajorityFigures FiguresAt(long nowMs)
+    {
+        // Overdue voters count only if no other answers.
+        List<Voter> heard = _voters.FindAll(static voter => !voter.IsSilent);
+        if (heard.Exists(voter => !IsOverdue(voter, nowMs)))
+            heard.RemoveAll(voter => IsOverdue(voter, nowMs));
+        if (_needed <= 0 || heard.Count == 0)
+            return MajorityFigures.Unlimited;
+        return new MajorityFigures(
+            CreditOf(Deciding(heard, CreditOf)),
+            Deciding(heard, static voter => voter.Report.Marks.FullBytes).Report.Marks,
+            Deciding(heard, static voter => voter.IsFull ? 0 : 1).IsFull);
+    }
+
+    /// <summary>Counts writes that were admitted. Asks before a credit is used up, so that writes need not wait.</summary>
+    public void Spend(long bytes, long nowMs)
+    {
+        _spentBytes += bytes;
+        foreach (Voter voter in _voters)
+        {
+            bool isRunningOut = !voter.IsSilent && !voter.IsFull && CreditOf(voter) < voter.Report.CreditBytes / 2;
+            if (isRunningOut || !IsRecent(voter, nowMs))
+                Ask(voter, MemoryClaim.Ordinary, nowMs);
+        }
+    }
+
+    /// <summary>Notes that the state has shrunk, so that no earlier report refuses a later claim.</summary>
+    public void Outdate() => _outdated = _questions;
+
+    /// <summary>Takes a voter's report; null if it gave none.</summary>
+    public void Answer(string id, RoomReport? report)
+    {
+        if (_voters.Find(known => known.Id == id) is not { Open: { } question } voter)
+            return;
+        voter.Open = null;
+        voter.Last = question;
+        voter.IsSilent = report is null;
+        if (report is null)
+            return;
+        voter.Report = report;
+        // A voter that is behind has yet to apply some of what was spent.
+        if (!report.IsBehind || voter.AppliedBytes is null)
+            voter.AppliedBytes = question.SpentBytes;
+        voter.CreditUntilBytes = voter.AppliedBytes.Value + report.CreditBytes;
+        if (question.Claim == MemoryClaim.Ordinary || report.CreditBytes > 0)
+            voter.IsFull = !report.Fits && report.CreditBytes == 0;
+    }
+
+    /// <summary>Begins to decide a claim that costs so much credit.</summary>
+    public RoomInquiry Inquire(MemoryClaim claim, long costBytes, long nowMs) =>
+        new() { Claim = claim, CostBytes = costBytes, BegunAtMs = nowMs, Asked = _questions, Outdated = _outdated };
+
+    /// <summary>Decides a claim. After <see cref="MemoryVerdict.Waits"/> a question is open, and its outcome is the time to repeat.</summary>
+    public MemoryVerdict Judge(RoomInquiry inquiry, long nowMs)
+    {
+        int fitting = 0;
+        bool lacks = false;
+        bool waits = false;
+        foreach (Voter voter in _voters)
+        {
+            bool? fits = AnswerOf(voter, inquiry, nowMs);
+            fitting += fits == true ? 1 : 0;
+            lacks |= fits == false;
+            waits |= fits is null && !voter.IsSilent;
+            if (fits is null && (!voter.IsSilent || !IsRecent(voter, nowMs)))
+                Ask(voter, inquiry.Claim, nowMs);
+        }
+
+        if (fitting < _needed && waits && nowMs - inquiry.BegunAtMs < PatienceMs)
+            return MemoryVerdict.Waits;
+        if (fitting < _needed && lacks)
+            return MemoryVerdict.Lacks;
+        Spend(inquiry.CostBytes, nowMs);
+        return MemoryVerdict.Fits;
+    }
+
+    private static bool IsRecent(Voter voter, long nowMs) =>
+        nowMs - voter.Last?.AtMs < (voter.IsUnlimited ? UnlimitedValidMs : ValidMs);
+
+    private static bool IsOverdue(Voter voter, long nowMs) => nowMs - voter.Open?.AtMs > ValidMs;
+
+    /// <summary>Whether a claim fits into a voter's heap; null if that takes another report.</summary>
+    private bool? AnswerOf(Voter voter, RoomInquiry inquiry, long nowMs)
+    {
+        if (inquiry.Answers.TryGetValue(voter.Id, out bool known))
+            return known;
+        if (voter.IsSilent || voter.Last is not { } last)
+            return null;
+        bool isNew = last.Number > inquiry.Asked;
+        if (!isNew && (!IsRecent(voter, nowMs) || IsOverdue(voter, nowMs)))
+            return null;
+        if (CreditOf(voter) > inquiry.Claim.WorkBytes)
+            return true;
+        if (last.Claim != inquiry.Claim)
+            return null;
+        // Ordinary growth needs credit, or one answer would admit all that wait.
+        bool counts = voter.Report.Fits
+            ? isNew && !voter.Report.IsBehind && inquiry.Claim != MemoryClaim.Ordinary
+            : last.Number > inquiry.Outdated;
+        return counts ? inquiry.Answers[voter.Id] = voter.Report.Fits : null;
+    }
+
+    private long CreditOf(Voter voter) => voter.CreditUntilBytes - _spentBytes;
+
+    /// <summary>Returns the worst of the best voters by a figure that make a majority.</summary>
+    private Voter Deciding(List<Voter> heard, Func<Voter, long> figure)
+    {
+        heard.Sort((one, other) => figure(other).CompareTo(figure(one)));
+        return heard[Math.Min(_needed, heard.Count) - 1];
+    }
+
+    private void Ask(Voter voter, MemoryClaim claim, long nowMs)
+    {
+        if (voter.Open is not null)
+            return;
+        if (voter.Last is null || (nowMs - voter.Last.AtMs > ForgottenMs && !voter.IsUnlimited))
+            voter.CreditUntilBytes = Math.Min(voter.CreditUntilBytes, _spentBytes + FirstCreditBytes);
+        voter.Open = new Question(++_questions, claim, nowMs, _spentBytes);
+        ToAsk.Add(KeyValuePair.Create(voter.Id, claim));
+    }
+
+    private sealed record Question(long Number, MemoryClaim Claim, long AtMs, long SpentBytes);
+
+    private sealed class Voter(string id)
+    {
+        public string Id => id;
+
+        /// <summary>The question that is under way. There is one at a time.</summary>
+        public Question? Open { get; set; }
+
+        /// <summary>The last question that has ended.</summary>
+        public Question? Last { get; set; }
+
+        public RoomReport Report { get; set; } = RoomReport.Unlimited;
+
+        /// <summary>The spent bytes that its report includes; null before the first.</summary>
+        public long? AppliedBytes { get; set; }
+
+        /// <summary>The spent bytes at which its credit ends.</summary>
+        public long CreditUntilBytes { get; set; } = RoomReport.UnlimitedBytes;
+
+        public bool IsSilent { get; set; }
+
+        public bool IsUnlimited => !IsSilent && Report.Marks == RoomReport.Unlimited.Marks;
+
+        public bool IsFull { get; set; }
+    }
+}

@@ -1,0 +1,177 @@
+namespace Praetor.Core.Memory;
+
+/// <summary>
+/// Decides what an agent does about its memory: what gives way, when garbage is collected, and whether a claim fits. The ledger only
+/// estimates, so what survives a collection is the judge. Pure, and not thread-safe.
+/// </summary>
+public sealed class MemoryPressure
+{
+    /// <summary>A collection's result holds this many times as long as it took, and at least <see cref="LeastValidMs"/>.</summary>
+    private const int ValidFactor = 5;
+
+    private const int LeastValidMs = 1000;
+
+    /// <summary>A heap that does not grow is measured again this long after that, while it is not ample.</summary>
+    private const int RecheckMs = 10_000;
+
+    /// <summary>No claim waits for more collections.</summary>
+    private const int MostCollections = 8;
+
+    private const int FirstPatienceMs = 2000;
+    private const int MostPatienceMs = 600_000;
+
+    private Measure _last;
+    private long _previousLiveBytes;
+    private long _validUntilMs;
+    private long _firstCurrent;
+
+    // The live bytes that the ledger does not count. Between collections they can only be seen to fall.
+    private long _otherBytes;
+
+    // The running or last collection.
+    private long _begunAtMs;
+    private bool _evicts;
+
+    // The pause between collections for garbage that a reader may still hold.
+    private long _patienceMs = FirstPatienceMs;
+
+    /// <summary>The state at the last step.</summary>
+    public MemoryState State { get; private set; }
+
+    /// <summary>True from an effect <see cref="MemoryEffects.Collect"/> until its result.</summary>
+    public bool IsCollecting { get; private set; }
+
+    /// <summary>True while a collection runs that may refuse a claim. It must count no old root, not even of the writes beside it.</summary>
+    public bool KeepsNoOldRoots { get; private set; }
+
+    /// <summary>What the last collection has left.</summary>
+    public long LiveBytes => _last.LiveBytes;
+
+    /// <summary>What a claim that arrives now must pass to <see cref="Judge"/>.</summary>
+    public ClaimArrival Arrival => new(_last.Number, _firstCurrent);
+
+    /// <summary>The room of caches and lifelines together, as far as caches are concerned.</summary>
+    public long CacheRoomOf(MemoryMarks marks) => marks.SheddingBytes - _otherBytes;
+
+    /// <summary>The room of lifelines. They leave a margin so that no write is refused for them, and a wide one if that has failed.</summary>
+    public long LifelineRoomOf(MemoryMarks marks) =>
+        marks.FullBytes - _otherBytes - ((LiveBytes < marks.FullBytes ? 2 : 8) * marks.SmallBytes);
+
+    /// <summary>Takes a look at the heap. Writes cause such steps, and so does each run of the collector.</summary>
+    /// <param name="sample">The heap.</param>
+    /// <param name="nowMs">The time.</param>
+    /// <param name="cause">Why it looks.</param>
+    public MemoryEffects Step(in MemorySample sample, long nowMs, LookCause cause = LookCause.Routine)
+    {
+        _last = _last with { LiveBytes = Math.Min(LiveBytes, sample.UsedBytes) };
+        _otherBytes = Math.Min(_otherBytes, OtherBytesOf(sample));
+        State = StateOf(sample);
+        if (sample.UsedBytes < sample.Marks.SheddingBytes)
+            return MemoryEffects.Limit;
+        MemoryEffects effects = MemoryEffects.Limit;
+        if (State > MemoryState.Ample)
+            effects |= MemoryEffects.CutOffReaders;
+        if (cause == LookCause.Deletes && (State > MemoryState.Ample || sample.UsedBytes >= sample.Marks.FullBytes))
+            effects |= Forget(sample);
+        bool hasGrown = sample.UsedBytes > LiveBytes && sample.Marks.IsFarAbove(sample.UsedBytes, LiveBytes);
+        bool isOld = cause == LookCause.Output ? nowMs >= _validUntilMs : State > MemoryState.Ample && nowMs >= _validUntilMs + RecheckMs;
+        return hasGrown || isOld ? effects | Collect(nowMs) : effects;
+    }
+
+    /// <summary>Takes the result of a collection.</summary>
+    /// <param name="sample">The heap, with the bytes that were left.</param>
+    /// <param name="nowMs">The time.</param>
+    public MemoryEffects Collected(in MemorySample sample, long nowMs)
+    {
+        _previousLiveBytes = LiveBytes;
+        // Readers have filled the caches again while it ran.
+        long liveBytes = _evicts ? Math.Max(sample.UsedBytes - sample.CacheBytes, 0) : sample.UsedBytes;
+        _last = new Measure(_last.Number + 1, liveBytes, sample.CacheBytes, sample.LifelineBytes, _evicts, KeepsNoOldRoots);
+        IsCollecting = false;
+        KeepsNoOldRoots = false;
+        _validUntilMs = nowMs + Math.Max(LeastValidMs, ValidFactor * (nowMs - _begunAtMs));
+        _otherBytes = OtherBytesOf(sample);
+        State = StateOf(sample);
+        return MemoryEffects.Limit | MemoryEffects.Trim | (State > MemoryState.Ample ? Forget(sample) : MemoryEffects.None);
+    }
+
+    /// <summary>Notes that a part of the state has become garbage, so that no earlier collection refuses a later claim.</summary>
+    public void Outdate() => _firstCurrent = _last.Number + (IsCollecting ? 2 : 1);
+
+    /// <summary>Notes garbage that the collector may not look for in a long time, and that only a collection frees.</summary>
+    /// <param name="isNew">False if it has survived a collection, because a reader held it. It is then tried ever more seldom.</param>
+    /// <param name="nowMs">The time.</param>
+    public MemoryEffects NoteGarbage(bool isNew, long nowMs)
+    {
+        if (IsCollecting || (!isNew && nowMs - _begunAtMs < _patienceMs))
+            return MemoryEffects.None;
+        _patienceMs = isNew ? FirstPatienceMs : Math.Min(2 * _patienceMs, MostPatienceMs);
+        return Collect(nowMs);
+    }
+
+    /// <summary>True if an upkeep may run now. A compaction would stop all threads until the running collection ends.</summary>
+    public bool Allows(Upkeep upkeep) => upkeep == Upkeep.Young || !IsCollecting;
+
+    /// <summary>Decides a claim. After <see cref="MemoryVerdict.Waits"/> a collection runs, or the effects begin one.</summary>
+    public MemoryVerdict Judge(MemoryClaim claim, ClaimArrival arrival, in MemorySample sample, long nowMs, out MemoryEffects effects)
+    {
+        effects = MemoryEffects.None;
+        long markBytes = sample.Marks.Of(claim);
+        long awaited = _last.Number - arrival.Ended;
+        if (sample.UsedBytes < markBytes || (LiveBytes < markBytes && awaited > 0))
+            return MemoryVerdict.Fits;
+        if (LiveBytes < markBytes)
+        {
+            bool isUrgent = claim.IsExact || sample.Marks.IsFarAbove(sample.UsedBytes, markBytes);
+            if (isUrgent || nowMs >= _validUntilMs)
+                effects = Collect(nowMs);
+            return isUrgent ? MemoryVerdict.Waits : MemoryVerdict.Fits;
+        }
+
+        // Estimates may be too low, so caches go whenever a lack is new.
+        bool cachesMayHelp = !_last.HasEvicted && (_previousLiveBytes < markBytes || LiveBytes - _last.CacheBytes < markBytes);
+        bool isCurrent = _last.Number > arrival.FirstCurrent && (awaited > 0 || nowMs < _validUntilMs);
+        if (markBytes <= 0 || awaited >= MostCollections || (isCurrent && !cachesMayHelp && HasSettledAbove(markBytes, sample)))
+            return MemoryVerdict.Lacks;
+        KeepsNoOldRoots |= !IsCollecting;
+        effects = Forget(sample) | Collect(nowMs, evicts: cachesMayHelp || (_last.HasEvicted && awaited > 0));
+        return MemoryVerdict.Waits;
+    }
+
+    private static long OtherBytesOf(in MemorySample sample) => Math.Max(sample.UsedBytes - sample.CacheBytes - sample.LifelineBytes, 0);
+
+    /// <summary>Clients can read old roots, so they stay where the operator has switched the limit off.</summary>
+    private static MemoryEffects Forget(in MemorySample sample) =>
+        sample.Marks.Percent > 0 ? MemoryEffects.ForgetOldRoots : MemoryEffects.None;
+
+    /// <summary>Caches give way by themselves, so only about their least room counts.</summary>
+    private MemoryState StateOf(in MemorySample sample)
+    {
+        long neededBytes = _otherBytes + sample.LifelineBytes + Math.Min(sample.CacheBytes, sample.Marks.LimitBytes / 16);
+        return sample.Marks.StateOf(Math.Min(neededBytes, sample.UsedBytes));
+    }
+
+    /// <summary>
+    /// True if the last two collections agree, and no lifeline has gone since. One alone also counts the rows that it has only just
+    /// found unreachable, and all that was allocated while it ran.
+    /// </summary>
+    private bool HasSettledAbove(long markBytes, in MemorySample sample) =>
+        _last.HadNoOldRoots
+        && _previousLiveBytes >= markBytes
+        && _previousLiveBytes - LiveBytes <= sample.Marks.SmallBytes
+        && _last.LifelineBytes - sample.LifelineBytes <= sample.Marks.SmallBytes;
+
+    private MemoryEffects Collect(long nowMs, bool evicts = false)
+    {
+        if (IsCollecting)
+            return MemoryEffects.None;
+        IsCollecting = true;
+        _begunAtMs = nowMs;
+        _evicts = evicts;
+        return evicts ? MemoryEffects.EvictCaches | MemoryEffects.Collect : MemoryEffects.Collect;
+    }
+
+    /// <summary>The result of a collection.</summary>
+    private readonly record struct Measure(
+        long Number, long LiveBytes, long CacheBytes, long LifelineBytes, bool HasEvicted, bool HadNoOldRoots);
+}

@@ -1,0 +1,213 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
+using Praetor.Core.Memory;
+
+namespace Praetor.Runtime.Admission;
+
+/// <summary>
+/// The owner of an agent's memory: it runs <see cref="MemoryPressure"/>, and carries out its effects. It has no timer. Writes and the
+/// runs of the collector make it look. Thread-safe.
+/// </summary>
+/// <param name="heap">The memory.</param>
+/// <param name="ledger">What is kept beside the state.</param>
+/// <param name="percent">Returns limits.state.memory_percent, or 0 on a client agent.</param>
+/// <param name="time">The clock.</param>
+/// <param name="log">Takes a line when readers are cut off.</param>
+public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int> percent, TimeProvider time, ILogger log)
+{
+    private readonly Lock _gate = new();
+    private readonly MemoryPressure _pressure = new();
+    private TaskCompletionSource? _collection;
+
+    /// <summary>What is kept beside the state.</summary>
+    public MemoryLedger Ledger => ledger;
+
+    /// <summary>The reads that wait for their clients.</summary>
+    public StalledReaders Readers { get; } = new(time, log);
+
+    /// <summary>The state at the last look.</summary>
+    public MemoryState State => _pressure.State;
+
+    /// <summary>The present marks.</summary>
+    public MemoryMarks Marks => new(heap.LimitBytes, percent(), LockBytes);
+
+    /// <inheritdoc cref="IManagedHeap.UsedBytes"/>
+    public long UsedBytes => heap.UsedBytes;
+
+    /// <summary>What the last collection has left.</summary>
+    public long LiveBytes => _pressure.LiveBytes;
+
+    /// <inheritdoc cref="MemoryPressure.KeepsNoOldRoots"/>
+    internal bool KeepsNoOldRoots => _pressure.KeepsNoOldRoots;
+
+    /// <summary>Completes when no collection runs.</summary>
+    internal Task Collection => Volatile.Read(ref _collection)?.Task ?? Task.CompletedTask;
+
+    /// <summary>See <see cref="MemoryMarks.LockBytes"/>.</summary>
+    internal long LockBytes { get; set; }
+
+    /// <summary>Carries out <see cref="MemoryEffects.ForgetOldRoots"/>. It must not wait for that. Null on a client agent.</summary>
+    internal Action? ForgetOldRoots { get; set; }
+
+    private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
+
+    /// <summary>Adds the gauges.</summary>
+    public void Measure(Meter meter)
+    {
+        // Gauge: How full the heap is without its garbage: 0 is ample, 1 shedding, 2 full and 3 exhausted.
+        meter.CreateObservableGauge("memory.state", () => (long)State);
+        // Gauge [account]: An estimate of the bytes that an account keeps beside the state.
+        meter.CreateObservableGauge("memory.account_bytes", () => AccountKinds.All.Select(kind =>
+            new Measurement<long>(ledger.BytesOf(kind), KeyValuePair.Create<string, object?>("account", AccountKinds.NameOf(kind)))));
+        // Gauge: Bytes of the caches for reads.
+        meter.CreateObservableGauge("reads.cached_bytes", () => ledger.Reads.KeptBytes);
+        // Gauge: Bytes of reads under way, and of answers that clients have not read yet.
+        meter.CreateObservableGauge("reads.held_bytes", () => ledger.Reads.HeldBytes);
+        // Gauge: The budget that cached and held bytes share.
+        meter.CreateObservableGauge("reads.budget_bytes", () => ledger.Reads.MaxBytes);
+    }
+
+    /// <summary>Looks at the heap, and returns what it holds with its garbage. It never waits.</summary>
+    public long Look(LookCause cause = LookCause.Routine)
+    {
+        MemorySample sample = SampleOf(heap.UsedBytes);
+        MemoryEffects effects;
+        lock (_gate)
+            effects = Begin(_pressure.Step(sample, NowMs, cause));
+        CarryOut(effects);
+        return sample.UsedBytes;
+    }
+
+    /// <summary>Runs a collection that shortens pauses or releases pages, if the core has no objection.</summary>
+    public void Offer(Upkeep upkeep)
+    {
+        lock (_gate)
+        {
+            if (!_pressure.Allows(upkeep))
+                return;
+        }
+
+        heap.Tend(upkeep);
+    }
+
+    /// <inheritdoc cref="MemoryPressure.NoteGarbage"/>
+    internal void NoteGarbage(bool isNew)
+    {
+        MemoryEffects effects;
+        lock (_gate)
+            effects = Begin(_pressure.NoteGarbage(isNew, NowMs));
+        CarryOut(effects);
+    }
+
+    /// <inheritdoc cref="MemoryPressure.Outdate"/>
+    internal void Outdate()
+    {
+        lock (_gate)
+            _pressure.Outdate();
+    }
+
+    /// <summary>Returns a recent state. It waits for a collection only if garbage may hide that little room is left.</summary>
+    internal async ValueTask<MemoryState> StateAsync()
+    {
+        long usedBytes = Look(LookCause.Output);
+        if (State == MemoryState.Ample && Marks is var marks && marks.IsFarAbove(usedBytes, marks.SheddingBytes))
+            await Collection.ConfigureAwait(false);
+        return State;
+    }
+
+    /// <summary>True if a claim fits. One that would fit after a collection waits for it.</summary>
+    internal async ValueTask<bool> FitsAsync(MemoryClaim claim)
+    {
+        ClaimArrival? arrival = null;
+        while (true)
+        {
+            MemorySample sample = SampleOf(heap.UsedBytes);
+            MemoryVerdict verdict;
+            MemoryEffects effects;
+            Task collection;
+            lock (_gate)
+            {
+                verdict = _pressure.Judge(claim, arrival ??= _pressure.Arrival, sample, NowMs, out effects);
+                Begin(effects);
+                collection = Collection;
+            }
+
+            CarryOut(effects);
+            if (verdict != MemoryVerdict.Waits)
+                return verdict == MemoryVerdict.Fits || GivesWay(claim);
+            await collection.ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Cuts off readers for a claim that lacks room. True if growth may use the reserve until their memory is back.</summary>
+    private bool GivesWay(MemoryClaim claim)
+    {
+        if (!claim.IsExact)
+        {
+            bool hasReserve = LiveBytes < Marks.ExhaustedBytes;
+            return Readers.CutOff(all: !hasReserve) && hasReserve;
+        }
+
+        // The next attempt may fit, unless even an empty heap is too small.
+        if (claim.WorkBytes > 0 && Marks.Of(claim) > 0)
+            Readers.CutOff(all: false);
+        return false;
+    }
+
+    private MemorySample SampleOf(long usedBytes) => new(Marks, usedBytes, ledger.CacheBytes, ledger.LifelineBytes);
+
+    /// <summary>The part of effects that needs the lock: whoever finds a collection running must find its task, too.</summary>
+    private MemoryEffects Begin(MemoryEffects effects)
+    {
+        if (effects.HasFlag(MemoryEffects.Collect))
+            _collection = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        return effects;
+    }
+
+    private void CarryOut(MemoryEffects effects)
+    {
+        if (effects.HasFlag(MemoryEffects.Limit) && Marks is var marks)
+            ledger.Limit(_pressure.CacheRoomOf(marks), _pressure.LifelineRoomOf(marks));
+        if (effects.HasFlag(MemoryEffects.Trim))
+            ledger.Trim();
+        if (effects.HasFlag(MemoryEffects.ForgetOldRoots))
+            ForgetOldRoots?.Invoke();
+        if (effects.HasFlag(MemoryEffects.CutOffReaders))
+            Readers.GiveWay(all: State == MemoryState.Exhausted);
+        if (effects.HasFlag(MemoryEffects.Collect) && _collection is { } collection)
+            Duties.OfProcess.Track("collection", Task.Run(() => CollectAsync(collection, effects.HasFlag(MemoryEffects.EvictCaches))));
+    }
+
+    /// <summary>It runs on the pool, where no lock of a holder is held.</summary>
+    private async Task CollectAsync(TaskCompletionSource collection, bool evicts)
+    {
+        long? liveBytes = null;
+        try
+        {
+            if (evicts)
+                ledger.EvictCaches();
+            liveBytes = await heap.CollectAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            try
+            {
+                Collected(liveBytes ?? heap.UsedBytes);
+            }
+            finally
+            {
+                collection.SetResult();
+            }
+        }
+    }
+
+    private void Collected(long liveBytes)
+    {
+        MemorySample sample = SampleOf(liveBytes);
+        MemoryEffects effects;
+        lock (_gate)
+            effects = _pressure.Collected(sample, NowMs);
+        CarryOut(effects);
+    }
+}
