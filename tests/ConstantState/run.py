@@ -2,89 +2,100 @@
 """Changes a small state many times, and demands that all agents stay alive and writable. README.md has the details."""
 
 import argparse
+import contextlib
+import itertools
 import os
 import sys
+import tempfile
+import threading
+import time
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from changes import CHANGES
-from Lab.calls import FAILURES, ROOT, Refused
-from Lab.hosts import Host
+from changes import KINDS, Worker
+from deployment import SERVERS, demand_found_limit, demand_real_disk, leader_and_follower, resident_mib, start_agents
+from Lab.calls import FAILURES, Refused
 from Lab.isolation import play
-from Lab.programs import Agent
 from Lab.replicas import demand_equal
-from Lab.report import say, violation
-from Lab.shapes import MIB, Release, Shape
+from Lab.report import say, spawn, violation
 from Lab.waits import insist
 
-SERVERS = 3
-WRITE_EVERY = 100
+WRITE_EVERY = 200
+SAY_EVERY = 10_000
 
 
-def start_agents(options):
-    """Returns the servers, and then the client agent."""
-    shape = Shape(options.memory * MIB, cores=2, ip_version=4)
-    hosts = [Host(f"h{number}", number, shape, Release(options.praetor)) for number in range(2, SERVERS + 3)]
-    agents = [Agent(host, "dc1", is_server=host is not hosts[-1]) for host in hosts]
-    for agent in agents:
-        tokens = {"agent": ROOT, **({"initial_management": ROOT} if agent.is_server else {})}
-        agent.configure("agent", {
-            "node_name": agent.name, "data_dir": f"{agent.host.disk.path}/data", "bind_addr": agent.address, "client_addr": agent.address,
-            "retry_join": [hosts[0].address], "retry_interval": "1s", "connect": {"enabled": True},
-            "acl": {"enabled": True, "default_policy": "deny", "tokens": tokens},
-            **({"server": True, "bootstrap_expect": SERVERS} if agent.is_server else {})})
-        agent.start()
-    return agents
-
-
-def write_new_key(agent):
+def write_new_key(agent, name):
     """Only growth is refused for a lack of memory, so the key must be new."""
-    if agent.put("kv/new", b"value") is not True:
+    if agent.call("PUT", f"kv/{name}", b"value") is not True:
         raise Refused(f"{agent.name} has not written a key")
-    agent.call("DELETE", "kv/new")
+    agent.call("DELETE", f"kv/{name}")
 
 
-def resident_mib(agent):
-    with open(f"/proc/{agent.process.pid}/statm", encoding="ascii") as pages:
-        return int(pages.read().split()[1]) * os.sysconf("SC_PAGE_SIZE") // MIB
+def repeat(kind, agents, options):
+    """Makes the changes of one kind, up to the first failure."""
+    leader, follower = insist(leader_and_follower, agents[:SERVERS])
+    roles = {leader: " (leader)", follower: " (follower)", agents[-1]: " (client)"}
+    numbers = itertools.count()
+    failed = threading.Event()
+    begun = time.monotonic()
 
+    def report(progress):
+        memory = ", ".join(f"{agent.name}{roles.get(agent, '')} {resident_mib(agent)}" for agent in agents)
+        say(f"{kind}: {progress} after {time.monotonic() - begun:.0f} s; resident MiB: {memory}")
 
-def repeat(kind, agents, times):
-    for number in range(times):
-        try:
-            CHANGES[kind](agents, number)
-            if number % WRITE_EVERY == 0 or number == times - 1:
-                for agent in agents:
-                    write_new_key(agent)
-        except FAILURES as failure:
-            violation(f"{kind}, change {number}: {failure!r}")
-            return
-    say(f"{kind}: {times} changes; resident MiB: " + ", ".join(f"{agent.name} {resident_mib(agent)}" for agent in agents))
+    def work(worker):
+        with contextlib.closing(worker):
+            while (number := next(numbers)) < options.changes and not failed.is_set():
+                try:
+                    KINDS[kind].make(worker, number)
+                    if number % WRITE_EVERY == 0 or number == options.changes - 1:
+                        for agent in agents:
+                            write_new_key(agent, worker.name)
+                except FAILURES as failure:
+                    if not failed.is_set():
+                        failed.set()
+                        violation(f"{kind}, change {number}: {failure!r}")
+                if number == KINDS[kind].large_count or (number and number % SAY_EVERY == 0):
+                    report(f"{number} changes")
+
+    for thread in [spawn(work, Worker(number, [agents[-1], leader, follower])) for number in range(options.workers)]:
+        thread.join()
+    report("FAILED" if failed.is_set() else f"all {options.changes} changes")
 
 
 def story(options):
-    agents = start_agents(options)
-    insist(agents[-1].put, "kv/key", b"value")
-    insist(agents[-1].put, "acl/policy", {"Name": "reader", "Rules": 'key "key" { policy = "read" }'})
-    for kind in options.kinds:
-        for agent in agents:
-            insist(write_new_key, agent)
-        # The client agent writes, so that its own reads see the change.
-        repeat(kind, agents[::-1], options.changes)
-        for agent in agents:
-            agent.revive()
-    demand_equal(agents[:SERVERS])
-    for agent in agents:
-        agent.kill()
-        agent.judge_log()
+    with contextlib.ExitStack() as exits:
+        options.data = exits.enter_context(tempfile.TemporaryDirectory(prefix="constant-state-", dir=options.disk))
+        if not options.no_cgroups:
+            demand_real_disk(options.data)
+            demand_found_limit(options, exits)
+        agents = start_agents(options, exits)
+        try:
+            for kind in options.kinds:
+                for agent in agents:
+                    insist(write_new_key, agent, "new")
+                repeat(kind, agents, options)
+                for agent in agents:
+                    agent.revive()
+            demand_equal(agents[:SERVERS])
+        finally:
+            for agent in agents:
+                agent.kill()
+                agent.judge_log()
+                if agent.host.cgroup and (kills := agent.host.cgroup.kills()):
+                    violation(f"the kernel has killed {agent.name} for a lack of memory: kills={kills}")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("praetor", type=os.path.abspath, help="the binary")
-    parser.add_argument("--kinds", nargs="+", choices=CHANGES, default=list(CHANGES))
-    parser.add_argument("--changes", type=int, default=5000, help="of each kind")
+    parser.add_argument("--is-previous", action="store_true", help="the binary is release 0.5.0, which makes no digests of its state")
+    parser.add_argument("--kinds", nargs="+", choices=KINDS, default=list(KINDS))
+    parser.add_argument("--changes", type=int, default=100_000, help="of each kind")
     parser.add_argument("--memory", type=int, default=256, help="the MiB of each host")
+    parser.add_argument("--workers", type=int, default=16, help="changes that are under way at once")
+    parser.add_argument("--disk", type=os.path.abspath, default="/var/tmp", help="a folder on a real disk, for the agents' data")
+    parser.add_argument("--no-cgroups", action="store_true", help="limit only the heaps, on a machine without cgroup v1")
     return play("constant-state", story, parser.parse_args())
 
 

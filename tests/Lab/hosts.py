@@ -23,7 +23,8 @@ free_numbers = set(NUMBERS) - {HUB_NUMBER}
 
 
 class Host:
-    def __init__(self, name, number, shape, release):
+    def __init__(self, name, number, shape, release, cgroup=None):
+        """With a cgroup, the runtime is not told the memory of the shape, and must find the limit itself."""
         if len(name) > MAX_NAME_LENGTH:
             raise ValueError(f"the name {name} has more than {MAX_NAME_LENGTH} characters")
         if number not in free_numbers:
@@ -33,6 +34,7 @@ class Host:
         self.number = number
         self.shape = shape
         self.release = release
+        self.cgroup = cgroup
         self.address = address_of(number, shape.ip_version)
         self.hub = address_of(HUB_NUMBER, shape.ip_version)
         self.inside = ["ip", "netns", "exec", name]
@@ -53,9 +55,16 @@ class Host:
     def start(self, *command, environment=None, **options):
         """Starts a process with the shape and the faults of this host. The options are those of Popen."""
         # Each wrapper replaces itself with the next, so the pid, the signals and the exit code are those of the command.
-        wrapped = [*self.inside, *WITH_RESOLV_CONF, self.resolv_conf, *self.clock.wrapper, *command]
-        variables = os.environ | self.shape.environment() | (environment or {})
+        wrapped = [*self.entrance(), *WITH_RESOLV_CONF, self.resolv_conf, *self.clock.wrapper, *command]
+        shaped = {name: value for name, value in self.shape.environment().items() if not (self.cgroup and name.startswith("DOTNET_GC"))}
+        variables = os.environ | shaped | (environment or {})
         return self.starter.submit(subprocess.Popen, wrapped, stdin=subprocess.DEVNULL, env=variables, **options).result()
+
+    def entrance(self):
+        """The command that enters this host. `ip netns exec` mounts a new /sys, in which the runtime would not find its cgroup."""
+        if not self.cgroup:
+            return self.inside
+        return [*self.cgroup.wrapper, "nsenter", f"--net=/run/netns/{self.name}", "unshare", "--mount"]
 
     def output_of(self, *command, environment=None):
         """Runs a command to its end. Returns its output and its errors, whatever its exit code."""
