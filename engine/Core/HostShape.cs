@@ -4,7 +4,7 @@ using Praetor.Core.Caching;
 namespace Praetor.Core;
 
 /// <summary>
-/// Every size that follows the host's memory or cores, so that tests can try each with any host. The sizing guide lists them in this
+/// Every size that follows the host's memory or cores, so that tests can try each with any host. Memory/README.md lists them in this
 /// order. The marks of admission also follow a setting, and <c>MemoryMarks</c> derives them from <see cref="MemoryBytes"/>.
 /// </summary>
 /// <param name="memoryBytes">The limit of the managed heap.</param>

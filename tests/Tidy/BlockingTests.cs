@@ -9,8 +9,8 @@ public partial class BlockingTests
     /// <summary>Each of these waits on a thread of its own, in a command, or for a task that has ended.</summary>
     private static readonly string[] s_mayBlock =
     [
-        "ApplyLoop", "ArchiveJobs", "FasterRowHeap", "FileAgentStore", "HeapCompaction", "Http1Connection", "IRecordHeap", "LoadedState",
-        "LogQueue", "LookupLane", "Pace", "PortableChild", "PublishedState", "ReadAheadBody", "RecordParts", "ReplayPace", "RestoreSender",
+        "ApplyMemory", "ArchiveJobs", "FasterRowHeap", "FileAgentStore", "HeapCompaction", "Http1Connection", "IRecordHeap", "LoadedState",
+        "LogQueue", "LookupLane", "Pace", "PortableChild", "PublishedState", "ReadAheadBody", "RecordParts", "RestoreSender",
         "S3Bucket", "ServerBackups", "SnapshotAgent", "ThreadParker", "ThreadWaitProbe", "ThrottledStream", "TiedProcess", "UdpLoop",
         "ValuePrefetcher", "WindowsService",
     ];

@@ -13,7 +13,7 @@ public class SizingGuideTests
         Assert.SkipUnless(OperatingSystem.IsLinux(), "the guide has the figures of Linux");
         HostShape[] hosts = [new(64 << 20, cores: 1), new(2L << 30, cores: 4), new(512L << 30, cores: 64)];
         PropertyInfo[] sizes = typeof(HostShape).GetProperties(BindingFlags.Public | BindingFlags.Instance);
-        IEnumerable<string> rows = File.ReadLines(Path.Combine(Repository.Top(), "api/Guides/sizing.md"))
+        IEnumerable<string> rows = File.ReadLines(Path.Combine(Repository.Top(), "engine/Core/Memory/README.md"))
             .SkipWhile(static line => !line.StartsWith("| **heap limit**", StringComparison.Ordinal))
             .TakeWhile(static line => line.Length > 0);
 

@@ -40,7 +40,7 @@ internal class DoctorGauges
 
     /// <summary>The kind of account with the most bytes, and those bytes.</summary>
     public virtual (AccountKind Kind, long Bytes) LargestAccount(MemoryLedger ledger) =>
-        AccountKinds.All.Select(kind => (kind, Bytes: ledger.BytesOf(kind))).MaxBy(static account => account.Bytes);
+        ledger.Balances().MaxBy(static account => account.Bytes);
 
     /// <summary>What the last full collection has left of the heap, and its limit. Asking causes no collection.</summary>
     public virtual (long Live, long Limit) Heap()

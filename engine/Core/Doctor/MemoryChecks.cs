@@ -18,7 +18,8 @@ internal static class MemoryChecks
             bool isSmall = agent.IsServer && facts.HeapLimitBytes < majorityBytes / 100 * Thresholds.SmallServerPercent;
             string small = $"It has room for {Words.Size(facts.HeapLimitBytes)}, and a majority of the servers for {Words.Size(majorityBytes)}. "
                 + "While it follows, they take data that it cannot hold, and it then exits.";
-            if (facts.HeapBytes >= facts.HeapLimitBytes / 100 * Thresholds.MemoryWarningPercent)
+            int percent = agent.IsServer ? Thresholds.MemoryWarningPercent : Thresholds.ClientMemoryWarningPercent;
+            if (facts.HeapBytes >= facts.HeapLimitBytes / 100 * percent)
             {
                 string end = agent.IsServer ? "the server takes no more data." : "the agent exits.";
                 string outlook = isSmall ? small : $"At {Words.Size(facts.HeapLimitBytes)} {end}";
@@ -42,7 +43,7 @@ internal static class MemoryChecks
         return limits.Count == 0 ? 0 : limits[(limits.Count - 1) / 2];
     }
 
-    private static string LargestAccountOf(AgentFacts facts) => facts.LargestAccountBytes == 0
+    private static string LargestAccountOf(AgentFacts facts) => facts.LargestAccountBytes < 1 << 20
         ? ""
         : $" The largest account beside the state is {AccountKinds.NameOf(facts.LargestAccount)}, with {Words.Size(facts.LargestAccountBytes)}.";
 

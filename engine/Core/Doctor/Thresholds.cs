@@ -54,6 +54,9 @@ public static class Thresholds
     /// <summary>Of the memory at which a server refuses writes. The rest is time to act.</summary>
     internal const int MemoryWarningPercent = 80;
 
+    /// <summary>Of a client agent's heap. Its views and tokens give way just above that.</summary>
+    internal const int ClientMemoryWarningPercent = 75;
+
     /// <summary>Of the memory of a majority. The reserve of a server with more covers the difference.</summary>
     internal const int SmallServerPercent = 90;
 

@@ -15,13 +15,13 @@ public enum AccountKind : byte
     /// <summary>What proxies have reported to the leader.</summary>
     Reports = 3,
 
-    /// <summary>All that is decoded or rendered for readers.</summary>
+    /// <summary>All that is decoded or rendered for readers. The last of the caches.</summary>
     Reads = 4,
 
-    /// <summary>The compiled rules of the tokens in a server's state. The last of the caches.</summary>
+    /// <summary>The compiled rules of the tokens in a server's state. The first of the lifelines, which are hard to get back.</summary>
     Rights = 5,
 
-    /// <summary>The views of other datacenters that a server relays. The first of the lifelines, which serve in an outage.</summary>
+    /// <summary>The views of other datacenters that a server relays.</summary>
     Relays = 6,
 
     /// <summary>The agent's cache of watched answers.</summary>

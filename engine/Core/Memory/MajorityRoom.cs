@@ -17,12 +17,13 @@ public sealed class RoomInquiry
     {
     }
 
+    /// <summary>The time from which it waits no more.</summary>
+    public long EndsAtMs { get; internal init; }
+
     internal MemoryClaim Claim { get; init; }
 
     /// <summary>The credit that it takes when it is admitted.</summary>
     internal long CostBytes { get; init; }
-
-    internal long BegunAtMs { get; init; }
 
     /// <summary>The last question before its arrival. Questions are numbered from 1.</summary>
     internal long Asked { get; init; }
@@ -101,8 +102,11 @@ public sealed class MajorityRoom
     /// <summary>Notes that the state has shrunk, so that no earlier report refuses a later claim.</summary>
     public void Outdate() => _outdated = _questions;
 
-    /// <summary>Takes a voter's report; null if it gave none.</summary>
-    public void Answer(string id, RoomReport? report)
+    /// <summary>Takes the outcome of a question.</summary>
+    /// <param name="id">The voter.</param>
+    /// <param name="report">Its report; null if it gave none.</param>
+    /// <param name="askedIndex">The end of the log when it was asked.</param>
+    public void Answer(string id, RoomReport? report, long askedIndex)
     {
         if (_voters.Find(known => known.Id == id) is not { Open: { } question } voter)
             return;
@@ -112,19 +116,17 @@ public sealed class MajorityRoom
         if (report is null)
             return;
         voter.Report = report;
-        // A voter that is behind has yet to apply some of what was spent.
-        if (!report.IsBehind || voter.AppliedBytes is null)
-            voter.AppliedBytes = question.SpentBytes;
-        voter.CreditUntilBytes = voter.AppliedBytes.Value + report.CreditBytes;
+        voter.IsBehind = report.Index < askedIndex;
+        voter.CreditUntilBytes = voter.Spending.AppliedBytes(askedIndex, question.SpentBytes, report.Index) + report.CreditBytes;
         if (question.Claim == MemoryClaim.Ordinary || report.CreditBytes > 0)
             voter.IsFull = !report.Fits && report.CreditBytes == 0;
     }
 
     /// <summary>Begins to decide a claim that costs so much credit.</summary>
     public RoomInquiry Inquire(MemoryClaim claim, long costBytes, long nowMs) =>
-        new() { Claim = claim, CostBytes = costBytes, BegunAtMs = nowMs, Asked = _questions, Outdated = _outdated };
+        new() { Claim = claim, CostBytes = costBytes, EndsAtMs = nowMs + PatienceMs, Asked = _questions, Outdated = _outdated };
 
-    /// <summary>Decides a claim. After <see cref="MemoryVerdict.Waits"/> a question is open, and its outcome is the time to repeat.</summary>
+    /// <summary>Decides a claim. After <see cref="MemoryVerdict.Waits"/> repeat it at each answer, and when the patience ends.</summary>
     public MemoryVerdict Judge(RoomInquiry inquiry, long nowMs)
     {
         int fitting = 0;
@@ -140,7 +142,7 @@ public sealed class MajorityRoom
                 Ask(voter, inquiry.Claim, nowMs);
         }
 
-        if (fitting < _needed && waits && nowMs - inquiry.BegunAtMs < PatienceMs)
+        if (fitting < _needed && waits && nowMs < inquiry.EndsAtMs)
             return MemoryVerdict.Waits;
         if (fitting < _needed && lacks)
             return MemoryVerdict.Lacks;
@@ -169,14 +171,14 @@ public sealed class MajorityRoom
             return null;
         // Ordinary growth needs credit, or one answer would admit all that wait.
         bool counts = voter.Report.Fits
-            ? isNew && !voter.Report.IsBehind && inquiry.Claim != MemoryClaim.Ordinary
+            ? isNew && !voter.IsBehind && inquiry.Claim != MemoryClaim.Ordinary
             : last.Number > inquiry.Outdated;
         return counts ? inquiry.Answers[voter.Id] = voter.Report.Fits : null;
     }
 
     private long CreditOf(Voter voter) => voter.CreditUntilBytes - _spentBytes;
 
-    /// <summary>Returns the worst of the best voters by a figure that make a majority.</summary>
+    /// <summary>Sorts voters by a figure, the highest first, and returns the last one that a majority needs.</summary>
     private Voter Deciding(List<Voter> heard, Func<Voter, long> figure)
     {
         heard.Sort((one, other) => figure(other).CompareTo(figure(one)));
@@ -185,7 +187,8 @@ public sealed class MajorityRoom
 
     private void Ask(Voter voter, MemoryClaim claim, long nowMs)
     {
-        if (voter.Open is not null)
+        // The shell may have lost a question for a lack of memory.
+        if (nowMs - voter.Open?.AtMs < 2 * PatienceMs)
             return;
         if (voter.Last is null || (nowMs - voter.Last.AtMs > ForgottenMs && !voter.IsUnlimited))
             voter.CreditUntilBytes = Math.Min(voter.CreditUntilBytes, _spentBytes + FirstCreditBytes);
@@ -207,8 +210,10 @@ public sealed class MajorityRoom
 
         public RoomReport Report { get; set; } = RoomReport.Unlimited;
 
-        /// <summary>The spent bytes that its report includes; null before the first.</summary>
-        public long? AppliedBytes { get; set; }
+        public SpendingTrail Spending { get; } = new();
+
+        /// <summary>True if its report counts only a part of the log that it was asked about.</summary>
+        public bool IsBehind { get; set; }
 
         /// <summary>The spent bytes at which its credit ends.</summary>
         public long CreditUntilBytes { get; set; } = RoomReport.UnlimitedBytes;

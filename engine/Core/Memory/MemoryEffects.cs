@@ -18,6 +18,9 @@ public enum LookCause
 
     /// <summary>Deletes were applied, or the apply loop rests. Old roots may then be all that keeps their garbage.</summary>
     Deletes,
+
+    /// <summary>An entry was replayed. A replay lacks the pauses in which its entries were admitted.</summary>
+    Replay,
 }
 
 /// <summary>A collection that measures nothing. Others offer the moment for it.</summary>
@@ -38,20 +41,20 @@ public enum Upkeep
 /// <param name="FirstCurrent">The first collection that knows of all deletes before it.</param>
 public readonly record struct ClaimArrival(long Ended, long FirstCurrent);
 
-/// <summary>What the shell of <see cref="MemoryPressure"/> must do, in this order.</summary>
+/// <summary>What the shell of <see cref="MemoryPressure"/> must do. After each step or result it also tells the ledger its rooms.</summary>
 [Flags]
 public enum MemoryEffects
 {
     /// <summary>Nothing.</summary>
     None = 0,
 
-    /// <summary>Tell the ledger its room.</summary>
-    Limit = 1,
+    /// <summary>Wait for the running collection before going on.</summary>
+    Pause = 1,
 
     /// <summary>Make all holders fit their room.</summary>
     Trim = 2,
 
-    /// <summary>Empty all caches.</summary>
+    /// <summary>Empty all caches before the collection.</summary>
     EvictCaches = 4,
 
     /// <summary>Let go of the roots of the history window, and free the rows that no root reaches.</summary>

@@ -24,23 +24,22 @@ public sealed class MemoryLedger(HostShape host)
     /// <summary>The book of <see cref="AccountKind.Reads"/> and <see cref="AccountKind.Requests"/>, which have many small entries.</summary>
     public ReadBudget Reads { get; init; } = new(host.ReadBytes);
 
-    /// <summary>The bytes of all that can be made again.</summary>
-    public long CacheBytes => SumOf(AccountKind.Plans, AccountKind.Rights);
+    /// <summary>The bytes of all that is easy to make again.</summary>
+    public long CacheBytes => SumOf(AccountKind.Plans, AccountKind.Reads);
 
-    /// <summary>The bytes of all that serves in an outage.</summary>
-    public long LifelineBytes => SumOf(AccountKind.Relays, AccountKind.Tokens);
+    /// <summary>The bytes of all that serves in an outage, or takes long to make.</summary>
+    public long LifelineBytes => SumOf(AccountKind.Rights, AccountKind.Tokens);
 
-    /// <summary>The bytes of a kind.</summary>
-    public long BytesOf(AccountKind kind) => kind switch
+    /// <summary>Returns the bytes of each kind of account.</summary>
+    public List<(AccountKind Kind, long Bytes)> Balances()
     {
-        AccountKind.Reads => Reads.KeptBytes,
-        AccountKind.Requests => Reads.HeldBytes,
-        _ => Volatile.Read(ref _bytes[(int)kind]),
-    };
+        Sweep();
+        return [.. AccountKinds.All.Select(kind => (kind, BytesOf(kind)))];
+    }
 
     /// <summary>Sets the room. Only reads shrink at once: the other holders do as they grow, or at <see cref="Trim"/>.</summary>
-    /// <param name="cacheBytes">For caches and lifelines together, as far as caches are concerned.</param>
-    /// <param name="lifelineBytes">For lifelines.</param>
+    /// <param name="cacheBytes">What caches and lifelines share. Caches get what lifelines leave of it.</param>
+    /// <param name="lifelineBytes">What lifelines may take, if need be beyond that.</param>
     public void Limit(long cacheBytes, long lifelineBytes)
     {
         Volatile.Write(ref _cacheRoomBytes, cacheBytes);
@@ -63,12 +62,31 @@ public sealed class MemoryLedger(HostShape host)
     public void EvictCaches()
     {
         Reads.EvictAll();
-        foreach (MemoryAccount account in Sweep().Where(static account => account.Kind <= AccountKind.Rights))
+        foreach (MemoryAccount account in Sweep().Where(static account => account.Kind <= AccountKind.Reads))
             account.TrimTo(0);
     }
 
+    internal long RoomOf(AccountKind kind, long ownBytes)
+    {
+        long sharedBytes = kind <= AccountKind.Reads ? Volatile.Read(ref _cacheRoomBytes) : Volatile.Read(ref _lifelineRoomBytes);
+        long kindBytes = Math.Max(sharedBytes - SumOf(kind + 1, AccountKind.Tokens), host.LeastAccountBytes);
+        return Math.Max(kindBytes - (BytesOf(kind) - ownBytes), 0);
+    }
+
+    internal Entry Open(MemoryAccount account, ref Entry? entry)
+    {
+        lock (_gate)
+        {
+            if (_entries.Count >= _sweepAt)
+                Sweep();
+            if (entry is null)
+                _entries.Add(entry = new Entry(_bytes, account.Kind, new(account)));
+            return entry;
+        }
+    }
+
     /// <summary>Stops counting the holders that the collector has taken, and returns the accounts of the others.</summary>
-    public List<MemoryAccount> Sweep()
+    private List<MemoryAccount> Sweep()
     {
         List<MemoryAccount> living = [];
         lock (_gate)
@@ -87,24 +105,12 @@ public sealed class MemoryLedger(HostShape host)
         return living;
     }
 
-    internal long RoomOf(AccountKind kind, long ownBytes)
+    private long BytesOf(AccountKind kind) => kind switch
     {
-        long sharedBytes = kind <= AccountKind.Rights ? Volatile.Read(ref _cacheRoomBytes) : Volatile.Read(ref _lifelineRoomBytes);
-        long kindBytes = Math.Max(sharedBytes - SumOf(kind + 1, AccountKind.Tokens), host.LeastAccountBytes);
-        return Math.Max(kindBytes - (BytesOf(kind) - ownBytes), 0);
-    }
-
-    internal Entry Open(MemoryAccount account, ref Entry? entry)
-    {
-        lock (_gate)
-        {
-            if (_entries.Count >= _sweepAt)
-                Sweep();
-            if (entry is null)
-                _entries.Add(entry = new Entry(_bytes, account.Kind, new(account)));
-            return entry;
-        }
-    }
+        AccountKind.Reads => Reads.KeptBytes,
+        AccountKind.Requests => Reads.HeldBytes,
+        _ => Volatile.Read(ref _bytes[(int)kind]),
+    };
 
     private long SumOf(AccountKind first, AccountKind last)
     {

@@ -11,7 +11,7 @@ public sealed class MemoryPressure
 
     private const int LeastValidMs = 1000;
 
-    /// <summary>A heap that does not grow is measured again this long after that, while it is not ample.</summary>
+    /// <summary>A result that has not held for so long is stale. A heap that is not ample is then measured again.</summary>
     private const int RecheckMs = 10_000;
 
     /// <summary>No claim waits for more collections.</summary>
@@ -27,6 +27,9 @@ public sealed class MemoryPressure
 
     // The live bytes that the ledger does not count. Between collections they can only be seen to fall.
     private long _otherBytes;
+
+    // What lifelines may keep although the last collection has found no room for it.
+    private long _sparedBytes;
 
     // The running or last collection.
     private long _begunAtMs;
@@ -50,12 +53,11 @@ public sealed class MemoryPressure
     /// <summary>What a claim that arrives now must pass to <see cref="Judge"/>.</summary>
     public ClaimArrival Arrival => new(_last.Number, _firstCurrent);
 
-    /// <summary>The room of caches and lifelines together, as far as caches are concerned.</summary>
+    /// <summary>The room that caches and lifelines share. Caches get what lifelines leave of it.</summary>
     public long CacheRoomOf(MemoryMarks marks) => marks.SheddingBytes - _otherBytes;
 
-    /// <summary>The room of lifelines. They leave a margin so that no write is refused for them, and a wide one if that has failed.</summary>
-    public long LifelineRoomOf(MemoryMarks marks) =>
-        marks.FullBytes - _otherBytes - ((LiveBytes < marks.FullBytes ? 2 : 8) * marks.SmallBytes);
+    /// <summary>The room of lifelines.</summary>
+    public long LifelineRoomOf(MemoryMarks marks) => Math.Max(RoomBelowFull(marks), _sparedBytes);
 
     /// <summary>Takes a look at the heap. Writes cause such steps, and so does each run of the collector.</summary>
     /// <param name="sample">The heap.</param>
@@ -63,19 +65,29 @@ public sealed class MemoryPressure
     /// <param name="cause">Why it looks.</param>
     public MemoryEffects Step(in MemorySample sample, long nowMs, LookCause cause = LookCause.Routine)
     {
-        _last = _last with { LiveBytes = Math.Min(LiveBytes, sample.UsedBytes) };
+        (MemoryMarks marks, long usedBytes, _, _) = sample;
+        _last = _last with { LiveBytes = Math.Min(LiveBytes, usedBytes) };
         _otherBytes = Math.Min(_otherBytes, OtherBytesOf(sample));
         State = StateOf(sample);
-        if (sample.UsedBytes < sample.Marks.SheddingBytes)
-            return MemoryEffects.Limit;
-        MemoryEffects effects = MemoryEffects.Limit;
-        if (State > MemoryState.Ample)
+        if (usedBytes < marks.SheddingBytes)
+            return MemoryEffects.None;
+        bool hasGrown = usedBytes > LiveBytes && marks.IsFarAbove(usedBytes, LiveBytes);
+        if (cause == LookCause.Replay)
+            return hasGrown ? Forget(sample) | Collect(sample, nowMs) | MemoryEffects.Pause : MemoryEffects.None;
+
+        bool isStale = State > MemoryState.Ample && nowMs >= _validUntilMs + RecheckMs;
+        bool isUrgent = LiveBytes < marks.FullBytes && marks.IsFarAbove(usedBytes, marks.FullBytes);
+        MemoryEffects effects = MemoryEffects.None;
+        // An agent that refuses no write has no new objects to keep room for.
+        if (!isStale && State >= (marks.Percent > 0 ? MemoryState.Shedding : MemoryState.Full))
             effects |= MemoryEffects.CutOffReaders;
-        if (cause == LookCause.Deletes && (State > MemoryState.Ample || sample.UsedBytes >= sample.Marks.FullBytes))
+        if (cause == LookCause.Deletes && (State > MemoryState.Ample || usedBytes >= marks.FullBytes))
             effects |= Forget(sample);
-        bool hasGrown = sample.UsedBytes > LiveBytes && sample.Marks.IsFarAbove(sample.UsedBytes, LiveBytes);
-        bool isOld = cause == LookCause.Output ? nowMs >= _validUntilMs : State > MemoryState.Ample && nowMs >= _validUntilMs + RecheckMs;
-        return hasGrown || isOld ? effects | Collect(nowMs) : effects;
+        if (cause == LookCause.Output && (isStale || (State == MemoryState.Ample && marks.IsFarAbove(usedBytes, marks.SheddingBytes))))
+            effects |= MemoryEffects.Pause | Collect(sample, nowMs);
+        if (isStale || isUrgent || (nowMs >= _validUntilMs && (hasGrown || cause == LookCause.Output)))
+            effects |= Collect(sample, nowMs);
+        return effects;
     }
 
     /// <summary>Takes the result of a collection.</summary>
@@ -84,15 +96,27 @@ public sealed class MemoryPressure
     public MemoryEffects Collected(in MemorySample sample, long nowMs)
     {
         _previousLiveBytes = LiveBytes;
-        // Readers have filled the caches again while it ran.
+        // Caches that were emptied before it have filled again while it ran. They do not count, because they can go again.
         long liveBytes = _evicts ? Math.Max(sample.UsedBytes - sample.CacheBytes, 0) : sample.UsedBytes;
         _last = new Measure(_last.Number + 1, liveBytes, sample.CacheBytes, sample.LifelineBytes, _evicts, KeepsNoOldRoots);
-        IsCollecting = false;
-        KeepsNoOldRoots = false;
         _validUntilMs = nowMs + Math.Max(LeastValidMs, ValidFactor * (nowMs - _begunAtMs));
         _otherBytes = OtherBytesOf(sample);
         State = StateOf(sample);
-        return MemoryEffects.Limit | MemoryEffects.Trim | (State > MemoryState.Ample ? Forget(sample) : MemoryEffects.None);
+        // Lifelines go last: the first result that leaves them no room only stops their growth, and cuts off readers.
+        bool spares = sample.LifelineBytes > Math.Max(RoomBelowFull(sample.Marks), sample.Marks.SmallBytes)
+            && _sparedBytes == 0 && !KeepsNoOldRoots && State < MemoryState.Exhausted;
+        _sparedBytes = spares ? sample.LifelineBytes : 0;
+        Abandon();
+        return MemoryEffects.Trim
+            | (State > MemoryState.Ample ? Forget(sample) : MemoryEffects.None)
+            | (spares ? MemoryEffects.CutOffReaders : MemoryEffects.None);
+    }
+
+    /// <summary>Ends a collection without a result, such as one that could not begin.</summary>
+    public void Abandon()
+    {
+        IsCollecting = false;
+        KeepsNoOldRoots = false;
     }
 
     /// <summary>Notes that a part of the state has become garbage, so that no earlier collection refuses a later claim.</summary>
@@ -106,7 +130,7 @@ public sealed class MemoryPressure
         if (IsCollecting || (!isNew && nowMs - _begunAtMs < _patienceMs))
             return MemoryEffects.None;
         _patienceMs = isNew ? FirstPatienceMs : Math.Min(2 * _patienceMs, MostPatienceMs);
-        return Collect(nowMs);
+        return Begin(nowMs, evicts: false, keepsNoOldRoots: false);
     }
 
     /// <summary>True if an upkeep may run now. A compaction would stop all threads until the running collection ends.</summary>
@@ -124,7 +148,7 @@ public sealed class MemoryPressure
         {
             bool isUrgent = claim.IsExact || sample.Marks.IsFarAbove(sample.UsedBytes, markBytes);
             if (isUrgent || nowMs >= _validUntilMs)
-                effects = Collect(nowMs);
+                effects = Collect(sample, nowMs);
             return isUrgent ? MemoryVerdict.Waits : MemoryVerdict.Fits;
         }
 
@@ -133,8 +157,7 @@ public sealed class MemoryPressure
         bool isCurrent = _last.Number > arrival.FirstCurrent && (awaited > 0 || nowMs < _validUntilMs);
         if (markBytes <= 0 || awaited >= MostCollections || (isCurrent && !cachesMayHelp && HasSettledAbove(markBytes, sample)))
             return MemoryVerdict.Lacks;
-        KeepsNoOldRoots |= !IsCollecting;
-        effects = Forget(sample) | Collect(nowMs, evicts: cachesMayHelp || (_last.HasEvicted && awaited > 0));
+        effects = Begin(nowMs, evicts: cachesMayHelp || (_last.HasEvicted && awaited > 0), keepsNoOldRoots: true);
         return MemoryVerdict.Waits;
     }
 
@@ -161,14 +184,28 @@ public sealed class MemoryPressure
         && _previousLiveBytes - LiveBytes <= sample.Marks.SmallBytes
         && _last.LifelineBytes - sample.LifelineBytes <= sample.Marks.SmallBytes;
 
-    private MemoryEffects Collect(long nowMs, bool evicts = false)
+    /// <summary>Lifelines leave a margin, so that no write is refused for them. It is wide while the heap is full nevertheless.</summary>
+    private long RoomBelowFull(MemoryMarks marks) =>
+        marks.FullBytes - _otherBytes - ((LiveBytes < marks.FullBytes ? 2 : 8) * marks.SmallBytes);
+
+    /// <summary>On a full server each result must be fit to refuse a claim, or each would cause another collection.</summary>
+    private MemoryEffects Collect(in MemorySample sample, long nowMs)
+    {
+        bool isFull = sample.Marks.Percent > 0 && State >= MemoryState.Full;
+        return Begin(nowMs, evicts: false, keepsNoOldRoots: isFull);
+    }
+
+    private MemoryEffects Begin(long nowMs, bool evicts, bool keepsNoOldRoots)
     {
         if (IsCollecting)
             return MemoryEffects.None;
         IsCollecting = true;
         _begunAtMs = nowMs;
         _evicts = evicts;
-        return evicts ? MemoryEffects.EvictCaches | MemoryEffects.Collect : MemoryEffects.Collect;
+        KeepsNoOldRoots = keepsNoOldRoots;
+        return MemoryEffects.Collect
+            | (evicts ? MemoryEffects.EvictCaches : MemoryEffects.None)
+            | (keepsNoOldRoots ? MemoryEffects.ForgetOldRoots : MemoryEffects.None);
     }
 
     /// <summary>The result of a collection.</summary>

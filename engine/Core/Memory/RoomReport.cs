@@ -42,8 +42,8 @@ public sealed record RoomReport(bool Fits, long CreditBytes, MemoryMarks Marks)
     /// <summary>Stands for a voter whose release does not know the question, or whose limit is switched off.</summary>
     public static RoomReport Unlimited { get; } = new(Fits: true, UnlimitedBytes, new MemoryMarks(UnlimitedBytes, Percent: 100));
 
-    /// <summary>True if it has not applied the index of the question.</summary>
-    public bool IsBehind { get; init; }
+    /// <summary>The last index that it has applied. The report counts no later write.</summary>
+    public long Index { get; init; } = long.MaxValue;
 
     /// <summary>
     /// The report of a heap that has judged a claim. Garbage may hide its room, so one that takes growth always gives a little credit.
@@ -63,7 +63,7 @@ public sealed record RoomReport(bool Fits, long CreditBytes, MemoryMarks Marks)
         writer.Int(Marks.LimitBytes);
         writer.Int(Marks.Percent);
         writer.Int(Marks.LockBytes);
-        writer.Bool(IsBehind);
+        writer.Int(Index);
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -74,6 +74,6 @@ public sealed record RoomReport(bool Fits, long CreditBytes, MemoryMarks Marks)
         bool fits = reader.Bool();
         long creditBytes = reader.Int();
         var marks = new MemoryMarks(reader.Int(), reader.Int32(), reader.Int());
-        return new RoomReport(fits, creditBytes, marks) { IsBehind = reader.Bool() };
+        return new RoomReport(fits, creditBytes, marks) { Index = reader.Int() };
     }
 }

@@ -71,6 +71,9 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>Most memory for the rules of all tokens. The least recently used ones make room.</summary>
     public long MaxBytes { get; init; } = 128 * 1024 * 1024;
 
+    /// <summary>Counts that memory, and may leave less of it.</summary>
+    public MemoryLedger Ledger { get; init; } = MemoryLedger.OfProcess;
+
     /// <summary>
     /// The time after which the down policy applies while the server is silent: to a recent answer under extend-cache, and to any token
     /// without <see cref="HasServers"/>. Null waits for the call.
@@ -81,7 +84,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     public Func<bool> HasServers { get; init; } = static () => true;
 
     /// <summary>Requires the lock.</summary>
-    private MemoryAccount Account => field ??= new(MemoryLedger.OfProcess, AccountKind.Tokens, Trim) { CeilingBytes = MaxBytes };
+    private MemoryAccount Account => field ??= new(Ledger, AccountKind.Tokens, Trim) { CeilingBytes = MaxBytes };
 
     /// <summary>The answer for a token that is not cached, while no server answers.</summary>
     private Entry OfDownPolicy { get; } = new(new Caller(Unresolved, new Authorizer(
@@ -253,8 +256,9 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         secrets.Sort((one, other) => _cache[other].LastUse.CompareTo(_cache[one].LastUse));
         foreach (string secret in secrets.Where(secret => _cache[secret] != spared))
         {
-            bytes += _cache[secret].BytesBeside(counted);
-            if (bytes > roomBytes)
+            // One that does not fit even alone must not displace the older ones.
+            bool isTooLarge = _cache[secret].BytesBeside([]) > roomBytes;
+            if (isTooLarge || (bytes += _cache[secret].BytesBeside(counted)) > roomBytes)
                 _cache.Remove(secret);
             else
                 _countedBytes = bytes;

@@ -48,14 +48,15 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     /// <summary>Most memory for compiled rules. Beyond their room all tokens are forgotten, and compiled again at their next use.</summary>
     public long MaxBytes { get; init; } = 256 * 1024 * 1024;
 
-    /// <summary>Is offered the moments between large policies for a short collection. Optional.</summary>
+    /// <summary>Has the ledger, and is offered the moments between large policies for a short collection. Optional.</summary>
     public AgentMemory? Memory { get; init; }
 
     /// <summary>Memory for sets of policies that wait to be compiled. Above it, others get an <see cref="OverloadedException"/>.</summary>
     public long MaxWaitingBytes { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>Requires the lock.</summary>
-    private MemoryAccount Account => field ??= new(MemoryLedger.OfProcess, AccountKind.Rights, _ => ForgetRights()) { CeilingBytes = MaxBytes };
+    private MemoryAccount Account =>
+        field ??= new(Memory?.Ledger ?? MemoryLedger.OfProcess, AccountKind.Rights, _ => ForgetRights()) { CeilingBytes = MaxBytes };
 
     /// <inheritdoc/>
     /// <remarks>
@@ -266,15 +267,15 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
         {
             ForgetAuthorizers();
             _resolved.BySecret.Clear();
+            Account.Bytes = 0;
         }
     }
 
-    /// <summary>Requires the lock.</summary>
+    /// <summary>Their bytes still count, because the tokens that were resolved keep them. Requires the lock.</summary>
     private void ForgetAuthorizers()
     {
         _authorizers.Clear();
         _countedParts.Clear();
-        Account.Bytes = 0;
     }
 
     /// <summary>Drops the rights of policies, and those of the identities of tokens, that were changed or deleted.</summary>

@@ -18,7 +18,7 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
 {
     private readonly Lock _gate = new();
     private readonly MemoryPressure _pressure = new();
-    private TaskCompletionSource? _collection;
+    private volatile Task _collection = Task.CompletedTask;
 
     /// <summary>What is kept beside the state.</summary>
     public MemoryLedger Ledger => ledger;
@@ -41,8 +41,8 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     /// <inheritdoc cref="MemoryPressure.KeepsNoOldRoots"/>
     internal bool KeepsNoOldRoots => _pressure.KeepsNoOldRoots;
 
-    /// <summary>Completes when no collection runs.</summary>
-    internal Task Collection => Volatile.Read(ref _collection)?.Task ?? Task.CompletedTask;
+    /// <summary>The running or last collection.</summary>
+    internal Task Collection => _collection;
 
     /// <summary>See <see cref="MemoryMarks.LockBytes"/>.</summary>
     internal long LockBytes { get; set; }
@@ -58,8 +58,8 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
         // Gauge: How full the heap is without its garbage: 0 is ample, 1 shedding, 2 full and 3 exhausted.
         meter.CreateObservableGauge("memory.state", () => (long)State);
         // Gauge [account]: An estimate of the bytes that an account keeps beside the state.
-        meter.CreateObservableGauge("memory.account_bytes", () => AccountKinds.All.Select(kind =>
-            new Measurement<long>(ledger.BytesOf(kind), KeyValuePair.Create<string, object?>("account", AccountKinds.NameOf(kind)))));
+        meter.CreateObservableGauge("memory.account_bytes", () => ledger.Balances().Select(static account =>
+            new Measurement<long>(account.Bytes, KeyValuePair.Create<string, object?>("account", AccountKinds.NameOf(account.Kind)))));
         // Gauge: Bytes of the caches for reads.
         meter.CreateObservableGauge("reads.cached_bytes", () => ledger.Reads.KeptBytes);
         // Gauge: Bytes of reads under way, and of answers that clients have not read yet.
@@ -71,24 +71,16 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     /// <summary>Looks at the heap, and returns what it holds with its garbage. It never waits.</summary>
     public long Look(LookCause cause = LookCause.Routine)
     {
-        MemorySample sample = SampleOf(heap.UsedBytes);
-        MemoryEffects effects;
-        lock (_gate)
-            effects = Begin(_pressure.Step(sample, NowMs, cause));
-        CarryOut(effects);
-        return sample.UsedBytes;
+        long usedBytes = heap.UsedBytes;
+        Step(usedBytes, cause);
+        return usedBytes;
     }
 
     /// <summary>Runs a collection that shortens pauses or releases pages, if the core has no objection.</summary>
     public void Offer(Upkeep upkeep)
     {
-        lock (_gate)
-        {
-            if (!_pressure.Allows(upkeep))
-                return;
-        }
-
-        heap.Tend(upkeep);
+        if (_pressure.Allows(upkeep))
+            heap.Tend(upkeep);
     }
 
     /// <inheritdoc cref="MemoryPressure.NoteGarbage"/>
@@ -107,14 +99,8 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
             _pressure.Outdate();
     }
 
-    /// <summary>Returns a recent state. It waits for a collection only if garbage may hide that little room is left.</summary>
-    internal async ValueTask<MemoryState> StateAsync()
-    {
-        long usedBytes = Look(LookCause.Output);
-        if (State == MemoryState.Ample && Marks is var marks && marks.IsFarAbove(usedBytes, marks.SheddingBytes))
-            await Collection.ConfigureAwait(false);
-        return State;
-    }
+    /// <summary>Looks at the heap. Returns the collection that the caller must wait for, or null.</summary>
+    internal Task? PauseFor(LookCause cause) => Step(heap.UsedBytes, cause).HasFlag(MemoryEffects.Pause) ? Collection : null;
 
     /// <summary>True if a claim fits. One that would fit after a collection waits for it.</summary>
     internal async ValueTask<bool> FitsAsync(MemoryClaim claim)
@@ -157,30 +143,44 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
 
     private MemorySample SampleOf(long usedBytes) => new(Marks, usedBytes, ledger.CacheBytes, ledger.LifelineBytes);
 
-    /// <summary>The part of effects that needs the lock: whoever finds a collection running must find its task, too.</summary>
-    private MemoryEffects Begin(MemoryEffects effects)
+    private MemoryEffects Step(long usedBytes, LookCause cause)
     {
-        if (effects.HasFlag(MemoryEffects.Collect))
-            _collection = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        MemorySample sample = SampleOf(usedBytes);
+        MemoryEffects effects;
+        lock (_gate)
+            effects = Begin(_pressure.Step(sample, NowMs, cause));
+        LimitLedger(sample.Marks);
+        CarryOut(effects);
         return effects;
     }
 
-    private void CarryOut(MemoryEffects effects)
+    /// <summary>Begins the collection of some effects. Requires the lock: whoever finds one running must find its task, too.</summary>
+    private MemoryEffects Begin(MemoryEffects effects)
     {
-        if (effects.HasFlag(MemoryEffects.Limit) && Marks is var marks)
-            ledger.Limit(_pressure.CacheRoomOf(marks), _pressure.LifelineRoomOf(marks));
-        if (effects.HasFlag(MemoryEffects.Trim))
-            ledger.Trim();
-        if (effects.HasFlag(MemoryEffects.ForgetOldRoots))
-            ForgetOldRoots?.Invoke();
-        if (effects.HasFlag(MemoryEffects.CutOffReaders))
-            Readers.GiveWay(all: State == MemoryState.Exhausted);
-        if (effects.HasFlag(MemoryEffects.Collect) && _collection is { } collection)
-            Duties.OfProcess.Track("collection", Task.Run(() => CollectAsync(collection, effects.HasFlag(MemoryEffects.EvictCaches))));
+        if (!effects.HasFlag(MemoryEffects.Collect))
+            return effects;
+        try
+        {
+            _collection = StartCollection(evicts: effects.HasFlag(MemoryEffects.EvictCaches));
+        }
+        catch (OutOfMemoryException)
+        {
+            _pressure.Abandon();
+            throw;
+        }
+
+        return effects;
     }
 
-    /// <summary>It runs on the pool, where no lock of a holder is held.</summary>
-    private async Task CollectAsync(TaskCompletionSource collection, bool evicts)
+    /// <summary>It runs on the pool, where no lock of a holder is held. A failure is reported, and reaches none who wait.</summary>
+    private Task StartCollection(bool evicts) => Task.Run(async () =>
+    {
+        Task collecting = CollectAsync(evicts);
+        Duties.OfProcess.Track("collection", collecting);
+        await collecting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    });
+
+    private async Task CollectAsync(bool evicts)
     {
         long? liveBytes = null;
         try
@@ -191,23 +191,24 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
         }
         finally
         {
-            try
-            {
-                Collected(liveBytes ?? heap.UsedBytes);
-            }
-            finally
-            {
-                collection.SetResult();
-            }
+            MemorySample sample = SampleOf(liveBytes ?? heap.UsedBytes);
+            MemoryEffects effects;
+            lock (_gate)
+                effects = _pressure.Collected(sample, NowMs);
+            LimitLedger(sample.Marks);
+            CarryOut(effects);
         }
     }
 
-    private void Collected(long liveBytes)
+    private void LimitLedger(MemoryMarks marks) => ledger.Limit(_pressure.CacheRoomOf(marks), _pressure.LifelineRoomOf(marks));
+
+    private void CarryOut(MemoryEffects effects)
     {
-        MemorySample sample = SampleOf(liveBytes);
-        MemoryEffects effects;
-        lock (_gate)
-            effects = _pressure.Collected(sample, NowMs);
-        CarryOut(effects);
+        if (effects.HasFlag(MemoryEffects.Trim))
+            ledger.Trim();
+        if (effects.HasFlag(MemoryEffects.ForgetOldRoots))
+            ForgetOldRoots?.Invoke();
+        if (effects.HasFlag(MemoryEffects.CutOffReaders))
+            Readers.GiveWay(all: State == MemoryState.Exhausted);
     }
 }

@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Runtime.Admission;
 
 /// <summary>
@@ -29,10 +31,12 @@ public sealed class CollectorWatch : IDisposable
                 memory.Look();
                 _ = new Bait(watch);
             }
-            catch (OutOfMemoryException)
+            catch (Exception failure)
             {
-                // An exception here would end the process, although a request that lacks memory only fails.
+                // An exception that leaves a finalizer ends the process.
                 GC.ReRegisterForFinalize(this);
+                if (failure is not OutOfMemoryException)
+                    Duties.OfProcess.Report("look at the memory", failure, DutyOutcome.Dropped);
             }
         }
     }

@@ -19,7 +19,7 @@ public sealed partial class StalledReaders(TimeProvider time, ILogger log)
     private long? _lastCut;
     private long _shortUntil = long.MinValue;
 
-    /// <summary>True if a write has lacked memory lately. Those who hold whole answers for stalled clients then cut them off.</summary>
+    /// <summary>True if memory was short lately. Those who hold whole answers for stalled clients then cut them off.</summary>
     public bool IsMemoryShort => time.GetElapsedTime(0).Ticks < Volatile.Read(ref _shortUntil);
 
     /// <summary>Notes that a read waits for its client. Dispose the result before the request ends.</summary>
@@ -34,7 +34,7 @@ public sealed partial class StalledReaders(TimeProvider time, ILogger log)
         return wait;
     }
 
-    /// <summary>As <see cref="CutOff"/>, but no write has lacked memory: without a stalled read, whole answers stay, too.</summary>
+    /// <summary>As <see cref="CutOff"/>, when no write has lacked memory. Unless all must go, nothing happens without a stalled read.</summary>
     internal void GiveWay(bool all)
     {
         lock (_gate)

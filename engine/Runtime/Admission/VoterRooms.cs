@@ -5,13 +5,14 @@ using Praetor.Core.Ports;
 
 namespace Praetor.Runtime.Admission;
 
-/// <summary>Runs <see cref="MajorityRoom"/>: asks the other voters for their room, as writes need it. It has no timer. Thread-safe.</summary>
+/// <summary>Runs <see cref="MajorityRoom"/>: asks the other voters for their room, as writes need it. Thread-safe.</summary>
 /// <param name="ownId">Node id of this server.</param>
 /// <param name="servers">Returns the configuration.</param>
-/// <param name="ask">Asks a voter whether a claim fits, and ends within <see cref="MajorityRoom.PatienceMs"/>.</param>
+/// <param name="lastIndex">Returns the end of the log.</param>
+/// <param name="ask">Sends a question to a voter, and ends within <see cref="MajorityRoom.PatienceMs"/>.</param>
 /// <param name="time">The clock.</param>
-internal sealed class VoterRooms(
-    string ownId, Func<ClusterConfiguration> servers, Func<string, MemoryClaim, Task<ReadOnlyMemory<byte>>> ask, TimeProvider time)
+internal sealed class VoterRooms(string ownId, Func<ClusterConfiguration> servers, Func<long> lastIndex,
+    Func<string, byte[], ValueTask<ReadOnlyMemory<byte>>> ask, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly MajorityRoom _room = new();
@@ -21,6 +22,8 @@ internal sealed class VoterRooms(
 
     /// <summary>What is known of the majority since the last event.</summary>
     public MajorityFigures Figures => _figures;
+
+    private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
     /// <inheritdoc cref="MajorityRoom.Spend"/>
     public void Spend(long bytes) => Run(nowMs => _room.Spend(bytes, nowMs));
@@ -39,7 +42,8 @@ internal sealed class VoterRooms(
             Run(nowMs => verdict = _room.Judge(inquiry ??= _room.Inquire(claim, costBytes, nowMs), nowMs));
             if (verdict != MemoryVerdict.Waits)
                 return verdict == MemoryVerdict.Fits;
-            await answered.ConfigureAwait(false);
+            var left = TimeSpan.FromMilliseconds(Math.Max(inquiry!.EndsAtMs - NowMs, 1));
+            await answered.WithinAsync(left, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -51,7 +55,7 @@ internal sealed class VoterRooms(
         {
             if (servers() is var now && !ReferenceEquals(now, _servers))
                 SetVoters(now);
-            long nowMs = (long)time.GetElapsedTime(0).TotalMilliseconds;
+            long nowMs = NowMs;
             step(nowMs);
             _figures = _room.FiguresAt(nowMs);
             questions = [.. _room.ToAsk];
@@ -72,9 +76,11 @@ internal sealed class VoterRooms(
     private async Task AskAsync(string id, MemoryClaim claim)
     {
         RoomReport? report = null;
+        long index = 0;
         try
         {
-            report = RoomReport.Decode((await ask(id, claim).ConfigureAwait(false)).Span);
+            index = lastIndex();
+            report = RoomReport.Decode((await ask(id, new RoomQuestion(claim, index).Encode()).ConfigureAwait(false)).Span);
         }
         catch (ServerErrorException older) when (older.Message.EndsWith("is not known", StringComparison.Ordinal))
         {
@@ -87,7 +93,7 @@ internal sealed class VoterRooms(
         }
         finally
         {
-            Run(_ => _room.Answer(id, report));
+            Run(_ => _room.Answer(id, report, index));
             _answered.Raise();
         }
     }

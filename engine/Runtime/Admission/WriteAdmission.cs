@@ -163,8 +163,9 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
     private async ValueTask<string?> AdmitAsync(CommandBuffer command, StateRoot root, Growth growth, Shortness shortness, long bytes)
     {
         string? reason = await WorkRefusalAsync(growth, root).ConfigureAwait(false)
-            ?? await DeleteRefusalAsync(growth, root).ConfigureAwait(false)
-            ?? await GrowthRefusalAsync(growth, shortness, bytes * CreditPerByte).ConfigureAwait(false);
+            ?? await DeleteRefusalAsync(growth, root).ConfigureAwait(false);
+        if (reason is null && await GrowthRefusalAsync(growth, shortness, bytes * CreditPerByte).ConfigureAwait(false) is { } full)
+            reason = full + HistoryAdviceFor(root);
         if (reason is not null)
             return Refuse(s_names[0], reason);
         if (shortness != Shortness.None && growth.UpdatesCheck)
@@ -175,11 +176,8 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
     /// <summary>A command whose work does not fit would end every server that applies it.</summary>
     private async ValueTask<string?> WorkRefusalAsync(Growth growth, StateRoot root)
     {
-        if (growth.WorkingBytes == 0 || growth.WorkingBytes <= Math.Min(_tightMarks.SmallBytes, LargeBytes))
-            return null;
-        long workBytes = growth.WorkingBytes + growth.DeletingBytes;
-        return await LackingAsync(workBytes, isSmallHere: growth.WorkingBytes <= memory.Marks.SmallBytes, root).ConfigureAwait(false)
-            is { } lacking ? $"{lacking} low on memory for {growth.Work} {Setting}" : null;
+        string? lacking = await LackingAsync(growth.WorkingBytes + growth.DeletingBytes, growth.WorkingBytes, root).ConfigureAwait(false);
+        return lacking is null ? null : $"{lacking} low on memory for {growth.Work} {Setting}";
     }
 
     /// <summary>A small delete frees what it takes, unless its keys go into the history.</summary>
@@ -190,10 +188,7 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
         long bytes;
         lock (_gate)
             bytes = _deletes.Announce(growth, root, NowMs);
-        if (!growth.FillsHistory && bytes <= Math.Min(_tightMarks.SmallBytes, LargeBytes))
-            return null;
-        bool isSmallHere = !growth.FillsHistory && bytes <= memory.Marks.SmallBytes;
-        if (await LackingAsync(bytes, isSmallHere, root).ConfigureAwait(false) is not { } lacking)
+        if (await LackingAsync(bytes, growth.FillsHistory ? long.MaxValue : bytes, root).ConfigureAwait(false) is not { } lacking)
             return null;
         lock (_gate)
             _deletes.Withdraw(growth);
@@ -203,16 +198,22 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
     }
 
     /// <summary>Returns who lacks the room for some work, as the beginning of a sentence; null if it fits.</summary>
-    private async ValueTask<string?> LackingAsync(long workBytes, bool isSmallHere, StateRoot root)
+    /// <param name="workBytes">What the work takes.</param>
+    /// <param name="weightBytes">A heap for which this is small refuses nothing.</param>
+    /// <param name="root">The state.</param>
+    private async ValueTask<string?> LackingAsync(long workBytes, long weightBytes, StateRoot root)
     {
+        if (weightBytes <= Math.Min(TightMarks.SmallBytes, LargeBytes))
+            return null;
         Notice(root);
         var claim = MemoryClaim.OfWork(workBytes);
-        if (!isSmallHere && !await memory.FitsAsync(claim).ConfigureAwait(false))
+        if (weightBytes > memory.Marks.SmallBytes && !await memory.FitsAsync(claim).ConfigureAwait(false))
             return "the server is";
-        bool mayLack = workBytes > LargeBytes || workBytes >= Majority.CreditBytes;
-        return mayLack && Voters is { } voters && !await voters.FitsAsync(claim, costBytes: 0).ConfigureAwait(false)
-            ? "too many servers are"
-            : null;
+        if (Voters is not { } voters || workBytes < Math.Min(Majority.CreditBytes, LargeBytes))
+            return null;
+        // Only the reports tell the size of their heaps.
+        bool fits = await voters.FitsAsync(claim, costBytes: 0).ConfigureAwait(false);
+        return fits || weightBytes <= Majority.Marks.SmallBytes ? null : "too many servers are";
     }
 
     private async ValueTask<string?> GrowthRefusalAsync(Growth growth, Shortness shortness, long costBytes)
@@ -228,6 +229,11 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
         return null;
     }
 
+    /// <summary>A plain delete frees nothing while the history takes its keys.</summary>
+    private static string HistoryAdviceFor(StateRoot root) => root.History.MaxBytes > 0 && (root.Kv.Count > 0 || root.History.Bytes > 0)
+        ? "; deleted keys stay in the history unless they are deleted with ?purge"
+        : "";
+
     private async ValueTask<string?> ShortageAsync(StateRoot root, MemoryClaim claim)
     {
         Notice(root);
@@ -239,7 +245,9 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
 
     private async ValueTask CutIfShortAsync(CommandBuffer command, StateRoot root)
     {
-        MemoryState state = await memory.StateAsync().ConfigureAwait(false);
+        if (memory.PauseFor(LookCause.Output) is { } collection)
+            await collection.ConfigureAwait(false);
+        MemoryState state = memory.State;
         if (state == MemoryState.Ample && !Majority.IsFull)
             return;
         if (!IsExhausted && state == MemoryState.Exhausted)

@@ -61,9 +61,9 @@ internal sealed class ApplyMemory(StateMachine state, AgentMemory? memory, RowUp
     /// <summary>After an entry of a tight replay: waits for a collection that is due, and frees the rows that it has found.</summary>
     public void MakeRoom()
     {
-        Look();
-        if (memory is not { Collection.IsCompleted: false })
+        if (memory?.PauseFor(LookCause.Replay) is null)
             return;
+        GiveWay();
         AwaitCollection();
         while (state.RowGarbage?.Reclaim() == true)
         {

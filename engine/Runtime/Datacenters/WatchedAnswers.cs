@@ -41,6 +41,9 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     /// <summary>Most memory for all answers with their targets and tokens. Those without readers make room.</summary>
     public long MaxBytes { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>Counts that memory, and may leave less of it.</summary>
+    public MemoryLedger Ledger { get; init; } = MemoryLedger.OfProcess;
+
     /// <summary>Null on an agent without views.</summary>
     public ITopicSource? Topics { get; init; }
 
@@ -55,7 +58,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     }
 
     /// <summary>Requires the lock.</summary>
-    private MemoryAccount Account => field ??= new(MemoryLedger.OfProcess, AccountKind.Answers, Trim) { CeilingBytes = MaxBytes };
+    private MemoryAccount Account => field ??= new(Ledger, AccountKind.Answers, Trim) { CeilingBytes = MaxBytes };
 
     /// <summary>
     /// Returns the current answer. With an index, waits for an answer with a higher one, at most for the given time. An error is returned as the answer; the next

@@ -11,15 +11,16 @@ namespace Praetor.Runtime.Server;
 /// <param name="time">The clock.</param>
 internal sealed class RoomCalls(ConsensusView consensus, WriteAdmission? admission, IRaftLog log, TimeProvider time)
 {
-    /// <summary>A voter that has not applied the asker's log within this time answers that it is behind.</summary>
+    /// <summary>A voter that has not applied the asker's log within this time reports what it has.</summary>
     private static readonly TimeSpan s_catchUp = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan s_patience = TimeSpan.FromMilliseconds(MajorityRoom.PatienceMs);
 
     /// <summary>Lets admission ask the other voters.</summary>
-    public void Connect(string ownId, IRpcClient calls) => admission?.Voters = new VoterRooms(ownId, () => consensus.Now.Servers,
-        async (id, claim) => await calls.CallAsync(consensus.ServerAddressOf(id), ServerMethod.Room,
-            new RoomQuestion(claim, log.LastIndex).Encode(), s_patience, consensus.Stopping).ConfigureAwait(false), time);
+    public void Connect(string ownId, IRpcClient calls) =>
+        admission?.Voters = new VoterRooms(ownId, () => consensus.Now.Servers, () => log.LastIndex,
+            (id, question) => calls.CallAsync(consensus.ServerAddressOf(id), ServerMethod.Room, question, s_patience, consensus.Stopping),
+            time);
 
     /// <summary>Answers an encoded <see cref="RoomQuestion"/>.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
@@ -27,9 +28,9 @@ internal sealed class RoomCalls(ConsensusView consensus, WriteAdmission? admissi
         var question = RoomQuestion.Decode(request.Span);
         if (admission is null)
             return RoomReport.Unlimited.Encode();
-        bool hasApplied = await consensus.WaitUntilAppliedAsync(question.Index, new HoldTime(time, s_catchUp), cancellation)
-            .ConfigureAwait(false);
+        await consensus.WaitUntilAppliedAsync(question.Index, new HoldTime(time, s_catchUp), cancellation).ConfigureAwait(false);
+        long applied = consensus.Published.Index;
         RoomReport report = await admission.ReportAsync(question.Claim, consensus.Published.Loaded).ConfigureAwait(false);
-        return (report with { IsBehind = !hasApplied }).Encode();
+        return (report with { Index = applied }).Encode();
     }
 }

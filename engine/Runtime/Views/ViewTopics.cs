@@ -57,7 +57,7 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
         view.RemoveWaiter();
         string? reason = view.End switch
         {
-            ViewEnd.TooLarge or ViewEnd.Evicted => "it does not fit into views.max_bytes, or a plan has too many clusters",
+            ViewEnd.TooLarge or ViewEnd.Evicted => "it does not fit into views.max_bytes or the heap, or a plan has too many clusters",
             ViewEnd.TooMany => "the agent or its server has too many views or tokens",
             ViewEnd.Unsupported => "the server is of an older release",
             ViewEnd.SlowFilter => "a subset's filter has a regular expression",

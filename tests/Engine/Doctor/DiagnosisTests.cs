@@ -1,6 +1,7 @@
 using Praetor.Core.Comparison;
 using Praetor.Core.Consensus;
 using Praetor.Core.Doctor;
+using Praetor.Core.Memory;
 using Praetor.Core.State.Acl;
 
 namespace Praetor.Tests.Doctor;
@@ -196,6 +197,7 @@ public sealed class DiagnosisTests
         ServerReport report = Healthy().First().Report! with { Facts = Ending(CertificateUse.File, 1)(Healthy().First())!.Facts };
         report = report with { MinQuorum = 5, Facts = report.Facts! with { Symptoms = [new(SymptomKind.DeadToken, "c1", "dns")] } };
         report = report with { Facts = report.Facts with { PauseMs = 7, ElectionTimeoutMs = 600, Holdup = new(1, 2, 3, true) } };
+        report = report with { Facts = report.Facts with { LargestAccount = AccountKind.Views, LargestAccountBytes = 9 } };
 
         Assert.Equivalent(report, ServerReport.Decode([.. report.Encode(), 1, 2, 3]), strict: true);
     }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Consensus;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Server;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;
@@ -23,7 +24,9 @@ internal sealed class SteeredCluster : IAsyncDisposable
     private readonly Clock[] _clocks = [new(), new(), new()];
     private readonly ServerRuntime[] _servers;
 
-    public SteeredCluster() => _servers = [.. s_ids.Select(Start)];
+    /// <summary>Creates the servers. The function gives the admission of the server at a place, with its clock.</summary>
+    public SteeredCluster(Func<int, TimeProvider, WriteAdmission>? admissionOf = null) =>
+        _servers = [.. s_ids.Select((id, place) => Start(id, place, admissionOf?.Invoke(place, _clocks[place])))];
 
     public MemoryNetwork Network { get; } = new();
 
@@ -94,7 +97,7 @@ internal sealed class SteeredCluster : IAsyncDisposable
             await server.DisposeAsync();
     }
 
-    private ServerRuntime Start(string id, int place)
+    private ServerRuntime Start(string id, int place, WriteAdmission? admission)
     {
         var options = new ServerOptions
         {
@@ -102,6 +105,7 @@ internal sealed class SteeredCluster : IAsyncDisposable
             RpcAddress = $"{id}:8300",
             Raft = new RaftOptions(ElectionMs, LeaseMs: ElectionMs / 2, HeartbeatMs: 10, DiskStallMs: int.MaxValue),
             RpcHoldTime = TimeSpan.FromDays(10),
+            Admission = admission,
         };
         var server = ServerRuntime.Start(options, new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore()), _clocks[place], NullLogger.Instance, Network.Of(id));
         Network.Join(id, server);

@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Memory;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Acl;
 using Praetor.Tests.Acl;
@@ -233,6 +235,27 @@ public class RemoteCallersTests
         await ResolveAsync(callers, "secret0");
 
         Assert.Equal(asked, _asked);
+    }
+
+    [Fact]
+    public async Task A_full_heap_takes_the_least_recently_used_tokens()
+    {
+        var ledger = new MemoryLedger(new HostShape(16 << 20));
+        var options = new RemoteCallerOptions(false, DownPolicy.ExtendCache, s_ttl);
+        var callers = new RemoteCallers(AskAsync, options, _time, NullLogger.Instance) { Ledger = ledger };
+        for (int i = 0; i < 20; i++)
+        {
+            var policy = new AclPolicyRecord { Rules = TestRights.ManyRules($"own{i}") };
+            _answer = new TokenAnswer(new ResolvedToken("accessor", null, [policy]));
+            await ResolveAsync(callers, $"secret{i}");
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+        }
+
+        ledger.Limit(cacheBytes: 0, lifelineBytes: 0);
+        ledger.Trim();
+
+        Assert.NotNull(callers.FindCached("secret19"));
+        Assert.Null(callers.FindCached("secret0"));
     }
 
     [Theory]

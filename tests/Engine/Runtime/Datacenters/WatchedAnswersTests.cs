@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Core;
+using Praetor.Core.Memory;
 using Praetor.Runtime.Datacenters;
 using Praetor.Tests.Support;
 
@@ -141,6 +143,25 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
         await using var answers = new WatchedAnswers(AskAsync, _time, new Random(1), NullLogger.Instance) { MaxBytes = 1_000_000 };
         for (int i = 0; i < 10; i++)
             await answers.ReadAsync(Question($"/v1/{i}"), new string('t', tokenLength), 0, default, TestContext.Current.CancellationToken);
+
+        Assert.Equal(3, answers.Count);
+    }
+
+    [Fact]
+    public async Task A_full_heap_leaves_the_answers_their_least_room()
+    {
+        var ledger = new MemoryLedger(new HostShape(64 << 20));
+        await using var answers = new WatchedAnswers(async (request, stopping) =>
+        {
+            await Task.Delay(request.Wait, _time, stopping);
+            return new DatacenterAnswer(200, 1, new byte[300_000]);
+        }, _time, new Random(1), NullLogger.Instance)
+        { Ledger = ledger };
+        for (int i = 0; i < 10; i++)
+            await answers.ReadAsync(Question($"/v1/{i}"), "", 0, default, TestContext.Current.CancellationToken);
+
+        ledger.Limit(cacheBytes: 0, lifelineBytes: 0);
+        ledger.Trim();
 
         Assert.Equal(3, answers.Count);
     }

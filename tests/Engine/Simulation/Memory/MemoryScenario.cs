@@ -25,7 +25,7 @@ public enum MemorySabotage
     /// <summary>The ledger is never told its room.</summary>
     FixedBounds,
 
-    /// <summary>Caches are not emptied for a write.</summary>
+    /// <summary>Caches are neither counted nor emptied for a write.</summary>
     CachesStay,
 
     /// <summary>Old roots are never forgotten.</summary>
@@ -43,6 +43,7 @@ internal sealed class MemoryScenario
 {
     private const int MiB = 1 << 20;
     private const int TickMs = 10;
+    private const int CatchUpMs = 500;
 
     private static readonly int[] s_heapsMiB = [96, 128, 192, 256, 768];
 
@@ -64,7 +65,7 @@ internal sealed class MemoryScenario
         _random = new Random(seed);
         _mostKeptBytes = _random.Next(1, 400_000);
         _servers = [.. Enumerable.Range(0, _random.Next(3) == 0 ? 5 : 3).Select(number => new Server($"s{number}",
-            new SimulatedHeap((long)s_heapsMiB[_random.Next(s_heapsMiB.Length)] * MiB, _random, sabotage), _random.Next(1, 200)))];
+            new SimulatedHeap((long)s_heapsMiB[_random.Next(s_heapsMiB.Length)] * MiB, _random, sabotage), _random.Next(1, 800)))];
         _servers[^1].Heap.IsDead = _random.Next(4) == 0;
         int needed = sabotage switch
         {
@@ -208,12 +209,13 @@ internal sealed class MemoryScenario
         RoomReport? report = _sabotage == MemorySabotage.SilenceIsRoom ? RoomReport.Unlimited : null;
         if (!server.Heap.IsDead)
         {
-            if (server.Applied < asked.Question.Index)
+            if (server.Applied < asked.Question.Index && _nowMs - asked.AtMs < CatchUpMs)
                 return;
             MemoryVerdict verdict = Judge(server.Heap, asked.Question.Claim, asked.Arrival ??= server.Heap.Pressure.Arrival);
             if (verdict == MemoryVerdict.Waits)
                 return;
             report = RoomReport.Of(asked.Question.Claim, verdict == MemoryVerdict.Fits, server.Heap.UsedBytes, server.Heap.Marks);
+            report = report with { Index = server.Applied };
         }
         else if (_seed % 2 == 0 && _nowMs - asked.AtMs < MajorityRoom.PatienceMs)
         {
@@ -222,7 +224,7 @@ internal sealed class MemoryScenario
         }
 
         server.Asked = null;
-        _room.Answer(server.Id, report);
+        _room.Answer(server.Id, report, asked.Question.Index);
     }
 
     private bool IsRefused(Write write)

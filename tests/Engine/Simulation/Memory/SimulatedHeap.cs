@@ -1,4 +1,5 @@
 using Praetor.Core;
+using Praetor.Core.Caching;
 using Praetor.Core.Memory;
 
 namespace Praetor.Tests.Simulation.Memory;
@@ -20,6 +21,7 @@ internal sealed class SimulatedHeap
     private readonly MemoryLedger _ledger;
     private readonly MemoryAccount _cache;
     private readonly MemoryAccount _lifeline;
+    private readonly Rendered[] _reads = [.. Enumerable.Range(0, 32).Select(static _ => new Rendered())];
     private readonly double _drift;
     private readonly int _mostCollectionMs;
     private long _oldRootBytes;
@@ -55,7 +57,7 @@ internal sealed class SimulatedHeap
     /// <summary>What is left when all has gone that can go.</summary>
     public long NeededBytes => StateBytes + RealBytesOf(new HostShape(Marks.LimitBytes).LeastAccountBytes);
 
-    private long LiveBytes => StateBytes + _oldRootBytes + RealBytesOf(_cache.Bytes + _lifeline.Bytes);
+    private long LiveBytes => StateBytes + _oldRootBytes + RealBytesOf(_cache.Bytes + _lifeline.Bytes) + _ledger.Reads.KeptBytes;
 
     /// <summary>Lets time pass, in which readers fill the holders.</summary>
     public void Advance(long nowMs, int mostKeptBytes)
@@ -80,6 +82,8 @@ internal sealed class SimulatedHeap
         int bytes = _random.Next(mostKeptBytes);
         if (account.Bytes + bytes <= account.RoomBytes)
             account.Add(bytes);
+        if (_random.Next(4) == 0)
+            _ledger.Reads.Keep(_reads[_random.Next(_reads.Length)], _ledger.Reads.MaxBytes / _reads.Length);
         Allocate(bytes);
     }
 
@@ -122,7 +126,8 @@ internal sealed class SimulatedHeap
 
     private long RealBytesOf(long estimatedBytes) => (long)(estimatedBytes * _drift);
 
-    private MemorySample Sample() => new(Marks, UsedBytes, _ledger.CacheBytes, _ledger.LifelineBytes);
+    private MemorySample Sample() =>
+        new(Marks, UsedBytes, _sabotage == MemorySabotage.CachesStay ? 0 : _ledger.CacheBytes, _ledger.LifelineBytes);
 
     /// <summary>The collector frees old garbage by itself only at the limit.</summary>
     private void Allocate(long bytes)
@@ -140,7 +145,7 @@ internal sealed class SimulatedHeap
 
     private void CarryOut(MemoryEffects effects)
     {
-        if (effects.HasFlag(MemoryEffects.Limit) && _sabotage != MemorySabotage.FixedBounds)
+        if (_sabotage != MemorySabotage.FixedBounds)
             _ledger.Limit(Pressure.CacheRoomOf(Marks), Pressure.LifelineRoomOf(Marks));
         if (effects.HasFlag(MemoryEffects.Trim))
             _ledger.Trim();
@@ -152,5 +157,12 @@ internal sealed class SimulatedHeap
             return;
         _garbageAtBegin = _garbageBytes;
         _collectedAtMs = _nowMs + _random.Next(_mostCollectionMs / 2, _mostCollectionMs);
+    }
+
+    private sealed class Rendered : ReadCache
+    {
+        protected override void Drop()
+        {
+        }
     }
 }

@@ -1,0 +1,106 @@
+using Praetor.Core.Memory;
+
+namespace Praetor.Tests.Memory;
+
+/// <summary>A leader with two other voters, of which it needs one.</summary>
+public sealed class MajorityRoomTests
+{
+    private const long MiB = 1 << 20;
+
+    private static readonly MemoryMarks s_marks = new(100 * MiB, Percent: 75);
+    private static readonly RoomReport s_ample = new(Fits: true, 40 * MiB, s_marks);
+    private static readonly RoomReport s_full = new(Fits: false, 0, s_marks);
+
+    private static readonly Dictionary<string, RoomReport?> s_reports = new()
+    {
+        ["ample"] = s_ample,
+        ["full"] = s_full,
+        ["older"] = RoomReport.Unlimited,
+        ["silent"] = null,
+    };
+
+    private readonly MajorityRoom _room = new();
+
+    public MajorityRoomTests() => _room.SetVoters(["a", "b"], needed: 1);
+
+    [Theory]
+    [InlineData("ample", "full", MemoryVerdict.Fits)]
+    [InlineData("older", "full", MemoryVerdict.Fits)]
+    [InlineData("silent", "silent", MemoryVerdict.Fits)]
+    [InlineData("silent", "full", MemoryVerdict.Lacks)]
+    [InlineData("full", "full", MemoryVerdict.Lacks)]
+    public void Only_a_voter_that_the_majority_needs_refuses(string a, string b, MemoryVerdict expected)
+    {
+        RoomInquiry inquiry = _room.Inquire(MemoryClaim.Ordinary, MiB, nowMs: 0);
+        Assert.Equal(MemoryVerdict.Waits, _room.Judge(inquiry, nowMs: 0));
+
+        Answer(s_reports[a], s_reports[b]);
+
+        Assert.Equal(expected, _room.Judge(inquiry, nowMs: 1));
+    }
+
+    [Fact]
+    public void Voters_are_asked_again_when_half_of_their_credit_is_used()
+    {
+        _room.Spend(0, nowMs: 0);
+        Answer(s_ample, s_ample);
+
+        _room.Spend(19 * MiB, nowMs: 1);
+        Assert.Empty(_room.ToAsk);
+
+        _room.Spend(2 * MiB, nowMs: 2);
+        Assert.Equal(2, _room.ToAsk.Count);
+    }
+
+    [Fact]
+    public void A_voter_that_always_lags_gives_credit_for_what_it_has_applied()
+    {
+        _room.Spend(0, nowMs: 0);
+        Answer(s_ample, s_full);
+
+        for (int index = 1; index < 10; index++)
+        {
+            _room.Spend(30 * MiB, nowMs: index);
+            _room.Answer("a", s_ample with { Index = index - 1 }, askedIndex: index);
+        }
+
+        Assert.Equal(10 * MiB, _room.FiguresAt(nowMs: 10).CreditBytes);
+    }
+
+    [Fact]
+    public void A_write_waits_for_credit_only_so_long()
+    {
+        RoomInquiry inquiry = _room.Inquire(MemoryClaim.Ordinary, MiB, nowMs: 0);
+
+        Assert.Equal(MemoryVerdict.Waits, _room.Judge(inquiry, MajorityRoom.PatienceMs - 1));
+        Assert.Equal(MemoryVerdict.Fits, _room.Judge(inquiry, MajorityRoom.PatienceMs));
+    }
+
+    [Fact]
+    public void An_older_release_is_asked_once_a_minute()
+    {
+        _room.Spend(0, nowMs: 0);
+        Answer(RoomReport.Unlimited, RoomReport.Unlimited);
+
+        _room.Spend(1000 * MiB, nowMs: 59_000);
+
+        Assert.Empty(_room.ToAsk);
+    }
+
+    [Fact]
+    public void Question_and_report_survive_the_wire_and_fields_of_later_releases()
+    {
+        var question = new RoomQuestion(MemoryClaim.OfWork(7), Index: 9);
+        var report = new RoomReport(Fits: true, 5, s_marks with { LockBytes = 3 }) { Index = 8 };
+
+        Assert.Equal(question, RoomQuestion.Decode([.. question.Encode(), 1]));
+        Assert.Equal(report, RoomReport.Decode([.. report.Encode(), 1]));
+    }
+
+    private void Answer(RoomReport? a, RoomReport? b)
+    {
+        _room.ToAsk.Clear();
+        _room.Answer("a", a, askedIndex: 0);
+        _room.Answer("b", b, askedIndex: 0);
+    }
+}
