@@ -45,7 +45,8 @@ class Filling:
 
     def __str__(self):
         end = self.lasting_refusal or self.failure or "an agent has died"
-        return f"{self.count:,} in {self.seconds:.0f} s, {len(self.taken_back)} refusals taken back; {end}"
+        first = f", the first at {self.refusals[0].count:,}" if self.taken_back else ""
+        return f"{self.count:,} in {self.seconds:.0f} s, {len(self.taken_back)} refusals taken back{first}; {end}"
 
     def run(self):
         with contextlib.closing(Connection(self.agent)) as connection:

@@ -13,24 +13,30 @@ internal static class MemoryChecks
         long majorityBytes = LimitOfMajority(agents);
         foreach (SeenAgent agent in agents)
         {
-            if (agent.Facts is not { HeapLimitBytes: > 0 } facts)
-                continue;
-            bool isSmall = agent.IsServer && facts.HeapLimitBytes < majorityBytes / 100 * Thresholds.SmallServerPercent;
-            string small = $"It has room for {Words.Size(facts.HeapLimitBytes)}, and a majority of the servers for {Words.Size(majorityBytes)}. "
-                + "While it follows, they take data that it cannot hold, and it then exits.";
-            int percent = agent.IsServer ? Thresholds.MemoryWarningPercent : Thresholds.ClientMemoryWarningPercent;
-            if (facts.HeapBytes >= facts.HeapLimitBytes / 100 * percent)
-            {
-                string end = agent.IsServer ? "the server takes no more data." : "the agent exits.";
-                string outlook = isSmall ? small : $"At {Words.Size(facts.HeapLimitBytes)} {end}";
-                found.Add(facts.HeapBytes >= facts.HeapLimitBytes, Topics.Memory, [agent],
-                    $"{Words.Size(facts.HeapBytes)} of memory are in use. {outlook}{LargestAccountOf(facts)}", RemedyOf(agent, facts, isSmall));
-            }
-            else if (isSmall)
-            {
-                found.Add(false, Topics.Memory, [agent], $"The server has less memory than the others. {small}",
-                    RemedyOf(agent, facts, isSmall), isNote: true);
-            }
+            if (agent.Facts is { HeapLimitBytes: > 0 } facts)
+                Check(agent, facts, majorityBytes, found);
+        }
+    }
+
+    private static void Check(SeenAgent agent, AgentFacts facts, long majorityBytes, FindingList found)
+    {
+        bool isSmall = agent.IsServer && facts.HeapLimitBytes < majorityBytes / 100 * Thresholds.SmallServerPercent;
+        string limit = Words.Size(facts.HeapLimitBytes);
+        string end = agent.IsServer ? "the server takes no more data" : "the agent exits";
+        string outlook = isSmall
+            ? $"It has room for {limit}, and a majority of the servers for {Words.Size(majorityBytes)}. "
+                + "While it follows, they take data that it cannot hold, and it then exits."
+            : $"At {limit} {end}.";
+        string remedy = isSmall ? "Give this server as much memory as the others." : RemedyOf(agent, facts);
+        int percent = agent.IsServer ? Thresholds.MemoryWarningPercent : Thresholds.ClientMemoryWarningPercent;
+        if (facts.HeapBytes >= facts.HeapLimitBytes / 100 * percent)
+        {
+            found.Add(facts.HeapBytes >= facts.HeapLimitBytes, Topics.Memory, [agent],
+                $"{Words.Size(facts.HeapBytes)} of memory are in use. {outlook}{LargestAccountOf(facts)}", remedy);
+        }
+        else if (isSmall)
+        {
+            found.Add(false, Topics.Memory, [agent], $"The server has less memory than the others. {outlook}", remedy, isNote: true);
         }
     }
 
@@ -45,15 +51,14 @@ internal static class MemoryChecks
 
     private static string LargestAccountOf(AgentFacts facts) => facts.LargestAccountBytes < 1 << 20
         ? ""
-        : $" The largest account beside the state is {AccountKinds.NameOf(facts.LargestAccount)}, with {Words.Size(facts.LargestAccountBytes)}.";
+        : $" The largest account beside the state is {AccountKinds.NameOf(facts.LargestAccount)}, "
+            + $"with {Words.Size(facts.LargestAccountBytes)}.";
 
-    private static string RemedyOf(SeenAgent agent, AgentFacts facts, bool isSmall)
+    private static string RemedyOf(SeenAgent agent, AgentFacts facts)
     {
-        if (isSmall)
-            return "Give this server as much memory as the others.";
         string more = agent.IsServer ? "Give the servers more memory" : "Give the agent more memory";
         if (facts.LargestAccountBytes < facts.HeapBytes / LargeAccountParts)
-            return agent.IsServer ? $"{more}, or delete data." : $"{more}, or register fewer services and checks with it.";
+            return more + (agent.IsServer ? ", or delete data, and keys with ?purge." : ", or register fewer services and checks.");
         return facts.LargestAccount switch
         {
             AccountKind.Views or AccountKind.Relays => $"{more}, or lower views.max_bytes.",

@@ -44,7 +44,7 @@ public static class AccountKinds
         ["plans", "chains", "jwts", "reports", "reads", "rights", "relays", "answers", "views", "tokens", "requests"];
 
     /// <summary>All of them, in their order.</summary>
-    public static IReadOnlyList<AccountKind> All { get; } = [.. Enumerable.Range(0, s_names.Length).Select(static number => (AccountKind)number)];
+    public static IReadOnlyList<AccountKind> All { get; } = Enum.GetValues<AccountKind>();
 
     /// <summary>Its name in metrics and findings.</summary>
     public static string NameOf(AccountKind kind) => (int)kind < s_names.Length ? s_names[(int)kind] : "unknown";

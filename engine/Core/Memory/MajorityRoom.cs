@@ -50,7 +50,7 @@ public sealed class MajorityRoom
     /// <summary>An older release counts each question as a fault of the caller.</summary>
     private const int UnlimitedValidMs = 60_000;
 
-    /// <summary>After so long without a report, a voter may have restarted with less memory, or another leader may have filled it.</summary>
+    /// <summary>After so long without a report, a voter may have restarted smaller, or another leader may have filled it.</summary>
     private const int ForgottenMs = 10_000;
 
     /// <summary>The credit of such a voter, and of a new one, until it answers.</summary>
@@ -62,7 +62,7 @@ public sealed class MajorityRoom
     private long _questions;
     private long _outdated;
 
-    /// <summary>The voters to ask now, each with its claim. The shell takes them out, and passes each outcome to <see cref="Answer"/>.</summary>
+    /// <summary>The voters to ask now, with their claims. The shell takes them out, and calls <see cref="Answer"/> for each.</summary>
     public List<KeyValuePair<string, MemoryClaim>> ToAsk { get; } = [];
 
     /// <summary>Sets the other voters, and how many of them a majority needs.</summary>

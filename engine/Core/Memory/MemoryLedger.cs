@@ -3,8 +3,8 @@ using Praetor.Core.Caching;
 namespace Praetor.Core.Memory;
 
 /// <summary>
-/// Counts all that is kept beside the state, and shares out the room that <see cref="MemoryPressure"/> leaves for it. Each kind of account may
-/// take what the later ones leave. It keeps no holder alive. Thread-safe.
+/// Counts all that is kept beside the state, and shares out the room that <see cref="MemoryPressure"/> leaves for it. Each kind of
+/// account may take what the later ones leave. It keeps no holder alive. Thread-safe.
 /// </summary>
 /// <param name="host">Gives the budget of reads, and the least room of a kind.</param>
 public sealed class MemoryLedger(HostShape host)
@@ -21,7 +21,7 @@ public sealed class MemoryLedger(HostShape host)
     /// <summary>The ledger of this process, which has one heap. Immutable tables and connections reach it here.</summary>
     public static MemoryLedger OfProcess { get; } = new(HostShape.Current);
 
-    /// <summary>The book of <see cref="AccountKind.Reads"/> and <see cref="AccountKind.Requests"/>, which have many small entries.</summary>
+    /// <summary>Counts <see cref="AccountKind.Reads"/> and <see cref="AccountKind.Requests"/>, which have many small parts.</summary>
     public ReadBudget Reads { get; init; } = new(host.ReadBytes);
 
     /// <summary>The bytes of all that is easy to make again.</summary>

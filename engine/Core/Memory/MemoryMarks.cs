@@ -37,7 +37,7 @@ public readonly record struct MemoryMarks(long LimitBytes, int Percent, long Loc
     /// <summary>Where <see cref="MemoryState.Shedding"/> begins.</summary>
     public long SheddingBytes => FullBytes / 8 * 7;
 
-    /// <summary>Where <see cref="MemoryState.Full"/> begins. Locks may claim a third of what lies above the setting; more lowers it.</summary>
+    /// <summary>Where <see cref="MemoryState.Full"/> begins. Locks lower it if they need over a third of the rest.</summary>
     public long FullBytes => SettingBytes - Math.Max(0, LockBytes - ThirdBytes);
 
     /// <summary>Where <see cref="MemoryState.Exhausted"/> begins. A small heap has no reserve that it could spare.</summary>

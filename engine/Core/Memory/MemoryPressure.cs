@@ -44,7 +44,7 @@ public sealed class MemoryPressure
     /// <summary>True from an effect <see cref="MemoryEffects.Collect"/> until its result.</summary>
     public bool IsCollecting { get; private set; }
 
-    /// <summary>True while a collection runs that may refuse a claim. It must count no old root, not even of the writes beside it.</summary>
+    /// <summary>True while a collection runs that may refuse a claim. It must not count the old roots of writes beside it.</summary>
     public bool KeepsNoOldRoots { get; private set; }
 
     /// <summary>What the last collection has left.</summary>

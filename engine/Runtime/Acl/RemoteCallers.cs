@@ -45,7 +45,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>Maximum number of cached tokens. The least recently used one makes room.</summary>
     public const int MaxTokens = 1024;
 
-    /// <summary>New tokens are counted alone, although they share rules and replace others. So much growth has all measured again.</summary>
+    /// <summary>A new token is counted as if it shared and replaced nothing. After so many bytes, all are measured again.</summary>
     private const int BytesBetweenCounts = 256 * 1024;
 
     /// <summary>Time without enforcement after a server has said that access control is off.</summary>

@@ -34,7 +34,7 @@ public sealed partial class StalledReaders(TimeProvider time, ILogger log)
         return wait;
     }
 
-    /// <summary>As <see cref="CutOff"/>, when no write has lacked memory. Unless all must go, nothing happens without a stalled read.</summary>
+    /// <summary>As <see cref="CutOff"/>, but unless all must go, it does nothing without a stalled read.</summary>
     internal void GiveWay(bool all)
     {
         lock (_gate)

@@ -34,6 +34,7 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
     private const int LargeBytes = 1 << 20;
 
     private const string Setting = "(limits.state.memory_percent)";
+    private const string Remedy = $"delete data or give the servers more memory {Setting}";
 
     private static readonly string[] s_names = ["memory_percent", .. StateLimit.All.Select(static limit => limit.Name)];
 
@@ -224,9 +225,9 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
             return null;
         if (shortness.HasFlag(Shortness.Here) && !await memory.FitsAsync(claim).ConfigureAwait(false))
             return OwnShortage();
-        if (shortness.HasFlag(Shortness.Elsewhere) && Voters is { } voters && !await voters.FitsAsync(claim, costBytes).ConfigureAwait(false))
-            return $"too many servers are low on memory; delete data or give the servers more memory {Setting}";
-        return null;
+        if (!shortness.HasFlag(Shortness.Elsewhere) || Voters is not { } voters)
+            return null;
+        return await voters.FitsAsync(claim, costBytes).ConfigureAwait(false) ? null : $"too many servers are low on memory; {Remedy}";
     }
 
     /// <summary>A plain delete frees nothing while the history takes its keys.</summary>
@@ -240,8 +241,8 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
         return limits().MemoryPercent == 0 || await memory.FitsAsync(claim).ConfigureAwait(false) ? null : OwnShortage();
     }
 
-    private string OwnShortage() => $"the server is low on memory ({memory.LiveBytes >> 20} of {memory.Marks.LimitBytes >> 20} MiB in use); "
-        + $"delete data or give the servers more memory {Setting}";
+    private string OwnShortage() =>
+        $"the server is low on memory ({memory.LiveBytes >> 20} of {memory.Marks.LimitBytes >> 20} MiB in use); {Remedy}";
 
     private async ValueTask CutIfShortAsync(CommandBuffer command, StateRoot root)
     {

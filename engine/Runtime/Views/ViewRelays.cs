@@ -79,7 +79,10 @@ public sealed class ViewRelays
     public async Task RunAsync(CancellationToken stopping)
     {
         _stopping = stopping;
-        var account = new MemoryAccount(MemoryLedger.OfProcess, AccountKind.Relays, _ => OnOutcome(_budget.Evict)) { CeilingBytes = _maxBytes };
+        var account = new MemoryAccount(MemoryLedger.OfProcess, AccountKind.Relays, _ => OnOutcome(_budget.Evict))
+        {
+            CeilingBytes = _maxBytes,
+        };
         _budget = new ViewBudget(_maxBytes) { MaxViews = MaxTopics, MaxTokens = MaxTopics, Account = account };
         using var ticks = new DutyTimer(_time, "view relay", OnTick);
         using CancellationTokenRegistration stop = stopping.Register(_work.Raise);

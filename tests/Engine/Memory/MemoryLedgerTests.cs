@@ -70,6 +70,7 @@ public sealed class MemoryLedgerTests
     private MemoryAccount Account(AccountKind kind, long keptMiB)
     {
         MemoryAccount? account = null;
-        return account = new MemoryAccount(_ledger, kind, room => account!.Bytes = room) { CeilingBytes = 100 * MiB, Bytes = keptMiB * MiB };
+        account = new MemoryAccount(_ledger, kind, room => account!.Bytes = room) { CeilingBytes = 100 * MiB, Bytes = keptMiB * MiB };
+        return account;
     }
 }

@@ -12,7 +12,7 @@ public sealed class ChainCache
     /// <summary>Maximum number of chains. When it is reached, the cache starts again.</summary>
     private const int Capacity = 10_000;
 
-    /// <summary>Maximum of <see cref="Bytes"/>. Clients choose the names, datacenters and overrides of the chains that they ask for.</summary>
+    /// <summary>Maximum of <see cref="Bytes"/>. Clients choose the names, datacenters and overrides of their chains.</summary>
     internal const long MaxBytes = 128 * 1024 * 1024;
 
     private MemoryAccount? _account;

@@ -1,6 +1,6 @@
 namespace Praetor.Core.State.Limits;
 
-/// <summary>The deletes of prefixes that are admitted but not applied. They count against the next one. Pure, and not thread-safe.</summary>
+/// <summary>Deletes of prefixes that are admitted but not applied. They count against the next. Pure, and not thread-safe.</summary>
 public sealed class PendingDeletes
 {
     /// <summary>A delete that is not applied within this time is taken to have failed.</summary>

@@ -3,7 +3,7 @@ namespace Praetor.Core.State.Limits;
 /// <summary>Tells when so much of a state has become garbage that its memory should be measured again. Pure, and not thread-safe.</summary>
 public sealed class StateShrinking
 {
-    /// <summary>The loss of one part in so many matters. Each smaller one would make a full server with churn collect without a pause.</summary>
+    /// <summary>The loss of one part in so many matters. With less, a full server with churn would collect without a pause.</summary>
     private const int Parts = 256;
 
     private long _mostObjects;

@@ -109,7 +109,8 @@ internal sealed class SimulatedHeap
         return verdict;
     }
 
-    public override string ToString() => $"state {StateBytes}, old roots {_oldRootBytes}, cache {_cache.Bytes}, lifeline {_lifeline.Bytes}, "
+    public override string ToString() =>
+        $"state {StateBytes}, old roots {_oldRootBytes}, cache {_cache.Bytes}, lifeline {_lifeline.Bytes}, "
         + $"drift {_drift:F2}, measured {Pressure.LiveBytes}, full at {Marks.FullBytes}{(IsDead ? ", dead" : "")}";
 
     private MemoryAccount AccountOf(AccountKind kind, long ceilingBytes)
