@@ -114,7 +114,12 @@ public sealed class MajorityRoom
         voter.Last = question;
         voter.IsSilent = report is null;
         if (report is null)
+        {
+            // What the others take meanwhile must not hold up writes while it catches up.
+            voter.Spending = new SpendingTrail();
             return;
+        }
+
         voter.Report = report;
         voter.IsBehind = report.Index < askedIndex;
         voter.CreditUntilBytes = voter.Spending.AppliedBytes(askedIndex, question.SpentBytes, report.Index) + report.CreditBytes;
@@ -210,7 +215,7 @@ public sealed class MajorityRoom
 
         public RoomReport Report { get; set; } = RoomReport.Unlimited;
 
-        public SpendingTrail Spending { get; } = new();
+        public SpendingTrail Spending { get; set; } = new();
 
         /// <summary>True if its report counts only a part of the log that it was asked about.</summary>
         public bool IsBehind { get; set; }

@@ -11,7 +11,7 @@ public sealed class MemoryPressure
 
     private const int LeastValidMs = 1000;
 
-    /// <summary>A result that has not held for so long is stale. A heap that is not ample is then measured again.</summary>
+    /// <summary>A result that has expired this long ago is stale. A heap that is not ample is then measured again.</summary>
     private const int RecheckMs = 10_000;
 
     /// <summary>No claim waits for more collections.</summary>

@@ -68,6 +68,20 @@ public sealed class MajorityRoomTests
     }
 
     [Fact]
+    public void A_voter_that_is_back_gives_credit_while_it_catches_up()
+    {
+        _room.Spend(0, nowMs: 0);
+        Answer(s_ample, s_ample);
+        _room.Spend(1000 * MiB, nowMs: 1);
+        Answer(null, null);
+        _room.Spend(0, nowMs: 2000);
+
+        _room.Answer("a", s_ample with { Index = 1 }, askedIndex: 9);
+
+        Assert.Equal(40 * MiB, _room.FiguresAt(nowMs: 2001).CreditBytes);
+    }
+
+    [Fact]
     public void A_write_waits_for_credit_only_so_long()
     {
         RoomInquiry inquiry = _room.Inquire(MemoryClaim.Ordinary, MiB, nowMs: 0);
