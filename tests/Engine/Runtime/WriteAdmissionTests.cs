@@ -88,6 +88,19 @@ public sealed partial class WriteAdmissionTests
     }
 
     [Fact]
+    public async Task Keys_that_were_written_after_a_delete_do_not_count_against_the_next_one()
+    {
+        _state.Put($"a/{new string('k', 2000)}", "1");
+        Assert.Null(await RefusalAsync(new PurgeKeys("a/"u8, isPrefix: true).Encode()));
+        _state.Apply(new PurgeKeys("a/"u8, isPrefix: true).Encode());
+        for (int i = 0; i < 3000; i++)
+            _state.Put($"b/{i}/{new string('k', 2000)}", "1");
+        _heap.Fill(used: 95, live: 80);
+
+        Assert.Null(await RefusalAsync(new PurgeKeys("b/1/"u8, isPrefix: true).Encode()));
+    }
+
+    [Fact]
     public async Task A_transaction_that_deletes_a_large_prefix_is_refused_below_the_setting_too()
     {
         _state.Apply(new LimitHistory(64 << 20).Encode());

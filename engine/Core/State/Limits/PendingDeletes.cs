@@ -16,7 +16,8 @@ public sealed class PendingDeletes
     {
         if (growth.DeletedKeys == 0)
             return growth.DeletingBytes;
-        long pending = nowMs < _believedUntilMs ? Math.Max(0, root.Kv.Count - _keysLeft) : 0;
+        // Keys that were written since are no deletes.
+        long pending = nowMs < _believedUntilMs ? Math.Max(0, Math.Min(root.Kv.Count, _keysSeen) - _keysLeft) : 0;
         // Only progress prolongs the belief, so that retries cannot keep a failed delete pending.
         if (pending == 0 || root.Kv.Count < _keysSeen)
             _believedUntilMs = nowMs + PatienceMs;
