@@ -41,6 +41,12 @@ public static partial class PlanJson
         json.EndArray();
     }
 
+    /// <summary>Writes the members of an access into an open object.</summary>
+    internal static void WriteAccess(GoJsonWriter json, PlanAccess access) => WriteMembers(json, access);
+
+    /// <summary>Reads what <see cref="WriteAccess"/> wrote.</summary>
+    internal static PlanAccess AccessIn(DocumentPart owner) => ReadPlanAccess(owner);
+
     /// <summary>Returns 128 bits of the hash of what is written, as text.</summary>
     internal static string HashOf(Action<GoJsonWriter> write) =>
         Convert.ToHexStringLower(SHA256.HashData(CompactJson.BytesOf(write)).AsSpan(0, 16));

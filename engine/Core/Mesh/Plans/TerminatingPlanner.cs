@@ -15,16 +15,22 @@ internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord regi
 
     public void AddParts()
     {
-        IReadOnlyList<LinkedService> linked = builder.Find(TerminatingGateway.Description, registration.Name)?.Services ?? [];
+        foreach ((string name, LinkedService link) in Linked(builder, registration.Name))
+            AddService(name, link);
+        config.Listen(builder, _entrances);
+    }
+
+    /// <summary>Returns the services behind a gateway, each with the link that leads to it.</summary>
+    internal static IEnumerable<(string Name, LinkedService Link)> Linked(PlanBuilder builder, string gateway)
+    {
+        IReadOnlyList<LinkedService> linked = builder.Find(TerminatingGateway.Description, gateway)?.Services ?? [];
         var named = linked.Select(static service => service.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (LinkedService service in linked)
         {
-            IEnumerable<string> names = service.Name == HostNames.Wildcard ? builder.OutsideMesh().Where(name => !named.Contains(name)) : [service.Name];
-            foreach (string name in names)
-                AddService(name, service);
+            bool isWildcard = service.Name == HostNames.Wildcard;
+            foreach (string name in isWildcard ? builder.OutsideMesh().Where(name => !named.Contains(name)) : [service.Name])
+                yield return (name, service);
         }
-
-        config.Listen(builder, _entrances);
     }
 
     /// <summary>The server name and cluster for one address of a destination (dataplane 4).</summary>

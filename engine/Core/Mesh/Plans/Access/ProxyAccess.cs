@@ -1,0 +1,114 @@
+using Praetor.Core.Acl;
+using Praetor.Core.Json;
+using Praetor.Core.Mesh.Fields;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Core.Mesh.Plans.Access;
+
+/// <summary>What a proxy with intentions stands for: a service, or the services of a terminating gateway.</summary>
+/// <param name="Service">The service of a sidecar, or the name of the gateway.</param>
+/// <param name="IsGateway">True for the gateway.</param>
+public sealed record AccessSubject(string Service, bool IsGateway)
+{
+    /// <summary>Its name in a topic, a path or a mark.</summary>
+    public string Name => (IsGateway ? "g" : "s") + Service;
+
+    /// <summary>Returns that of a proxy; null for a kind whose callees judge the calls.</summary>
+    public static AccessSubject? Of(string kind, string service) =>
+        kind is ServiceKinds.ConnectProxy or ServiceKinds.TerminatingGateway ? new(service, kind != ServiceKinds.ConnectProxy) : null;
+
+    /// <summary>Reads a <see cref="Name"/>; null for any other text.</summary>
+    public static AccessSubject? Parse(string name) => name is ['g' or 's', _, ..] ? new(name[1..], name[0] == 'g') : null;
+}
+
+/// <summary>Who may call the services behind one proxy (dataplane 11.5). Immutable.</summary>
+/// <param name="services">One for each service.</param>
+/// <param name="hasHidden">True if it may lack services whose intentions the reader may not know.</param>
+public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasHidden = false) : IComputed
+{
+    private const string LeafPrefix = "leaf/";
+
+    private static readonly PlanAccess s_nobody = new(AllowsByDefault: false, []);
+
+    public IReadOnlyList<ServiceAccess> Services => services;
+
+    public bool HasHidden => hasHidden;
+
+    private Dictionary<string, ServiceAccess> ByService =>
+        field ??= services.ToDictionary(static each => each.Service, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Returns the service that an entrance with intentions leads to.</summary>
+    public static string ServiceOf(PlanEntrance entrance) =>
+        entrance.Tls?.Certificate is { } name && name.StartsWith(LeafPrefix, StringComparison.Ordinal) ? name[LeafPrefix.Length..] : "";
+
+    /// <summary>Returns what a proxy with this plan admits.</summary>
+    public static ProxyAccess Of(ProxyPlan plan) => Of(plan.Listeners.SelectMany(static listener => listener.Entrances)
+        .Where(static entrance => entrance.Access is not null).Select(static each => new ServiceAccess(ServiceOf(each), each.Access!)));
+
+    /// <summary>Returns what a proxy should admit, as far as the viewer of the state may know. It need not be registered.</summary>
+    /// <param name="root">The state.</param>
+    /// <param name="subject">What the proxy stands for.</param>
+    /// <param name="settings">How the servers plan, without a proxy.</param>
+    public static ProxyAccess Of(StateRoot root, AccessSubject subject, PlanRequest settings) => Of(root, subject, settings, out _);
+
+    /// <summary>Reads what <see cref="Write"/> wrote.</summary>
+    public static ProxyAccess Read(ReadOnlySpan<byte> json)
+    {
+        var document = new DocumentPart(new GoJsonReader(json).ReadAny(), new DocumentReader(DocumentSource.State));
+        ServiceAccess[] all = document.Items("Services", static each => new ServiceAccess(each.Text("Service"), PlanJson.AccessIn(each)));
+        return document.Reader.Problems.Count == 0 && document.Has("Services")
+            ? Of(all, document.Flag("Hidden"))
+            : throw new GoJsonException("not the intentions of a proxy");
+    }
+
+    public ServiceAccess? Find(string service) => ByService.GetValueOrDefault(service);
+
+    /// <inheritdoc cref="ServiceAccess.Denying"/>
+    public ProxyAccess Denying() => new([.. services.Select(static each => each.Denying())], hasHidden);
+
+    /// <summary>Returns a plan with these intentions. A service that has left its gateway admits nobody; a hidden one stays.</summary>
+    public ProxyPlan AppliedTo(ProxyPlan plan)
+    {
+        PlanEntrance Applied(PlanEntrance entrance) => entrance.Access is not { } last ? entrance
+            : entrance with { Access = Find(ServiceOf(entrance))?.Plan ?? (hasHidden ? last : s_nobody) };
+
+        return plan with { Listeners = [.. plan.Listeners.Select(each => each with { Entrances = [.. each.Entrances.Select(Applied)] })] };
+    }
+
+    public void Write(GoJsonWriter json)
+    {
+        json.BeginObject();
+        json.MemberIfTrue("Hidden"u8, hasHidden);
+        json.Name("Services"u8);
+        json.BeginArray();
+        foreach (ServiceAccess each in services)
+        {
+            json.BeginObject();
+            json.Member("Service"u8, each.Service);
+            PlanJson.WriteAccess(json, each.Plan);
+            json.EndObject();
+        }
+
+        json.EndArray();
+        json.EndObject();
+    }
+
+    internal static ProxyAccess Of(StateRoot root, AccessSubject subject, PlanRequest settings, out PlanAnswer[] answers)
+    {
+        var builder = new PlanBuilder(root, settings);
+        Authorizer rights = root.Viewer?.Rights ?? Authorizer.Everything;
+        bool isLinkHidden = subject.IsGateway && !rights.ServiceRead(subject.Service);
+        string[] names = subject.IsGateway ? [.. TerminatingPlanner.Linked(builder, subject.Service).Select(static each => each.Name)]
+            : [subject.Service];
+        string[] known = isLinkHidden ? [] : Array.FindAll(names, builder.MayGuard);
+        // A wildcard passes over the services that the reader may not see.
+        bool lacksSome = known.Length < names.Length || (subject.IsGateway && !rights.ServiceReadAll);
+        ProxyAccess access = Of([.. known.Select(name => new ServiceAccess(name, builder.AccessTo(name)))], lacksSome);
+        answers = builder.Answers;
+        return access;
+    }
+
+    private static ProxyAccess Of(IEnumerable<ServiceAccess> all, bool lacksSome = false) =>
+        new([.. all.DistinctBy(static each => each.Service).OrderBy(static each => each.Service, StringComparer.Ordinal)], lacksSome);
+}
