@@ -12,6 +12,7 @@ using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Connections;
+using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core.Background;
 using Praetor.Runtime.Admission;
 using Praetor.Runtime.Events;
@@ -104,10 +105,11 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
             context.Keep(await services.Agent.FollowCentralDefaultsAsync(defaults, cancellation).ConfigureAwait(false));
         }
 
+        AccessJudge judge = ProxyJudge.Of(context, datacenter, services.Agent);
         HttpApi http = _http = HttpApi.Start(context, certificates, datacenter, agent, events,
-            AgentDoctor.Start(context, certificates, datacenter, reload), proxies, listeners);
+            AgentDoctor.Start(context, certificates, datacenter, reload), proxies, judge, listeners);
         proxies?.Start(services.Agent, datacenter.Followers);
-        _grpc.Start(new GrpcParts(context, datacenter, agent, http.Services, http.Routes, proxies));
+        _grpc.Start(new GrpcParts(context, datacenter, agent, http.Services, http.Routes, proxies, judge));
         IdleCompaction.StartForProcess(context.Duties, context.Memory);
 
         await context.Keep(watches).StartAsync().ConfigureAwait(false);

@@ -14,6 +14,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Ui;
 using Praetor.Api.Move;
 using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Api.Ui;
 using Praetor.Core.Background;
 using Praetor.Runtime.Events;
@@ -48,7 +49,7 @@ internal sealed class HttpApi
     /// <summary>Maps all routes, binds the addresses and starts to answer.</summary>
     /// <exception cref="AgentStartException">An address cannot be bound.</exception>
     public static HttpApi Start(AgentContext context, AgentCertificates certificates, IDatacenter datacenter, AgentDependencies agent,
-        UserEvents events, DoctorEndpoint doctor, AgentProxies? proxies, AgentListeners listeners)
+        UserEvents events, DoctorEndpoint doctor, AgentProxies? proxies, AccessJudge judge, AgentListeners listeners)
     {
         AgentConfig config = context.Config;
         var routes = new RouteTable();
@@ -61,6 +62,7 @@ internal sealed class HttpApi
             routes.Map("GET", NodeFacts.Path, facts.AnswerAsync, RouteRules.Agent);
             // PUT /v1/internal/mesh/node/: Makes this agent free the port at which an Envoy will serve its metrics.
             routes.Map("PUT", NodeFacts.Path, request => facts.ClaimPortAsync(request, free), RouteRules.Agent);
+            new MarkEndpoints(judge, context.Keep(new RefusedAskers(judge, context.Time))).Map(routes);
         }
 
         MapUi(routes, context);

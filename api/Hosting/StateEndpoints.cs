@@ -63,6 +63,7 @@ internal static class StateEndpoints
             bool aclAllows = !config.Acl.Enabled || config.Acl.DefaultPolicy == "allow";
             new IntentionEndpoints(IntentionDecision.Default(config.DefaultIntentionPolicy, aclAllows), Guid.NewGuid).Map(routes);
             new PlanEndpoints(config.DefaultIntention, config.Dns.Domain.Trim('.')) { Live = context.LiveProxies }.Map(routes);
+            new AccessEndpoint(context.Planning).Map(routes);
         }
 
         if (config.Acl.Enabled)

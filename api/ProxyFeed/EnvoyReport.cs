@@ -31,6 +31,12 @@ internal interface IEnvoyStream
     /// <summary>Why the agent has ended the stream. Null while it is open, and empty if Envoy or the network has ended it.</summary>
     string? EndCause { get; }
 
+    /// <summary>False for the silent stream of an Envoy whose token is refused.</summary>
+    bool IsServed => true;
+
+    /// <summary>The intentions that it was last sent, and whether its plan is current.</summary>
+    ProxyStanding Standing => ProxyStanding.None;
+
     /// <summary>Changes whenever problems or status may have, but not for endpoints that are sent and accepted. Cheap.</summary>
     int Revision { get; }
 
@@ -80,13 +86,18 @@ internal static class EnvoyReport
         var (end, version, since) = (envoy.EndCause, envoy.Version, envoy.Since);
         string signers = envoy.MeshSigners;
         ProxyProblem[] problems = [.. envoy.Problems.Where(static each => each.IsReported)];
-        bool isRepeated = envoy is EndedEnvoy;
+        bool isRepeated = envoy is EndedEnvoy, isConnected = end is null && envoy.IsServed;
+        // Nothing watches an Envoy whose stream has ended, and it may have stopped.
+        ProxyStanding standing = end is null ? envoy.Standing : ProxyStanding.None;
         string kept = status.Any(static each => each.KeepsOldRules) ? "intentions"
             : status.Any(static each => each.Refused.Count > each.Absent.Count) ? "others" : "nothing";
         return new(envoy.Node, envoy.Id, IsOfEnvoy: true, () => JsonValues.Object(
-            ("Connected", end is null), ("Agent", agent), ("Version?", version), ("Since", GoTime.Format(since)),
+        [
+            ("Connected", isConnected), ("Agent", agent), ("Version?", version), ("Since", GoTime.Format(since)),
             ("Repeated?", isRepeated), ("KeepsOld", kept), ("MeshSigners", signers),
-            ("Counts", status.Select(CountsOf)), ("Services", ServicesOf(status)), ("Details", DetailsOf(status, problems, end))));
+            ("Counts", status.Select(CountsOf)), ("Services", ServicesOf(status)), ("Details", DetailsOf(status, problems, end)),
+            .. standing.Members,
+        ]));
     }
 
     private static object CountsOf(XdsStatus status) => JsonValues.Object(("Type", TypeOf(status)), ("Accepted", status.Accepted.Count),

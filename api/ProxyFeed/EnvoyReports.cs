@@ -36,7 +36,8 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
     private TaskCompletionSource? _firstStream;
 
     /// <summary>
-    /// Begins to report a stream, and its end until the leader refuses that. Of several of one proxy, the newest open one counts.
+    /// Begins to report a stream, and its end until the leader refuses that. Of several of one proxy, the newest open one counts,
+    /// and one that is served before one that is not: anybody can open that.
     /// </summary>
     public void Add(IEnvoyStream stream)
     {
@@ -151,7 +152,7 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
                     Streams.RemoveAt(i--);
             }
 
-            return Streams[^1];
+            return Streams.FindLast(static each => each.IsServed) ?? Streams[^1];
         }
     }
 }

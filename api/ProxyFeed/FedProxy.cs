@@ -2,8 +2,10 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Observing;
+using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Runtime;
@@ -31,6 +33,10 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     /// <summary>The same as the proxy has it: with lost members of failovers passed over.</summary>
     private ProxySetup? _applied;
     private volatile ProxyProblem[] _problems = [];
+    private volatile ProxyStanding _standing = ProxyStanding.None;
+
+    /// <summary>The listeners whose intentions <see cref="_standing"/> has.</summary>
+    private IReadOnlyList<PlanListener> _hashed = [];
     private bool _isUnkept;
     private long _keptAt;
 
@@ -48,6 +54,9 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
 
     /// <summary>What is missing in its setup, or not current.</summary>
     public IReadOnlyList<ProxyProblem> Problems => _problems;
+
+    /// <summary>Which intentions it has, and whether its plan is current.</summary>
+    public ProxyStanding Standing => _standing;
 
     /// <summary>For the steps of a hand-over, before <see cref="EndAsync"/>.</summary>
     public MeshProxy Proxy => _proxy;
@@ -95,8 +104,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         await StopFollowingAsync().ConfigureAwait(false);
         _following = new Duties(time);
         _ = _following.Loop("proxy setup", stopping => RunAsync(source, stopping));
-        // The leader takes reports only from registered proxies.
-        if (source.PlanQuery.Length == 0)
+        if (source.IsRegistered)
             _ = _following.Loop("proxy reports", end => new LiveReports(this, source, source.FollowersOf(time), time).RunAsync(end));
     }
 
@@ -134,26 +142,33 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         var changed = new ChangeSignal();
         var presence = new ProxyPresence();
         var inputs = new ProxyInputs(source, fence, time, changed.Raise, changed.Raise);
+        IRefusalGuard guard = source.Agent is null ? new OutsideGuard(source, time, changed.Raise)
+            : new InsideGuard(source, time, changed.Raise);
         await using (inputs.ConfigureAwait(false))
+        await using (guard.ConfigureAwait(false))
         {
             if (_inUse is not null)
                 inputs.Plan.Tell(new PlanEvent.Recalled(_inUse.Plan));
             ProxyPlan? lastPlan = null;
+            ProxySetup? given = _inUse;
             var pace = new LoopPace(time, stopping);
             while (await pace.NextRoundAsync().ConfigureAwait(false))
             {
                 Task change = changed.Next;
                 Followed<ProxyPlan> offer = inputs.Plan.Offer();
-                ProxySetup? setup = await inputs.ComposeAsync(offer, _inUse, lastPlan, presence).ConfigureAwait(false);
-                bool isForgotten = presence.State == Presence.Forgotten;
-                if (setup is not null)
+                ProxySetup? setup = await inputs.ComposeAsync(offer, _inUse, lastPlan, presence, guard.IsRegistered).ConfigureAwait(false);
+                if (setup is not null && offer.Value is not null)
                 {
-                    await UseAsync(isForgotten ? WithoutGuarded(setup) : setup).ConfigureAwait(false);
-                    if (offer.Value is not null)
-                        inputs.Plan.Tell(new PlanEvent.Taken());
-                    lastPlan = offer.Value ?? lastPlan;
+                    inputs.Plan.Tell(new PlanEvent.Taken());
+                    lastPlan = offer.Value;
                 }
 
+                given = setup ?? given;
+                ProxySetup? guarded = given is null ? null : guard.Step(inputs.Plan.Answer, given);
+                bool isForgotten = presence.State == Presence.Forgotten;
+                if (guarded is not null && (setup is not null || guard.Refusal.IsRefused))
+                    await (isForgotten || guard.Refusal.IsClosed ? CloseAsync(guarded) : UseAsync(guarded)).ConfigureAwait(false);
+                NoteStanding(offer, guard.Refusal);
                 if (setup is not null || time.GetElapsedTime(begun) > s_quietStart)
                     Note(source.Id, ProblemsOf(offer, inputs, isForgotten));
                 if (setup is not null)
@@ -163,11 +178,23 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         }
     }
 
-    /// <summary>Leaves out the listeners that ask intentions.</summary>
-    private static ProxySetup WithoutGuarded(ProxySetup setup)
+    /// <summary>Uses a setup without the listeners that ask intentions.</summary>
+    private async Task CloseAsync(ProxySetup setup)
     {
         static bool IsOpen(PlanListener listener) => listener.Entrances.All(static entrance => entrance.Access is null);
-        return setup with { Plan = setup.Plan with { Listeners = [.. setup.Plan.Listeners.Where(IsOpen)] } };
+        // The connections of a removed listener drain under its last rules, so these must refuse all requests first.
+        if (_inUse is { } open && !open.Plan.Listeners.All(IsOpen))
+            await UseAsync(open with { Plan = ProxyAccess.Nobody.AppliedTo(open.Plan) }).ConfigureAwait(false);
+        await UseAsync(setup with { Plan = setup.Plan with { Listeners = [.. setup.Plan.Listeners.Where(IsOpen)] } }).ConfigureAwait(false);
+    }
+
+    private void NoteStanding(Followed<ProxyPlan> offer, ProxyRefusal refusal)
+    {
+        bool isSame = _inUse is null || _hashed.SequenceEqual(_inUse.Plan.Listeners);
+        IReadOnlyList<string> intentions = isSame ? _standing.Intentions : ProxyAccess.Of(_inUse!.Plan).Hashes;
+        _hashed = _inUse?.Plan.Listeners ?? [];
+        bool isBehind = offer.Failure is not null || refusal.IsRefused;
+        _standing = new(intentions, RefusalReport.Of(refusal), isBehind ? _standing.BehindSince ?? time.GetUtcNow() : null);
     }
 
     private ProxyProblem[] ProblemsOf(Followed<ProxyPlan> offer, ProxyInputs inputs, bool isForgotten)
@@ -176,6 +203,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         [
             offer.ProblemOf("plan", ProblemKind.Plan),
             isForgotten ? FeedLog.Forgotten : null,
+            _standing.Refusal is { } refusal ? FeedLog.Refused(refusal) : null,
             .. inputs.Failures,
             .. _inUse?.Plan.Problems ?? [],
             .. _proxy.Problems,

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Supply;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -9,6 +10,10 @@ internal static partial class FeedLog
     /// <summary>The problem of a proxy that has outlived its registration.</summary>
     public static ProxyProblem Forgotten { get; } =
         new("it is no longer registered, and would learn of no deny: its listeners with intentions are closed", ProblemKind.Plan);
+
+    /// <summary>The problem of a proxy whose token is refused.</summary>
+    public static ProxyProblem Refused(RefusalReport refusal) =>
+        new($"its token gets no plan: {refusal.Effect}", ProblemKind.Plan) { IsOfToken = true };
 
     [LoggerMessage(9300, LogLevel.Information, "Proxy loaded config and ready to serve: proxy={Proxy}")]
     public static partial void Ready(ILogger log, string proxy);
@@ -29,4 +34,8 @@ internal static partial class FeedLog
     [LoggerMessage(9305, LogLevel.Warning, "an Envoy has gone, and the agent runs its proxy in its place; "
         + "connect.proxy = \"external\", or the service meta proxy = \"external\", prevents that: proxy={Proxy}")]
     public static partial void ReplacesEnvoy(ILogger log, string proxy);
+
+    [LoggerMessage(9306, LogLevel.Warning, "the key of proxies' marks cannot be kept, so after a restart no deny reaches a proxy "
+        + "whose token has ended: file={File} error={Error}")]
+    public static partial void KeyNotKept(ILogger log, string file, string error);
 }

@@ -5,6 +5,7 @@ using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Views;
+using Praetor.Runtime.Acl;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Views;
 
@@ -20,6 +21,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
 
     private readonly Lock _gate = new();
     private readonly PlanSupply _supply = new();
+    private readonly OfferLook _look;
     private readonly ProxySource _source;
     private readonly TimeProvider _time;
     private readonly Action _wake;
@@ -34,8 +36,6 @@ internal sealed class FollowedPlan : IAsyncDisposable
     /// <summary>The state of <see cref="_layouts"/> that the sets belong to.</summary>
     private Followed<Edition> _seen = Followed<Edition>.Pending;
 
-    /// <summary>The last result. Null if that was a layout with all its sets: it is not kept, and the sets tell what changes.</summary>
-    private Followed<ProxyPlan>? _last = Followed<ProxyPlan>.Pending;
     private bool _isWoken;
 
     /// <param name="source">Of the proxy.</param>
@@ -43,6 +43,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
     /// <param name="changed">Called on any thread, under a lock. Further changes cause no call until the plan was asked for.</param>
     public FollowedPlan(ProxySource source, TimeProvider time, Action changed)
     {
+        _look = new OfferLook(_supply);
         _source = source;
         _time = time;
         _wake = () =>
@@ -66,6 +67,16 @@ internal sealed class FollowedPlan : IAsyncDisposable
         {
             lock (_gate)
                 return _supply.State == SupplyState.Overdue;
+        }
+    }
+
+    /// <inheritdoc cref="PlanSupply.Answer"/>
+    public SupplyAnswer Answer
+    {
+        get
+        {
+            lock (_gate)
+                return _supply.Answer;
         }
     }
 
@@ -105,17 +116,14 @@ internal sealed class FollowedPlan : IAsyncDisposable
             Interlocked.Exchange(ref _isWoken, false);
             if (_alarm.HasRung)
                 Step(new PlanEvent.Tick());
-            bool isSameLayout = _asking is null && ReferenceEquals(_layouts.Latest, _seen) && _seen.Value is { Watch.IsOpen: true };
-            if (isSameLayout && !_sets.LacksView && _supply.State != SupplyState.Overdue)
+            bool isSameLayout = ReferenceEquals(_layouts.Latest, _seen) && _seen.Value is { Watch.IsOpen: true };
+            ShownOffer? before = _look.Last;
+            return _look.Next(isSameLayout, _sets.WorstState) switch
             {
-                if (_last is null)
-                    return ChangedSets();
-                if (_sets.AwaitsSet && _supply.State != SupplyState.Incomplete)
-                    return [];
-            }
-
-            Followed<ProxyPlan>? before = _last;
-            return Difference(before, Read());
+                Look.Nothing => [],
+                Look.Sets => ChangedSets(),
+                _ => _look.Difference(before, ShownOf(Read()))?.ConvertAll(static each => (each.Name, EndpointSet.Of(each.Endpoints))),
+            };
         }
     }
 
@@ -125,12 +133,22 @@ internal sealed class FollowedPlan : IAsyncDisposable
         lock (_gate)
         {
             _sets.Join(null, null);
-            Step(new PlanEvent.NoPlan(IsRefused: true));
+            Step(new PlanEvent.NoPlan(SupplyAnswer.Deregistered));
             _alarm.Set(null);
         }
 
         _alarm.Dispose();
     }
+
+    private static ShownOffer ShownOf(Followed<ProxyPlan> offer) => new(offer.Value, offer.Failure?.Text, offer.Obstacle?.Text);
+
+    /// <summary>A server of a secondary datacenter applies its down policy, too, while the primary is away.</summary>
+    private static SupplyAnswer AnswerOf(DatacenterFailure? failure) => failure?.Rejection switch
+    {
+        Rejection.NotFound => SupplyAnswer.Deregistered,
+        Rejection.Forbidden when failure.IsOfToken && !RemoteCallers.IsOfDownPolicy(failure.Text) => SupplyAnswer.Refused,
+        _ => SupplyAnswer.Away,
+    };
 
     /// <summary>Gives the supply one event, and carries out its effects.</summary>
     private PlanEffects Step(PlanEvent happened)
@@ -151,24 +169,24 @@ internal sealed class FollowedPlan : IAsyncDisposable
         Edition? edition = _seen.Value;
         PlanLayout? layout = edition?.Read(isKept: !_source.IsForEnvoy);
         _sets.Join(layout, edition?.Watch?.Caller.Authorizer);
-        PlanEffects effects = Step(EventOf(edition, layout));
-        DatacenterFailure? failure = layout is { Plan: null } ? RefusalOf(layout, edition!.Watch!.Caller) : FailureOf(layout, effects);
-        bool isFromSets = effects is { IsComplete: true, AsksForEndpoints: false };
-        var result = new Followed<ProxyPlan>(effects.Offer, failure)
+        DatacenterFailure? refusal = layout is { Plan: null } ? RefusalOf(layout, edition!.Watch!.Caller) : null;
+        PlanEffects effects = Step(EventOf(edition, layout, refusal ?? _seen.Failure));
+        var result = new Followed<ProxyPlan>(effects.Offer, refusal ?? FailureOf(layout, effects))
         {
-            Obstacle = isFromSets || effects.Offer is null ? null : ObstacleOf(layout),
+            Obstacle = OfferLook.IsFromSets(effects) || effects.Offer is null ? null : ObstacleOf(layout),
         };
-        _last = isFromSets ? null : result;
+        _look.Note(ShownOf(result), effects);
         return result;
     }
 
-    private PlanEvent EventOf(Edition? edition, PlanLayout? layout)
+    private PlanEvent EventOf(Edition? edition, PlanLayout? layout, DatacenterFailure? failure)
     {
         if (layout is { Plan: not null })
             return new PlanEvent.Layout(layout, _sets.TakeAll(), _asking?.Latest is { Failure: null } answer ? answer.Value : null);
-        // A follower keeps its last plan through a refusal, but that must not be offered again.
-        bool isRefused = layout is not null || _seen.IsRefused;
-        return edition?.Asked is { } whole && !isRefused ? new PlanEvent.WholePlan(whole) : new PlanEvent.NoPlan(isRefused);
+        SupplyAnswer why = AnswerOf(failure);
+        return edition?.Asked is { } whole && why == SupplyAnswer.Away
+            ? new PlanEvent.WholePlan(whole, IsStale: failure is not null)
+            : new PlanEvent.NoPlan(why);
     }
 
     /// <summary>Says why the offer is not current. A layout that only waits for its sets has not failed.</summary>
@@ -195,22 +213,6 @@ internal sealed class FollowedPlan : IAsyncDisposable
         foreach ((string cluster, EndpointSet set) in changed)
             Step(new PlanEvent.Endpoints(cluster, set));
         return changed;
-    }
-
-    /// <summary>Returns the clusters in which two offers differ. Null if more differs, or if other intentions are not taken yet.</summary>
-    private List<(string Cluster, EndpointSet Set)>? Difference(Followed<ProxyPlan>? before, Followed<ProxyPlan> after)
-    {
-        if (after.Value is not null && _supply.State is SupplyState.Waiting or SupplyState.Overdue)
-            return null;
-        if ((after.IsPending && before?.Failure is null) || before?.IsSameAs(after) == true)
-            return [];
-        if (before?.Value is not { } old || after.Value is not { } plan
-            || before.Failure?.Text != after.Failure?.Text || before.Obstacle != after.Obstacle)
-        {
-            return null;
-        }
-
-        return SetupDifference.EndpointsOnly(old, plan)?.ConvertAll(static each => (each.Name, EndpointSet.Of(each.Endpoints)));
     }
 
     /// <summary>The stream of an Envoy waits for its registration, whatever its rights.</summary>

@@ -15,9 +15,16 @@ internal sealed class FollowedSets(FeedingAgent? agent, Action wake)
 
     private (string Cluster, SharedFollowers.Member<EndpointSet>? Set)[] _sets = [];
 
-    public bool LacksView => Array.Exists(_sets, static each => each.Set?.Latest.Failure == s_noView);
-
-    public bool AwaitsSet => Array.Exists(_sets, static each => each.Set is { Latest.Value: null });
+    /// <summary>The state of the set that is worst off.</summary>
+    public SetState WorstState
+    {
+        get
+        {
+            if (Array.Exists(_sets, static each => each.Set?.Latest.Failure == s_noView))
+                return SetState.WithoutView;
+            return Array.Exists(_sets, static each => each.Set is { Latest.Value: null }) ? SetState.Awaited : SetState.Viewed;
+        }
+    }
 
     /// <summary>Follows exactly the sets of a layout. Tokens share a set only if a server lets them read the whole catalog.</summary>
     public void Join(PlanLayout? layout, Authorizer? rights)

@@ -91,7 +91,7 @@ internal sealed class Followers(
     public Follower<ProxyPlan> AskedPlan(ProxySource source) => (publish, stopping) =>
     {
         var copy = new PlanCopy();
-        var request = new WantedPlan(source.Agent?.Node ?? "", source.Id, source.IsForEnvoy, source.PlanQuery);
+        var request = new WantedPlan(source.Node, source.Id, source.IsForEnvoy, source.PlanQuery);
         return Repeated(
             (index, cancel) => AskAsync((request with { Since = copy.Version }).After(index, s_wait), cancel),
             answer => copy.Apply(answer.Span),

@@ -54,13 +54,16 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
                 .Select(static each => new ProxyProblem($"listener {each.Name}: {each.Error}", ProblemKind.Bind, each.Name))
                 .Concat(proxy.Problems.Where(static each => each.IsReported)).Concat(_mismatches.Problems).Take(MaxItems)];
             List<string> closed = plan is null ? [] : Closed(plan, status);
+            ProxyStanding standing = proxy.Standing;
             string trouble = string.Join('\n', problems.Select(static each => each.Text)
-                .Concat(closed).Concat(status.Clusters.Select(NewsOf)).Append($"{_isServiceDown}"));
+                .Concat(closed).Concat(status.Clusters.Select(NewsOf)).Append($"{_isServiceDown}").Append(standing.News));
             if (trouble == reported && look % LooksPerReport != 0)
                 continue;
             reported = trouble;
-            DatacenterRequest report = ReportOf(status, plan, problems, closed);
-            await ((Task)calls.AskAsync(report, stopping).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            DatacenterRequest report = ReportOf(status, plan, problems, closed, standing);
+            // A refused token cannot report that. For a proxy outside the agent, RefusedAskers does.
+            Followers sender = standing.Refusal is not null && source.Agent is { } agent ? agent.Shared.Of(agent.OwnToken()) : calls;
+            await ((Task)sender.AskAsync(report, stopping).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -146,7 +149,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
         return reachesAll ? [] : [.. plan.Clusters.Select(static cluster => cluster.Name).Where(name => !reached.Contains(name))];
     }
 
-    private OwnReport ReportOf(ProxyStatus status, ProxyPlan? plan, ProxyProblem[] problems, List<string> closed)
+    private OwnReport ReportOf(ProxyStatus status, ProxyPlan? plan, ProxyProblem[] problems, List<string> closed, ProxyStanding standing)
     {
         List<object> upstreams = [];
         int Rank(ClusterStatus cluster) => _trends[cluster.Name].Failing.Length > 0 ? int.MaxValue : cluster.LastError.Length;
@@ -156,11 +159,15 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
                 upstreams.Add(UpstreamOf(cluster, planned, plan.Service, closed.Contains(cluster.Name)));
         }
 
-        return new("", source.Id, IsOfEnvoy: false, () => ProblemJson.ObjectOf(problems,
+        return new(source.Agent is null ? source.Node : "", source.Id, IsOfEnvoy: false, () => ProblemJson.ObjectOf(problems,
+        [
             ("Connections", status.Listeners.Sum(static listener => listener.Connections)),
             ("InAgent?", source.Agent is not null),
+            ("LogsIn?", source.LogsIn),
             ("Certificates", JsonValues.Map(status.Certificates.Take(MaxItems), each => each.Name, each => GoTime.Format(each.ExpiresAt))),
-            ("Upstreams", upstreams)));
+            ("Upstreams", upstreams),
+            .. standing.Members,
+        ]));
     }
 
     private object UpstreamOf(ClusterStatus cluster, PlanCluster planned, string ownService, bool isClosed)

@@ -37,11 +37,12 @@ internal sealed class ProxyInputs : IAsyncDisposable
     /// <param name="inUse">The setup that the proxy has. Optional.</param>
     /// <param name="otherwise">The plan to go on with if none is offered, so that certificates are still renewed. Optional.</param>
     /// <param name="presence">Gets a step with the news whether the proxy is still registered. Optional.</param>
-    public async ValueTask<ProxySetup?> ComposeAsync(
-        Followed<ProxyPlan> offer, ProxySetup? inUse, ProxyPlan? otherwise = null, ProxyPresence? presence = null)
+    /// <param name="isRegistered">True if it is known to be, whatever its token sees.</param>
+    public async ValueTask<ProxySetup?> ComposeAsync(Followed<ProxyPlan> offer, ProxySetup? inUse, ProxyPlan? otherwise = null,
+        ProxyPresence? presence = null, bool isRegistered = false)
     {
         _others.BeginRound();
-        presence?.Step(IsRegistered(offer, presence.State), _others.Alarm.NowMs);
+        presence?.Step(isRegistered ? true : IsRegistered(offer, presence.State), _others.Alarm.NowMs);
         _others.WakeAt(presence?.WakeAtMs);
         ProxySetup? setup = _composer.Complete(offer.Value ?? otherwise, inUse, Plan.IsOverdue, isCurrent: offer.Failure is null);
         if (setup is null && offer.Value is { } plan)

@@ -38,6 +38,15 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
     /// <summary>Describes a proxy that is not registered (mesh 14). Empty, or with a leading question mark.</summary>
     public string PlanQuery { get; init; } = "";
 
+    /// <summary>The node of the proxy; empty for that of the asked agent.</summary>
+    public string Node { get; init; } = "";
+
+    /// <summary>False for a proxy that is not registered, whose reports the leader would refuse.</summary>
+    public bool IsRegistered { get; init; } = true;
+
+    /// <summary>True if it replaces its token by itself, so that the end of one is no reason for a warning.</summary>
+    public bool LogsIn { get; init; }
+
     /// <summary>Null if the proxy is fed by another process.</summary>
     public FeedingAgent? Agent { get; private init; }
 
@@ -60,7 +69,8 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
     public TimeSpan RootChangeSpread { get; init; } = RenewalTimes.Window;
 
     /// <summary>Returns the source of a proxy that is fed inside an agent.</summary>
-    public static ProxySource In(FeedingAgent agent, string id) => new(id, agent.Shared.Of(agent.Token).AskAsync) { Agent = agent };
+    public static ProxySource In(FeedingAgent agent, string id) =>
+        new(id, agent.Shared.Of(agent.Token).AskAsync) { Agent = agent, Node = agent.Node };
 
     /// <summary>Returns the ways to follow its inputs.</summary>
     public Followers FollowersOf(TimeProvider time) => Agent?.Shared.Of(Agent.Token) ?? new Followers(Ask, time);
@@ -73,6 +83,9 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
 /// <param name="Facts">Returns what only the agent knows. Optional.</param>
 internal sealed record FeedingAgent(SharedFollowers Shared, string Token, string Node, Func<NodeFacts>? Facts = null)
 {
+    /// <summary>Returns the agent's own token, which reads the intentions while that of the proxy is refused. Secret.</summary>
+    public Func<string> OwnToken { get; init; } = static () => "";
+
     public override string ToString() => Node;
 }
 

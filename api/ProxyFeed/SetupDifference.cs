@@ -1,5 +1,6 @@
 using Praetor.Api.Proxy;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Supply;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -8,35 +9,8 @@ internal static class SetupDifference
 {
     /// <summary>Returns the clusters with other endpoints, if nothing else differs. Otherwise null.</summary>
     public static List<PlanCluster>? EndpointsOnly(ProxySetup before, ProxySetup after) =>
-        Same(before.Roots, after.Roots) && before.Certificates.Count == after.Certificates.Count
+        before.Roots.SequenceEqual(after.Roots) && before.Certificates.Count == after.Certificates.Count
         && before.Certificates.Keys.All(name => before.Certificates[name] == after.Certificates.GetValueOrDefault(name))
-            ? EndpointsOnly(before.Plan, after.Plan)
+            ? PlanDifference.EndpointsOnly(before.Plan, after.Plan)
             : null;
-
-    /// <summary>The same for plans.</summary>
-    public static List<PlanCluster>? EndpointsOnly(ProxyPlan old, ProxyPlan plan)
-    {
-        ProxyPlan rest = plan with { Listeners = old.Listeners, Clusters = old.Clusters, TokenProviders = old.TokenProviders };
-        bool isSame = rest with { Problems = old.Problems } == old
-            && old.Clusters.Count == plan.Clusters.Count
-            && Same(old.Listeners, plan.Listeners) && Same(old.TokenProviders, plan.TokenProviders) && Same(old.Problems, plan.Problems);
-        List<PlanCluster> changed = [];
-        for (int i = 0; isSame && i < plan.Clusters.Count; i++)
-        {
-            isSame = HaveSameSettings(old.Clusters[i], plan.Clusters[i]);
-            if (!Same(old.Clusters[i].Endpoints, plan.Clusters[i].Endpoints))
-                changed.Add(plan.Clusters[i]);
-        }
-
-        return isSame ? changed : null;
-    }
-
-    /// <summary>Each result of a prepared query has a new list of identities.</summary>
-    private static bool HaveSameSettings(PlanCluster old, PlanCluster next) => ReferenceEquals(old, next)
-        || (next with { Endpoints = old.Endpoints, Tls = old.Tls } == old && (old.Tls is null || next.Tls is null
-            ? old.Tls == next.Tls
-            : next.Tls with { Identities = old.Tls.Identities } == old.Tls && Same(old.Tls.Identities, next.Tls.Identities)));
-
-    private static bool Same<T>(IReadOnlyList<T> left, IReadOnlyList<T> right) where T : class =>
-        ReferenceEquals(left, right) || left.SequenceEqual(right);
 }

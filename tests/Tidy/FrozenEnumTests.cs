@@ -78,7 +78,7 @@ public class FrozenEnumTests
     {
         Assert.Equal("Service=1 Key=2 Prefix=3 Endpoints=4 Ingress=5 ServiceTags=6 NodeServices=7 NodeChecks=8 ConfigEntry=9"
             + " ConfigEntries=10 Roots=11 ServiceNames=12 Node=13 Nodes=14 NodeNames=15"
-            + " Plan=16 EndpointSet=17 Chain=18 Intentions=19", Values<ViewKind>());
+            + " Plan=16 EndpointSet=17 Chain=18 Intentions=19 Access=20", Values<ViewKind>());
         Assert.Equal("None=0 Lagged=1 Rights=2 TooLarge=3 TooMany=4 Unsupported=5 Replaced=6 Idle=7 Evicted=8 Unknown=9"
             + " Unreachable=10 SlowFilter=11 Late=12", Values<ViewEnd>());
         Assert.Equal("None=0 Default=1 Consistent=2", Values<BarrierKind>());

@@ -98,7 +98,7 @@ internal static partial class EnvoyStart
         await using (pages.ConfigureAwait(false))
         {
             await pages.ApplyAsync(ProxySetup.OfPages(new AdminPages(proxy, Quit).ListenersOf(file))).ConfigureAwait(false);
-            var choice = new ProxyChoice(file.ProxyId, []) { PlanQuery = new ApiQuery("").WithOptional("node", file.NodeName).ToString() };
+            var choice = new ProxyChoice(file.ProxyId, []) { Node = file.NodeName };
             // Envoy does not drain at a signal. To drain, deregister first and wait, as Nomad does for shutdown_delay.
             await new ProxyProcess(client, choice, time, log).ServeAsync(proxy, TimeSpan.Zero, stop.Token).ConfigureAwait(false);
             await pages.DrainAsync(s_lastAnswer).ConfigureAwait(false);

@@ -114,15 +114,22 @@ internal sealed class AdsClient : IConfiguredStream, IDisposable
     }
 
     /// <summary>See <see cref="XdsStream.CloseGuarded"/>. Returns true if the client had such a listener. Only within an update.</summary>
-    public bool CloseGuarded(Predicate<string> isGuarded)
+    public bool CloseGuarded(Predicate<string> isGuarded, Func<string, XdsResource> closedRoutes)
     {
         lock (_gate)
         {
-            XdsStep step = _wire.Stream.CloseGuarded(isGuarded);
+            XdsStep step = _wire.Stream.CloseGuarded(isGuarded, closedRoutes);
             Queue(step);
             _revision++;
             return step.Responses.Count > 0;
         }
+    }
+
+    /// <inheritdoc cref="XdsStream.Spare"/>
+    public void Spare(Func<XdsType, string, bool> isSpared)
+    {
+        lock (_gate)
+            _wire.Stream.Spare(isSpared);
     }
 
     /// <summary>Replaces some resources. Only within an update of the feed.</summary>

@@ -5,6 +5,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime;
+using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -21,9 +22,15 @@ internal sealed class AdsPump(
     /// <summary>The longest that a client may take to read one response.</summary>
     public static readonly TimeSpan WriteLimit = TimeSpan.FromMinutes(1);
 
+    /// <summary>How long a stream with an unknown token may take to list what it has. Envoy does so at once.</summary>
+    private static readonly TimeSpan s_listingLimit = TimeSpan.FromSeconds(2);
+
     private IAdsFeed? _feed;
     private long _anonymousBytes;
     private volatile bool _isCheckDue;
+
+    /// <summary>Makes the silent stream of a running Envoy whose token is refused. Optional.</summary>
+    public Func<AdsClient, RefusedEnvoy>? Refused { get; init; }
 
     /// <summary>Completes when the client has ended the call.</summary>
     /// <exception cref="RpcException">The call ends with a status (dataplane 2.4).</exception>
@@ -69,7 +76,18 @@ internal sealed class AdsPump(
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken);
         using var turn = new SemaphoreSlim(1);
-        client.Caller = await callers.RightsAsync(client.Token, ending.Token).ConfigureAwait(false);
+        try
+        {
+            client.Caller = await callers.RightsAsync(client.Token, ending.Token).ConfigureAwait(false);
+        }
+        catch (UnknownTokenException) when (Refused is not null)
+        {
+            if (await FirstRequestAsync(time).ConfigureAwait(false) is not { } listing || !MayHold(client, listing))
+                throw;
+            await HoldAsync(client, listing, time, ending.Token).ConfigureAwait(false);
+            return;
+        }
+
         using ITimer checks = new DutyTimer(time, "rights of an xDS stream", () => OnCheckDue(client)).Every(s_checkInterval);
         Task reading = ReadAsync(client, turn, time, ending.Token), updating = UpdateAsync(client, turn, time, ending.Token);
         Task first = await Task.WhenAny(reading, updating).ConfigureAwait(false);
@@ -92,10 +110,20 @@ internal sealed class AdsPump(
         while (await wire.ReadAsync(ending).ConfigureAwait(false))
         {
             await turn.WaitAsync(ending).ConfigureAwait(false);
-            if (Receive(client))
+            bool isFirst = _feed is null;
+            XdsRequest request = wire.Request();
+            try
             {
-                client.Caller = await callers.RightsAsync(client.Token, ending).ConfigureAwait(false);
-                await _feed!.UpdateAsync(ending).ConfigureAwait(false);
+                if (Receive(client, request))
+                {
+                    client.Caller = await callers.RightsAsync(client.Token, ending).ConfigureAwait(false);
+                    await _feed!.UpdateAsync(ending).ConfigureAwait(false);
+                }
+            }
+            catch (PermissionDeniedException) when (isFirst && request is DeltaRequest first && MayHold(client, first))
+            {
+                await HoldAsync(client, first, time, ending).ConfigureAwait(false);
+                return;
             }
 
             await SendAsync(client, time, ending).ConfigureAwait(false);
@@ -124,10 +152,34 @@ internal sealed class AdsPump(
         }
     }
 
-    /// <summary>Returns true if the feed wants an update.</summary>
-    private bool Receive(AdsClient client)
+    /// <summary>Only an Envoy that runs has something to close. A denial by the down policy is no refusal.</summary>
+    private bool MayHold(AdsClient client, DeltaRequest first) => Refused is not null && client.Caller.AccessorId != RemoteCallers.Unresolved
+        && first is { InitialVersions.Count: > 0, Node: { Id.Length: > 0, IsTooOld: false } };
+
+    private async Task<DeltaRequest?> FirstRequestAsync(TimeProvider time)
     {
-        XdsRequest request = wire.Request();
+        using var limit = time.Deadline(s_listingLimit);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, call.CancellationToken);
+        Task<bool> reading = wire.ReadAsync(either.Token);
+        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reading.IsCompletedSuccessfully && await reading.ConfigureAwait(false) ? wire.Request() as DeltaRequest : null;
+    }
+
+    private async Task HoldAsync(AdsClient client, DeltaRequest first, TimeProvider time, CancellationToken ending)
+    {
+        RefusedEnvoy refused = Refused!(client);
+        if (Interlocked.Exchange(ref _feed, null) is { } feed)
+        {
+            client.EndCode = StatusCode.PermissionDenied;
+            await feed.DisposeAsync().ConfigureAwait(false);
+        }
+
+        await refused.RunAsync(first, new HeldCall(this, wire, client, time), ending).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns true if the feed wants an update.</summary>
+    private bool Receive(AdsClient client, XdsRequest request)
+    {
         // A client has the token in its bootstrap, and can quote it.
         if (request.Error is { } words && client.Token is { Length: > 0 } token)
             request = request with { Error = words.Replace(token, "<hidden>", StringComparison.OrdinalIgnoreCase) };
@@ -158,18 +210,33 @@ internal sealed class AdsPump(
         client.Caller = await callers.RightsAsync(client.Token, ending).ConfigureAwait(false);
         _feed!.Authorize();
         for (; response is not null; response = client.TakeResponse())
-        {
-            Task writing = wire.WriteAsync(response);
-            if (!writing.IsCompleted)
-                await writing.WithinAsync(WriteLimit, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!writing.IsCompleted)
-            {
-                // A status would have to wait behind the response.
-                log.Ended(client.Node.Id, client.EndCause = "the client does not read its responses");
-                call.GetHttpContext().Abort();
-            }
+            await WriteAsync(client, response, time).ConfigureAwait(false);
+    }
 
-            await writing.ConfigureAwait(false);
+    private async ValueTask WriteAsync(AdsClient client, XdsResponse response, TimeProvider time)
+    {
+        Task writing = wire.WriteAsync(response);
+        if (!writing.IsCompleted)
+            await writing.WithinAsync(WriteLimit, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!writing.IsCompleted)
+        {
+            // A status would have to wait behind the response.
+            log.Ended(client.Node.Id, client.EndCause = "the client does not read its responses");
+            call.GetHttpContext().Abort();
         }
+
+        await writing.ConfigureAwait(false);
+    }
+
+    private void CountAsAnonymous(long bytes) => anonymous.Resize(ref _anonymousBytes, AnonymousStreams.BytesOfAStream + bytes);
+
+    private sealed class HeldCall(AdsPump pump, AdsWire wire, AdsClient client, TimeProvider time) : IHeldCall
+    {
+        public async Task<DeltaRequest?> ReadAsync(CancellationToken cancellation) =>
+            await wire.ReadAsync(cancellation).ConfigureAwait(false) ? (DeltaRequest)wire.Request() : null;
+
+        public Task WriteAsync(XdsResponse response) => pump.WriteAsync(client, response, time).AsTask();
+
+        public void Count(long bytes) => pump.CountAsAnonymous(bytes + client.SubscriptionBytes);
     }
 }

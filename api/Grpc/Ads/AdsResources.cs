@@ -69,6 +69,10 @@ internal sealed class AdsResources
         });
     }
 
+    /// <summary>Returns routes that answer all requests with 503.</summary>
+    public XdsResource ClosedRoutes(string name) => Share(XdsType.Route,
+        Messages.Message(("name", name), ("virtualHosts", Messages.Repeated(NarrowedGateway.ClosedHost("closed", ["*"])))));
+
     public static string NameOf(XdsType type, JsonObject message) => message.Text(type == XdsType.Endpoints ? "clusterName" : "name");
 
     /// <summary>Returns the clusters that routes lead to.</summary>

@@ -27,6 +27,9 @@ internal sealed class AdsService : AggregatedDiscoveryService.AggregatedDiscover
     /// <summary>Makes the feed of an Envoy.</summary>
     public required Func<AdsClient, IAdsFeed> DeltaFeeds { get; init; }
 
+    /// <summary>Makes the silent stream of an Envoy whose token is refused. Without it, such a stream only ends.</summary>
+    public Func<AdsClient, RefusedEnvoy>? Refused { get; init; }
+
     /// <summary>Makes the feed of a client of the state-of-the-world method.</summary>
     public required Func<AdsClient, IAdsFeed> WorldFeeds { get; init; }
 
@@ -52,7 +55,8 @@ internal sealed class AdsService : AggregatedDiscoveryService.AggregatedDiscover
         Interlocked.Add(ref _streamsWithoutToken, withoutToken);
         try
         {
-            await new AdsPump(wire, feeds, context, _callers, Anonymous, _log).RunAsync(_time).ConfigureAwait(false);
+            var pump = new AdsPump(wire, feeds, context, _callers, Anonymous, _log) { Refused = wire is DeltaWire ? Refused : null };
+            await pump.RunAsync(_time).ConfigureAwait(false);
         }
         finally
         {

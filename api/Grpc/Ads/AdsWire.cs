@@ -73,7 +73,7 @@ internal sealed class DeltaWire(IAsyncStreamReader<DeltaDiscoveryRequest> reques
         DeltaDiscoveryRequest message = requests.Current;
         var request = new DeltaRequest(message.TypeUrl)
         {
-            Node = Stream.Node is null ? NodeOf(s_nodes.ParseFrom(message.Node)) : null,
+            Node = Node is null ? NodeOf(s_nodes.ParseFrom(message.Node)) : null,
             Nonce = message.ResponseNonce,
             Error = message.ErrorDetail?.Message,
             Subscribe = message.ResourceNamesSubscribe,

@@ -7,12 +7,12 @@ namespace Praetor.Api.Grpc.Ads;
 
 /// <summary>
 /// Bounds the memory of all streams that have neither a valid token nor the right to a proxy. Any client can open them, and subscribe
-/// to names in each. Thread-safe.
+/// to names in each. The silent streams of refused Envoys are among them. Thread-safe.
 /// </summary>
 internal sealed class AnonymousStreams(long maxBytes = 128 << 20)
 {
     /// <summary>The call with its feed, before any subscription.</summary>
-    private const int BytesOfAStream = 16 * 1024;
+    public const int BytesOfAStream = 16 * 1024;
 
     private long _heldBytes;
 

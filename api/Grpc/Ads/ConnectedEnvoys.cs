@@ -2,6 +2,7 @@ using Grpc.Core;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Xds;
+using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -11,7 +12,8 @@ internal sealed class ConnectedEnvoys
     private readonly Lock _gate = new();
     private readonly HashSet<ConnectedEnvoy> _all = [];
 
-    public event Action<ConnectedEnvoy>? Added;
+    /// <summary>Raised for each stream that is to be reported.</summary>
+    public event Action<IEnvoyStream>? Added;
 
     public ConnectedEnvoy[] All()
     {
@@ -25,6 +27,9 @@ internal sealed class ConnectedEnvoys
             _all.Add(envoy);
         Added?.Invoke(envoy);
     }
+
+    /// <summary>Only has it reported: it is sent nothing.</summary>
+    public void AddRefused(RefusedEnvoy envoy) => Added?.Invoke(envoy);
 
     public void Remove(ConnectedEnvoy envoy, string readerToken)
     {
@@ -64,6 +69,9 @@ internal sealed class ConnectedEnvoy(AdsClient client, string node, string servi
         }
     } = [];
 
+    /// <summary>Set it before <see cref="Problems"/>, which tells of the change.</summary>
+    public ProxyStanding Standing { get; set; } = ProxyStanding.None;
+
     public string? EndCause { get; private set; }
 
     public int Revision => client.Revision + Volatile.Read(ref _problemChanges);
@@ -77,7 +85,8 @@ internal sealed class ConnectedEnvoy(AdsClient client, string node, string servi
     /// <summary>A refused token cannot report that, but the one that has read the inputs may.</summary>
     public void End(string readerToken)
     {
-        if (client.EndCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.Aborted)
+        bool isDenied = client.EndCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.Aborted;
+        if (isDenied && !RemoteCallers.IsOfDownPolicy(client.EndCause))
             Problems = [new("its token, or that of its registration, is refused", ProblemKind.Plan) { IsOfToken = true }];
         if (client.EndCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied)
             Token = readerToken;

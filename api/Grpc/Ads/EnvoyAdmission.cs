@@ -24,9 +24,8 @@ internal sealed class EnvoyAdmission : IDisposable
     public EnvoyAdmission(AdsClient client, EnvoyParts parts)
     {
         (_client, _parts, ReaderToken) = (client, parts, client.Token);
-        _isOwnNode = parts.Server is null || client.NodeName.Length == 0
-            || client.NodeName.Equals(parts.Request.Node, StringComparison.OrdinalIgnoreCase);
-        Request = parts.Request with { Node = _isOwnNode ? parts.Request.Node : client.NodeName, Id = client.Node.Id };
+        Request = parts.Request with { Node = parts.NodeOf(client), Id = client.Node.Id };
+        _isOwnNode = Request.Node == parts.Request.Node;
         if (!_isOwnNode)
             return;
         parts.Agent.ServiceChanged += OnServiceChanged;
@@ -43,6 +42,9 @@ internal sealed class EnvoyAdmission : IDisposable
 
     /// <summary>The token that reads the proxy's inputs, or was refused for that. Secret.</summary>
     public string ReaderToken { get; private set; }
+
+    /// <summary>Since when a server refuses the token of the registration, so that the stream's own one reads. Otherwise null.</summary>
+    public DateTimeOffset? BorrowsSince { get; private set; }
 
     /// <summary>True if this server has gone on without knowing that its state is current.</summary>
     public bool MayBeBehind { get; private set; }
@@ -73,6 +75,15 @@ internal sealed class EnvoyAdmission : IDisposable
         }
 
         return (_client.Token, _client.Caller);
+    }
+
+    /// <summary>True if the token of a local registration has just been refused, and that of the stream reads from now on.</summary>
+    public async ValueTask<bool> TurnsToStreamAsync()
+    {
+        if (BorrowsSince is not null)
+            return false;
+        await FindAsync(CancellationToken.None).ConfigureAwait(false);
+        return BorrowsSince is not null;
     }
 
     /// <summary>Lets the end of a stream that will not be served be reported, if its token may act for a registered proxy.</summary>
@@ -147,12 +158,29 @@ internal sealed class EnvoyAdmission : IDisposable
         {
             Caller reader = await _parts.Callers.CallerAsync(token, ending).ConfigureAwait(false);
             reader.RefuseIfMissing(reader.Authorizer.Missing(ProxyRights.Needed(service)));
+            // A down policy does not show that a refused token works again.
+            if (BorrowsSince is not null && reader.AccessorId == RemoteCallers.Unresolved)
+                return Borrow();
+            BorrowsSince = null;
             return (token, reader);
         }
         catch (PermissionDeniedException refusal)
         {
-            throw EnvoyStatus.Aborted(new PermissionDeniedException($"the token of the registration is refused: {refusal.Message}"));
+            bool isRefused = BorrowsSince is not null || !RemoteCallers.IsOfDownPolicy(refusal.Message);
+            if (!isRefused || token == _client.Token)
+                throw EnvoyStatus.Aborted(new PermissionDeniedException($"the token of the registration is refused: {refusal.Message}"));
+            if (BorrowsSince is null)
+                _parts.Log.Problem(Request.Id, $"the token of the registration is refused, so that of the stream reads: {refusal.Message}");
+            Require(service);
+            return Borrow();
         }
+    }
+
+    private (string Token, Caller? Reader) Borrow()
+    {
+        BorrowsSince ??= _parts.Time.GetUtcNow();
+        ReaderToken = _client.Token;
+        return (ReaderToken, _client.Caller);
     }
 
     /// <summary>Rights are checked before a slot is taken. Otherwise any client could get other streams drained.</summary>

@@ -38,8 +38,9 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
     /// <param name="shared">Encodes the resources.</param>
     /// <param name="patches">Has the overrides and extensions, if these are not to be those of the plan.</param>
     /// <param name="naming">Null if overrides have their own names.</param>
-    public static EnvoyConfiguration Of(
-        ProxySetup setup, string envoyVersion, AdsResources shared, PlanEnvoy? patches = null, OverrideNaming? naming = null)
+    /// <param name="marks">Null for a proxy without intentions.</param>
+    public static EnvoyConfiguration Of(ProxySetup setup, string envoyVersion, AdsResources shared, PlanEnvoy? patches = null,
+        OverrideNaming? naming = null, MarkedResources? marks = null)
     {
         ProxyPlan plan = Failovers.PassOverLost(setup.Plan);
         PlanEnvoy envoy = patches ?? plan.Envoy!;
@@ -96,14 +97,27 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
             .. all.Remarks.Select(static text => new ProxyProblem(text, ProblemKind.Remark)),
             .. all.LacksAuthorizer ? [WithoutAuthorizer] : Array.Empty<ProxyProblem>(),
         ];
-        return new(resources, problems, isPatched)
+        RouteStandIns standIns = guarded.StandInsAmong(resources);
+        HashSet<string> publicNames = [.. all.Listeners.Where(roles.IsPublic).Select(static each => each.Text("name"))];
+        XdsResource Marked(XdsResource each) => each.Type switch
         {
-            StandIns = guarded.StandInsAmong(resources).For,
+            XdsType.Listener => marks?.OfListener(each, publicNames.Contains(each.Name)) ?? each,
+            XdsType.Route => marks?.OfRoutes(each) ?? each,
+            _ => each,
+        };
+
+        return new(Array.ConvertAll(resources, Marked), problems, isPatched)
+        {
+            StandIns = StandInsOf(standIns, marks),
             Overrides = [.. NamesOf(roles)],
             Faults = all.Faults,
             Unknown = [.. plan.Clusters.Where(static each => each.IsUnknown).Select(static each => each.Name)],
         };
     }
+
+    /// <summary>A method of its own, because a stream may keep the result, which must not refer to the JSON of a build.</summary>
+    private static Func<OlderRoutes, XdsResource?> StandInsOf(RouteStandIns standIns, MarkedResources? marks) =>
+        older => standIns.For(older) is { } routes ? marks?.OfRoutes(routes) ?? routes : null;
 
     /// <summary>The local cluster replaces several, and counts as the first of them.</summary>
     private static IEnumerable<OverrideName> NamesOf(Roles roles)

@@ -6,6 +6,7 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
@@ -30,7 +31,11 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private readonly OverrideTrial _trial = new(client);
     private readonly WorkingPatches _patches = new();
     private readonly ProxyPresence _presence = new();
+    private readonly UnreadParts _unread = new(client);
     private EnvoyInputs? _inputs;
+
+    /// <summary>The hashes of the intentions in the last configuration. Streams of one service share them.</summary>
+    private string[] _intentions = [];
 
     /// <summary>Of the last configuration, only the certificates and the far clusters: what must outlast a failure.</summary>
     private ProxySetup? _inUse;
@@ -94,12 +99,16 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     {
         _admission.Authorize();
         (string token, Caller? reader) = await _admission.FindAsync(ending).ConfigureAwait(false);
+        if (_unread.IsSpared && _admission.BorrowsSince is null)
+            throw EnvoyStatus.TokenWorks();
         if (_admission.Envoy is null && !_hasWaited)
         {
             _hasWaited = true;
             parts.Log.Unregistered(_admission.Request.Id, _admission.Request.Node);
         }
 
+        if (_admission.BorrowsSince is not null && _inputs?.AreFor(token, reader!) == false)
+            _servedFor = null;
         if (_inputs is not null && (reader is null || _isAskedToKeep || !_inputs.AreFor(token, reader)))
             await StopFollowingAsync().ConfigureAwait(false);
         if (reader is null)
@@ -136,8 +145,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         if (_presence.State != Presence.Forgotten || before == Presence.Forgotten)
             return;
         _trial.End();
-        // The listeners of an earlier stream are known only by their names: that of a sidecar, and the usual one of a gateway.
-        if (client.CloseGuarded(static name => name.Split(':')[0] is "public_listener" or "default"))
+        // The listeners of an earlier release are known only by their names: that of a sidecar, and the usual one of a gateway.
+        if (client.CloseGuarded(static name => name.Split(':')[0] is "public_listener" or "default", parts.Resources.ClosedRoutes))
             parts.Log.Problem(client.Node.Id, FeedLog.Forgotten.Text);
     }
 
@@ -228,6 +237,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         _admission.ActFor(complete.Plan.Service);
         Authorizer rights = _keptFor ?? client.Caller.Authorizer;
         bool isLastKnown = _keptFor is not null || (_inUse is null && _admission.MayBeBehind);
+        if (_admission.BorrowsSince is not null)
+            _unread.Spare(complete.Plan, inputs.Failures, client.Caller.Authorizer);
         Configure(complete with { TcpIdleTimeoutNs = parts.TcpIdleTimeoutNs }, rights);
         if (isLastKnown)
             parts.Log.Kept(client.Node.Id);
@@ -256,9 +267,16 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         {
             setup = await inputs.ComposeAsync(_inUse).ConfigureAwait(false);
         }
-        catch (PermissionDeniedException ofRegistration) when (_admission.IsLocal)
+        catch (PermissionDeniedException refusal)
         {
-            throw EnvoyStatus.Aborted(ofRegistration);
+            // A cached token must not hide the refusal from the next update, or from the next stream.
+            parts.Callers?.Outdate(_admission.ReaderToken);
+            if (!_admission.IsLocal)
+                throw;
+            if (!await _admission.TurnsToStreamAsync().ConfigureAwait(false))
+                throw EnvoyStatus.Aborted(refusal);
+            client.Wake();
+            return null;
         }
 
         if (setup is null)
@@ -317,8 +335,9 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 
     private EnvoyConfiguration Send(ProxySetup setup)
     {
+        MarkedResources? marks = MarksOf(setup.Plan);
         EnvoyConfiguration Build(PlanEnvoy patches, OverrideNaming? naming) =>
-            EnvoyConfiguration.Of(setup, _admission.Envoy!.Version, parts.Resources, patches, naming);
+            EnvoyConfiguration.Of(setup, _admission.Envoy!.Version, parts.Resources, patches, naming, marks);
 
         try
         {
@@ -329,6 +348,17 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         {
             throw EnvoyStatus.NotBuilt(wrong.Message);
         }
+    }
+
+    private MarkedResources? MarksOf(ProxyPlan plan)
+    {
+        _intentions = [];
+        if (AccessSubject.Of(plan.Kind, plan.Service) is not { } subject)
+            return null;
+        ProxyAccess access = ProxyAccess.Of(plan);
+        AccessMark mark = parts.Judge.Mark(client.Node.Id, _admission.IsLocal, subject, ref access);
+        _intentions = access.Hashes;
+        return new MarkedResources(plan, access, mark);
     }
 
     /// <summary>Keeps the clusters whose endpoints cannot be sent alone: far ones, and all members while one of them is lost.</summary>
@@ -349,7 +379,10 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     {
         if (_admission.Envoy is not { } envoy)
             return;
-        ProxyProblem[] problems = [.. inputs.Failures.Concat(_leftOut).Distinct()];
+        RefusalReport? refusal = _unread.IsSpared && _admission.BorrowsSince is { } since ? new(since, Protection.Followed) : null;
+        ProxyProblem[] problems = [.. inputs.Failures.Concat(_leftOut).Concat(refusal is null ? [] : [UnreadParts.Problem]).Distinct()];
+        bool isBehind = Array.Exists(problems, static each => each.Kind == ProblemKind.Plan);
+        envoy.Standing = new(_intentions, refusal, isBehind ? envoy.Standing.BehindSince ?? parts.Time.GetUtcNow() : null);
         foreach (ProxyProblem problem in problems.Except(envoy.Problems))
             parts.Log.Problem(envoy.Id, problem.Text);
         envoy.Problems = problems;

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime.Acl;
@@ -46,6 +47,8 @@ internal sealed class EnvoyParts
 
     public required SharedFollowers Followers { get; init; }
 
+    public required AccessJudge Judge { get; init; }
+
     public required KeptEnvoys Kept { get; init; }
 
     public required XdsPacing Pacing { get; init; }
@@ -62,6 +65,12 @@ internal sealed class EnvoyParts
 
     /// <summary>Gets the time from the start of a stream to its first configuration.</summary>
     public required Histogram<double> StreamStart { get; init; }
+
+    /// <summary>Returns the node of a stream's proxy. Only a server serves those of other nodes.</summary>
+    public string NodeOf(AdsClient client) =>
+        Server is null || client.NodeName.Length == 0 || client.NodeName.Equals(Request.Node, StringComparison.OrdinalIgnoreCase)
+            ? Request.Node
+            : client.NodeName;
 }
 
 /// <summary>The proxies that an agent runs by itself. They listen where their Envoys would. Thread-safe.</summary>

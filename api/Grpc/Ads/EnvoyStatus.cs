@@ -16,5 +16,8 @@ internal static class EnvoyStatus
     public static RpcException NoProxy() =>
         new(new Status(StatusCode.Internal, "failed to watch proxy service: service must be a sidecar proxy or gateway"));
 
+    /// <summary>Envoy reconnects, and then gets all that it lacks.</summary>
+    public static RpcException TokenWorks() => new(new Status(StatusCode.Unavailable, "the token works again, please reconnect"));
+
     public static RpcException Exhausted() => new(new Status(StatusCode.ResourceExhausted, XdsCapacity.Exhausted));
 }

@@ -36,12 +36,9 @@ internal sealed class RouteStandIns(
         bool isPublic = older.Name != family && family.Split('/')[0] == EntranceName.Public;
         string? rules = intentions.GetValueOrDefault(isPublic ? EntranceName.Public : family);
         if (IsGone(family) || (isPublic && rules is null))
-            return shared.Share(XdsType.Route, Closed(older.Name));
+            return shared.ClosedRoutes(older.Name);
         return rules is null ? null : Denying(older, rules);
     }
-
-    private static JsonObject Closed(string name) =>
-        Messages.Message(("name", name), ("virtualHosts", Messages.Repeated(NarrowedGateway.ClosedHost("closed", ["*"]))));
 
     private static JsonObject Parse(byte[] json) => JsonNode.Parse(json, documentOptions: new() { MaxDepth = 256 })!.AsObject();
 

@@ -3,6 +3,7 @@ using Praetor.Api.Http.Connect;
 using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core.Acl;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Mesh.Local;
@@ -19,6 +20,8 @@ internal sealed class ProxyRoutes
     [
         new("GET", ProxySource.PlanPath, ["node", "since", "index", "wait"], MustBeInPlan: false),
         new("GET", NodeFacts.Path, [], MustBeInPlan: false),
+        new("GET", GivenMarks.Path, ["subject"], MustBeInPlan: false),
+        new("PUT", GivenMarks.Path, ["node"], MustBeInPlan: false),
         new("PUT", LiveReports.Path, ["node"], MustBeInPlan: false),
         new("GET", TrustedRoots.Path, ["index", "wait"], MustBeInPlan: false),
         new("PUT", LeafRequests.Target, []),

@@ -61,6 +61,7 @@ internal sealed class XdsServing : IAsyncDisposable
                 : config.Mesh.TcpIdleTimeout is { Ticks: > 0 } idle ? idle.Ticks * TimeSpan.NanosecondsPerTick : -1,
             Leaves = context.Leaves,
             Followers = _parts.Datacenter.Followers,
+            Judge = _parts.Judge,
             Kept = _kept = new KeptEnvoys((node, id) => IsNeeded(server, node, id), _parts.Datacenter.Callers, context.Time),
             Pacing = _pacing,
             Wakes = _wakes = new WakeQueue(context.Time),
@@ -75,6 +76,7 @@ internal sealed class XdsServing : IAsyncDisposable
         AggregatedDiscoveryService.BindService(binder, new AdsService(_parts.Caller, envoys.Log, context.Time, context.Meter)
         {
             DeltaFeeds = client => new EnvoyFeed(client, envoys),
+            Refused = client => new RefusedEnvoy(client, envoys),
             WorldFeeds = client => new ProxylessFeed(client, services),
         });
     }

@@ -301,7 +301,8 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             if (!_proxies.ContainsKey(id))
                 FeedLog.RunsHere(_context.LogOf("proxy"), id);
             NodeFacts Facts() => NodeFacts.Of(agent, _context.Config.Dns.Domains, id);
-            ProxySource source = ProxySource.In(new FeedingAgent(followers, token, _context.Config.NodeName, Facts), id) with
+            var feeding = new FeedingAgent(followers, token, _context.Config.NodeName, Facts) { OwnToken = () => _context.Tokens.OfAgent };
+            ProxySource source = ProxySource.In(feeding, id) with
             {
                 RootChangeSpread = _context.Config.Mesh.RootChangeSpread,
                 DeniesByDefault = _context.Config.ClosesOwnProxies,

@@ -61,6 +61,9 @@ public enum ViewKind : byte
 
     /// <summary>The intentions for calls to a service.</summary>
     Intentions = 19,
+
+    /// <summary>Who may call the services behind a sidecar or a terminating gateway.</summary>
+    Access = 20,
 }
 
 /// <summary>The subject of a view.</summary>

@@ -18,4 +18,7 @@ public sealed class AgentCallers(ICallerResolver datacenter, AgentTokens tokens,
             MemoryMarshal.AsBytes(secret.AsSpan()), MemoryMarshal.AsBytes(tokens.OfRecovery.AsSpan()))
             ? new ValueTask<Caller>(_recovery)
             : datacenter.ResolveAsync(secret, cancellation);
+
+    /// <inheritdoc/>
+    public void Outdate(string secret) => datacenter.Outdate(secret);
 }

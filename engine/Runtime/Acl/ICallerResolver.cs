@@ -12,6 +12,11 @@ public interface ICallerResolver
     /// </param>
     /// <exception cref="UnknownTokenException">No such token exists, or it has expired.</exception>
     ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation);
+
+    /// <summary>Makes a cached token be asked for again at its next use, because a server has just refused it.</summary>
+    void Outdate(string secret)
+    {
+    }
 }
 
 /// <summary>For parts whose resolver is null while access control is off.</summary>

@@ -64,7 +64,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     private readonly Dictionary<string, Call> _asked = new(StringComparer.Ordinal);
     private TimeSpan _disabledUntil = TimeSpan.MinValue;
 
-    /// <summary>Counts <see cref="Outdate"/>. The answer to a question from before it may be outdated, too.</summary>
+    /// <summary>Counts <see cref="Outdate()"/>. The answer to a question from before it may be outdated, too.</summary>
     private long _generation;
     private long _countedBytes;
 
@@ -96,6 +96,9 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>True for a caller who may read nothing only because no server answers. Its token may be valid.</summary>
     public static bool IsDeniedForNow(Caller caller) => caller.AccessorId == Unresolved && !caller.Authorizer.NodeReadAll;
 
+    /// <summary>True for the text of a denial by the down policy, also from another process. No server has judged that token.</summary>
+    public static bool IsOfDownPolicy(string denial) => denial.Contains(Unresolved, StringComparison.Ordinal);
+
     /// <inheritdoc/>
     public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => ResolveAsync(secret, limit: null, cancellation);
 
@@ -111,6 +114,17 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
             _generation++;
             _asked.Clear();
             foreach (Entry entry in _cache.Values.Where(entry => entry.FreshUntil > now))
+                entry.FreshUntil = now;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Outdate(string secret)
+    {
+        TimeSpan now = time.GetElapsedTime(0);
+        lock (_gate)
+        {
+            if (_cache.GetValueOrDefault(secret) is { } entry && entry.FreshUntil > now)
                 entry.FreshUntil = now;
         }
     }

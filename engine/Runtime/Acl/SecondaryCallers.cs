@@ -13,4 +13,7 @@ public sealed class SecondaryCallers(StateCallers own, ICallerResolver primary) 
     /// <inheritdoc/>
     public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
         own.IsValid(secret) ? own.ResolveAsync(secret, cancellation) : primary.ResolveAsync(secret, cancellation);
+
+    /// <inheritdoc/>
+    public void Outdate(string secret) => primary.Outdate(secret);
 }

@@ -51,6 +51,9 @@ public sealed class StandInCallers(
     public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
         IsAside() || _newest is not null ? CorrectAsync(secret, cancellation) : own.ResolveAsync(secret, cancellation);
 
+    /// <inheritdoc/>
+    public void Outdate(string secret) => own.Outdate(secret);
+
     /// <summary>False after silence. Also for a server without access control, which must not switch it off here.</summary>
     private static bool IsVerdict(Caller caller) =>
         caller.AccessorId != RemoteCallers.Unresolved && !ReferenceEquals(caller, Caller.Unrestricted);

@@ -17,11 +17,13 @@ public abstract record PlanEvent
     public sealed record Layout(PlanLayout Value, IReadOnlyList<ViewedSet> Sets, ProxyPlan? Answer) : PlanEvent;
 
     /// <summary>The newest plan from the HTTP API, while the layout has no view.</summary>
-    public sealed record WholePlan(ProxyPlan Value) : PlanEvent;
+    /// <param name="Value">The plan.</param>
+    /// <param name="IsStale">True if a later request has failed.</param>
+    public sealed record WholePlan(ProxyPlan Value, bool IsStale = false) : PlanEvent;
 
     /// <summary>Neither source has a plan.</summary>
-    /// <param name="IsRefused">True if the proxy is deregistered or forbidden, and false if no server answers.</param>
-    public sealed record NoPlan(bool IsRefused) : PlanEvent;
+    /// <param name="Why">Any answer but <see cref="SupplyAnswer.Supplied"/>.</param>
+    public sealed record NoPlan(SupplyAnswer Why) : PlanEvent;
 
     /// <summary>A view has brought other endpoints, which the proxy gets without a new plan.</summary>
     public sealed record Endpoints(string Cluster, EndpointSet Set) : PlanEvent;

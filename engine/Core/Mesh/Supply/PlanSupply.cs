@@ -46,10 +46,17 @@ public sealed class PlanSupply
 
     /// <summary>The listeners of the last whole plan. While they are the same object, its intentions need no new hash.</summary>
     private IReadOnlyList<PlanListener>? _hashedListeners;
-    private bool _asksForEndpoints;
     private long _dueMs;
 
     public SupplyState State { get; private set; }
+
+    /// <summary>
+    /// The last answer that an outage does not undo. A refusal or a deregistration stands until the proxy has taken a later plan.
+    /// </summary>
+    public SupplyAnswer Answer { get; private set; } = SupplyAnswer.Away;
+
+    /// <inheritdoc cref="PlanEffects.AsksForEndpoints"/>
+    public bool AsksForEndpoints { get; private set; }
 
     /// <summary>Handles one event.</summary>
     /// <param name="happened">The event.</param>
@@ -67,11 +74,14 @@ public sealed class PlanSupply
             case PlanEvent.Layout layout:
                 effects = OnLayout(layout, nowMs);
                 break;
+            case PlanEvent.WholePlan { IsStale: true } when Answer is SupplyAnswer.Refused or SupplyAnswer.Deregistered:
+                effects = effects with { Offer = OnNoPlan(SupplyAnswer.Away) };
+                break;
             case PlanEvent.WholePlan whole:
                 effects = effects with { Offer = OnWholePlan(whole.Value, nowMs) };
                 break;
             case PlanEvent.NoPlan none:
-                effects = effects with { Offer = OnNoPlan(none.IsRefused) };
+                effects = effects with { Offer = OnNoPlan(none.Why) };
                 break;
             case PlanEvent.Endpoints changed:
                 _endpoints[changed.Cluster] = changed.Set;
@@ -84,7 +94,7 @@ public sealed class PlanSupply
                 break;
         }
 
-        return effects with { AsksForEndpoints = _asksForEndpoints, WakeAtMs = State == SupplyState.Waiting ? _dueMs : null };
+        return effects with { AsksForEndpoints = AsksForEndpoints, WakeAtMs = State == SupplyState.Waiting ? _dueMs : null };
     }
 
     private static Dictionary<string, IReadOnlyList<PlanEndpoint>> EndpointsOf(IReadOnlyList<PlanCluster> clusters)
@@ -110,7 +120,7 @@ public sealed class PlanSupply
     {
         _hashedListeners = null;
         NoteAccess(shown.Value.AccessHash, nowMs);
-        _asksForEndpoints = NeedsAnswers(shown.Sets);
+        AsksForEndpoints = NeedsAnswers(shown.Sets);
         ProxyPlan plan = Fill(shown, out bool isComplete);
         if (!isComplete && State is not (SupplyState.Overdue or SupplyState.Incomplete))
             return new PlanEffects { Offer = _postponed };
@@ -123,7 +133,7 @@ public sealed class PlanSupply
     {
         for (int i = 0; i < sets.Count; i++)
         {
-            if (sets[i].State == SetState.WithoutView || (_asksForEndpoints && sets[i].State == SetState.Awaited))
+            if (sets[i].State == SetState.WithoutView || (AsksForEndpoints && sets[i].State == SetState.Awaited))
                 return true;
         }
 
@@ -157,18 +167,20 @@ public sealed class PlanSupply
         if (!ReferenceEquals(_hashedListeners, plan.Listeners) || plan.Listeners.Count == 0)
             NoteAccess(new PlanLayout(null, plan, []).AccessHash, nowMs);
         _hashedListeners = plan.Listeners;
-        _asksForEndpoints = false;
+        AsksForEndpoints = false;
         NoteOffer(plan, isComplete: true);
         return plan;
     }
 
-    /// <summary>A proxy that is registered again must not get a plan from before its deregistration.</summary>
-    private ProxyPlan? OnNoPlan(bool isRefused)
+    /// <summary>A plan from before a deregistration or a refusal must not be offered afterwards: it could take a deny back.</summary>
+    private ProxyPlan? OnNoPlan(SupplyAnswer why)
     {
-        _asksForEndpoints = false;
-        if (isRefused)
-            _postponed = null;
-        return _postponed;
+        AsksForEndpoints = false;
+        if (why == SupplyAnswer.Away)
+            return _postponed;
+        Answer = why;
+        _postponed = null;
+        return null;
     }
 
     /// <summary>Begins or ends the wait of other intentions. Further changes within a wait do not prolong it.</summary>
@@ -205,6 +217,7 @@ public sealed class PlanSupply
     /// <summary>Only now do the intentions count as delivered: an offer may be looked at and not be used.</summary>
     private void OnTaken(long nowMs)
     {
+        Answer = SupplyAnswer.Supplied;
         _takenAccess = _offeredAccess;
         _postponed = null;
         if (_takenAccess == _newestAccess)

@@ -16,7 +16,7 @@ public enum SupplyAnswer
     Refused,
 }
 
-/// <summary>How the intentions of a refused proxy compare with those that its agent reads.</summary>
+/// <summary>How the intentions of a refused proxy compare with those that its agent reads. The names are sent, and must stay.</summary>
 public enum AccessVerdict
 {
     /// <summary>They cannot be compared: the proxy's version is unknown, or the agent cannot read them.</summary>
@@ -64,6 +64,14 @@ public sealed class ProxyRefusal
 
     public bool IsClosed => Protection == Protection.Closed;
 
+    /// <summary>Returns what follows from a verdict for a proxy that is still open.</summary>
+    public static Protection After(AccessVerdict verdict) => verdict switch
+    {
+        AccessVerdict.MayDeny => Protection.Closed,
+        AccessVerdict.Admits => Protection.Watched,
+        _ => Protection.None,
+    };
+
     /// <summary>Takes an answer. Only a plan ends a refusal: an outage does not show that the token works.</summary>
     public void Hear(SupplyAnswer answer, DateTimeOffset now)
     {
@@ -79,12 +87,7 @@ public sealed class ProxyRefusal
     }
 
     /// <summary>Takes a verdict about a proxy that can be sent no intentions. An Envoy cannot get back what was closed.</summary>
-    public void Judge(AccessVerdict verdict) => Protect(verdict switch
-    {
-        AccessVerdict.MayDeny => Protection.Closed,
-        AccessVerdict.Admits => Protection.Watched,
-        _ => Protection.None,
-    });
+    public void Judge(AccessVerdict verdict) => Protect(After(verdict));
 
     /// <summary>Takes note of what protects it now.</summary>
     public void Protect(Protection protection)

@@ -10,10 +10,13 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     internal const int MaxUnknownBytes = 8 << 20;
 
     private const int BytesOfAnEntry = 256;
-    private const int VersionLength = 64;
+
+    /// <summary>For the marks in the versions from an earlier stream. Beyond it, such resources are sent again.</summary>
+    private const int MaxMarkBytes = 2 << 20;
 
     private readonly Dictionary<string, TrackedResource> _entries = new(StringComparer.Ordinal);
     private long _unknownBytes;
+    private long _markBytes;
 
     /// <summary>The versions that the proxy has of routes and secrets which this stream has not sent yet.</summary>
     private Dictionary<string, string>? _keptVersions;
@@ -42,7 +45,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     public int RetiredCount { get; private set; }
 
     /// <summary>An estimate of its memory. A resource counts as much as an entry, because most are shared.</summary>
-    public long SizeBytes => _unknownBytes + (2L * BytesOfAnEntry * _entries.Count);
+    public long SizeBytes => _unknownBytes + _markBytes + (2L * BytesOfAnEntry * _entries.Count);
 
     /// <summary>Changes with any resource of the type, and is the same on all streams that have the same.</summary>
     public ulong Fingerprint { get; private set; }
@@ -165,13 +168,17 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     {
         TrackedResource entry = Admit(name);
         entry.IsNamed |= !IsWildcard;
-        if (type is XdsType.Route or XdsType.Secret && version.Length == VersionLength)
-            (_keptVersions ??= new(StringComparer.Ordinal))[entry.Name] = version;
+        int markLength = version.Length - XdsResource.PlainLength;
+        entry.IsMarked = markLength > 0 && version[markLength - 1] == '/';
+        bool isKept = markLength == 0 || (entry.IsMarked && _markBytes + (2L * markLength) <= MaxMarkBytes);
+        _markBytes += isKept ? 2L * markLength : 0;
+        if (type is XdsType.Route or XdsType.Secret && isKept)
+            (_keptVersions ??= new(StringComparer.Ordinal))[entry.Name] = version[markLength..];
         (entry.IsUnsent, entry.IsInherited, entry.IsAtWork) = (false, entry.Wanted?.Version != version, true);
         if (entry.Wanted?.Version == version)
             entry.Held = entry.Wanted.Version;
         else
-            entry.Held = version.Length == VersionLength ? version : TrackedResource.Unknown;
+            entry.Held = isKept ? version : TrackedResource.Unknown;
         if (entry.Wanted is null && type.IsParent())
             SetRetired(entry, true);
         Review(entry);

@@ -44,6 +44,9 @@ internal sealed class TrackedResource(string name)
     /// <summary>The proxy has it from an earlier stream, perhaps in another version.</summary>
     public bool IsInherited { get; set; }
 
+    /// <summary>The version that the proxy has, or was last sent, has the mark of its intentions.</summary>
+    public bool IsMarked { get; set; }
+
     public bool Differs => Wanted is null ? Held is not null && !IsRetired : Held != Wanted.Version;
 
     public void MoveTo(LinkedList<TrackedResource>? queue)

@@ -33,6 +33,9 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
     /// <summary>The proxy has had an earlier stream, on which it may have refused resources.</summary>
     public bool IsReconnected { get; set; }
 
+    /// <inheritdoc cref="XdsStream.Spare"/>
+    public Func<XdsType, string, bool>? IsSpared { get; set; }
+
     /// <summary>The first response is sent even if it is empty: Envoy does not start without it.</summary>
     private bool HasNews => Ledger.IsOpen && (!_hasResponded || Ledger.Due.Count > 0);
 
@@ -173,12 +176,15 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
         List<string> removed = [];
         foreach ((TrackedResource entry, XdsResource? resource, _) in offers)
         {
-            if (resource is not null)
+            bool hasIntentions = entry.IsMarked || resource?.IsMarked == true;
+            bool isSent = hasIntentions || !entry.IsAtWork || IsSpared?.Invoke(type, entry.Name) != true;
+            if (isSent && resource is not null)
                 resources.Add(resource);
-            else if (isDelta)
+            else if (isSent && isDelta)
                 removed.Add(entry.Name);
-            if (resource is not null && (entry.Differs || entry.IsInFlight))
+            if (isSent && resource is not null && (entry.Differs || entry.IsInFlight))
                 children?.Resend(resource.Children);
+            entry.IsMarked = resource?.IsMarked == true;
             entry.IsInFlight = true;
             entry.IsOwed = entry.IsUnsent = false;
             entry.MoveTo(null);

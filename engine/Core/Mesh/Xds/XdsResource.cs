@@ -6,10 +6,17 @@ namespace Praetor.Core.Mesh.Xds;
 /// <summary>One encoded resource. It never changes, so any number of streams may refer to it.</summary>
 public sealed class XdsResource
 {
+    /// <summary>Of a version without a mark.</summary>
+    internal const int PlainLength = 64;
+
     private const int RulesLength = 8;
 
     /// <summary>Follows the rules in a version. It tells that version from a plain hash, as Consul and older releases make them.</summary>
     private const string RulesMark = "00000000";
+
+    /// <summary>The shared resource behind a marked one. Others find it only while something refers to it.</summary>
+    private XdsResource? _unmarked;
+    private string _version;
 
     /// <summary>Takes the bytes without a copy.</summary>
     /// <param name="type">Its type.</param>
@@ -27,7 +34,7 @@ public sealed class XdsResource
         Name = name;
         Bytes = bytes;
         Children = children;
-        Version = Convert.ToHexStringLower(hash);
+        _version = Convert.ToHexStringLower(hash);
         Fingerprint = BinaryPrimitives.ReadUInt64BigEndian(hash);
     }
 
@@ -59,9 +66,16 @@ public sealed class XdsResource
 
     /// <summary>
     /// SHA-256 of the bytes, in lower-case hex. Routes begin it with their rules, so that a later stream can tell these. Routes that
-    /// stand in for others may have the version of those.
+    /// stand in for others may have the version of those. A mark precedes all that.
     /// </summary>
-    public string Version { get; init; }
+    public string Version
+    {
+        get => _version;
+        init => _version = value;
+    }
+
+    /// <summary>True if its version begins with the mark of its intentions.</summary>
+    public bool IsMarked => _unmarked is not null;
 
     /// <summary>The routes as UTF-8 JSON, from which stand-in routes are made. Optional.</summary>
     public byte[]? Json { get; init; }
@@ -78,19 +92,31 @@ public sealed class XdsResource
     /// <summary>The start of the hash, from which the version of a whole type is made.</summary>
     internal ulong Fingerprint { get; }
 
+    private string PlainVersion => (_unmarked ?? this).Version;
+
+    /// <summary>Returns the same resource for one proxy, with a text before its version. Envoy drains nothing for a new version.</summary>
+    public XdsResource Marked(string mark)
+    {
+        var marked = (XdsResource)MemberwiseClone();
+        marked._unmarked = _unmarked ?? this;
+        marked._version = mark + PlainVersion;
+        marked.Wrapped = null;
+        return marked;
+    }
+
     /// <summary>True for a version that this class has given to routes with rules.</summary>
     public static bool TellsRules(string? version) => version?.Length > RulesLength && version.AsSpan(RulesLength).StartsWith(RulesMark);
 
     /// <summary>True if a version of routes, perhaps from an older release, is of the same bytes as these.</summary>
     public bool HasBytesOf(string? version) =>
-        version?.EndsWith(Version[(RulesLength + RulesMark.Length)..], StringComparison.Ordinal) == true;
+        version?.EndsWith(PlainVersion[(RulesLength + RulesMark.Length)..], StringComparison.Ordinal) == true;
 
     /// <summary>True if a version of routes, perhaps from an earlier stream, has the same rules as these.</summary>
-    public bool HasRulesOf(string? version) => version is not null && version.AsSpan().StartsWith(Version.AsSpan(0, RulesLength));
+    public bool HasRulesOf(string? version) => version is not null && version.AsSpan().StartsWith(PlainVersion.AsSpan(0, RulesLength));
 }
 
 /// <summary>A name of routes that has left the configuration, and that a listener of the proxy may still follow.</summary>
 /// <param name="Name">The name.</param>
 /// <param name="Last">What it has last stood for on this stream. Null if only an earlier stream knew it.</param>
-/// <param name="KeptVersion">The version that the proxy has from an earlier stream. Optional.</param>
+/// <param name="KeptVersion">The version that the proxy has from an earlier stream, without its mark. Optional.</param>
 public sealed record OlderRoutes(string Name, XdsResource? Last = null, string? KeptVersion = null);

@@ -83,13 +83,25 @@ public abstract class XdsStream
     /// <summary>Replaces or adds some resources, at a cost that does not depend on the others. It is meant for endpoints.</summary>
     public XdsStep Change(params IReadOnlyList<XdsResource> resources) => Put(resources) ? Retry() : new([]);
 
-    /// <summary>Removes the listeners with access rules. The next configuration brings them back.</summary>
-    /// <param name="isGuarded">Tells by its name whether a listener from an earlier stream has such rules.</param>
-    public XdsStep CloseGuarded(Predicate<string> isGuarded)
+    /// <summary>
+    /// Chooses resources that the proxy keeps as it has them, unless they have intentions. Their changes and removals count as sent, so
+    /// only a new stream brings the proxy up to date.
+    /// </summary>
+    public void Spare(Func<XdsType, string, bool> isSpared) => Array.ForEach(_senders, sender => sender.IsSpared = isSpared);
+
+    /// <summary>Removes the listeners with access rules, and closes their routes. The next configuration brings all back.</summary>
+    /// <param name="isGuarded">Tells by its name whether a listener of an earlier release has such rules.</param>
+    /// <param name="closedRoutes">Makes routes of a name that refuse all requests, for the open connections.</param>
+    public XdsStep CloseGuarded(Predicate<string> isGuarded, Func<string, XdsResource> closedRoutes)
     {
+        List<TrackedResource> routes = _routes.MaySendEarly ? [.. _routes.Ledger.Entries.Where(static each => each.IsMarked)] : [];
+        routes.RemoveAll(each => !_routes.Ledger.Covers(each));
+        routes.ForEach(each => _routes.Ledger.Put(closedRoutes(each.Name), each.IsRetired));
+        if (routes.Count > 0)
+            (_responses ??= []).Add(_routes.Early(routes, ref _nonces));
         foreach (TrackedResource entry in _listeners.MaySendEarly ? _listeners.Ledger.Entries.ToArray() : [])
         {
-            if (entry.Wanted is { } listener ? listener.Rules != 0 : isGuarded(entry.Name))
+            if (entry.Wanted is { } listener ? listener.Rules != 0 : entry.IsMarked || isGuarded(entry.Name))
                 CloseEarly(entry);
         }
 

@@ -33,6 +33,7 @@ internal abstract class TopicKind
         ViewKind.EndpointSet => EndpointSetTopic.Instance,
         ViewKind.Chain => ChainTopic.Instance,
         ViewKind.Intentions => IntentionsTopic.Instance,
+        ViewKind.Access => AccessTopic.Instance,
         _ => null,
     };
 

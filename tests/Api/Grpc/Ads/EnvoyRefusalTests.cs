@@ -99,23 +99,6 @@ public sealed class EnvoyRefusalTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
         Assert.DoesNotContain("10.1.1.7", envoy.Text(XdsType.Endpoints), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(Place.Client)]
-    [InlineData(Place.Server)]
-    public async Task A_deleted_token_of_the_registration_aborts_the_stream(Place place)
-    {
-        string pay = EnvoyMesh.Fresh("pay");
-        MeshedProxy web = await mesh.ProxyAsync(place);
-        await web.RegisterAsync(MeshedProxy.Upstreams(pay));
-        await using ScriptedEnvoy envoy = await web.StartAsync("root");
-
-        await mesh.Server.WriteAsync($"/v1/acl/token/{web.Accessor}", method: "DELETE");
-        await mesh.InstanceAsync(pay, "10.1.1.7");
-
-        Assert.Equal((StatusCode.Aborted, "xDS stream terminated due to an irrecoverable error, please try again"), await envoy.EndAsync());
-        Assert.Single(await mesh.LinesAsync("xDS stream was ended", web.Id, "ACL not found"));
-    }
-
     [Fact]
     public async Task A_service_of_the_catalog_that_is_no_proxy_is_refused()
     {

@@ -38,6 +38,15 @@ internal sealed class ScriptedEnvoy(
 
     public static string TextOf(NamedResource resource) => Encoding.Latin1.GetString(resource.Resource.Value.Span);
 
+    public static ByteString NodeOf(string id, string node, uint minor) => new ClientNode
+    {
+        Id = id,
+        UserAgentName = "envoy",
+        UserAgentBuildVersion = new() { Version = new() { MajorNumber = 1, MinorNumber = minor, Patch = 2 } },
+        Metadata = node.Length == 0 ? null
+            : new() { Fields = { new MetadataField { Key = "node_name", Value = new() { StringValue = node } } } },
+    }.ToByteString();
+
     public string[] Names(XdsType type) => [.. Held.Keys.Where(key => key.Type == type).Select(static key => key.Name).Order()];
 
     /// <summary>The bytes of the resources of a type, as text to search in.</summary>
@@ -48,14 +57,7 @@ internal sealed class ScriptedEnvoy(
     public Task SendAsync(DeltaDiscoveryRequest request)
     {
         _hasStarted = true;
-        request.Node = new ClientNode
-        {
-            Id = id,
-            UserAgentName = "envoy",
-            UserAgentBuildVersion = new() { Version = new() { MajorNumber = 1, MinorNumber = minor, Patch = 2 } },
-            Metadata = node.Length == 0 ? null
-                : new() { Fields = { new MetadataField { Key = "node_name", Value = new() { StringValue = node } } } },
-        }.ToByteString();
+        request.Node = NodeOf(id, node, minor);
         Requests.Add(request);
         return _call.SendAsync(request);
     }

@@ -93,20 +93,10 @@ internal sealed class GrpcCall : IAsyncDisposable
     public Task CompleteAsync() => Task.FromResult(_sent.Writer.TryComplete());
 
     /// <summary>The next message; null at the end of the call.</summary>
-    public async Task<byte[]?> ReceiveAsync()
-    {
-        try
-        {
-            return _end is null ? await ReadAsync().WaitAsync(s_patience) : null;
-        }
-        catch (Exception lost) when (lost is IOException or HttpRequestException
-            || (lost is OperationCanceledException && !_ending.IsCancellationRequested))
-        {
-            // If the connection ends while the body is being sent, the handler may report only that it has cancelled the body.
-            _end = new GrpcReply(StatusCode.Unavailable, lost.Message, _last);
-            return null;
-        }
-    }
+    public Task<byte[]?> ReceiveAsync() => NextWithinAsync(s_patience, CancellationToken.None);
+
+    /// <summary>The same for a stream that may be silent for any time.</summary>
+    public Task<byte[]?> AwaitAsync(CancellationToken stopping) => NextWithinAsync(Timeout.InfiniteTimeSpan, stopping);
 
     /// <summary>The next message, which must come.</summary>
     public async Task<T> NextAsync<T>(MessageParser<T> parser)
@@ -128,6 +118,21 @@ internal sealed class GrpcCall : IAsyncDisposable
         if (_response.IsCompletedSuccessfully)
             (await _response).Dispose();
         _client.Dispose();
+    }
+
+    private async Task<byte[]?> NextWithinAsync(TimeSpan patience, CancellationToken stopping)
+    {
+        try
+        {
+            return _end is null ? await ReadAsync().WaitAsync(patience, stopping) : null;
+        }
+        catch (Exception lost) when (lost is IOException or HttpRequestException
+            || (lost is OperationCanceledException && !_ending.IsCancellationRequested && !stopping.IsCancellationRequested))
+        {
+            // If the connection ends while the body is being sent, the handler may report only that it has cancelled the body.
+            _end = new GrpcReply(StatusCode.Unavailable, lost.Message, _last);
+            return null;
+        }
     }
 
     private async Task<byte[]?> ReadAsync()

@@ -21,6 +21,10 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
     private PlanSupply _supply = new();
     private ProxyPresence _presence = new();
     private Source _source = Source.View;
+    private OfferLook? _look;
+
+    /// <summary>The layout of the last offer; null if that had another source.</summary>
+    private PlanLayout? _seen;
     private PlanEffects _effects;
     private ProxyPlan? _answer;
     private ProxyPlan? _running;
@@ -50,6 +54,8 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
         Listeners = [new PlanListener("public_listener", "", 1) { IsInbound = true, MaxConnections = _access, Entrances = [] }],
         Problems = [new ProxyProblem($"{_version}")],
     }, [.. _upstreams]);
+
+    private OfferLook Looks => _look ??= new(_supply);
 
     private ProxyPlan Whole =>
         Layout.Plan! with { Clusters = [.. Layout.Plan.Clusters.Select(static each => each with { Endpoints = Plans.Healthy(1) })] };
@@ -127,6 +133,7 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
     /// <summary>The sets are followed anew after a time without the layout's view.</summary>
     private void Switch(Source source)
     {
+        _seen = source == Source.View ? _seen : null;
         if (source != Source.View)
             _upstreams.ForEach(name => _sets[name] = new(SetState.Awaited));
         if (source == Source.Deregistered)
@@ -142,6 +149,9 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
     private void RestartAgent()
     {
         _supply = new PlanSupply();
+        _look = null;
+        _seen = null;
+        _turnMs ??= _isEnvoy ? _nowMs + TurnMs : null;
         _presence = new ProxyPresence();
         _effects = default;
         _goneSinceMs = null;
@@ -164,18 +174,45 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
     {
         if (_isWoken || _nowMs >= _presence.WakeAtMs)
             _presence.Step(_source == Source.Away ? null : _source != Source.Deregistered, _nowMs);
-        _isWoken |= _nowMs >= _effects.WakeAtMs || (_nowMs >= _inputsAtMs && _nowMs < _inputsAtMs + StepMs);
-        if (_isWoken && _isEnvoy)
-        {
-            if (Offer() is not null && sabotage == SupplySabotage.LookCountsAsTaken)
-                Step(new PlanEvent.Taken());
+        bool haveInputsCome = _nowMs >= _inputsAtMs && _nowMs < _inputsAtMs + StepMs;
+        _isWoken |= _nowMs >= _effects.WakeAtMs || haveInputsCome;
+        if (_isWoken && _isEnvoy && (NeedsBuild() || haveInputsCome))
             _turnMs ??= _nowMs + TurnMs;
-        }
 
         if (_isEnvoy ? _nowMs >= _turnMs : _isWoken)
             Compose();
         _isWoken = false;
     }
+
+    /// <summary>The look of an Envoy's feed. Changed endpoints alone reach the Envoy without a build.</summary>
+    private bool NeedsBuild()
+    {
+        Step(new PlanEvent.Tick());
+        if (_source == Source.View)
+            NoteShown();
+        bool isSameLayout = _source == Source.View && (_seen == Layout || (_seen is not null && sabotage == SupplySabotage.LayoutAsEndpoints));
+        SetState[] states = [.. _upstreams.Select(name => _sets[name].State)];
+        SetState worst = Array.Find([SetState.WithoutView, SetState.Awaited, SetState.Viewed], states.Contains);
+        ShownOffer? before = Looks.Last;
+        switch (Looks.Next(isSameLayout, worst))
+        {
+            case Look.Nothing:
+                return false;
+            case Look.Sets:
+                foreach (string name in _upstreams.Where(each => _sets[each].Last is not null))
+                    Step(new PlanEvent.Endpoints(name, _sets[name].Last!));
+                return false;
+        }
+
+        ProxyPlan? offer = Offer();
+        if (offer is not null && sabotage == SupplySabotage.LookCountsAsTaken)
+            Step(new PlanEvent.Taken());
+        // The model sends no endpoints alone while a set has no view.
+        return Looks.Difference(before, ShownOf(offer)) is not [];
+    }
+
+    private ShownOffer ShownOf(ProxyPlan? offer) =>
+        new(offer, _source is Source.Away or Source.Deregistered || _effects.LacksEndpoints ? $"{_source}" : null);
 
     private void Compose()
     {
@@ -198,8 +235,17 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
 
     private ProxyPlan? Offer()
     {
+        ProxyPlan? offer = OfferOfSource();
+        _seen = _source == Source.View ? Layout : null;
+        Looks.Note(ShownOf(offer), _effects);
+        return offer;
+    }
+
+    private ProxyPlan? OfferOfSource()
+    {
+        bool isGone = _source == Source.Deregistered && sabotage != SupplySabotage.RefusalAsOutage;
         if (_source is Source.Away or Source.Deregistered)
-            return Step(new PlanEvent.NoPlan(_source == Source.Deregistered && sabotage != SupplySabotage.RefusalAsOutage));
+            return Step(new PlanEvent.NoPlan(isGone ? SupplyAnswer.Deregistered : SupplyAnswer.Away));
         ProxyPlan? offer = _source == Source.View ? OfferLayout()
             : sabotage == SupplySabotage.WholePlanUntold ? Whole
             : Step(new PlanEvent.WholePlan(Whole));

@@ -26,6 +26,27 @@ public enum SupplySabotage
     /// <summary>After a restart of the agent, the core is not told that the proxy runs, so a deny waits like a first plan.</summary>
     RestartUntold,
 
+    /// <summary>An Envoy's feed takes a change of the layout for one of endpoints.</summary>
+    LayoutAsEndpoints,
+
+    /// <summary>A proxy whose token is refused keeps its last plan, and nothing else happens.</summary>
+    RefusalIgnored,
+
+    /// <summary>A refused proxy closes after a grace.</summary>
+    ClosedByTimer,
+
+    /// <summary>A denial by the down policy counts as a refusal.</summary>
+    DownPolicyAsRefusal,
+
+    /// <summary>The plan from before a refusal is offered again in an outage.</summary>
+    StalePlanAsNew,
+
+    /// <summary>The agent does not keep what its marks stand for.</summary>
+    OldIntentionsForgotten,
+
+    /// <summary>The key of the marks ends with the agent's process.</summary>
+    KeyOfProcess,
+
     /// <summary>The last instances of a dead datacenter stay healthy.</summary>
     LossUntold,
 

@@ -2,6 +2,7 @@ using System.Text;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
+using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -76,6 +77,7 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
         PlanLayout refused => $"no plan for {refused.Service}",
         EndpointSet set => string.Join("; ", set),
         InboundIntentions inbound => string.Join("; ", inbound.Intentions.Select(static each => Core.Json.CompactJson.Of(each.Write))),
+        ProxyAccess access => Core.Json.CompactJson.Of(access.Write),
         ServiceChain { Chain: { } chain } =>
             $"{chain.Protocol} {string.Join(' ', chain.Targets.Values.Select(static target => target.Sni))}",
         _ => ((ServiceChain)computed).Refusal,

@@ -4,6 +4,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -100,6 +101,8 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
         ViewKind.EndpointSet => root.Catalog.Services().Any(each => MayRead(rights, each)
             && key.EndsWith(Encoding.Latin1.GetString(CatalogKey.Of(each.Node, each.Id)), StringComparison.Ordinal)),
         ViewKind.Intentions => rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, topic.Name)),
+        ViewKind.Access => ((ProxyAccess)row).Services.All(each =>
+            rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, each.Service)) || rights.Allows(ProxyRights.Needed(each.Service))),
         ViewKind.Chain => rights.ServiceRead(topic.Name),
         _ => throw new NotSupportedException($"the simulation has no rights for the kind {topic.Kind}"),
     };
@@ -166,8 +169,13 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
         bool keepsHigher = answer.IndexWithoutChecks > expected.IndexWithoutChecks && answer.IndexWithoutChecks <= answer.Index
             && (answer.IndexWithoutChecks == before?.IndexWithoutChecks || before?.IsAllHidden == true);
         long index = expected.HasLocalIndex ? Math.Max(expected.Index, before?.Index ?? 0) : expected.Index;
-        if (content.Progress.Index != state.Root.ClientIndex || answer.Index != index
-            || (answer.IndexWithoutChecks != expected.IndexWithoutChecks && !keepsHigher))
+        bool isAsExpected = answer.Index == index && (answer.IndexWithoutChecks == expected.IndexWithoutChecks || keepsHigher);
+        // The highest may be from a server whose delivery no reader has seen whole, because the view has moved before its end.
+        bool IsOfEarlierServer(PublishedState other) => other.Root.ClientIndex <= state.Root.ClientIndex
+            && ViewAnswer.Of(other.Root, other.Heap, view.Topic, rights.Caller.Authorizer) is var theirs
+            && (theirs.Index, theirs.IndexWithoutChecks) == (answer.Index, answer.IndexWithoutChecks);
+        if (content.Progress.Index != state.Root.ClientIndex
+            || !(isAsExpected || (expected.HasLocalIndex && answer.Index > index && world.States.All.Any(IsOfEarlierServer))))
             Fail($"wrong index: {view.Topic} at index {content.Progress.Index} has\n{answer}, not\n{expected}");
         // When the last visible instance goes, servers answer as for a name that does not exist, which may have a lower index.
         if ((answer.Index < before?.Index || answer.IndexWithoutChecks < before?.IndexWithoutChecks) && !answer.IsAllHidden)

@@ -30,6 +30,8 @@ internal sealed class PublishedStates
 
     public PublishedState this[LeaderContact contact] => _states[(int)contact.AgeMs];
 
+    public IReadOnlyList<PublishedState> All => _states;
+
     /// <summary>Resolves tokens as a server does.</summary>
     public static TokenRights RightsIn(Func<StateRoot> root) =>
         new(new StateCallers(root, "dc1", allowsByDefault: false, new ManualTime()), allowsByDefault: false, needsListRight: false);

@@ -1,4 +1,5 @@
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -138,6 +139,7 @@ internal sealed class RandomLog
         ViewKind.Key => Pick(s_keys),
         ViewKind.Prefix => Pick(s_prefixes),
         ViewKind.Service or ViewKind.Endpoints or ViewKind.Ingress or ViewKind.Chain or ViewKind.Intentions => Pick(s_services),
+        ViewKind.Access => new AccessSubject(Pick(s_services), IsGateway: _random.Next(2) == 0).Name,
         ViewKind.Plan => ViewTopic.OfPlan(Pick(s_nodes), Pick(s_meshInstances), isForEnvoy: _random.Next(2) == 0).Name,
         ViewKind.EndpointSet when Pick(s_services) is var service => Pick<EndpointSource>(
             [new ServiceEndpoints(service, null), new PlainEndpoints(service, new() { OnlyPassing = true })]).Name,

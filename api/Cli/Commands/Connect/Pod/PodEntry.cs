@@ -2,6 +2,7 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.Kubernetes;
 using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Datacenters;
 
@@ -38,6 +39,7 @@ internal sealed class PodEntry(string service, string pod, DatacenterCall ask)
         {
             WantedPlan plan => plan with { Node = node },
             OwnReport report => report with { Node = node },
+            MarkQuestion question => question with { Node = node },
             _ => request,
         }, cancellation);
         bool isGone = request is WantedPlan && answer.Failure?.Rejection == Rejection.NotFound;

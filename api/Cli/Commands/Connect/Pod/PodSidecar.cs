@@ -73,7 +73,7 @@ internal sealed partial class PodSidecar(string pod, LoggedInCalls calls, PodPro
             return fault;
         if (meta.Text(SyncedPod.NoteKey) is [_, ..] note)
             Note(_log, note);
-        await proxy.FollowAsync(new ProxySource(entry.Id, entry.AskAsync));
+        await proxy.FollowAsync(new ProxySource(entry.Id, entry.AskAsync) { LogsIn = true });
         while (true)
             await time.Delay(Timeout.InfiniteTimeSpan, stopping);
     }

@@ -11,6 +11,9 @@ internal sealed record ProxyChoice(string Id, IReadOnlyList<string> Banner)
     /// <summary>See <see cref="ProxyFeed.ProxySource.PlanQuery"/>.</summary>
     public string PlanQuery { get; init; } = "";
 
+    /// <summary>See <see cref="ProxyFeed.ProxySource.Node"/>.</summary>
+    public string Node { get; init; } = "";
+
     /// <summary>What the command registers. Optional.</summary>
     public OwnRegistration? Registration { get; init; }
 

@@ -16,7 +16,13 @@ internal sealed class ProxyProcess(ConsulClient client, ProxyChoice choice, Time
         // Only the first signal is caught: a second one ends the process without waiting for connections.
         using (var interrupts = new Interrupts(cancellation))
         {
-            await proxy.FollowAsync(new ProxySource(choice.Id, CallOf(client)) { PlanQuery = choice.PlanQuery }).ConfigureAwait(false);
+            var source = new ProxySource(choice.Id, CallOf(client))
+            {
+                PlanQuery = choice.PlanQuery,
+                Node = choice.Node,
+                IsRegistered = choice.PlanQuery.Length == 0 || choice.Registration is not null,
+            };
+            await proxy.FollowAsync(source).ConfigureAwait(false);
             Task serving = choice.Registration?.KeepAsync(client, () => proxy.IsServing, time, log.CreateLogger("proxy"), interrupts.Token)
                 ?? Task.Delay(Timeout.Infinite, interrupts.Token);
             await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -31,9 +31,15 @@ public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasH
 
     private static readonly PlanAccess s_nobody = new(AllowsByDefault: false, []);
 
+    /// <summary>Admits nobody to any service.</summary>
+    public static ProxyAccess Nobody { get; } = new([]);
+
     public IReadOnlyList<ServiceAccess> Services => services;
 
     public bool HasHidden => hasHidden;
+
+    /// <summary>The <see cref="ServiceAccess.Hash"/> of each service.</summary>
+    public string[] Hashes => field ??= [.. services.Select(static each => each.Hash)];
 
     private Dictionary<string, ServiceAccess> ByService =>
         field ??= services.ToDictionary(static each => each.Service, StringComparer.OrdinalIgnoreCase);
@@ -63,6 +69,9 @@ public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasH
     }
 
     public ServiceAccess? Find(string service) => ByService.GetValueOrDefault(service);
+
+    /// <summary>True if it tells about all services of a plan.</summary>
+    public bool Covers(ProxyPlan plan) => !hasHidden || Of(plan).Services.All(each => Find(each.Service) is not null);
 
     /// <inheritdoc cref="ServiceAccess.Denying"/>
     public ProxyAccess Denying() => new([.. services.Select(static each => each.Denying())], hasHidden);

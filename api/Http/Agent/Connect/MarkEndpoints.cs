@@ -1,0 +1,64 @@
+using Praetor.Api.Http.Pipeline;
+using Praetor.Api.ProxyFeed.Refusals;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Access;
+using Praetor.Core.Mesh.Supply;
+using Praetor.Runtime.Datacenters;
+
+namespace Praetor.Api.Http.Agent.Connect;
+
+/// <summary>Lets a built-in proxy in another process learn of a deny after its token has ended (dataplane 11.5). Thread-safe.</summary>
+/// <param name="judge">Makes the marks.</param>
+/// <param name="askers">Judges them.</param>
+internal sealed class MarkEndpoints(AccessJudge judge, RefusedAskers askers)
+{
+    /// <summary>Room for a gateway with 16,000 services.</summary>
+    private const int MaxQuestionBytes = 256 * 1024;
+
+    /// <summary>Maps the routes.</summary>
+    public void Map(RouteTable routes)
+    {
+        // GET /v1/internal/mesh/mark/: Gives a proxy the digests of its present intentions.
+        routes.Map("GET", GivenMarks.Path, GiveAsync, RouteRules.Agent);
+        // PUT /v1/internal/mesh/mark/: Tells a proxy whose token is refused whether the intentions behind its digests still hold.
+        routes.Map("PUT", GivenMarks.Path, JudgeAsync, RouteRules.Public);
+    }
+
+    /// <summary>The agent reads the intentions itself. If it took them from the proxy, that could have guesses sealed for later.</summary>
+    private async ValueTask GiveAsync(ApiRequest request)
+    {
+        if (AccessSubject.Parse(request.Query.Get("subject")) is not { } subject)
+        {
+            await request.RespondErrorAsync(400, "subject must be s and a service, or g and a gateway").ConfigureAwait(false);
+            return;
+        }
+
+        request.Require(ProxyRights.Needed(subject.Service));
+        WatchedQuestion<ProxyAccess> question = AccessWatch.QuestionOf(subject);
+        DatacenterAnswer answer = await judge.Followers.Of(request.Token).AskAsync(question, request.Aborted).ConfigureAwait(false);
+        if (answer.As(question.Read).Value is not { } access)
+        {
+            await request.RespondErrorAsync(answer.Status, answer.Text).ConfigureAwait(false);
+            return;
+        }
+
+        bool isLocal = judge.Find(request.Options.NodeName, request.Tail) is not null;
+        AccessMark mark = judge.Mark(request.Tail, isLocal, subject, ref access);
+        var given = new GivenMarks(mark.Seal, access.Hashes.Zip(mark.Digests).ToDictionary());
+        await request.RespondJsonAsync(given.Write).ConfigureAwait(false);
+    }
+
+    private async ValueTask JudgeAsync(ApiRequest request)
+    {
+        string node = request.Query.Get("node") is { Length: > 0 } named ? named : request.Options.NodeName;
+        byte[] body = await request.ReadBodyAsync(MaxQuestionBytes).ConfigureAwait(false) ?? [];
+        if (MarkQuestion.Read(node, request.Tail, body) is not { } question)
+        {
+            await request.RespondErrorAsync(400, "the body must be a JSON object with a Mark").ConfigureAwait(false);
+            return;
+        }
+
+        MarkAnswer answer = await askers.AnswerAsync(question, request.Aborted).ConfigureAwait(false);
+        await request.RespondJsonAsync(answer.Write).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,25 @@
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Supply;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>What a proxy of any kind has received, for its reports (mesh 14). Immutable.</summary>
+/// <param name="Intentions">The hash of each service's intentions that it has.</param>
+/// <param name="Refusal">Null unless its token is refused.</param>
+/// <param name="BehindSince">Null while its plan is current.</param>
+internal sealed record ProxyStanding(IReadOnlyList<string> Intentions, RefusalReport? Refusal = null, DateTimeOffset? BehindSince = null)
+{
+    /// <summary>That of a proxy without a plan.</summary>
+    public static ProxyStanding None { get; } = new([]);
+
+    /// <summary>Its members of a report.</summary>
+    public (string, object?)[] Members =>
+    [
+        (nameof(Intentions), Intentions),
+        (RefusalReport.Member, Refusal?.ToJson()),
+        (nameof(BehindSince), BehindSince is { } since ? GoTime.Format(since) : null),
+    ];
+
+    /// <summary>Changes when the leader should learn of it at once.</summary>
+    public string News => $"{Refusal?.Protection} {string.Join(' ', Intentions)}";
+}

@@ -1,0 +1,80 @@
+using System.Text.Json;
+using Praetor.Api.Client;
+using Praetor.Core.Json;
+using Praetor.Core.Mesh.Plans.Access;
+using Praetor.Core.Mesh.Supply;
+using Praetor.Runtime.Datacenters;
+
+namespace Praetor.Api.ProxyFeed.Refusals;
+
+/// <summary>The digests that an agent has given to a proxy in another process, while its token worked. Immutable.</summary>
+/// <param name="Seal">Of the mark.</param>
+/// <param name="Digests">By <see cref="ServiceAccess.Hash"/>.</param>
+internal sealed record GivenMarks(string Seal, IReadOnlyDictionary<string, string> Digests)
+{
+    /// <summary>The id of the proxy follows. GET gives digests, and PUT judges a mark.</summary>
+    public const string Path = "/v1/internal/mesh/mark/";
+
+    public static DatacenterRequest RequestOf(string id, AccessSubject subject) =>
+        new("GET", new ApiQuery(Path + Uri.EscapeDataString(id)).With("subject", subject.Name).ToString());
+
+    public static GivenMarks Read(ReadOnlyMemory<byte> answer)
+    {
+        using var json = JsonDocument.Parse(answer);
+        return new(json.RootElement.Text(nameof(Seal)),
+            json.RootElement.Field(nameof(Digests)).Members().ToDictionary(static each => each.Name, static each => each.Value.AsText()));
+    }
+
+    /// <summary>Returns the mark of some intentions; null if the agent has read others.</summary>
+    public AccessMark? MarkOf(AccessSubject subject, ProxyAccess access) => Array.TrueForAll(access.Hashes, Digests.ContainsKey)
+        ? new(Array.ConvertAll(access.Hashes, hash => Digests[hash]), Seal, subject)
+        : null;
+
+    public void Write(GoJsonWriter json) =>
+        json.Any(JsonValues.Object((nameof(Seal), Seal), (nameof(Digests), JsonValues.Map(Digests, each => each.Key, each => each.Value))));
+}
+
+/// <summary>A proxy without a plan asks whether it may go on admitting. It needs no token.</summary>
+/// <param name="Node">Empty for that of the asked agent.</param>
+/// <param name="Id">Of the proxy.</param>
+/// <param name="Mark">Of the intentions that it has.</param>
+/// <param name="Refusal">How it stands. Null if it was only told that it is not registered.</param>
+internal sealed record MarkQuestion(string Node, string Id, AccessMark Mark, RefusalReport? Refusal) : TypedRequest("PUT")
+{
+    public override string Resource => new ApiQuery(GivenMarks.Path + Uri.EscapeDataString(Id)).WithOptional("node", Node).ToString();
+
+    public override ReadOnlyMemory<byte> Body =>
+        CompactJson.BytesOf(json => json.Any(JsonValues.Object((nameof(Mark), Mark.Text), (RefusalReport.Member, Refusal?.ToJson()))));
+
+    /// <summary>Reads a body; null if it has no mark.</summary>
+    public static MarkQuestion? Read(string node, string id, byte[] body)
+    {
+        try
+        {
+            return new GoJsonReader(body).ReadAny() is SortedList<string, object?> members
+                && AccessMark.In(members.GetValueOrDefault(nameof(Mark)) as string ?? "") is { } mark
+                    ? new(node, id, mark, RefusalReport.In(members))
+                    : null;
+        }
+        catch (GoJsonException)
+        {
+            return null;
+        }
+    }
+}
+
+/// <summary>The answer to a <see cref="MarkQuestion"/>. It names nobody. Immutable.</summary>
+/// <param name="Verdict">About its intentions.</param>
+/// <param name="IsRegistered">True if the proxy is registered, although its token may not see that.</param>
+internal sealed record MarkAnswer(AccessVerdict Verdict, bool IsRegistered)
+{
+    public static MarkAnswer Read(ReadOnlyMemory<byte> answer)
+    {
+        using var json = JsonDocument.Parse(answer);
+        bool isKnown = Enum.TryParse(json.RootElement.Text(nameof(Verdict)), out AccessVerdict verdict);
+        return new(isKnown ? verdict : AccessVerdict.Unknown, json.RootElement.IsSet("Registered"));
+    }
+
+    public void Write(GoJsonWriter json) =>
+        json.Any(JsonValues.Object((nameof(Verdict), Verdict.ToString()), ("Registered?", IsRegistered)));
+}

@@ -1,0 +1,101 @@
+using Praetor.Api.Proxy;
+using Praetor.Core.Background;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Access;
+using Praetor.Core.Mesh.Supply;
+using Praetor.Runtime.Datacenters;
+
+namespace Praetor.Api.ProxyFeed.Refusals;
+
+/// <summary>
+/// The guard of a proxy in a process of its own. It fetches a mark while its token works, and shows that to its agent afterwards.
+/// </summary>
+/// <param name="source">Has no agent.</param>
+/// <param name="time">Clock.</param>
+/// <param name="changed">Called on any thread.</param>
+internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action changed) : IRefusalGuard
+{
+    /// <summary>An agent that has restarted learns again what the mark stands for, and one with a new key gives a new mark.</summary>
+    private static readonly TimeSpan s_markInterval = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan s_askInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>What an agent or a server of 0.5.0 has to give.</summary>
+    private static readonly DatacenterAnswer s_noMarks = new(failure: null, body: "{}"u8.ToArray());
+
+    private readonly Followers _follow = source.FollowersOf(time);
+    private IReadOnlyList<PlanListener>? _listeners;
+    private ProxyAccess _access = new([]);
+    private RunningFollower<GivenMarks>? _marking;
+    private RunningFollower<MarkAnswer>? _asking;
+    private GivenMarks? _marks;
+    private volatile RefusalReport? _told;
+
+    public ProxyRefusal Refusal { get; } = new();
+
+    public bool IsRegistered => _asking?.Latest.Value?.IsRegistered == true;
+
+    public ProxySetup Step(SupplyAnswer answer, ProxySetup given)
+    {
+        Refusal.Hear(answer == SupplyAnswer.Deregistered && IsRegistered ? SupplyAnswer.Refused : answer, time.GetUtcNow());
+        if (AccessSubject.Of(given.Plan.Kind, given.Plan.Service) is not { } subject)
+        {
+            Refusal.Protect(Protection.Callees);
+            return given;
+        }
+
+        FollowMarks(subject, given.Plan);
+        _told = RefusalReport.Of(Refusal);
+        if (answer is SupplyAnswer.Supplied or SupplyAnswer.Away)
+        {
+            End(ref _asking);
+        }
+        else if (_marks?.MarkOf(subject, _access) is { } mark)
+        {
+            _asking ??= new(_follow.Repeated((_, ended) => AskAsync(mark, ended), MarkAnswer.Read, s_askInterval), changed, time);
+            Followed<MarkAnswer> last = _asking.Latest;
+            // Until the first answer it counts as watched, so that its log does not begin with a false alarm.
+            AccessVerdict otherwise = last.IsPending ? AccessVerdict.Admits : AccessVerdict.Unknown;
+            Refusal.Judge(last is { Value: { } judged, Failure: null } ? judged.Verdict : otherwise);
+            _told = RefusalReport.Of(Refusal);
+        }
+
+        return given;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await (_marking?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await (_asking?.DisposeAsync() ?? default).ConfigureAwait(false);
+    }
+
+    private static void End<T>(ref RunningFollower<T>? follower) where T : class
+    {
+        Duties.OfProcess.Track("end of a proxy input", follower?.DisposeAsync().AsTask());
+        follower = null;
+    }
+
+    private void FollowMarks(AccessSubject subject, ProxyPlan plan)
+    {
+        _marks = _marking?.Latest.Value ?? _marks;
+        if (_listeners?.SequenceEqual(plan.Listeners) == true)
+            return;
+        _listeners = plan.Listeners;
+        string[] before = _access.Hashes;
+        _access = ProxyAccess.Of(plan);
+        if (before.AsSpan().SequenceEqual(_access.Hashes))
+            return;
+        End(ref _marking);
+        DatacenterRequest request = GivenMarks.RequestOf(source.Id, subject);
+        _marking = new(_follow.Repeated((_, ended) => FetchAsync(request, ended), GivenMarks.Read, s_markInterval), changed, time);
+    }
+
+    private async ValueTask<DatacenterAnswer> FetchAsync(DatacenterRequest request, CancellationToken ended)
+    {
+        DatacenterAnswer answer = await _follow.AskAsync(request, ended).ConfigureAwait(false);
+        return answer.Failure?.Rejection == Rejection.NotFound && _marks is null ? s_noMarks : answer;
+    }
+
+    private ValueTask<DatacenterAnswer> AskAsync(AccessMark mark, CancellationToken ended) =>
+        _follow.AskAsync(new MarkQuestion(source.Node, source.Id, mark, _told), ended);
+}
