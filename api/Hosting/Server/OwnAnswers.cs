@@ -88,7 +88,7 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
     {
         var report = new ProxyReport(own.Node.Length > 0 ? own.Node : Node, own.Id, "", caller.AccessorId, [], Moment.Of(context.Time));
         report = report with { IsOfEnvoy = own.IsOfEnvoy, Own = own.Content, Term = services.Runtime.ReadyTerm };
-        return new(context.LiveProxies.Take(root, caller, report));
+        return new(context.LiveProxies.Take(root, caller, report, ReportRights.ServerIdsOf(services.Runtime)));
     }
 
     private DatacenterAnswer<ProxyPlan> PlanOf(WantedPlan wanted, StateRoot root, Caller caller)

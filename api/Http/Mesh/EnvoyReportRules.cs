@@ -1,3 +1,4 @@
+using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
@@ -33,6 +34,7 @@ internal static class EnvoyReportRules
     public static SortedList<string, object?> Shown(ProxyReport report, Authorizer rights, Moment now)
     {
         SortedList<string, object?> shown = report.Read()!;
+        shown.Remove(ProxyFacts.IntentionsMember);
         shown["Connected"] = IsConnected(report, shown, now);
         if (shown.GetValueOrDefault("Agent") is not string agent || !rights.NodeRead(agent))
             shown.Remove("Agent");

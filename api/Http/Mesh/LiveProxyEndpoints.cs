@@ -8,6 +8,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
@@ -97,16 +98,35 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
             json => new MeshTroubles(VisibleTo(request), request.Options.Datacenter, otherwise).WriteTraffic(json, service)));
 
     /// <summary>Keeps a report, or returns why not. A failure without a text is answered without a body.</summary>
-    /// <exception cref="PermissionDeniedException">The caller may not act as the proxy.</exception>
-    public DatacenterFailure? Take(StateRoot root, Caller caller, ProxyReport report)
+    /// <param name="root">The whole state.</param>
+    /// <param name="caller">The sender.</param>
+    /// <param name="report">The report.</param>
+    /// <param name="serverIds">Of the Raft servers, whose tokens may report that any proxy is refused.</param>
+    /// <exception cref="PermissionDeniedException">The caller may neither act as the proxy, nor tell of its refusal.</exception>
+    public DatacenterFailure? Take(StateRoot root, Caller caller, ProxyReport report, IEnumerable<string>? serverIds = null)
     {
-        if (Admit(root, caller, report.Node, report.Id) is not { } proxy)
+        SortedList<string, object?>? content = report.Read();
+        Authorizer rights = caller.Authorizer;
+        bool IsAgentOf(string node) => ReportRights.IsOfAgent(root, rights, node, serverIds ?? []);
+        if (content is null || RefusalReport.In(content) is null || !IsAgentOf(report.Node))
+            return Keep(root, Admit(root, caller, report.Node, report.Id), report, content);
+        // The catalog finds a node by any spelling, but a right is for one.
+        ServiceRecord? proxy = Find(root, report.Node, report.Id) is { } found && IsAgentOf(found.Node) ? found : null;
+        DatacenterFailure? failure = Keep(root, proxy, report, content);
+        // The answer is the same for a hidden proxy and for a missing one.
+        bool mayKnow = ProxyRights.Known(proxy, rights) is not null || (rights.ServiceReadAll && rights.NodeRead(report.Node));
+        return mayKnow ? failure : null;
+    }
+
+    private DatacenterFailure? Keep(StateRoot root, ServiceRecord? proxy, ProxyReport report, SortedList<string, object?>? content)
+    {
+        if (proxy is null)
             return new("", Rejection.NotFound);
-        if (report.Read() is not { } content)
+        if (content is null)
             return new($"a report is a JSON object of up to {MaxReportBytes} bytes", Rejection.Invalid);
         report = report with { Node = proxy.Node, Id = proxy.Id, Service = ProxyRights.ServiceOf(proxy), Kind = proxy.Kind };
         bool hasEnded = report.IsOfEnvoy && content.GetValueOrDefault("Connected") is not true;
-        if (!hasEnded)
+        if (!hasEnded && RefusalReport.In(content) is null)
             _lives.Note(root.Catalog, proxy, content.GetValueOrDefault("InAgent") is true, root.Acl.FindToken(report.Sender)?.AccessorId);
         _envoys.SweepIfDue(report.Arrived, Counts(root, report.Term, report.Arrived));
         if (!report.IsOfEnvoy)
@@ -133,11 +153,19 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     private async ValueTask ReportAsync(ApiRequest request, bool isOfEnvoy)
     {
         string node = request.Query.Get("node") is { Length: > 0 } given ? given : request.AgentNode;
-        Admit(request.Services.Runtime.Root, request.Caller, node, request.Tail);
+        ServerRuntime server = request.Services.Runtime;
+        IEnumerable<string> serverIds = ReportRights.ServerIdsOf(server);
+        // The body of a caller that could send no report at all is not read.
+        if (!request.Caller.Authorizer.Allows(ProxyRights.Needed(null))
+            && !ReportRights.IsOfAgent(server.Root, request.Caller.Authorizer, node, serverIds))
+        {
+            Admit(server.Root, request.Caller, node, request.Tail);
+        }
+
         byte[] body = await request.ReadBodyAsync(MaxReportBytes).ConfigureAwait(false) ?? [];
         var report = new ProxyReport(node, request.Tail, "", request.Caller.AccessorId, body, Moment.Of(request.Services.Time));
-        ServerRuntime server = request.Services.Runtime;
-        DatacenterFailure? refusal = Take(server.Root, request.Caller, report with { IsOfEnvoy = isOfEnvoy, Term = server.ReadyTerm });
+        report = report with { IsOfEnvoy = isOfEnvoy, Term = server.ReadyTerm };
+        DatacenterFailure? refusal = Take(server.Root, request.Caller, report, serverIds);
         if (refusal is { Text.Length: > 0 })
             await request.RespondErrorAsync(refusal.Status, refusal.Text).ConfigureAwait(false);
         else
@@ -174,6 +202,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     private static SortedList<string, object?> Shown(ProxyReport report, Authorizer rights)
     {
         SortedList<string, object?> shown = report.Read()!;
+        shown.Remove(ProxyFacts.IntentionsMember);
         // The proxy's token may read services that the caller may not.
         (shown.GetValueOrDefault("Upstreams") as List<object?>)?.RemoveAll(upstream =>
             !((upstream as SortedList<string, object?>)?.GetValueOrDefault("Service") is string { Length: > 0 } called

@@ -30,6 +30,9 @@ internal sealed class ProxyFacts
     public const string TokenRefused = "its token is refused";
     public const string WithoutAuthorizer = "passes calls without its external authorizer";
 
+    /// <summary>Has hashes of intentions. Readers of reports do not get it, since they could test guesses against it.</summary>
+    public const string IntentionsMember = "Intentions";
+
     private const int MaxTextLength = 400;
     private const double MaxRate = 1e9;
 
