@@ -150,6 +150,8 @@ internal sealed class MeshProxy : IAsyncDisposable
         {
             foreach (Listener listener in _isStopping ? [] : _listeners.All)
                 listener.Open();
+            foreach (Listener listener in _listeners.All)
+                listener.Refusals.Tick(listener.Name);
             _services.DeadPeers.Tick();
             foreach (Cluster cluster in _parts.Clusters)
                 cluster.Tick();

@@ -20,8 +20,8 @@ internal static partial class ProxyLog
     [LoggerMessage(12304, LogLevel.Warning, "instance ejected after errors: cluster={Cluster} instance={Instance} seconds={Seconds}")]
     public static partial void Ejected(ILogger logger, string cluster, string instance, long seconds);
 
-    [LoggerMessage(12305, LogLevel.Warning, "intentions deny a call: listener={Listener} caller={Caller}")]
-    public static partial void Denied(ILogger logger, string listener, string caller);
+    [LoggerMessage(12305, LogLevel.Warning, "intentions deny a call: listener={Listener} caller={Caller}{More}")]
+    public static partial void Denied(ILogger logger, string listener, string caller, string more);
 
     [LoggerMessage(12306, LogLevel.Debug, "TLS handshake failed: listener={Listener} from={From} error={Error}")]
     public static partial void HandshakeFailed(ILogger logger, string listener, string from, string error);
@@ -37,12 +37,23 @@ internal static partial class ProxyLog
 
     [LoggerMessage(12332, LogLevel.Warning, "the end of a drain has cut connections: listener={Listener} count={Count} limit={Limit}")]
     public static partial void DrainCut(ILogger logger, string listener, int count, string limit);
+
+    [LoggerMessage(12333, LogLevel.Warning, "a caller fails the mesh's TLS handshake: listener={Listener} from={From} error={Error}{More}")]
+    public static partial void Unverified(ILogger logger, string listener, string from, string error, string more);
+
+    [LoggerMessage(12334, LogLevel.Information, "a route that needs a JWT refuses a request: listener={Listener} from={From}{More}")]
+    public static partial void RefusedByRoute(ILogger logger, string listener, string from, string more);
+
+    [LoggerMessage(EventId = 12335, Message = "more calls were refused: listener={Listener} cause={Cause} count={Count}")]
+    public static partial void MoreRefused(ILogger logger, LogLevel level, string listener, string cause, long count);
 }
 
 /// <summary>Lets one log line through every ten seconds, for events that each request can cause. Thread-safe.</summary>
 internal sealed class LogPace(TimeProvider time)
 {
-    private readonly Core.LogPace _pace = new(kinds: 1, pauseMs: 10_000);
+    public const long PauseMs = 10_000;
+
+    private readonly Core.LogPace _pace = new(kinds: 1, PauseMs);
 
     public bool IsDue() => _pace.MayWrite(0, (long)time.GetElapsedTime(0).TotalMilliseconds, out _);
 }

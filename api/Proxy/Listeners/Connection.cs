@@ -7,6 +7,7 @@ using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Security;
 using Praetor.Core.Background;
+using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Transport.Sockets;
 
@@ -150,11 +151,24 @@ internal sealed class Connection : IDisposable
     /// <summary>The client speaks no HTTP. <paramref name="what"/> says what it did.</summary>
     public void NoteMismatch(string what) => _listener.NoteMismatch(Entrance!, what);
 
-    public void NoteDenied()
+    /// <summary>Intentions deny a call.</summary>
+    /// <param name="forwarded">The header in which a mesh gateway names the real caller. Optional.</param>
+    public void NoteDenied(string? forwarded = null)
     {
-        Entrance!.Stats.Denied.Add(1);
-        if (_listener.Denials.IsDue())
-            ProxyLog.Denied(Services.Log, _listener.Name, $"{Caller?.Id}");
+        Entrance entrance = Entrance!;
+        SpiffeId? caller = (forwarded is null ? null : Security.Caller.IdentityOf(forwarded)) ?? Caller?.Id;
+        entrance.Stats.Denied.Add(1);
+        entrance.Stats.Refused.Add(NameOf(caller, entrance));
+        _listener.Refusals.Denied(_listener.Name, caller);
+    }
+
+    /// <summary>A route of a gateway refuses a request for lack of a JWT.</summary>
+    public void NoteRefusedByRoute()
+    {
+        EntranceStats stats = Entrance!.Stats;
+        stats.Denied.Add(1);
+        stats.Refused.Add(RefusedCallers.Visitor);
+        _listener.Refusals.RefusedByRoute(_listener.Name, Source);
     }
 
     public void Dispose()
@@ -162,6 +176,9 @@ internal sealed class Connection : IDisposable
         Watchdog.Dispose();
         Link.Dispose();
     }
+
+    private static string NameOf(SpiffeId? caller, Entrance entrance) =>
+        caller is null ? RefusedCallers.Unverified : entrance.Access?.NameOf(caller) ?? caller.ToString();
 
     /// <summary>Hands over to TCP. The rules may have changed during the handshake.</summary>
     private Task BeginSession()
@@ -212,8 +229,19 @@ internal sealed class Connection : IDisposable
         }
         catch (AuthenticationException error)
         {
-            ProxyLog.HandshakeFailed(Services.Log, _listener.Name, $"{Source}", error.Message);
+            NoteFailedHandshake(error.Message);
             return false;
         }
+    }
+
+    /// <summary>Only a port of the mesh refuses callers here. Scanners fail all day at the public port of a gateway.</summary>
+    private void NoteFailedHandshake(string error)
+    {
+        Entrance entrance = Entrance!;
+        ProxyLog.HandshakeFailed(Services.Log, _listener.Name, $"{Source}", error);
+        if (entrance.Plan.Tls is not { RequiresClient: true })
+            return;
+        entrance.Stats.Refused.Add(NameOf(Caller?.Id, entrance));
+        _listener.Refusals.Unverified(_listener.Name, Source, error);
     }
 }

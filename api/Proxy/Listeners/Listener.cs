@@ -34,7 +34,7 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
 
     public string Name => _rules.Plan.Name;
 
-    public LogPace Denials { get; } = new(services.Time);
+    public RefusalLog Refusals { get; } = new(services);
 
     /// <summary>When it was closed, as a timestamp.</summary>
     public long ClosedAt { get; private set; }

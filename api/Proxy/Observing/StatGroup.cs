@@ -16,14 +16,15 @@ internal sealed class Stat(string name, string label, string labelValue)
     public long Value => Volatile.Read(ref _value);
 
     /// <summary>As Prometheus writes it, with a comma before it.</summary>
-    public string Label => label.Length > 0 ? $",{label}=\"{labelValue}\"" : "";
+    public string Label => label.Length > 0 ? $",{label}=\"{StatGroup.Escape(labelValue)}\"" : "";
 
     /// <summary>Turns a name for Prometheus into Envoy's own, with dots, given the <see cref="StatGroup.Scope"/>.</summary>
     public static string NameIn(string scope, string name) => name == "envoy_rbac_denied" ? "connect_authz.rbac.denied"
         : $"{scope}." + name.Split('_', 3)[2].Replace("rbac_", "rbac.", StringComparison.Ordinal)
             .Replace("outlier_detection_", "outlier_detection.", StringComparison.Ordinal);
 
-    public string NameIn(string scope) => NameIn(scope, name.Replace("_xx", $"_{labelValue}xx", StringComparison.Ordinal));
+    public string NameIn(string scope) => name == RefusedCallers.Name ? $"{NameIn(scope, name)}.{Uri.EscapeDataString(labelValue)}"
+        : NameIn(scope, name.Replace("_xx", $"_{labelValue}xx", StringComparison.Ordinal));
 
     public void Add(long count) => Interlocked.Add(ref _value, count);
 
@@ -42,8 +43,8 @@ internal sealed class Stat(string name, string label, string labelValue)
 /// <param name="scope">How the names of its counters begin in Envoy's own form, such as <c>http.public_listener</c>.</param>
 internal sealed class StatGroup(string[] labels, string scope)
 {
-    private readonly List<Stat> _stats = [];
     private readonly KeyValuePair<string, object?>[] _tags = [new(labels[0], labels[1]), new(labels[2], labels[3])];
+    private volatile Stat[] _stats = [];
 
     /// <summary>As Prometheus writes them, without braces.</summary>
     public string Labels { get; } = TextOf(labels);
@@ -58,17 +59,26 @@ internal sealed class StatGroup(string[] labels, string scope)
 
     public RequestStats? Requests { get; set; }
 
-    private static string TextOf(string[] labels) => string.Join(',', labels.Chunk(2).Where(static pair => pair[1].Length > 0).Select(static pair =>
-        $"{pair[0]}=\"{pair[1].Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).ReplaceLineEndings("\\n")}\""));
+    /// <summary>Returns the value of a label as Prometheus writes it between quotes.</summary>
+    public static string Escape(string value) =>
+        value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).ReplaceLineEndings("\\n");
 
-    /// <summary>For constructors only.</summary>
+    private static string TextOf(string[] labels) =>
+        string.Join(',', from pair in labels.Chunk(2) where pair[1].Length > 0 select $"{pair[0]}=\"{Escape(pair[1])}\"");
+
+    /// <summary>Adds a counter. One caller at a time; readers may run meanwhile.</summary>
     public Stat NewStat(string name, string label = "", string labelValue = "")
     {
-        _stats.Add(new Stat(name, label, labelValue));
-        return _stats[^1];
+        var stat = new Stat(name, label, labelValue);
+        _stats = [.. _stats, stat];
+        return stat;
     }
 
-    public void Publish(Meter meter) => _stats.ForEach(stat => stat.Publish(meter, _tags));
+    public void Publish(Meter meter)
+    {
+        foreach (Stat stat in _stats)
+            stat.Publish(meter, _tags);
+    }
 }
 
 /// <summary>What clients do at an entrance.</summary>
@@ -79,6 +89,8 @@ internal sealed class EntranceStats(StatGroup group)
     public Stat Connections { get; } = group.NewStat($"envoy_{(group.IsTcp ? "tcp" : "http")}_downstream_cx_total");
 
     public Stat Denied { get; } = group.NewStat(group.IsTcp ? "envoy_rbac_denied" : "envoy_http_rbac_denied");
+
+    public RefusedCallers Refused { get; } = new(group);
 
     public Stat BytesReceived { get; } = group.NewStat("envoy_tcp_downstream_cx_rx_bytes_total");
 

@@ -107,7 +107,7 @@ internal abstract class Exchange
         IReadOnlyList<VerifiedToken> tokens = access.Verifiers.Length > 0 ? await TokenVerifier.VerifyAsync(access.Verifiers, Request, Watchdog.Token).ConfigureAwait(false) : [];
         if (access.Allows(caller, forwarded, Request, tokens))
             return Entrance.Limiter?.TryTake(Request) == false ? _forwarder.RefuseForRate() : null;
-        Connection.NoteDenied();
+        Connection.NoteDenied(forwarded);
         return Answer.Denied;
     }
 

@@ -49,7 +49,7 @@ internal sealed class Forwarder(Exchange exchange)
         if (isRefused
             || (exchange.Entrance.Verifiers.Length + route.Tokens.Count > 0 && !await HasTokensAsync(route).ConfigureAwait(false)))
         {
-            exchange.Entrance.Stats.Denied.Add(1);
+            exchange.Connection.NoteRefusedByRoute();
             return Answer.Denied;
         }
 

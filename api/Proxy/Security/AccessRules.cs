@@ -41,6 +41,14 @@ internal sealed class AccessRules
     /// <summary>True for a mesh gateway of the local trust domain: the only caller that may speak for another one.</summary>
     public bool IsGateway(Caller? caller) => caller?.Id.Kind == IdentityKind.MeshGateway && _trust.BundleOf(caller.Id)?.Peer == "";
 
+    /// <summary>Returns the name of a caller as intentions write it. Only a service has one; any other keeps its URI.</summary>
+    public string NameOf(SpiffeId caller)
+    {
+        if (caller is not { Kind: IdentityKind.Service, Namespace: SpiffeId.Default } || _trust.BundleOf(caller) is not { } bundle)
+            return caller.ToString();
+        return bundle.Peer.Length > 0 ? $"peer:{bundle.Peer}/{caller.Name}" : caller.Name;
+    }
+
     /// <summary>Decides a TCP connection, which has neither requests nor tokens.</summary>
     public bool Allows(Caller? caller) => caller is not null && _trust.BundleOf(caller.Id) is { } bundle
         && (Find(caller.Id, bundle) is { } rule ? rule.Matches.Length == 0 && rule.Intention.Allows && (_allowsByDefault || Satisfies(rule.Intention.Jwt, [])) : _allowsByDefault);
