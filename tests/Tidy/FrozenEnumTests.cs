@@ -30,7 +30,8 @@ public class FrozenEnumTests
         + " NotRestored=8 AwaitedAgent=9 RefusedRegistration=10 LeftHealthy=11 RepeatedId=12 OutdatedEnvoy=13"
         + " LacksAuthority=14 UnknownIssuer=15 RefusedFiles=16 MissedRotation=17 UnfinishedChange=18"
         + " KubernetesDuty=19 KubernetesService=20 StuckWatch=21 FailingDuty=22 MissingAuthorizer=23"
-        + " DeadHolding=24 PinnedRoot=25 ReplacedToken=26 SilentResolver=27 DeadRecursor=28 BlockedLog=29 CannotCallLeader=30",
+        + " DeadHolding=24 PinnedRoot=25 ReplacedToken=26 SilentResolver=27 DeadRecursor=28 BlockedLog=29 CannotCallLeader=30"
+        + " RefusedAgentProxy=31 RefusedProxyCommand=32 RefusedPodProxy=33 RefusedEnvoy=34 EndingProxyToken=35",
         Values<Core.Doctor.SymptomKind>());
 
     [Fact]

@@ -1,7 +1,6 @@
 using Praetor.Api.Config;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http.Doctor;
-using Praetor.Api.Http.Mesh;
 using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
@@ -84,15 +83,7 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
     {
         VisibleReports reports =
             context.LiveProxies.VisibleTo(server.Root, server.ReadyTerm, Caller.Unrestricted.Authorizer, Moment.Of(context.Time));
-        Symptom Of(ProxyReport proxy, string text, SymptomKind kind = SymptomKind.OutdatedEnvoy) => new(kind, proxy.Node,
-            rights.ServiceRead(proxy.Service) && rights.NodeRead(proxy.Node) ? $"{GoQuote.Quote(proxy.Id)} {text}"
-                : "service:read and node:read show which");
-        IEnumerable<Symptom> outdated = reports.ServicesWithEnvoys().Order(StringComparer.Ordinal).SelectMany(service =>
-            reports.Disconnected(service).Select(each => Of(each.Proxy, each.Fault.Text))
-                .Concat(reports.Of(service).Where(static each => each.Facts.Lag.Length > 0).Select(each => Of(each, each.Facts.Lag))));
-        return reports.WithoutAuthorizer().Select(each => Of(each, ProxyFacts.WithoutAuthorizer, SymptomKind.MissingAuthorizer))
-            .Concat(outdated)
-            .Concat(new PinnedEnvoys(reports).Outdated().Select(each => Of(each, "trusts a former root", SymptomKind.PinnedRoot)));
+        return new ProxySymptoms(reports, rights).All();
     }
 
     private IEnumerable<Symptom> JudgeMembers(StateRoot root, TlsContext tls)

@@ -58,7 +58,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
 
     /// <inheritdoc cref="VisibleTo(ApiRequest)"/>
     public VisibleReports VisibleTo(StateRoot root, long? term, Authorizer rights, Moment now) =>
-        new(_reports.All(now).Concat(_envoys.All(now).Where(Counts(root, term, now))), _lives, root, rights, now);
+        new(_reports.All(now).Concat(_envoys.All(now).Where(Counts(root, term, now))), _lives, root, rights, now) { Term = term };
 
     /// <summary>Selects reports about Envoys. Those of an earlier term may have been overtaken by reports to another leader.</summary>
     private Func<ProxyReport, bool> Counts(StateRoot root, long? term, Moment now) => envoy => Find(root, envoy.Node, envoy.Id) is not null
@@ -126,8 +126,8 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
             return new($"a report is a JSON object of up to {MaxReportBytes} bytes", Rejection.Invalid);
         report = report with { Node = proxy.Node, Id = proxy.Id, Service = ProxyRights.ServiceOf(proxy), Kind = proxy.Kind };
         bool hasEnded = report.IsOfEnvoy && content.GetValueOrDefault("Connected") is not true;
-        if (!hasEnded && RefusalReport.In(content) is null)
-            _lives.Note(root.Catalog, proxy, content.GetValueOrDefault("InAgent") is true, root.Acl.FindToken(report.Sender)?.AccessorId);
+        if (!hasEnded)
+            NoteSender(root, proxy, report, content);
         _envoys.SweepIfDue(report.Arrived, Counts(root, report.Term, report.Arrived));
         if (!report.IsOfEnvoy)
             return _reports.TryPut(report) ? null : new("", Rejection.Busy);
@@ -138,6 +138,23 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         }
 
         return _envoys.TryPut(report) ? null : new("", Rejection.Busy);
+    }
+
+    /// <summary>The token of a report about a refusal is the agent's, and says nothing about the proxy's.</summary>
+    private void NoteSender(StateRoot root, ServiceRecord proxy, ProxyReport report, SortedList<string, object?> content)
+    {
+        bool isOfAgent = RefusalReport.In(content) is not null;
+        if (isOfAgent && _lives.SenderOf(proxy) is not null)
+            return;
+        _lives.Note(root.Catalog, new ProxySender(proxy)
+        {
+            AccessorId = isOfAgent ? null : root.Acl.FindToken(report.Sender)?.AccessorId,
+            IsInAgent = content.GetValueOrDefault("InAgent") is true,
+            IsEnvoy = report.IsOfEnvoy,
+            LogsIn = content.GetValueOrDefault("LogsIn") is true,
+            Heard = report.Arrived,
+            Term = report.Term,
+        });
     }
 
     private static ServiceRecord? Find(StateRoot root, string node, string id) =>

@@ -25,8 +25,11 @@ public static class Diagnosis
             Expiries.CheckCertificates(agent, facts, found);
             if (!wrongClocks.Contains(agent.Name))
                 Expiries.CheckBeginOfRoot(facts, found);
-            foreach (Symptom symptom in facts.Symptoms.Where(symptom => !SymptomChecks.IsHearsay(symptom, agent, agents)))
-                SymptomChecks.Check(symptom, found);
+            foreach (Symptom symptom in facts.Symptoms)
+            {
+                if (!SymptomChecks.IsHearsay(symptom, agent, agents) && !SymptomChecks.IsForOlderAgents(symptom, facts.Symptoms))
+                    SymptomChecks.Check(symptom, found);
+            }
         }
 
         // The state is the same on all servers.

@@ -35,6 +35,16 @@ public static class Expiries
         return facts with { EndingTokens = count, TokenNames = names };
     }
 
+    /// <summary>True if a proxy needs another token soon. Short ones and those of logins count, since the proxy outlives them.</summary>
+    public static bool EndsSoonForProxy(AclToken token, DateTimeOffset now)
+    {
+        if (token.ExpirationTime is not { } end || end <= now)
+            return false;
+        TimeSpan left = end - now;
+        bool isInLastPart = left < (end - token.CreateTime) / 100 * Thresholds.TokenLastPercent;
+        return left.TotalMinutes < Thresholds.ProxyTokenMinutes || (isInLastPart && left.TotalDays < Thresholds.TokenDays);
+    }
+
     internal static void CheckTokens(AgentFacts facts, FindingList found)
     {
         if (facts.EndingTokens == 0)

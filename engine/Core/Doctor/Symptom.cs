@@ -95,6 +95,21 @@ public enum SymptomKind : byte
 
     /// <summary>The server hears its leader, but cannot call it. The detail is the leader's name.</summary>
     CannotCallLeader = 30,
+
+    /// <summary>The token of a proxy inside the node's agent is refused. The detail says which, since when, and the effect.</summary>
+    RefusedAgentProxy = 31,
+
+    /// <summary>The same for <c>connect proxy</c>.</summary>
+    RefusedProxyCommand = 32,
+
+    /// <summary>The same for the sidecar of a pod, which logs in by itself.</summary>
+    RefusedPodProxy = 33,
+
+    /// <summary>The same for an Envoy. For older agents, it is sent as <see cref="OutdatedEnvoy"/> too, with the same detail.</summary>
+    RefusedEnvoy = 34,
+
+    /// <summary>The token of a proxy of the node expires soon. The detail names the proxy, and says when.</summary>
+    EndingProxyToken = 35,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

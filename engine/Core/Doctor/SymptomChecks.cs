@@ -165,8 +165,15 @@ internal static class SymptomChecks
                 found.Warn(Topics.Mesh, node, $"An Envoy is not up to date, and may enforce old intentions: {symptom.Detail}.",
                     "`praetor connect explain` and the log of its agent tell the cause. If it has stopped for good, deregister its proxy.");
                 break;
+            default:
+                ProxyTokenChecks.Check(symptom, node, found);
+                break;
         }
     }
+
+    /// <summary>True for a symptom that is sent only for agents that do not know another one.</summary>
+    public static bool IsForOlderAgents(Symptom symptom, IReadOnlyList<Symptom> all) =>
+        symptom.Kind == SymptomKind.OutdatedEnvoy && all.Contains(symptom with { Kind = SymptomKind.RefusedEnvoy });
 
     /// <summary>True for what a server has learned by gossip about a client agent that has answered itself.</summary>
     public static bool IsHearsay(Symptom symptom, SeenAgent teller, IReadOnlyList<SeenAgent> agents) =>

@@ -72,6 +72,12 @@ public static class Thresholds
     /// <summary>Tokens that a program renews live for days or weeks. They count only in this last part of their life.</summary>
     internal const int TokenLastPercent = 25;
 
+    /// <summary>
+    /// The least notice for the token of a proxy, which cannot replace it. A person needs this long to act, so a token of ten minutes is a
+    /// finding from its start. A longer one counts by <see cref="TokenLastPercent"/> and <see cref="TokenDays"/>.
+    /// </summary>
+    internal const int ProxyTokenMinutes = 60;
+
     /// <summary>One backup may be late, because it takes time or the leader has changed.</summary>
     internal const int BackupLateIntervals = 2;
 

@@ -80,6 +80,19 @@ public sealed class DiagnosisTests
         ["five are fewer than min_quorum"] = (Reporting(report => report with { MinQuorum = 7 }), "warning quorum : 5 servers of the 7"),
         ["a new server cannot verify the leader"] = (Facts("s5", s_well with { Symptoms = [new(SymptomKind.Unverified, "s1")] }), ""),
         ["a later release has more symptoms"] = (Facts("s1", s_well with { Symptoms = [new((SymptomKind)200, "s1")] }), ""),
+        ["a proxy inside an agent is refused"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.RefusedAgentProxy, "c1", "db")] }),
+            "critical mesh c1: a proxy inside an agent is refused: db."),
+        ["a connect proxy is refused"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.RefusedProxyCommand, "c1", "db")] }),
+            "critical mesh c1: `connect proxy` is refused: db."),
+        ["the sidecar of a pod is refused"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.RefusedPodProxy, "c1", "db")] }),
+            "critical mesh c1: a pod's sidecar is refused: db."),
+        ["a refused Envoy is one finding"] = (Facts("s1", s_well with
+        {
+            Symptoms = [new(SymptomKind.RefusedEnvoy, "c1", "db"), new(SymptomKind.OutdatedEnvoy, "c1", "db"),
+                new(SymptomKind.OutdatedEnvoy, "c1", "web")],
+        }), "critical mesh c1: an Envoy is refused: db.|warning mesh c1: old intentions: web."),
+        ["the token of a proxy ends"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.EndingProxyToken, "c1", "db")] }),
+            "warning mesh c1: expires soon: db."),
         ["only this agent cannot reach the leader"] = (Only("s1", Silent), "warning ports s1: s1:8300 does not answer this agent: refused"),
         ["gossip ports are closed"] = (Only("s2 c2", static agent => agent with { ClosedPort = 8301 }), "warning ports s2 c2: port 8301"),
         ["an agent has failed"] = (Only("c2", static agent => agent with { HasFailed = true, Release = "old" }),
@@ -189,6 +202,21 @@ public sealed class DiagnosisTests
         var token = new AclToken { AuthMethod = login, CreateTime = end.AddDays(-lifeDays), ExpirationTime = end };
 
         Assert.Equal(expected, Expiries.WithTokens(s_well, [token], mayRead: true).EndingTokens);
+    }
+
+    [Theory]
+    [InlineData(10, 9, true)]
+    [InlineData(10, -1, false)]
+    [InlineData(24 * 60, 7 * 60, false)]
+    [InlineData(24 * 60, 5 * 60, true)]
+    [InlineData(365 * 24 * 60, 15 * 24 * 60, false)]
+    [InlineData(365 * 24 * 60, 13 * 24 * 60, true)]
+    public void The_token_of_a_proxy_counts_early_enough_for_any_life(int lifeMinutes, int leftMinutes, bool expected)
+    {
+        DateTimeOffset end = s_now.AddMinutes(leftMinutes);
+        var token = new AclToken { AuthMethod = "ci", CreateTime = end.AddMinutes(-lifeMinutes), ExpirationTime = end };
+
+        Assert.Equal(expected, Expiries.EndsSoonForProxy(token, s_now));
     }
 
     [Fact]

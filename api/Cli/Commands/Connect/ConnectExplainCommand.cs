@@ -21,6 +21,9 @@ internal sealed class ConnectExplainCommand : ClientCommand
     /// <summary>A proxy that has just started sends its first report within this many pauses.</summary>
     private const int MaxPauses = 5;
 
+    /// <summary>A change is confirmed at a proxy's next look. An Envoy may need two looks: one sees it sent, the next taken.</summary>
+    private const int MaxPausesForChange = 10;
+
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
 
     private readonly ListFlag _header;
@@ -50,7 +53,8 @@ internal sealed class ConnectExplainCommand : ClientCommand
         the route, the instances and the time-outs, and what the proxies at both ends report.
         For an Envoy, it shows whether it is connected, and what it has accepted and refused.
         The exit code is 0 if all is well, 2 if the call does not arrive, and 3 if some calls
-        fail, a proxy has a problem, or nothing shows that the proxies run.
+        fail, a proxy has a problem, or nothing shows that the proxies run and have the present
+        intentions.
 
             $ consul connect explain web api
             $ consul connect explain -probe web api
@@ -116,7 +120,9 @@ internal sealed class ConnectExplainCommand : ClientCommand
         {
             ApiAnswer answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
             using JsonDocument? json = answer.ReadJson(out _);
-            if (json is null || pauses == MaxPauses || !new ExplainedCall(json.RootElement).Doubts.Exists(CallSummary.IsOfSilence))
+            List<string> doubts = json is null ? [] : new ExplainedCall(json.RootElement).Doubts;
+            int limit = doubts.Contains(CallSummary.Pending) ? MaxPausesForChange : MaxPauses;
+            if (pauses >= limit || !doubts.Exists(CallSummary.IsOfSilence))
                 return answer;
             await time.Delay(s_pause, cancellation).ConfigureAwait(false);
         }

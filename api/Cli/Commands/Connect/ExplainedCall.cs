@@ -56,6 +56,8 @@ internal sealed class ExplainedCall(JsonElement answer)
         else if (Parts.Count == 1 && Doubts.Count > 0)
         {
             Doubts.RemoveAll(static each => each is CallSummary.End or CallSummary.Allow or CallSummary.Deny or CallSummary.Datacenter);
+            if (Doubts.Remove(CallSummary.Unconfirmed))
+                Doubts.Remove(CallSummary.Pending);
             if (probed.IsReal && !IsOutdated)
                 Doubts.Remove(CallSummary.Incomplete);
             if (probed.IsReal && Doubts.Remove(CallSummary.Caller))

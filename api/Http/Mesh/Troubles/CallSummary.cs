@@ -30,10 +30,13 @@ internal static class CallSummary
     /// <summary>The caller's proxy counts no failed calls. That is so in a healthy mesh, and leaves the first line alone.</summary>
     public const string Envoy = "envoy";
 
-    /// <summary>An Envoy may not have the rule or the route that stops the call.</summary>
+    /// <summary>A proxy may not have the rule or the route that stops the call.</summary>
     public const string Outdated = "outdated";
 
-    /// <summary>Beside <see cref="Outdated"/>: a change was on its way to that Envoy.</summary>
+    /// <summary>A called proxy may not have the rule that allows the call.</summary>
+    public const string Unconfirmed = "unconfirmed";
+
+    /// <summary>Beside one of those two: no fault is known, and the next reports may confirm the change.</summary>
     public const string Pending = "pending";
 
     /// <summary>An Envoy on the way has refused or lacks a part of its configuration, and does not tell whether calls fail.</summary>
@@ -56,5 +59,5 @@ internal static class CallSummary
     };
 
     private static bool IsUnknown(Harm harm, IReadOnlyCollection<string> doubts) =>
-        harm < Harm.Outage && doubts.Any(static doubt => doubt is Caller or End or Allow or Outdated or Incomplete);
+        harm < Harm.Outage && doubts.Any(static doubt => doubt is Caller or End or Allow or Outdated or Unconfirmed or Incomplete);
 }

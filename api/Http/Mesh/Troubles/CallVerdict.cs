@@ -15,7 +15,7 @@ internal sealed class CallVerdict
     private readonly List<string> _obstacles;
     private readonly List<Trouble> _troubles = [];
     private readonly SortedSet<string> _doubts = new(StringComparer.Ordinal);
-    private readonly List<ProxyReport> _envoys = [];
+    private readonly ProxyReceipts _receipts;
     private readonly HashSet<string> _disconnected = new(StringComparer.Ordinal);
     private readonly CallExplanation _judged;
     private readonly Harm _harm;
@@ -27,20 +27,25 @@ internal sealed class CallVerdict
     public CallVerdict(CallExplanation explained, ExampleRequest example, VisibleReports reports)
     {
         (_reports, _call, _obstacles) = (reports, explained.Call, [.. explained.Obstacles]);
+        _receipts = new ProxyReceipts(reports, _call.Datacenter, _call.Otherwise);
         var names = new HashSet<string>(explained.Proxies.Select(static each => $"{each.Node}/{each.Id}"), StringComparer.Ordinal);
         List<ProxyReport> callers = _call.SourcePeer.Length > 0 ? []
             : reports.Of(_call.Source).FindAll(each => names.Count == 0 || names.Contains(each.Name));
         List<string> lost = FindEnvoys(explained);
         Harm stopped = Keep(reports.Stopped(explained.Proxies) is { } trouble ? [trouble] : []);
+        // A closed sidecar still makes calls, so a refusal at the caller fails none by itself.
+        Harm refused = Keep(Refusals(_call.SourcePeer.Length > 0 ? [] : [_call.Source], names, names.Count)
+            .ConvertAll(static each => each with { Harm = Harm.Risk }));
+        Harm atSource = Worse(stopped, refused);
         var parts = new List<CallPart>();
         var open = new List<CallPart>();
         foreach (CallPart part in explained.Parts.Select(each => example.IsUnnamed ? ForAnyRequest(callers, each) : each))
         {
             Harm harm = part.Percent == 0 ? Harm.None
-                : Worse(Worse(stopped, AtCaller(callers, part, example)), Worse(AtGateways(explained, part), AtEnd(part)));
+                : Worse(Worse(atSource, AtCaller(callers, part, example)), Worse(AtGateways(explained, part), AtEnd(part)));
             parts.Add(harm == Harm.Outage ? part with { Arrives = false } : part);
             bool isOpen = harm != Harm.Outage && (part is { Arrives: true } or { HasWay: true, IsUndecided: true }
-                || (part.Percent > 0 && explained.CanCall && NoteOutdated(EndsOf(part), isEnd: true)));
+                || (part.Percent > 0 && explained.CanCall && NoteOutdated(LagsAtEnd(part), "intentions")));
             if (part.Percent > 0 && isOpen)
                 open.Add(part);
             _harm = Worse(_harm, part.Percent > 0 && !isOpen ? Harm.Partial : harm);
@@ -48,10 +53,10 @@ internal sealed class CallVerdict
 
         if (!explained.CanCall || open.Count == 0)
         {
-            // The caller's Envoy may still have a way that the state has lost. That does not help against a deny at the end.
+            // The caller's proxy may still have a way that the state has lost. That does not help against a deny at the end.
             bool mayHaveWay = !_troubles.Exists(static each => each.Harm == Harm.Outage)
-                && (parts.Count == 0 || parts.Exists(part => part.IsAllowed != false || EndsOf(part).Any(HasOldRules)));
-            _harm = mayHaveWay && NoteOutdated(_envoys.Where(each => IsSame(each.Service, _call.Source)), isEnd: false)
+                && (parts.Count == 0 || parts.Exists(part => part.IsAllowed != false || LagsAtEnd(part).Count > 0));
+            _harm = mayHaveWay && _call.SourcePeer.Length == 0 && NoteOutdated(_receipts.AtCallers(_call.Source), "routes")
                 ? Harm.Risk
                 : Harm.Outage;
         }
@@ -61,6 +66,7 @@ internal sealed class CallVerdict
         _troubles = [.. _troubles.DistinctBy(static each => each.Text).Order(Comparer<Trouble>.Create(Trouble.Compare))];
         _obstacles.AddRange(_troubles.Select(static each => each.Text));
         _obstacles.AddRange(lost);
+        _obstacles.AddRange(ClosedBeside(explained));
         _hasGoodCalls = open.Exists(part => HasGoodCalls(callers, part));
         if (_harm < Harm.Partial)
             NoteDoubts(explained, example.Doubt, callers, open);
@@ -113,6 +119,10 @@ internal sealed class CallVerdict
         {
             if (part.IsUndecided)
                 _doubts.Add(part.Arrives ? CallSummary.Deny : CallSummary.Allow);
+            List<ProxyLag> lags = !part.Arrives || part.Service.Length == 0 ? []
+                : _receipts.AtEnds(part.Service, part.Instances.Where(static each => each.IsHealthy));
+            NoteLag(CallSummary.Unconfirmed, lags.FindAll(static each => !each.IsSilent), "intentions");
+            // Calls that work speak for a proxy that is silent, but not for one that is known to be behind.
             if (HasGoodCalls(callers, part))
                 continue;
             if (part.IsRemote)
@@ -120,6 +130,8 @@ internal sealed class CallVerdict
             IEnumerable<ServiceRecord?> ends = part.Instances.Where(each => each.IsHealthy && part.Service.Length > 0)
                 .Select(each => _reports.Root.Catalog.FindService(each.Node, each.Id));
             NoteSilent([.. ends.OfType<ServiceRecord>()], CallSummary.End, CallSummary.Instances);
+            if (lags.Exists(static each => each.IsSilent) && !_doubts.Contains(CallSummary.End))
+                _doubts.Add(CallSummary.Unconfirmed);
         }
     }
 
@@ -130,7 +142,8 @@ internal sealed class CallVerdict
         if (silent is not [var first, ..])
             return;
         bool areAll = silent.Count == proxies.Count && !silent.Exists(each => _reports.LifeOf(each) == Life.Listens);
-        string more = _reports.LifeOf(first) == Life.Refused ? " and learns of no change: its token is deleted or has expired"
+        string cause = _reports.LastOf(first)?.Facts.TokenRefusal is null ? "its token is deleted or has expired" : ProxyFacts.TokenRefused;
+        string more = _reports.LifeOf(first) == Life.Refused ? $" and learns of no change: {cause}"
             : areAll ? ", and no check shows that it runs" : "";
         Note(areAll ? ifAll : ifSome, $"{first.Node}/{first.Id} sends no report{more}"
             + (proxies.Count > 1 ? $" ({silent.Count} of {proxies.Count} proxies)" : ""));
@@ -182,7 +195,8 @@ internal sealed class CallVerdict
     {
         List<ProxyReport> gateways = [.. explained.MeshGateways.SelectMany(_reports.Of)];
         // A mesh gateway has names of its own for its clusters.
-        return Keep(Find(gateways, gateways.Count, part with { Cluster = "" }, fault => LeadsTo(fault, part)));
+        Harm reported = Keep(Find(gateways, gateways.Count, part with { Cluster = "" }, fault => LeadsTo(fault, part)));
+        return Worse(reported, Keep(Refusals(explained.MeshGateways, names: null, gateways.Count)));
     }
 
     /// <summary>Only instances that get calls count. If there is none, the others may tell why.</summary>
@@ -199,6 +213,7 @@ internal sealed class CallVerdict
             .. Find(sidecars, instances.Count, part with { Cluster = "" }, IsOfSidecar),
             .. Find(ends.FindAll(static each => each.Kind != ServiceKinds.ConnectProxy), instances.Count, part,
                 fault => LeadsTo(fault, part)),
+            .. Refusals(ServicesAt(part), names, instances.Count),
         ];
         foreach (Trouble trouble in found.FindAll(static each => each.Fault.LacksLeaf))
             _obstacles.Add($"{trouble.Proxy.Name} reports that it has no certificate for {part.Service}");
@@ -215,6 +230,11 @@ internal sealed class CallVerdict
     private List<Trouble> Find(List<ProxyReport> proxies, int total, CallPart part, Func<ProxyFault, bool> concerns) =>
         Trouble.Of(_reports, proxies, total, PlanWay.Short(part.Cluster), concerns);
 
+    /// <summary>Returns the troubles of the refused proxies of some services; with names, only of those.</summary>
+    private List<Trouble> Refusals(IEnumerable<string> services, HashSet<string>? names, int total) => RefusedProxy.TroublesOf(
+        services.SelectMany(service => _reports.Tokens.RefusedOf(service).Values).Where(each => names?.Contains(each.Proxy.Name) != false),
+        total);
+
     private Harm Keep(List<Trouble> found)
     {
         // An Envoy without a stream goes on serving at the ports that the agent's own proxy cannot open.
@@ -224,34 +244,45 @@ internal sealed class CallVerdict
         return found.Aggregate(Harm.None, static (worst, each) => Worse(worst, each.Harm));
     }
 
-    /// <summary>Collects the Envoys on the way that may run. Returns an obstacle for each one that is not connected.</summary>
+    /// <summary>Notes the Envoys on the way that may run without a stream. Returns an obstacle for each that has no stream.</summary>
     private List<string> FindEnvoys(CallExplanation explained)
     {
         string[] ends = [_call.SourcePeer.Length > 0 ? "" : _call.Source, _call.DestinationPeer.Length > 0 ? "" : _call.Destination];
         string[] services = [.. ends.Concat(explained.Parts.SelectMany(ServicesAt)).Concat(explained.MeshGateways).Distinct()];
-        _envoys.AddRange(services.SelectMany(service => _reports.Disconnected(service)).Select(static each => each.Proxy));
-        _disconnected.UnionWith(_envoys.Select(static each => each.Name));
-        _envoys.AddRange(services.SelectMany(_reports.Of).Where(static each => each.IsOfEnvoy));
-        return [.. services.SelectMany(service => _reports.Disconnected(service, mayRun: false)).Select(static each => each.Text)];
+        _disconnected.UnionWith(services.SelectMany(service => _reports.Disconnected(service)).Select(static each => each.Proxy.Name));
+        return [.. from service in services
+                   from envoy in _reports.Disconnected(service, mayRun: false)
+                   where !_reports.Tokens.RefusedOf(service).ContainsKey(envoy.Proxy.Name)
+                   select envoy.Text];
     }
 
-    private IEnumerable<ProxyReport> EndsOf(CallPart part)
+    /// <summary>A closed proxy is not healthy, so callers avoid it while there are others. The reader should still learn why.</summary>
+    private IEnumerable<string> ClosedBeside(CallExplanation explained) =>
+        from service in explained.Parts.SelectMany(ServicesAt).Distinct()
+        let closed = _reports.Tokens.RefusedOf(service).Values.FirstOrDefault(static each => each.IsClosed)
+        where closed is not null && !_troubles.Exists(each => each.Fault.Text == closed.Text)
+        select $"{closed.Proxy.Title} {closed.Text}";
+
+    /// <summary>Returns the called proxies that may decide otherwise than the state.</summary>
+    private List<ProxyLag> LagsAtEnd(CallPart part)
     {
-        HashSet<string> names = [.. part.Instances.Where(static each => each.IsHealthy).Select(static each => $"{each.Node}/{each.Id}")];
-        return _envoys.Where(each => part.Service.Length > 0 && names.Contains(each.Name));
+        if (part.Service.Length == 0 || !part.Instances.Any(static each => each.IsHealthy))
+            return [];
+        List<ProxyLag> lags = _receipts.AtEnds(part.Service, part.Instances);
+        // If a setting stops the call, old intentions change nothing. Only an Envoy can have refused that setting.
+        return part.HasWay ? lags : lags.FindAll(static each => each.Proxy.IsOfEnvoy);
     }
 
-    private bool HasOldRules(ProxyReport envoy) =>
-        _disconnected.Contains(envoy.Name) || envoy.Facts.HasOldRules || envoy.Facts.AwaitsListeners;
+    private bool NoteOutdated(List<ProxyLag> lags, string what) => NoteLag(CallSummary.Outdated, lags, what);
 
-    /// <summary>Returns true if one of some Envoys may lack what stops the call: intentions at the end, or ways at the caller.</summary>
-    private bool NoteOutdated(IEnumerable<ProxyReport> envoys, bool isEnd)
+    /// <summary>Names the first of some lags, and returns true if there is one. Waiting helps only if all are pending.</summary>
+    private bool NoteLag(string doubt, List<ProxyLag> lags, string what)
     {
-        if (envoys.FirstOrDefault(each => HasOldRules(each) || (!isEnd && each.Facts.HasOldWays)) is not { } old)
+        if (lags is not [var first, ..])
             return false;
-        if (old.Facts is { AwaitsListeners: true, Lag: "" } && !_disconnected.Contains(old.Name))
+        if (first.IsPending)
             _doubts.Add(CallSummary.Pending);
-        Note(CallSummary.Outdated, $"{old.Title} is not up to date, so its old {(isEnd ? "intentions" : "routes")} may apply");
+        Note(doubt, first.TextOf(what) + (lags.Count > 1 ? $" (and {lags.Count - 1} more)" : ""));
         return true;
     }
 }

@@ -5,6 +5,7 @@ using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Gateways;
 using Praetor.Runtime.Cluster;
 
 namespace Praetor.Api.Http.Mesh.Troubles;
@@ -19,6 +20,8 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
     public const int MaxTroubles = 200;
 
     private readonly string _localEnd = $".default.{datacenter}";
+    private readonly ProxyReceipts _receipts = new(reports, datacenter, otherwise);
+    private readonly Dictionary<string, ProxyLag?> _lags = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Writes the troubles, the worst first.</summary>
     public void Write(GoJsonWriter json)
@@ -105,7 +108,7 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
     /// </summary>
     private List<Trouble> Find()
     {
-        List<Trouble> all = [.. reports.ServicesWith(IsTroubled).SelectMany(Of), .. Stopped(), .. Disconnected()];
+        List<Trouble> all = [.. reports.ServicesWith(IsTroubled).SelectMany(Of), .. Stopped(), .. Disconnected(), .. Refused()];
         all.Sort(Trouble.Compare);
         var causes = new Dictionary<string, Trouble>(StringComparer.Ordinal);
         foreach (Trouble trouble in all.FindAll(static each => each.Harm > Harm.Risk))
@@ -134,11 +137,6 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
     private IEnumerable<Trouble> Stopped()
     {
         CatalogTables catalog = reports.Root.Catalog;
-        bool IsShown(ServiceRecord each) => (each.Kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(each.Kind))
-            && reports.Rights.ServiceRead(ProxyRights.ServiceOf(each)) && reports.Rights.NodeRead(each.Node);
-        IEnumerable<ServiceRecord> ProxiesOf(string name) => catalog.EndpointsOf(name).Instances.Select(static each => each.Service)
-            .Concat(catalog.Service(name).Instances.Select(static each => each.Service).Where(static each => each.MeshDestination is null))
-            .Where(IsShown);
         IEnumerable<ServiceRecord> Suspects(CheckRecord check)
         {
             if (check.CheckId == MemberReconciliation.SerfCheckId)
@@ -150,9 +148,20 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
             .Select(name => reports.Stopped(ProxiesOf(name))).OfType<Trouble>();
     }
 
+    private bool IsShown(ServiceRecord each) => (each.Kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(each.Kind))
+        && reports.Rights.ServiceRead(ProxyRights.ServiceOf(each)) && reports.Rights.NodeRead(each.Node);
+
+    /// <summary>Returns the sidecars of a service, or the instances of a gateway.</summary>
+    private IEnumerable<ServiceRecord> ProxiesOf(string name) => reports.Root.Catalog.EndpointsOf(name).Instances
+        .Concat(reports.Root.Catalog.Service(name).Instances.Where(static each => each.Service.MeshDestination is null))
+        .Select(static each => each.Service).Where(IsShown);
+
+    private IEnumerable<Trouble> Refused() => reports.Tokens.Services()
+        .SelectMany(service => RefusedProxy.TroublesOf(reports.Tokens.RefusedOf(service).Values, ProxiesOf(service).Count()));
+
     private IEnumerable<Trouble> Disconnected() =>
         from service in reports.ServicesWithEnvoys()
-        let lost = reports.Disconnected(service)
+        let lost = reports.Disconnected(service).FindAll(each => !reports.Tokens.RefusedOf(service).ContainsKey(each.Proxy.Name))
         where lost.Count > 0
         let total = reports.Of(service).UnionBy(lost.Select(static each => each.Proxy), static each => each.Name).Count()
         from same in lost.GroupBy(static each => each.Fault.Text)
@@ -190,8 +199,20 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
                where !decision.IsAllowed && (decision.Intention?.Permissions is null || upstream.Protocol == "tcp")
                where reports.Rights.ServiceRead(called) && reports.Rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, called))
                let hasCalls = proxies.Exists(other => other.Facts.Upstreams.Any(each => each.Service == called && each.Calls > 0))
-               let text = $"is refused, because {called} does not allow {proxy.Service}: {decision.Reason}"
+               let lag = LagAt(called)
+               let rule = $"{called} does not allow {proxy.Service}: {decision.Reason}"
+               let text = lag is null ? $"is refused, because {rule}" : $"may be admitted, although {rule}; {lag.TextOf("intentions")}"
                select new Trouble(proxy, new ProxyFault(TroubleCause.Intention, text, Harm.Outage) { Called = called },
-                   hasCalls ? Harm.Outage : Harm.Risk, proxies.Count, proxies.Count);
+                   hasCalls && lag is null ? Harm.Outage : Harm.Risk, proxies.Count, proxies.Count);
+    }
+
+    /// <summary>Returns a proxy before a service that may admit what the intentions deny; null if there is none.</summary>
+    private ProxyLag? LagAt(string called)
+    {
+        if (_lags.TryGetValue(called, out ProxyLag? known))
+            return known;
+        IEnumerable<CallInstance> instances = MeshView.Endpoints(reports.Root, called).View.Instances.Where(each => IsShown(each.Service))
+            .Select(static each => new CallInstance(each.Node.Name, each.Service.Id, "", 0, each.NotCritical));
+        return _lags[called] = _receipts.AtEnds(called, instances).FirstOrDefault();
     }
 }

@@ -1,6 +1,7 @@
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State.Catalog;
 
@@ -28,11 +29,13 @@ internal sealed record ReportedUpstream(
 internal sealed class ProxyFacts
 {
     public const string TokenRefused = "its token is refused";
+    public const string NotConnected = "is not connected, so it learns of no change";
     public const string WithoutAuthorizer = "passes calls without its external authorizer";
 
     /// <summary>Has hashes of intentions. Readers of reports do not get it, since they could test guesses against it.</summary>
     public const string IntentionsMember = "Intentions";
 
+    private const string Unsupplied = "gets no new configuration";
     private const int MaxTextLength = 400;
     private const double MaxRate = 1e9;
 
@@ -45,6 +48,10 @@ internal sealed class ProxyFacts
     public ProxyFacts(ProxyReport report)
     {
         SortedList<string, object?> content = report.Read() ?? [];
+        TokenRefusal = RefusalReport.In(content);
+        Intentions = (content.GetValueOrDefault(IntentionsMember) as List<object?>)?.OfType<string>().ToHashSet(StringComparer.Ordinal);
+        IsInAgent = content.GetValueOrDefault("InAgent") is true;
+        Behind = GoTime.TryParse(TextOf(content, "BehindSince"), out DateTimeOffset since) ? $" (behind since {TimeOf(since)})" : "";
         if (report.IsOfEnvoy)
         {
             ReadEnvoy(content, report);
@@ -56,7 +63,12 @@ internal sealed class ProxyFacts
         List<ProxyProblem> problems = [.. ProblemJson.Read(content).Where(IsFault).Take(MaxItems)];
         LacksAuthorizer = problems.Exists(IsOfAuthorizer);
         foreach (ProxyProblem problem in problems)
-            _faults.Add(ProxyFault.OfProblem(problem with { Text = Cut(problem.Text), Subject = Cut(problem.Subject) }, report, Holds));
+        {
+            ProxyFault fault = ProxyFault.OfProblem(Cut(problem), report, Holds);
+            _faults.Add(IsOfSupply(problem) ? fault with { Since = Behind } : fault);
+        }
+
+        ReadSupply(problems.Exists(IsOfSupply));
         foreach (string name in certificates.Keys.Take(MaxItems).Where(name => !Holds(name)))
             _faults.Add(ProxyFault.OfCertificate(name, TroubleCause.Certificate, Cut($"has an expired certificate: {name}"), report));
         foreach (SortedList<string, object?> each in ListOf(content, "Upstreams").OfType<SortedList<string, object?>>().Take(MaxItems))
@@ -87,13 +99,27 @@ internal sealed class ProxyFacts
 
     public IReadOnlyList<ReportedUpstream> Upstreams => _upstreams;
 
+    /// <summary>The hashes of the intentions that it has in force. Null if its release sends none.</summary>
+    public HashSet<string>? Intentions { get; }
+
+    /// <summary>What its agent says about the refusal of its token; null for none.</summary>
+    public RefusalReport? TokenRefusal { get; }
+
+    /// <summary>True also for an Envoy at an agent of an older release, which names the refusal only as a problem.</summary>
+    public bool TellsOfRefusal => TokenRefusal is not null || Refusal == TokenRefused;
+
+    /// <summary>Says since when its plan is not current, as the end of a sentence; empty if it does not tell.</summary>
+    public string Behind { get; }
+
+    public bool IsInAgent { get; }
+
     /// <summary>True if an Envoy's stream was open.</summary>
     public bool IsConnected { get; private set; }
 
     /// <summary>Why an Envoy gets no stream, as the end of a sentence; empty if that is not known.</summary>
     public string Refusal { get; private set; } = "";
 
-    /// <summary>What a connected Envoy has not taken; empty for nothing. It follows the name of the proxy.</summary>
+    /// <summary>What a running proxy has not taken; empty for nothing. It follows the name of the proxy.</summary>
     public string Lag { get; private set; } = "";
 
     /// <summary>See <see cref="ProxyFeed.IEnvoyStream.MeshSigners"/>. Null if the agent has an older release.</summary>
@@ -102,7 +128,7 @@ internal sealed class ProxyFacts
     /// <summary>True if calls pass without an external authorizer that is configured for them.</summary>
     public bool LacksAuthorizer { get; private set; }
 
-    /// <summary>True if a connected Envoy may enforce old intentions.</summary>
+    /// <summary>True if it may enforce old intentions, whatever <see cref="Intentions"/> says.</summary>
     public bool HasOldRules { get; private set; }
 
     /// <summary>True if it may send calls where an old configuration says.</summary>
@@ -114,6 +140,9 @@ internal sealed class ProxyFacts
     /// <summary>True if it cannot open a port, which an Envoy without a stream may hold.</summary>
     public bool LacksPort => _faults.Exists(static fault => fault.Cause == TroubleCause.Port);
 
+    /// <summary>Returns a time as texts show it.</summary>
+    public static string TimeOf(DateTimeOffset time) => GoTime.Format(time.AddTicks(-(time.Ticks % TimeSpan.TicksPerSecond)));
+
     /// <summary>Returns what a fault does to the calls to one cluster, or to all if the name is empty.</summary>
     public Harm HarmOf(ProxyFault fault, string cluster)
     {
@@ -122,6 +151,16 @@ internal sealed class ProxyFacts
         List<ReportedUpstream> concerned = _upstreams.FindAll(each => cluster.Length == 0 || each.Name == cluster);
         return concerned.TrueForAll(static each => each.IsClosed) ? Harm.Outage
             : concerned.Exists(static each => each.IsClosed) ? Harm.Partial : Harm.Risk;
+    }
+
+    /// <summary>Notes that a built-in proxy gets no plan. A refusal is a trouble of its own.</summary>
+    private void ReadSupply(bool lacksPlan)
+    {
+        HasOldWays = lacksPlan || Behind.Length > 0;
+        HasOldRules = lacksPlan && Intentions is null;
+        Lag = HasOldWays ? Unsupplied : "";
+        if (HasOldWays && !lacksPlan && TokenRefusal is null)
+            _faults.Add(new(TroubleCause.Configuration, Lag, Harm.Risk) { Since = Behind });
     }
 
     /// <summary>An Envoy goes on with what it had, so the harm is seldom known. Its own words may name any service, and stay out.</summary>
@@ -135,21 +174,24 @@ internal sealed class ProxyFacts
         MeshSigners = content.ContainsKey("MeshSigners") ? TextOf(content, "MeshSigners") : null;
         Refusal = Version.TryParse(TextOf(content, "Version"), out Version? version) && version < XdsNode.OldestEnvoy
                 ? $"its version {version} is too old"
-            : problems.Exists(static each => each is { IsOfToken: true, Kind: ProblemKind.Plan }) ? TokenRefused
+            : TokenRefusal is not null || problems.Exists(static each => each is { IsOfToken: true, Kind: ProblemKind.Plan }) ? TokenRefused
             : TextOf(details, "EndCause").Length > 0 ? "its agent has ended its stream" : "";
         (bool hasRefused, bool lacksPlan) = (Count("Refused") > 0, problems.Exists(static each => each.Kind == ProblemKind.Plan));
         // An agent of an older release does not tell what is kept.
         string kept = hasRefused ? TextOf(content, "KeepsOld") : "nothing";
-        (HasOldRules, HasOldWays) = (lacksPlan || kept is not ("nothing" or "others"), lacksPlan || kept != "nothing");
+        HasOldRules = (lacksPlan && Intentions is null) || kept is not ("nothing" or "others");
+        HasOldWays = lacksPlan || kept != "nothing" || Behind.Length > 0;
         AwaitsListeners = Count("Pending", "listeners") + Count("Pending", "routes") > 0;
         Lag = LagOf(hasRefused, problems);
         LacksAuthorizer = problems.Exists(IsOfAuthorizer);
         if (LacksAuthorizer)
             _faults.Add(new(TroubleCause.Configuration, WithoutAuthorizer, Harm.Risk));
-        if (hasRefused || problems.Count > 0)
-            _faults.Add(new(TroubleCause.Configuration, Lag.Length > 0 ? Lag : "lacks a part of its configuration", Harm.Risk));
-        _faults.AddRange(problems.Where(static each => each.Kind is ProblemKind.Calls or ProblemKind.Bind).Select(each =>
-            ProxyFault.OfProblem(each with { Text = Cut(each.Text), Subject = Cut(each.Subject) }, report, static _ => true)));
+        if (Lag.Length > 0)
+            _faults.Add(new(TroubleCause.Configuration, Lag, Harm.Risk) { Since = Behind });
+        else if (problems.Count > 0)
+            _faults.Add(new(TroubleCause.Configuration, "lacks a part of its configuration", Harm.Risk));
+        _faults.AddRange(problems.Where(static each => each.Kind is ProblemKind.Calls or ProblemKind.Bind)
+            .Select(each => ProxyFault.OfProblem(Cut(each), report, static _ => true)));
         // A listener that it has never had is a closed port. Where those of a gateway lead is not known here.
         string[] closed = [.. ListOf(details, "Refused").OfType<SortedList<string, object?>>().Take(MaxItems)
             .Where(static each => TextOf(each, "Type") == "listeners" && each.GetValueOrDefault("Absent") is true)
@@ -159,18 +201,26 @@ internal sealed class ProxyFacts
             _faults.AddRange(closed.Select(name => ProxyFault.OfListener(name, $"listener {name}: it has refused it", report)));
     }
 
-    private static string LagOf(bool hasRefused, List<ProxyProblem> problems)
+    private string LagOf(bool hasRefused, List<ProxyProblem> problems)
     {
         if (hasRefused)
             return "has refused a part of its configuration";
-        if (problems.Exists(static each => each.Kind == ProblemKind.Plan))
-            return "gets no new configuration";
+        if (problems.Exists(static each => each.Kind == ProblemKind.Plan) || (Behind.Length > 0 && TokenRefusal is null))
+            return Unsupplied;
         return problems.Exists(static each => each.Kind == ProblemKind.Broken) ? "has a broken override or extension" : "";
     }
 
     private static bool IsOfAuthorizer(ProxyProblem problem) => problem.Kind == ProblemKind.Authorizer;
 
-    private static bool IsFault(ProxyProblem problem) => problem.Kind != ProblemKind.NoView;
+    /// <summary>True if the plan cannot be had. The other problems of that kind have closed the listeners.</summary>
+    private static bool IsOfSupply(ProxyProblem problem) =>
+        problem.Kind == ProblemKind.Plan && (problem.Subject.Length > 0 || problem.IsOfToken);
+
+    /// <summary>The problem that comes with <see cref="TokenRefusal"/> is for older leaders.</summary>
+    private bool IsFault(ProxyProblem problem) =>
+        problem.Kind != ProblemKind.NoView && (TokenRefusal is null || problem is not { Kind: ProblemKind.Plan, IsOfToken: true });
+
+    private static ProxyProblem Cut(ProxyProblem problem) => problem with { Text = Cut(problem.Text), Subject = Cut(problem.Subject) };
 
     private static string Cut(string text) => text.Length <= MaxTextLength ? text : $"{text[..MaxTextLength]}...";
 

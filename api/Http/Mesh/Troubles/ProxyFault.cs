@@ -42,6 +42,9 @@ internal sealed record ProxyFault(string Cause, string Text, Harm Harm)
     /// <summary>True if the text is from a plan, and may name any service that the proxy's token may read.</summary>
     public bool MayNameOthers { get; init; }
 
+    /// <summary>Follows the text, also where that is hidden, and says since when the proxy is behind. Optional.</summary>
+    public string Since { get; init; } = "";
+
     /// <summary>True for failed calls whose cause may lie further on.</summary>
     public bool IsSymptom => Cluster.Length > 0 && !IsInbound && Cause is not (TroubleCause.Protocol or TroubleCause.Intention);
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
@@ -16,7 +17,7 @@ internal enum Life
     Listens,
     Unknown,
 
-    /// <summary>The token of its last report is gone. It can neither report nor follow changes.</summary>
+    /// <summary>The token of its last report is gone, or it is an Envoy that gets no stream for its token. It follows no change.</summary>
     Refused,
 
     /// <summary>It does not report, and the check of its port fails.</summary>
@@ -26,27 +27,64 @@ internal enum Life
     Gone,
 }
 
+/// <summary>Who has sent the last report that a proxy's own token could send.</summary>
+/// <param name="proxy">Its registration at that time.</param>
+internal sealed class ProxySender(ServiceRecord proxy)
+{
+    public string Node { get; } = proxy.Node;
+
+    public string Id { get; } = proxy.Id;
+
+    public string Service { get; } = ProxyRights.ServiceOf(proxy);
+
+    /// <summary>Of the registration.</summary>
+    public long Index { get; } = proxy.ModifyIndex;
+
+    /// <summary>Null unless this datacenter's state had the token.</summary>
+    public string? AccessorId { get; init; }
+
+    public bool IsInAgent { get; init; }
+
+    public bool IsEnvoy { get; init; }
+
+    /// <summary>True if it replaces its token by itself.</summary>
+    public bool LogsIn { get; init; }
+
+    /// <summary>When the report came.</summary>
+    public required Moment Heard { get; init; }
+
+    /// <summary>The leader's term then.</summary>
+    public long? Term { get; init; }
+}
+
 /// <summary>Judges by reports and checks whether proxies run (mesh 14). Thread-safe.</summary>
 internal sealed class ProxyLives
 {
     /// <summary>A failed check may be older than the start of a proxy. It counts once the next report is overdue.</summary>
-    private static readonly TimeSpan s_overdue = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan Overdue = TimeSpan.FromSeconds(15);
 
     /// <summary>
     /// The sender of the last report for each registration. That outlasts the reports, and ends when the registration changes.
     /// </summary>
-    private readonly ConcurrentDictionary<string, Sender> _senders = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, ProxySender> _senders = new(StringComparer.Ordinal);
     private int _notesUntilSweep;
 
-    /// <summary>Takes what a report says about the place of a proxy, and its token if this datacenter's state has that.</summary>
-    public void Note(CatalogTables catalog, ServiceRecord proxy, bool isInAgent, string? accessorId)
+    /// <summary>Also has some whose registrations have changed or are gone.</summary>
+    public IEnumerable<ProxySender> Senders => _senders.Select(static each => each.Value);
+
+    /// <summary>True if a check shows that the port of a proxy is open. That of a failed node is out of date.</summary>
+    public static bool Listens(CatalogTables catalog, ServiceRecord proxy) =>
+        !HasFailedNode(catalog, proxy) && PortChecks(catalog, proxy).Exists(static check => check.Status != CheckStatus.Critical);
+
+    /// <summary>Takes what a report says about the place of a proxy, and about its token.</summary>
+    public void Note(CatalogTables catalog, ProxySender sender)
     {
-        var sender = new Sender(proxy.Node, proxy.Id, proxy.ModifyIndex, isInAgent, accessorId);
-        bool isNew = !_senders.ContainsKey(KeyOf(proxy));
-        _senders[KeyOf(proxy)] = sender;
+        string key = KeyOf(sender.Node, sender.Id);
+        bool isNew = !_senders.ContainsKey(key);
+        _senders[key] = sender;
         if (!isNew || Interlocked.Decrement(ref _notesUntilSweep) > 0)
             return;
-        foreach (KeyValuePair<string, Sender> each in _senders)
+        foreach (KeyValuePair<string, ProxySender> each in _senders)
         {
             if (each.Value.Index <= catalog.ServicesIndex && catalog.FindService(each.Value.Node, each.Value.Id) is null)
                 _senders.TryRemove(each);
@@ -55,28 +93,39 @@ internal sealed class ProxyLives
         Volatile.Write(ref _notesUntilSweep, _senders.Count);
     }
 
+    /// <summary>Null if the proxy has not reported since it was registered.</summary>
+    public ProxySender? SenderOf(ServiceRecord proxy) =>
+        _senders.TryGetValue(KeyOf(proxy.Node, proxy.Id), out ProxySender? known) && known.Index == proxy.ModifyIndex ? known : null;
+
     /// <param name="root">Has its checks and its token.</param>
     /// <param name="proxy">Its registration there.</param>
     /// <param name="report">Its last report, if that still counts.</param>
     /// <param name="now">The time.</param>
     public Life Of(StateRoot root, ServiceRecord proxy, ProxyReport? report, Moment now)
     {
-        CatalogTables catalog = root.Catalog;
-        Sender? sender = _senders.TryGetValue(KeyOf(proxy), out Sender? known) && known.Index == proxy.ModifyIndex ? known : null;
-        bool isRefused = sender?.AccessorId is { } token && root.Acl.FindToken(token)?.IsExpired(now.Wall) != false;
+        ProxySender? sender = SenderOf(proxy);
+        // A report of a refusal has come with the agent's token.
+        bool isRefused = report?.Facts.TokenRefusal is null
+            && sender?.AccessorId is { } token && root.Acl.FindToken(token)?.IsExpired(now.Wall) != false;
         // A proxy outside the agent goes on without it. Its report and its checks are then out of date.
-        if (catalog.FindCheck(proxy.Node, MemberReconciliation.SerfCheckId) is { Status: CheckStatus.Critical })
+        if (HasFailedNode(root.Catalog, proxy))
             return sender is { IsInAgent: true } ? Life.Gone : Life.Unknown;
-        if (!isRefused && report is not null && (report.IsOfEnvoy || now - report.Arrived < s_overdue))
+        if (!isRefused && report is not null && (report.IsOfEnvoy || now - report.Arrived < Overdue))
             return Life.Reports;
-        // A check that has not run yet has no output.
-        List<CheckRecord> ports = [.. catalog.ChecksOfInstance(proxy.Node, proxy.Id)
-            .Where(static check => check is { Type: "tcp", ServiceId.Length: > 0, Output.Length: > 0 })];
+        List<CheckRecord> ports = PortChecks(root.Catalog, proxy);
         return ports.Count > 0 && ports.TrueForAll(static check => check.Status == CheckStatus.Critical) ? Life.Closed
             : isRefused ? Life.Refused : report is not null ? Life.Reports : ports.Count > 0 ? Life.Listens : Life.Unknown;
     }
 
-    private static string KeyOf(ServiceRecord proxy) => $"{proxy.Node}\0{proxy.Id}";
+    private static bool HasFailedNode(CatalogTables catalog, ServiceRecord proxy) =>
+        catalog.FindCheck(proxy.Node, MemberReconciliation.SerfCheckId) is { Status: CheckStatus.Critical };
 
-    private sealed record Sender(string Node, string Id, long Index, bool IsInAgent, string? AccessorId);
+    /// <summary>A check that has not run yet has no output.</summary>
+    private static List<CheckRecord> PortChecks(CatalogTables catalog, ServiceRecord proxy) =>
+    [
+        .. catalog.ChecksOfInstance(proxy.Node, proxy.Id)
+            .Where(static check => check is { Type: "tcp", ServiceId.Length: > 0, Output.Length: > 0 }),
+    ];
+
+    private static string KeyOf(string node, string id) => $"{node}\0{id}";
 }

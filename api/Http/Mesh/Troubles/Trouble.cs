@@ -14,7 +14,7 @@ internal sealed record Trouble(ProxyReport Proxy, ProxyFault Fault, Harm Harm, i
     /// <summary>The services whose calls fail by it.</summary>
     public SortedSet<string> Callers { get; } = new(StringComparer.Ordinal);
 
-    public string Text => $"{Proxy.Title} {Fault.Text}{(Total > 1 ? $" ({Affected} of {Total} proxies)" : "")}";
+    public string Text => $"{Proxy.Title} {Fault.Text}{Fault.Since}{(Total > 1 ? $" ({Affected} of {Total} proxies)" : "")}";
 
     public static string NameOf(Harm harm) =>
         harm switch { Harm.Outage => "outage", Harm.Partial => "partial", Harm.Risk => "risk", _ => "" };

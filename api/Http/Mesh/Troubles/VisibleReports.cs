@@ -2,6 +2,7 @@ using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
@@ -26,6 +27,18 @@ internal sealed class VisibleReports(
 
     public Authorizer Rights => rights;
 
+    /// <summary>The leader's term.</summary>
+    public long? Term { get; init; }
+
+    public ProxyTokens Tokens => field ??= new(this, lives, now);
+
+    /// <summary>Returns the <see cref="ProxyReport.Name"/> of a proxy.</summary>
+    public static string NameOf(ServiceRecord proxy) => $"{proxy.Node}/{proxy.Id}";
+
+    /// <summary>Returns a report without content, which names a proxy in a trouble.</summary>
+    public ProxyReport Blank(ServiceRecord proxy) =>
+        new(proxy.Node, proxy.Id, ProxyRights.ServiceOf(proxy), "", [.. "{}"u8], now) { Kind = proxy.Kind };
+
     /// <summary>Returns the readable services whose reports pass a test. That spares the others all further work.</summary>
     public List<string> ServicesWith(Func<IEnumerable<ProxyReport>, bool> test) =>
         [.. _byService.Where(each => test(each) && Rights.ServiceRead(each.Key)).Select(static each => each.Key)];
@@ -36,11 +49,30 @@ internal sealed class VisibleReports(
 
     public Life LifeOf(ServiceRecord proxy)
     {
-        string service = ProxyRights.ServiceOf(proxy);
-        if (!_byName.TryGetValue(service, out ILookup<string, ProxyReport>? running))
-            _byName[service] = running = _byService[service].Where(IsRunning).ToLookup(static each => each.Name);
-        return lives.Of(Root, proxy, running[$"{proxy.Node}/{proxy.Id}"].LastOrDefault(), now);
+        Life life = lives.Of(Root, proxy, ReportsOf(proxy).LastOrDefault(IsRunning), now);
+        if (life == Life.Reports || LastOf(proxy) is not { IsOfEnvoy: true, Facts.TokenRefusal: { } refusal } envoy || !IsRecent(envoy))
+            return life;
+        // The port of a closed Envoy fails its check, although it runs.
+        return life < Life.Closed || refusal.Protection == Protection.Closed ? Life.Refused : life;
     }
+
+    /// <summary>Returns the report of what may hold the ports of a proxy. That can be an Envoy without a stream.</summary>
+    public ProxyReport? LastOf(ServiceRecord proxy)
+    {
+        ProxyReport? own = ReportsOf(proxy).FirstOrDefault(static each => !each.IsOfEnvoy);
+        ProxyReport? envoy = ReportsOf(proxy).FirstOrDefault(static each => each.IsOfEnvoy);
+        return envoy is not null && (own is null || own.Facts.LacksPort || IsRunning(envoy)) ? envoy : own;
+    }
+
+    /// <summary>The reports of built-in proxies are dropped when they are too old, but those about Envoys stay.</summary>
+    public bool IsRecent(ProxyReport report) => !report.IsOfEnvoy || EnvoyReportRules.IsRecent(report, now);
+
+    public bool IsRunning(ProxyReport report) => IsRecent(report) && (!report.IsOfEnvoy || report.Facts.IsConnected);
+
+    /// <summary>Returns all reports about a service's registered proxies, sorted by node and id.</summary>
+    public List<ProxyReport> Registered(string service) => !Rights.ServiceRead(service) ? []
+        : [.. _byService[service].Where(each => Rights.NodeRead(each.Node) && Root.Catalog.FindService(each.Node, each.Id) is not null)
+            .OrderBy(static each => each.Name, StringComparer.Ordinal)];
 
     /// <summary>Returns the trouble of those of a service's proxies that do not run; null if it has none.</summary>
     public Trouble? Stopped(IEnumerable<ServiceRecord> proxies)
@@ -57,8 +89,7 @@ internal sealed class VisibleReports(
         if ((closed ?? (areAll ? stopped.FirstOrDefault() : null)) is not { } first)
             return null;
         string why = closed is null ? "it is a part of its agent, which has failed" : "it sends no report, and the check of its port fails";
-        return new Trouble(new ProxyReport(first.Node, first.Id, ProxyRights.ServiceOf(first), "", [], now) { Kind = first.Kind },
-            new ProxyFault(TroubleCause.Proxy, $"does not run: {why}", Harm.Outage),
+        return new Trouble(Blank(first), new ProxyFault(TroubleCause.Proxy, $"does not run: {why}", Harm.Outage),
             areAll ? Harm.Outage : Harm.Partial, affected, all);
     }
 
@@ -75,8 +106,8 @@ internal sealed class VisibleReports(
                    where (life != Life.Reports || !IsRunning(envoy)) && (life < Life.Closed || !mayRun)
                    let why = life == Life.Refused ? ProxyFacts.TokenRefused : envoy.Facts.Refusal
                    let cause = why == ProxyFacts.TokenRefused ? TroubleCause.Token : TroubleCause.Configuration
-                   let text = $"is not connected, so it learns of no change{(why.Length > 0 ? ": " : "")}{why}"
-                   select new Trouble(envoy, new ProxyFault(cause, text, Harm.Risk), Harm.Risk, 1, 1)];
+                   let text = $"{ProxyFacts.NotConnected}{(why.Length > 0 ? ": " : "")}{why}"
+                   select new Trouble(envoy, new ProxyFault(cause, text, Harm.Risk) { Since = envoy.Facts.Behind }, Harm.Risk, 1, 1)];
     }
 
     public bool HasEnvoy(string service) => Of(service).Exists(static each => each.IsOfEnvoy) || Disconnected(service).Count > 0;
@@ -104,10 +135,11 @@ internal sealed class VisibleReports(
     private bool HasFailedService(ServiceRecord proxy) => proxy.Proxy is { DestinationServiceId: { Length: > 0 } id }
         && Root.Catalog.ChecksOfInstance(proxy.Node, id).Any(static check => check.Status == CheckStatus.Critical);
 
-    private bool IsRunning(ProxyReport report) =>
-        !report.IsOfEnvoy || (report.Facts.IsConnected && EnvoyReportRules.IsRecent(report, now));
-
-    private List<ProxyReport> Registered(string service) => !Rights.ServiceRead(service) ? []
-        : [.. _byService[service].Where(each => Rights.NodeRead(each.Node) && Root.Catalog.FindService(each.Node, each.Id) is not null)
-            .OrderBy(static each => each.Name, StringComparer.Ordinal)];
+    private IEnumerable<ProxyReport> ReportsOf(ServiceRecord proxy)
+    {
+        string service = ProxyRights.ServiceOf(proxy);
+        if (!_byName.TryGetValue(service, out ILookup<string, ProxyReport>? all))
+            _byName[service] = all = _byService[service].ToLookup(static each => each.Name);
+        return all[NameOf(proxy)];
+    }
 }

@@ -100,7 +100,7 @@ public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
 
         await mesh.Server.WriteAsync($"/v1/acl/token/{db.Accessor}", method: "DELETE");
 
-        await UntilNamedAsync(db, "is not connected, so it learns of no change: its token is refused");
+        await UntilRefusedAsync(db);
         await AssertOldIntentionsAsync(web, db);
     }
 
@@ -115,7 +115,7 @@ public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
         await db.RegisterAsync(port: 21001);
         await envoy.EndAsync();
 
-        await UntilNamedAsync(db, "is not connected, so it learns of no change: its token is refused");
+        await UntilRefusedAsync(db);
     }
 
     [Fact]
@@ -224,6 +224,14 @@ public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
         await MeshSteps.UntilTextAsync(async () => (await mesh.Client.RunAsync("health")).Output, $"/{proxy.Id} {fault}");
         await MeshSteps.UntilTextAsync(
             async () => (await mesh.Client.RunAsync("doctor")).Output, $"may enforce old intentions: \"{proxy.Id}\" {fault}");
+    }
+
+    /// <summary>The doctor is critical only while something shows that the Envoy runs, and warns otherwise.</summary>
+    private async Task UntilRefusedAsync(MeshedProxy proxy)
+    {
+        await MeshSteps.UntilTextAsync(async () => (await mesh.Client.RunAsync("health")).Output,
+            $"/{proxy.Id} is not connected, so it learns of no change: its token is refused");
+        await MeshSteps.UntilTextAsync(async () => (await mesh.Client.RunAsync("doctor")).Output, $": \"{proxy.Id}\" ");
     }
 
     private Task UntilUnnamedAsync(MeshedProxy proxy) => mesh.Client.UntilAsync(

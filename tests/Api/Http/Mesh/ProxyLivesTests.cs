@@ -18,7 +18,7 @@ public class ProxyLivesTests
     public ProxyLivesTests()
     {
         _state.Register(Node("n") with { Service = Service("proxy") with { Tags = ["a"] }, Checks = [Check("serfHealth", "critical")] });
-        _lives.Note(_state.Catalog, Proxy, isInAgent: true, accessorId: null);
+        _lives.Note(_state.Catalog, new ProxySender(Proxy) { IsInAgent = true, Heard = s_now });
     }
 
     private ServiceRecord Proxy => _state.Catalog.FindService("n", "proxy")!;

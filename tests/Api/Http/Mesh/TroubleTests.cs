@@ -133,6 +133,29 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     }
 
     [Fact]
+    public async Task Readers_of_reports_get_no_hashes_of_intentions()
+    {
+        await ReportAsync("'Intentions':['digest']");
+        await mesh.Client.WriteAsync($"/v1/internal/mesh/envoy/b?node={_node}", "{'Connected':true,'Intentions':['digest']}");
+        Assert.DoesNotContain("digest", (await mesh.Client.GetAsync($"/v1/internal/mesh/live/{_web}")).Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_token_of_a_server_reports_a_refusal_through_a_client_agent()
+    {
+        string token = Guid.NewGuid().ToString();
+        using var self = JsonDocument.Parse((await mesh.Server.GetAsync("/v1/agent/self")).Body);
+        string server = self.RootElement.GetProperty("Config").GetProperty("NodeName").GetString()!;
+        await mesh.Server.WriteAsync(
+            "/v1/acl/token", $"{{'SecretID':'{token}','NodeIdentities':[{{'NodeName':'{server}','Datacenter':'dc1'}}]}}");
+
+        await mesh.Client.WriteAsync($"/v1/internal/mesh/report/c?node={_node}", $"{{ {ReportedMesh.Refusal("Closed")} }}", token);
+
+        Assert.Equal("DB token partial 1/2 []", await OverviewAsync("root"));
+        Assert.Matches($"CRITICAL mesh.*\\n?.*is refused: .c. of .{_db}.", (await mesh.Client.RunAsync("doctor")).Output);
+    }
+
+    [Fact]
     public async Task The_second_line_admits_that_a_token_cannot_see_the_proxies()
     {
         string token = Guid.NewGuid().ToString();
