@@ -19,13 +19,16 @@ internal sealed class ProxyTokens(VisibleReports reports, ProxyLives lives, Mome
     /// <summary>A sender of an earlier term may have reported to another leader since, with another token.</summary>
     private IEnumerable<ProxySender> Senders => lives.Senders.Where(each => each.AccessorId is not null && each.Term == reports.Term);
 
-    private ILookup<string, ProxySender> Lost => field ??= Senders.Where(each => TokenOf(each)?.IsExpired(now.Wall) != false)
-        .ToLookup(static each => each.Service, StringComparer.OrdinalIgnoreCase);
+    private ILookup<string, ProxySender> ByService =>
+        field ??= Senders.ToLookup(static each => each.Service, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns the readable services that may have a refused proxy, sorted.</summary>
-    public IEnumerable<string> Services() => reports.ServicesWith(static all => all.Any(static each => each.Facts.TellsOfRefusal))
-        .Union(Lost.Select(static each => each.Key).Where(name => reports.Rights.ServiceRead(name)), StringComparer.OrdinalIgnoreCase)
-        .Order(StringComparer.Ordinal);
+    public IEnumerable<string> Services()
+    {
+        IEnumerable<string> told = reports.ServicesWith(static all => all.Any(static each => each.Facts.TellsOfRefusal));
+        IEnumerable<string> seen = from each in ByService where reports.Rights.ServiceRead(each.Key) && each.Any(IsLost) select each.Key;
+        return told.Union(seen, StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal);
+    }
 
     /// <summary>Returns the refused proxies of a service or gateway, by node and id.</summary>
     public IReadOnlyDictionary<string, RefusedProxy> RefusedOf(string service)
@@ -33,7 +36,8 @@ internal sealed class ProxyTokens(VisibleReports reports, ProxyLives lives, Mome
         if (_refused.TryGetValue(service, out Dictionary<string, RefusedProxy>? known))
             return known;
         IEnumerable<ServiceRecord?> suspects = reports.Registered(service).Where(static each => each.Facts.TellsOfRefusal)
-            .Select(each => reports.Root.Catalog.FindService(each.Node, each.Id)).Concat(Lost[service].Select(RegistrationOf));
+            .Select(each => reports.Root.Catalog.FindService(each.Node, each.Id))
+            .Concat(ByService[service].Where(IsLost).Select(RegistrationOf));
         return _refused[service] = suspects.OfType<ServiceRecord>().DistinctBy(VisibleReports.NameOf)
             .OrderBy(VisibleReports.NameOf, StringComparer.Ordinal).Select(Judge).OfType<RefusedProxy>()
             .ToDictionary(static each => each.Proxy.Name, StringComparer.Ordinal);
@@ -102,6 +106,8 @@ internal sealed class ProxyTokens(VisibleReports reports, ProxyLives lives, Mome
         && reports.Rights.NodeRead(proxy.Node) && reports.Rights.ServiceRead(ProxyRights.ServiceOf(proxy))
             ? proxy
             : null;
+
+    private bool IsLost(ProxySender sender) => TokenOf(sender)?.IsExpired(now.Wall) != false;
 
     private AclToken? TokenOf(ProxySender sender)
     {
