@@ -94,6 +94,8 @@ internal sealed class Telemetry : IDisposable
         meter.CreateCounter<long>("envoy_cluster_upstream_cx_connect_fail");
         // Counter: Responses of upstreams to built-in proxies, by class of status.
         meter.CreateCounter<long>("envoy_cluster_upstream_rq_xx");
+        // Counter: Calls that built-in proxies refused for an intention, a JWT or a failed handshake, by caller.
+        meter.CreateCounter<long>("mesh_proxy_refused_calls");
     }
 
     private static Tracer? StartTraces(AgentContext context)
