@@ -101,7 +101,8 @@ public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
         await mesh.Server.WriteAsync($"/v1/acl/token/{db.Accessor}", method: "DELETE");
 
         await UntilRefusedAsync(db);
-        await AssertOldIntentionsAsync(web, db);
+        // It has had the default deny from its start.
+        await MeshSteps.UntilTextAsync(async () => (await ExplainAsync(web, db)).Output, $"{web.Service} does not reach");
     }
 
     [Fact]
