@@ -127,7 +127,7 @@ public sealed class ProxyAccessTests
     [Fact]
     public void A_mark_counts_only_for_its_key_its_proxy_and_its_service()
     {
-        AccessMark mark = AccessMark.In(s_key.MarkOf("a", new("d/b.é", IsGateway: false), []).Text + "version")!;
+        AccessMark mark = AccessMark.In(s_key.MarkOf("a", new("d/b.\u00e9", IsGateway: false), []).Text + "version")!;
 
         Assert.True(s_key.HasSealed(mark, "a"));
         Assert.False(s_key.HasSealed(mark, "b"));
