@@ -194,7 +194,10 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         IReadOnlyList<string> intentions = isSame ? _standing.Intentions : ProxyAccess.Of(_inUse!.Plan).Hashes;
         _hashed = _inUse?.Plan.Listeners ?? [];
         bool isBehind = offer.Failure is not null || refusal.IsRefused;
-        _standing = new(intentions, RefusalReport.Of(refusal), isBehind ? _standing.BehindSince ?? time.GetUtcNow() : null);
+        _standing = new(intentions, RefusalReport.Of(refusal), isBehind ? _standing.BehindSince ?? time.GetUtcNow() : null)
+        {
+            LastRefusal = refusal.Since ?? _standing.LastRefusal,
+        };
     }
 
     private ProxyProblem[] ProblemsOf(Followed<ProxyPlan> offer, ProxyInputs inputs, bool isForgotten)

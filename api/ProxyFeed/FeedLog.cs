@@ -11,6 +11,10 @@ internal static partial class FeedLog
     public static ProxyProblem Forgotten { get; } =
         new("it is no longer registered, and would learn of no deny: its listeners with intentions are closed", ProblemKind.Plan);
 
+    /// <summary>The problem of an Envoy that has no plan when a deny comes.</summary>
+    public static ProxyProblem Unplanned { get; } =
+        new("the catalog lacks it, and its intentions have changed: its listeners with intentions are closed", ProblemKind.Plan);
+
     /// <summary>The problem of a proxy whose token is refused.</summary>
     public static ProxyProblem Refused(RefusalReport refusal) =>
         new($"its token gets no plan: {refusal.Effect}", ProblemKind.Plan) { IsOfToken = true };

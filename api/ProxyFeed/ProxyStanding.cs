@@ -12,6 +12,9 @@ internal sealed record ProxyStanding(IReadOnlyList<string> Intentions, RefusalRe
     /// <summary>That of a proxy without a plan.</summary>
     public static ProxyStanding None { get; } = new([]);
 
+    /// <summary>The start of its last refusal, even of one that was over between two looks. Its agent may have reported that.</summary>
+    public DateTimeOffset? LastRefusal { get; init; }
+
     /// <summary>Its members of a report.</summary>
     public (string, object?)[] Members =>
     [
@@ -21,5 +24,5 @@ internal sealed record ProxyStanding(IReadOnlyList<string> Intentions, RefusalRe
     ];
 
     /// <summary>Changes when the leader should learn of it at once.</summary>
-    public string News => $"{Refusal?.Protection} {string.Join(' ', Intentions)}";
+    public string News => $"{Refusal?.Protection} {LastRefusal?.Ticks} {string.Join(' ', Intentions)}";
 }

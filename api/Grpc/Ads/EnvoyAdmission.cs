@@ -43,8 +43,8 @@ internal sealed class EnvoyAdmission : IDisposable
     /// <summary>The token that reads the proxy's inputs, or was refused for that. Secret.</summary>
     public string ReaderToken { get; private set; }
 
-    /// <summary>Since when a server refuses the token of the registration, so that the stream's own one reads. Otherwise null.</summary>
-    public DateTimeOffset? BorrowsSince { get; private set; }
+    /// <summary>Null unless a server refuses the token of the registration, so that the stream's own one reads.</summary>
+    public Borrowing? Borrowing { get; private set; }
 
     /// <summary>True if this server has gone on without knowing that its state is current.</summary>
     public bool MayBeBehind { get; private set; }
@@ -80,10 +80,10 @@ internal sealed class EnvoyAdmission : IDisposable
     /// <summary>True if the token of a local registration has just been refused, and that of the stream reads from now on.</summary>
     public async ValueTask<bool> TurnsToStreamAsync()
     {
-        if (BorrowsSince is not null)
+        if (Borrowing is not null)
             return false;
         await FindAsync(CancellationToken.None).ConfigureAwait(false);
-        return BorrowsSince is not null;
+        return Borrowing is not null;
     }
 
     /// <summary>Lets the end of a stream that will not be served be reported, if its token may act for a registered proxy.</summary>
@@ -159,26 +159,26 @@ internal sealed class EnvoyAdmission : IDisposable
             Caller reader = await _parts.Callers.CallerAsync(token, ending).ConfigureAwait(false);
             reader.RefuseIfMissing(reader.Authorizer.Missing(ProxyRights.Needed(service)));
             // A down policy does not show that a refused token works again.
-            if (BorrowsSince is not null && reader.AccessorId == RemoteCallers.Unresolved)
-                return Borrow();
-            BorrowsSince = null;
+            if (Borrowing is not null && reader.AccessorId == RemoteCallers.Unresolved)
+                return Borrow(token);
+            Borrowing = null;
             return (token, reader);
         }
         catch (PermissionDeniedException refusal)
         {
-            bool isRefused = BorrowsSince is not null || !RemoteCallers.IsOfDownPolicy(refusal.Message);
+            bool isRefused = Borrowing is not null || !RemoteCallers.IsOfDownPolicy(refusal.Message);
             if (!isRefused || token == _client.Token)
                 throw EnvoyStatus.Aborted(new PermissionDeniedException($"the token of the registration is refused: {refusal.Message}"));
-            if (BorrowsSince is null)
+            if (Borrowing is null)
                 _parts.Log.Problem(Request.Id, $"the token of the registration is refused, so that of the stream reads: {refusal.Message}");
             Require(service);
-            return Borrow();
+            return Borrow(token);
         }
     }
 
-    private (string Token, Caller? Reader) Borrow()
+    private (string Token, Caller? Reader) Borrow(string refused)
     {
-        BorrowsSince ??= _parts.Time.GetUtcNow();
+        Borrowing = new(Borrowing?.Since ?? _parts.Time.GetUtcNow(), refused);
         ReaderToken = _client.Token;
         return (ReaderToken, _client.Caller);
     }
@@ -224,4 +224,10 @@ internal sealed class EnvoyAdmission : IDisposable
         if (id == Request.Id)
             _client.Wake();
     }
+}
+
+/// <summary>Since when an Envoy is read with the token of its stream, and the secret token of its registration.</summary>
+internal sealed record Borrowing(DateTimeOffset Since, string RefusedToken)
+{
+    public override string ToString() => nameof(Borrowing);
 }

@@ -32,6 +32,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private readonly WorkingPatches _patches = new();
     private readonly ProxyPresence _presence = new();
     private readonly UnreadParts _unread = new(client);
+    private readonly UnplannedEnvoy _unplanned = new(client, parts);
     private EnvoyInputs? _inputs;
 
     /// <summary>The hashes of the intentions in the last configuration. Streams of one service share them.</summary>
@@ -70,7 +71,12 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     public bool Receive(XdsRequest request)
     {
         _trial.Review();
-        _admission.HasReconnected |= request is DeltaRequest { InitialVersions.Count: > 0 };
+        if (request is DeltaRequest { InitialVersions.Count: > 0 } first)
+        {
+            _admission.HasReconnected = true;
+            _unplanned.Recall(first);
+        }
+
         return false;
     }
 
@@ -80,6 +86,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     {
         await SupplyAsync(ending).ConfigureAwait(false);
         FollowPresence();
+        if (_admission.IsLocal && _inputs is { IsInCatalog: false } && _unplanned.MustClose())
+            CloseGuarded(FeedLog.Unplanned);
     }
 
     public async ValueTask DisposeAsync()
@@ -91,6 +99,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             Revoke(_admission.ReaderToken);
         await StopFollowingAsync().ConfigureAwait(false);
         _admission.Dispose();
+        _unplanned.Dispose();
         if (_hasTakenOver)
             parts.OwnProxies!.Resume(client.Node.Id);
     }
@@ -99,7 +108,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     {
         _admission.Authorize();
         (string token, Caller? reader) = await _admission.FindAsync(ending).ConfigureAwait(false);
-        if (_unread.IsSpared && _admission.BorrowsSince is null)
+        if (_unread.IsSpared && _admission.Borrowing is null)
             throw EnvoyStatus.TokenWorks();
         if (_admission.Envoy is null && !_hasWaited)
         {
@@ -107,8 +116,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             parts.Log.Unregistered(_admission.Request.Id, _admission.Request.Node);
         }
 
-        if (_admission.BorrowsSince is not null && _inputs?.AreFor(token, reader!) == false)
-            _servedFor = null;
+        if (_admission.Borrowing is { } borrowing)
+            Revoke(borrowing.RefusedToken);
         if (_inputs is not null && (reader is null || _isAskedToKeep || !_inputs.AreFor(token, reader)))
             await StopFollowingAsync().ConfigureAwait(false);
         if (reader is null)
@@ -142,12 +151,16 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         _presence.Step(isRegistered, client.NowUs / 1000);
         if (_presence.WakeAtMs is { } dueMs)
             client.WakeAt(dueMs * 1000);
-        if (_presence.State != Presence.Forgotten || before == Presence.Forgotten)
-            return;
+        if (_presence.State == Presence.Forgotten && before != Presence.Forgotten)
+            CloseGuarded(FeedLog.Forgotten);
+    }
+
+    private void CloseGuarded(ProxyProblem why)
+    {
         _trial.End();
         // The listeners of an earlier release are known only by their names: that of a sidecar, and the usual one of a gateway.
         if (client.CloseGuarded(static name => name.Split(':')[0] is "public_listener" or "default", parts.Resources.ClosedRoutes))
-            parts.Log.Problem(client.Node.Id, FeedLog.Forgotten.Text);
+            parts.Log.Problem(client.Node.Id, why.Text);
     }
 
     private void Revoke(string token)
@@ -237,7 +250,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         _admission.ActFor(complete.Plan.Service);
         Authorizer rights = _keptFor ?? client.Caller.Authorizer;
         bool isLastKnown = _keptFor is not null || (_inUse is null && _admission.MayBeBehind);
-        if (_admission.BorrowsSince is not null)
+        if (_admission.Borrowing is not null)
             _unread.Spare(complete.Plan, inputs.Failures, client.Caller.Authorizer);
         Configure(complete with { TcpIdleTimeoutNs = parts.TcpIdleTimeoutNs }, rights);
         if (isLastKnown)
@@ -353,11 +366,13 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private MarkedResources? MarksOf(ProxyPlan plan)
     {
         _intentions = [];
+        _unplanned.Configured(mark: null);
         if (AccessSubject.Of(plan.Kind, plan.Service) is not { } subject)
             return null;
         ProxyAccess access = ProxyAccess.Of(plan);
         AccessMark mark = parts.Judge.Mark(client.Node.Id, _admission.IsLocal, subject, ref access);
         _intentions = access.Hashes;
+        _unplanned.Configured(mark);
         return new MarkedResources(plan, access, mark);
     }
 
@@ -379,7 +394,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     {
         if (_admission.Envoy is not { } envoy)
             return;
-        RefusalReport? refusal = _unread.IsSpared && _admission.BorrowsSince is { } since ? new(since, Protection.Followed) : null;
+        RefusalReport? refusal = _unread.IsSpared && _admission.Borrowing is { } now ? new(now.Since, Protection.Followed) : null;
         ProxyProblem[] problems = [.. inputs.Failures.Concat(_leftOut).Concat(refusal is null ? [] : [UnreadParts.Problem]).Distinct()];
         bool isBehind = Array.Exists(problems, static each => each.Kind == ProblemKind.Plan);
         envoy.Standing = new(_intentions, refusal, isBehind ? envoy.Standing.BehindSince ?? parts.Time.GetUtcNow() : null);

@@ -12,7 +12,7 @@ public sealed class PodSidecarTests : IAsyncLifetime
 
     private readonly NamedApp _db = new("db"), _other = new("other");
     private readonly TemporaryDirectory _directory = new();
-    private readonly int _upstream = NextPort(), _status = NextPort();
+    private readonly int _upstream = NextPort(), _status = NextPort(), _port = NextPort();
     private AgentCluster _cluster = null!;
 
     private HostedAgent Server => _cluster.Agents[0];
@@ -65,6 +65,23 @@ public sealed class PodSidecarTests : IAsyncLifetime
         await WriteEntryAsync("k8s-sync", "other");
 
         await Server.UntilAnswerAsync(_upstream, "other");
+    }
+
+    [Fact]
+    public async Task If_it_cannot_log_in_again_it_closes_at_a_deny_until_it_can()
+    {
+        await Server.WriteAsync("/v1/agent/token/agent", "{'Token':'root'}");
+        await WriteEntryAsync("k8s-sync", "db");
+        await using var proxy = new RunningProxy(Server, Flags);
+        await Server.UntilReportedAsync("web--shop", "leaf/web--shop");
+
+        await Server.WriteAsync("/v1/acl/auth-method/kubernetes-mesh", method: "DELETE");
+        await Server.UntilReportedAsync("web--shop", "Watched");
+        await Server.EntryAsync("service-intentions", "web--shop", "'Sources':[{'Name':'cron','Action':'deny'}]");
+        await Server.UntilAnswerAsync(_port, "no listener");
+
+        await AcceptLoginsAsync("second");
+        await Server.UntilAnswerAsync(_port, "closed");
     }
 
     [Fact]
@@ -144,7 +161,7 @@ public sealed class PodSidecarTests : IAsyncLifetime
 
     private Task WriteEntryAsync(string node, string upstream, string meta = "") => Server.WriteAsync("/v1/catalog/register", $$"""
         {'Node':'{{node}}','Address':'127.0.0.1','Service':{'Kind':'connect-proxy','ID':'{{Id}}','Service':'web--shop-sidecar-proxy',
-         'Address':'{{Server.Address}}','Port':{{NextPort()}},'Meta':{ {{meta}} },'Proxy':{'DestinationServiceName':'web--shop',
+         'Address':'{{Server.Address}}','Port':{{_port}},'Meta':{ {{meta}} },'Proxy':{'DestinationServiceName':'web--shop',
          'Upstreams':[{'DestinationName':'{{upstream}}','LocalBindAddress':'{{Server.Address}}','LocalBindPort':{{_upstream}} }]} } }
         """);
 }

@@ -124,6 +124,22 @@ public sealed class RefusedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
     }
 
     [Fact]
+    public async Task An_Envoy_whose_registration_cannot_return_to_the_catalog_closes_at_a_deny()
+    {
+        MeshedProxy web = await AllowingAsync(Place.Client);
+        await web.RegisterAsync();
+        await using LiveEnvoy envoy = await StartAsync(web, "root");
+
+        await DeleteAsync(web);
+        await mesh.Server.WriteAsync("/v1/catalog/deregister", $"{{'Node':'{mesh.Client.Name}','ServiceID':'{web.Id}'}}");
+        await IntendAsync(web.Service, "deny");
+        await UntilAsync(envoy, 0);
+
+        await (web with { RegistrationToken = "root" }).RegisterAsync();
+        await UntilAsync(envoy, 403);
+    }
+
+    [Fact]
     public async Task The_mark_of_another_proxy_makes_a_stranger_learn_nothing()
     {
         (MeshedProxy own, MeshedProxy victim) = (await AllowingAsync(Place.Client), await AllowingAsync(Place.Client));

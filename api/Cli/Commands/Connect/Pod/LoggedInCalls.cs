@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.Kubernetes;
+using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Runtime.Datacenters;
@@ -20,6 +21,9 @@ internal sealed class LoggedInCalls : IDisposable
     private readonly TimeProvider _time;
     private Login? _login;
 
+    /// <summary>The answer that has ended the last login; null before one has.</summary>
+    private volatile DatacenterFailure? _refusal;
+
     /// <param name="settings">The way to the servers.</param>
     /// <param name="method">The auth method.</param>
     /// <param name="bearerFile">Is read for each login, because the kubelet replaces it.</param>
@@ -34,20 +38,28 @@ internal sealed class LoggedInCalls : IDisposable
     /// <exception cref="IOException">There is no login.</exception>
     public async Task<string> ServiceAsync(CancellationToken cancellation) => (await LogInAsync(cancellation)).Service;
 
-    /// <summary>A <see cref="DatacenterCall"/>.</summary>
+    /// <summary>A <see cref="DatacenterCall"/>. The end of a token shows as a refusal only while no new login replaces it.</summary>
     public async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
     {
+        // That is how a sidecar which cannot log in learns of a deny.
+        if (request is MarkQuestion)
+            return await _client.AskAsync(request, cancellation);
         try
         {
             Login login = await LogInAsync(cancellation);
             DatacenterAnswer answer = await _client.AskAsync(request, cancellation);
-            if (answer.Failure?.Kind == FailureKind.UnknownToken && _time.GetElapsedTime(login.At) > s_shortestLife)
-                Interlocked.CompareExchange(ref _login, null, login);
-            return answer;
+            if (answer.Failure is not { Kind: FailureKind.UnknownToken } refusal || _time.GetElapsedTime(login.At) <= s_shortestLife)
+                return answer;
+            _refusal = refusal;
+            Interlocked.CompareExchange(ref _login, null, login);
+            await LogInAsync(cancellation);
+            return await _client.AskAsync(request, cancellation);
         }
         catch (IOException failure)
         {
-            return DatacenterAnswer.Failed(failure.Message);
+            return _refusal is { } ended
+                ? new(ended with { Text = $"{ended.Text}, and {failure.Message}" })
+                : DatacenterAnswer.Failed(failure.Message);
         }
     }
 
