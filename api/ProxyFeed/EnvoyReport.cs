@@ -34,6 +34,9 @@ internal interface IEnvoyStream
     /// <summary>False for the silent stream of an Envoy whose token is refused.</summary>
     bool IsServed => true;
 
+    /// <summary>False if neither a token nor a mark shows that it is of this proxy. Anybody can open such a stream.</summary>
+    bool IsProven => true;
+
     /// <summary>The intentions that it was last sent, and whether its plan is current.</summary>
     ProxyStanding Standing => ProxyStanding.None;
 

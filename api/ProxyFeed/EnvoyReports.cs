@@ -37,7 +37,7 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
 
     /// <summary>
     /// Begins to report a stream, and its end until the leader refuses that. Of several of one proxy, the newest open one counts,
-    /// and one that is served before one that is not: anybody can open that.
+    /// a served one before a refused one, and that before one which anybody can have opened.
     /// </summary>
     public void Add(IEnvoyStream stream)
     {
@@ -152,7 +152,7 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
                     Streams.RemoveAt(i--);
             }
 
-            return Streams.FindLast(static each => each.IsServed) ?? Streams[^1];
+            return Streams.FindLast(static each => each.IsServed) ?? Streams.FindLast(static each => each.IsProven) ?? Streams[^1];
         }
     }
 }

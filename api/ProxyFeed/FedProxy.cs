@@ -104,7 +104,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         await StopFollowingAsync().ConfigureAwait(false);
         _following = new Duties(time);
         _ = _following.Loop("proxy setup", stopping => RunAsync(source, stopping));
-        if (source.IsRegistered)
+        if (source.Reports)
             _ = _following.Loop("proxy reports", end => new LiveReports(this, source, source.FollowersOf(time), time).RunAsync(end));
     }
 

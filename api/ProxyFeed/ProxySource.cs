@@ -42,7 +42,7 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
     public string Node { get; init; } = "";
 
     /// <summary>False for a proxy that is not registered, whose reports the leader would refuse.</summary>
-    public bool IsRegistered { get; init; } = true;
+    public bool Reports { get; init; } = true;
 
     /// <summary>True if it replaces its token by itself, so that the end of one is no reason for a warning.</summary>
     public bool LogsIn { get; init; }

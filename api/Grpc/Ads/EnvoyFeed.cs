@@ -23,7 +23,7 @@ namespace Praetor.Api.Grpc.Ads;
 /// </summary>
 internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 {
-    private const string LeafPrefix = "leaf/";
+    private const string LeafPrefix = ProxyAccess.LeafPrefix;
 
     private readonly EnvoyAdmission _admission = new(client, parts);
     private readonly Action _wake = client.Wake;
@@ -209,6 +209,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 
         _hasPlanChanged = false;
         List<(string Cluster, EndpointSet Set)>? sets = plan.Changes();
+        // Endpoints that the stream's token has read must wait for the build, which decides what is spared.
+        sets = _admission.Borrowing is not null && _servedFor is null ? null : sets;
         _isPlanAhead |= sets is null;
         if (sets is null)
             _schedule.Invalidate();
@@ -369,8 +371,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         _unplanned.Configured(mark: null);
         if (AccessSubject.Of(plan.Kind, plan.Service) is not { } subject)
             return null;
-        ProxyAccess access = ProxyAccess.Of(plan);
-        AccessMark mark = parts.Judge.Mark(client.Node.Id, _admission.IsLocal, subject, ref access);
+        ProxyAccess access = parts.Judge.Remember(subject, ProxyAccess.Of(plan));
+        AccessMark mark = parts.Judge.KeyFor(_admission.IsLocal).MarkOf(client.Node.Id, subject, access.Services);
         _intentions = access.Hashes;
         _unplanned.Configured(mark);
         return new MarkedResources(plan, access, mark);

@@ -34,6 +34,13 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
 
     public static string Digest(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 6);
 
+    /// <summary>Returns the name of routes without its list.</summary>
+    public static string FamilyOf(string routes) => routes.Split(Mark)[0];
+
+    /// <summary>True for the routes of a sidecar's public listener. An upstream may have that name, but its routes have no list.</summary>
+    public static bool ArePublic(string routes) =>
+        FamilyOf(routes) is var family && family != routes && family.Split('/')[0] == EntranceName.Public;
+
     /// <summary>Returns a hash of what routes refuse and where, or 0. Where they lead is no part of it. All agents agree on it.</summary>
     public static int RulesOf(JsonObject routes)
     {

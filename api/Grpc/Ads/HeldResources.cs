@@ -1,8 +1,6 @@
 using System.Globalization;
-using Praetor.Api.Grpc.Xds;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;
-using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -21,13 +19,14 @@ internal sealed class HeldResources(AdsResources shared)
     private readonly List<string> _listeners = [];
     private readonly List<string> _routes = [];
     private readonly HashSet<string> _digests = new(StringComparer.Ordinal);
-    private string[]? _otherListeners;
-    private bool _hasListedRoutes;
+    private readonly HashSet<XdsType> _listed = [];
+    private long _keptBytes;
+    private long _lastBytes;
     private AccessMark? _first;
     private uint _nonces;
 
     /// <summary>An estimate of its memory.</summary>
-    public long SizeBytes { get; private set; }
+    public long SizeBytes => _keptBytes + _lastBytes;
 
     /// <summary>All marks as one; null if there is none.</summary>
     public AccessMark? Mark { get; private set; }
@@ -35,25 +34,12 @@ internal sealed class HeldResources(AdsResources shared)
     /// <summary>Takes a request. Only the first one of a type lists versions.</summary>
     public void Note(DeltaRequest request)
     {
-        XdsType? type = XdsTypes.Of(request.TypeUrl);
-        if (type == XdsType.Listener && _otherListeners is null)
-        {
-            _otherListeners = NoteMarked(request, _listeners);
-        }
-        else if (type == XdsType.Route && !_hasListedRoutes)
-        {
-            _hasListedRoutes = true;
-            NoteMarked(request, _routes);
-        }
-    }
-
-    /// <summary>True if it has listed its listeners, and none of them can take the callers of a registration: it was closed before.</summary>
-    public bool AdmitsNobody(ServiceRecord proxy)
-    {
-        // A user's own listener may have any name. Those of upstreams end in their address.
-        bool MayBePublic(string name) => proxy.Kind != ServiceKinds.ConnectProxy
-            || name.Split(':') is [_] or [EntranceName.Public, ..] || name.EndsWith($":{proxy.Port}", StringComparison.Ordinal);
-        return _listeners.Count == 0 && _otherListeners is { } others && !Array.Exists(others, MayBePublic);
+        _lastBytes = BytesOf(request);
+        bool isListing = XdsTypes.Of(request.TypeUrl) is { } type and (XdsType.Listener or XdsType.Route) && _listed.Add(type);
+        // The first request of the stream stays in memory, too.
+        _keptBytes += isListing || _keptBytes == 0 ? _lastBytes : 0;
+        if (isListing)
+            NoteMarked(request, request.TypeUrl == XdsType.Route.Url() ? _routes : _listeners);
     }
 
     /// <summary>Returns the responses that close what is still open. Open connections follow their routes, so these come first.</summary>
@@ -70,26 +56,30 @@ internal sealed class HeldResources(AdsResources shared)
         return responses;
     }
 
+    /// <summary>A version counts several times, for the digests that are cut out of it.</summary>
+    private static long BytesOf(DeltaRequest request) =>
+        request.Subscribe.Concat(request.Unsubscribe).Concat(request.InitialVersions.Keys).Append(request.TypeUrl).Append(request.Nonce)
+            .Append(request.Error ?? "").Sum(static text => BytesOfAName + (2L * text.Length))
+        + request.InitialVersions.Values.Sum(static version => 8L * version.Length);
+
     private string NextNonce() => (++_nonces).ToString("x8", CultureInfo.InvariantCulture);
 
-    /// <summary>Adds the names with a mark to a list, and returns the others.</summary>
-    private string[] NoteMarked(DeltaRequest request, List<string> marked)
+    /// <summary>Adds the names with a mark to a list.</summary>
+    private void NoteMarked(DeltaRequest request, List<string> marked)
     {
-        List<string> others = [];
         int before = _digests.Count;
         foreach ((string name, string version) in request.InitialVersions)
         {
-            SizeBytes += BytesOfAName + (2L * name.Length) + (8L * version.Length);
-            AccessMark? mark = AccessMark.In(version);
-            (mark is null ? others : marked).Add(name);
+            if (AccessMark.In(version) is not { } mark)
+                continue;
+            marked.Add(name);
             _first ??= mark;
             // A stream may have broken while it changed to a new key. Digests of the other key would count as a change.
-            if (mark is not null && mark.Seal == _first!.Seal)
+            if (mark.Seal == _first.Seal)
                 _digests.UnionWith(mark.Digests);
         }
 
         if (_first is not null && (Mark is null || _digests.Count > before))
             Mark = _first with { Digests = [.. _digests] };
-        return [.. others];
     }
 }

@@ -1,4 +1,3 @@
-using Praetor.Api.Grpc.Xds;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Supply;
@@ -41,10 +40,8 @@ internal sealed class MarkedResources
     /// <summary>Returns routes with their mark, if they have intentions.</summary>
     public XdsResource OfRoutes(XdsResource routes)
     {
-        string family = routes.Name.Split(GuardedRoutes.Mark)[0];
         if (_isGateway)
-            return _byFamily.TryGetValue(family, out string? own) ? routes.Marked(own) : routes;
-        // An upstream may have the name of the public listener, but its routes have no list.
-        return routes.Name != family && family.Split('/')[0] == EntranceName.Public ? routes.Marked(_whole) : routes;
+            return _byFamily.TryGetValue(GuardedRoutes.FamilyOf(routes.Name), out string? own) ? routes.Marked(own) : routes;
+        return GuardedRoutes.ArePublic(routes.Name) ? routes.Marked(_whole) : routes;
     }
 }

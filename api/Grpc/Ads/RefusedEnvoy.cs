@@ -80,6 +80,8 @@ internal sealed class RefusedEnvoy : IEnvoyStream
 
     public bool IsServed => false;
 
+    public bool IsProven => _watched is not null;
+
     public ProxyStanding Standing => _standing;
 
     public int Revision => Volatile.Read(ref _revision);
@@ -144,11 +146,9 @@ internal sealed class RefusedEnvoy : IEnvoyStream
         _refusal.Judge(verdict.Verdict);
         if (_watched is null && proxy is not null && AccessSubject.Of(proxy.Kind, proxy.Name) is null)
             _refusal.Protect(Protection.Callees);
-        else if (_held.Mark is null && proxy is not null && _held.AdmitsNobody(proxy))
-            _refusal.Protect(Protection.Closed);
         if (proxy is not null && (_watched is null || _parts.Judge.IsRegistered(Node, Id, _watched.Mark.Subject)))
             Report(new ProxyStanding(verdict.Unchanged, RefusalReport.Of(_refusal), Since));
-        return _refusal.IsClosed && _watched is not null ? _held.Close() : [];
+        return _refusal.IsClosed ? _held.Close() : [];
     }
 
     private void Report(ProxyStanding standing)
@@ -171,7 +171,7 @@ internal sealed class RefusedEnvoy : IEnvoyStream
         {
             // Nothing else tells of a new registration, or of a new token of the agent.
             _changed.Raise();
-            await _parts.Time.Delay(_watched is not null || _refusal.IsClosed ? s_retry : s_retryOfUnknown, ending).ConfigureAwait(false);
+            await _parts.Time.Delay(IsProven ? s_retry : s_retryOfUnknown, ending).ConfigureAwait(false);
         }
     }
 

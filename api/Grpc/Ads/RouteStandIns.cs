@@ -29,11 +29,10 @@ internal sealed class RouteStandIns(
     /// <summary>Returns the routes for an older name; null if it is to keep what it has.</summary>
     public XdsResource? For(OlderRoutes older)
     {
-        string family = older.Name.Split(Mark)[0];
+        string family = FamilyOf(older.Name);
         if (present.Find(each => each.Family == family) is { } successor && Find(XdsType.Route, successor.Name) is { } routes)
             return Following(older, [.. older.Name[family.Length..].Split('-').Skip(1)], successor, routes);
-        // An upstream may have the name of the public listener, but its routes have no list.
-        bool isPublic = older.Name != family && family.Split('/')[0] == EntranceName.Public;
+        bool isPublic = ArePublic(older.Name);
         string? rules = intentions.GetValueOrDefault(isPublic ? EntranceName.Public : family);
         if (IsGone(family) || (isPublic && rules is null))
             return shared.ClosedRoutes(older.Name);

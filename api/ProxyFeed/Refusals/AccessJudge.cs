@@ -27,16 +27,11 @@ internal sealed class AccessJudge(
     public bool IsRegistered(string node, string id, AccessSubject subject) => Find(node, id) is { } proxy
         && AccessSubject.Of(proxy.Kind, ProxyRights.ServiceOf(proxy))?.Name.Equals(subject.Name, StringComparison.OrdinalIgnoreCase) == true;
 
-    /// <summary>Returns the mark of a proxy that gets some intentions. Its digests are in the order of their services.</summary>
-    /// <param name="id">Of the proxy.</param>
-    /// <param name="isLocal">False if it may come back to another server.</param>
-    /// <param name="subject">What it stands for.</param>
-    /// <param name="access">What it gets. It is replaced by an equal object that others have.</param>
-    public AccessMark Mark(string id, bool isLocal, AccessSubject subject, ref ProxyAccess access)
-    {
-        access = _known.Add(subject, access);
-        return keys.For(isLocal).MarkOf(id, subject, access.Services);
-    }
+    /// <inheritdoc cref="AccessKeys.For"/>
+    public AccessKey KeyFor(bool isLocal) => keys.For(isLocal);
+
+    /// <inheritdoc cref="KnownAccess.Add"/>
+    public ProxyAccess Remember(AccessSubject subject, ProxyAccess access) => _known.Add(subject, access);
 
     /// <summary>Begins to compare a mark with the present intentions. Null if the mark is of an unknown key, or of another proxy.</summary>
     /// <param name="id">Of the proxy.</param>

@@ -16,14 +16,20 @@ internal sealed class AccessKeys(string dataDirectory, Func<ReadOnlyMemory<byte>
     /// <summary>Made at its first use, so that an agent without such proxies has no file.</summary>
     private readonly Lazy<AccessKey> _own = new(() => new AccessKey(Load(dataDirectory, log)));
 
-    private AccessKey? Shared => ofServers() is { IsEmpty: false } secret ? new AccessKey(secret) : null;
+    private readonly Lock _gate = new();
+
+    /// <summary>The secret of the servers with its key, and the key before it: proxies get new marks only with their next change.</summary>
+    private (ReadOnlyMemory<byte> Secret, AccessKey? Key, AccessKey? Former) _shared;
 
     /// <summary>Returns the key for new marks. A proxy of the catalog may come back to any server.</summary>
-    public AccessKey For(bool isLocal) => (isLocal ? null : Shared) ?? _own.Value;
+    public AccessKey For(bool isLocal) => (isLocal ? null : Shared().Key) ?? _own.Value;
 
     /// <summary>Returns the key that has sealed a mark for a proxy; null if this agent has none.</summary>
-    public AccessKey? Of(AccessMark mark, string proxyId) =>
-        Array.Find([Shared, _own.Value], key => key?.HasSealed(mark, proxyId) == true);
+    public AccessKey? Of(AccessMark mark, string proxyId)
+    {
+        (AccessKey? present, AccessKey? former) = Shared();
+        return Array.Find([_own.Value, present, former], key => key?.HasSealed(mark, proxyId) == true);
+    }
 
     /// <summary>A new key only makes older marks unknown, so no failure stops the agent.</summary>
     private static byte[] Load(string dataDirectory, ILogger log)
@@ -44,5 +50,16 @@ internal sealed class AccessKeys(string dataDirectory, Func<ReadOnlyMemory<byte>
         }
 
         return made;
+    }
+
+    private (AccessKey? Key, AccessKey? Former) Shared()
+    {
+        ReadOnlyMemory<byte> secret = ofServers();
+        lock (_gate)
+        {
+            if (!secret.Span.SequenceEqual(_shared.Secret.Span))
+                _shared = (secret, secret.IsEmpty ? null : new AccessKey(secret), _shared.Key);
+            return (_shared.Key, _shared.Former);
+        }
     }
 }

@@ -53,6 +53,7 @@ internal sealed record MarkQuestion(string Node, string Id, AccessMark Mark, Ref
         {
             return new GoJsonReader(body).ReadAny() is SortedList<string, object?> members
                 && AccessMark.In(members.GetValueOrDefault(nameof(Mark)) as string ?? "") is { } mark
+                && (mark.Subject.IsGateway || mark.Digests.Count == 1)
                     ? new(node, id, mark, RefusalReport.In(members))
                     : null;
         }

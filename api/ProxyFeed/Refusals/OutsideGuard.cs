@@ -45,6 +45,7 @@ internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action
         }
 
         FollowMarks(subject, given.Plan);
+        // Also before the verdict, for the first question.
         _told = RefusalReport.Of(Refusal);
         if (answer is SupplyAnswer.Supplied or SupplyAnswer.Away)
         {
@@ -65,8 +66,10 @@ internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action
 
     public async ValueTask DisposeAsync()
     {
-        await (_marking?.DisposeAsync() ?? default).ConfigureAwait(false);
-        await (_asking?.DisposeAsync() ?? default).ConfigureAwait(false);
+        if (_marking is not null)
+            await _marking.DisposeAsync().ConfigureAwait(false);
+        if (_asking is not null)
+            await _asking.DisposeAsync().ConfigureAwait(false);
     }
 
     private static void End<T>(ref RunningFollower<T>? follower) where T : class
@@ -77,7 +80,9 @@ internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action
 
     private void FollowMarks(AccessSubject subject, ProxyPlan plan)
     {
-        _marks = _marking?.Latest.Value ?? _marks;
+        // An agent that has a token cached gives no digests once the servers have taken its rights away.
+        if (_marking?.Latest.Value is { } fresh && fresh != _marks && fresh.MarkOf(subject, _access) is not null)
+            _marks = fresh;
         if (_listeners?.SequenceEqual(plan.Listeners) == true)
             return;
         _listeners = plan.Listeners;
@@ -93,7 +98,7 @@ internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action
     private async ValueTask<DatacenterAnswer> FetchAsync(DatacenterRequest request, CancellationToken ended)
     {
         DatacenterAnswer answer = await _follow.AskAsync(request, ended).ConfigureAwait(false);
-        return answer.Failure?.Rejection == Rejection.NotFound && _marks is null ? s_noMarks : answer;
+        return answer.Failure?.Rejection == Rejection.NotFound ? s_noMarks : answer;
     }
 
     private ValueTask<DatacenterAnswer> AskAsync(AccessMark mark, CancellationToken ended) =>

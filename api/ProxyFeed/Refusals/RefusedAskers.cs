@@ -12,9 +12,6 @@ namespace Praetor.Api.ProxyFeed.Refusals;
 /// <param name="time">Clock.</param>
 internal sealed class RefusedAskers(AccessJudge judge, TimeProvider time) : IAsyncDisposable
 {
-    /// <summary>Each needs a sealed mark, but its holder can vary the digests and the node.</summary>
-    private const int MaxAskers = 5_000;
-
     /// <summary>The first question waits so long for the intentions, so that the proxy is not told that no deny can arrive.</summary>
     private static readonly TimeSpan s_firstWait = TimeSpan.FromSeconds(2);
 
@@ -28,11 +25,12 @@ internal sealed class RefusedAskers(AccessJudge judge, TimeProvider time) : IAsy
 
     public async ValueTask<MarkAnswer> AnswerAsync(MarkQuestion question, CancellationToken cancellation)
     {
+        string key = KeyOf(question);
         Asker? asker;
         Task? firstRead;
         lock (_gate)
         {
-            asker = AskerOf(question);
+            asker = AskerOf(key, question);
             Task? change = asker?.Changed.Next;
             firstRead = asker?.Watched.Judge() is null ? change : null;
         }
@@ -41,7 +39,7 @@ internal sealed class RefusedAskers(AccessJudge judge, TimeProvider time) : IAsy
             await firstRead.WithinAsync(s_firstWait, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
-            if (asker is null || _askers.GetValueOrDefault(KeyOf(question)) != asker)
+            if (asker is null || _askers.GetValueOrDefault(key) != asker)
                 return new(AccessVerdict.Unknown, IsRegistered: false);
             MarkVerdict verdict = asker.Watched.Judge() ?? MarkVerdict.Unknown;
             bool isRegistered = judge.IsRegistered(question.Node, question.Id, question.Mark.Subject);
@@ -57,17 +55,23 @@ internal sealed class RefusedAskers(AccessJudge judge, TimeProvider time) : IAsy
         Sweep(TimeSpan.MinValue);
     }
 
-    private static string KeyOf(MarkQuestion question) => $"{question.Node}\0{question.Id}\0{question.Mark.Text}";
+    /// <summary>A seal has one place for each registration, and one more, however its holder varies the digests and the node.</summary>
+    private string KeyOf(MarkQuestion question) =>
+        $"{question.Mark.Seal}\0{question.Id}\0{judge.Find(question.Node, question.Id)?.Node}";
 
-    /// <summary>Requires the lock. Null for an unknown mark, and beyond the limit.</summary>
-    private Asker? AskerOf(MarkQuestion question)
+    /// <summary>Requires the lock. Null for an unknown mark.</summary>
+    private Asker? AskerOf(string key, MarkQuestion question)
     {
-        if (!_askers.TryGetValue(KeyOf(question), out Asker? asker))
+        Asker? asker = _askers.GetValueOrDefault(key);
+        if (asker?.Watched.Mark.Text != question.Mark.Text)
         {
             var changed = new ChangeSignal();
-            if (_askers.Count >= MaxAskers || judge.Watch(question.Id, question.Mark, deniesByDefault: false, changed.Raise) is not { } mark)
+            if (judge.Watch(question.Id, question.Mark, deniesByDefault: false, changed.Raise) is not { } mark)
                 return null;
-            _askers[KeyOf(question)] = asker = new Asker(mark, changed);
+            // The new one joins first, so that the intentions stay followed.
+            mark.Judge();
+            asker?.Watched.Dispose();
+            _askers[key] = asker = new Asker(mark, changed) { Sending = asker?.Sending ?? Task.CompletedTask };
             _sweeps ??= _duties.Timer("refused proxies", () => Sweep(s_interval)).Every(s_interval);
         }
 

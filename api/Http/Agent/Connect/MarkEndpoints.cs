@@ -43,7 +43,7 @@ internal sealed class MarkEndpoints(AccessJudge judge, RefusedAskers askers)
         }
 
         bool isLocal = judge.Find(request.Options.NodeName, request.Tail) is not null;
-        AccessMark mark = judge.Mark(request.Tail, isLocal, subject, ref access);
+        AccessMark mark = judge.KeyFor(isLocal).MarkOf(request.Tail, subject, judge.Remember(subject, access).Services);
         var given = new GivenMarks(mark.Seal, access.Hashes.Zip(mark.Digests).ToDictionary());
         await request.RespondJsonAsync(given.Write).ConfigureAwait(false);
     }

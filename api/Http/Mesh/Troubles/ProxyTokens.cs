@@ -60,7 +60,12 @@ internal sealed class ProxyTokens(VisibleReports reports, ProxyLives lives, Mome
         if (life >= Life.Closed)
             return null;
         if (report is { Facts.TokenRefusal: { } told } && reports.IsRecent(report))
+        {
+            // An Envoy that was closed on an earlier stream has no mark left to show.
+            bool wasClosed = report.IsOfEnvoy && told.Protection == Protection.None && reports.HasClosedPort(proxy);
+            told = wasClosed ? told with { Protection = Protection.Closed } : told;
             return new(report, told, KindOf(report.IsOfEnvoy, report.Facts.IsInAgent, sender));
+        }
 
         // Nobody tells of this one any more, so it may have stopped for good.
         bool runs = report is not null && reports.IsRunning(report);

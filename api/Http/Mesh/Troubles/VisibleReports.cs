@@ -53,8 +53,11 @@ internal sealed class VisibleReports(
         if (life == Life.Reports || LastOf(proxy) is not { IsOfEnvoy: true, Facts.TokenRefusal: { } refusal } envoy || !IsRecent(envoy))
             return life;
         // The port of a closed Envoy fails its check, although it runs.
-        return life < Life.Closed || refusal.Protection == Protection.Closed ? Life.Refused : life;
+        return life < Life.Closed || refusal.Protection is Protection.Closed or Protection.None ? Life.Refused : life;
     }
+
+    /// <summary>True if the checks of a proxy's port fail.</summary>
+    public bool HasClosedPort(ServiceRecord proxy) => lives.Of(Root, proxy, report: null, now) == Life.Closed;
 
     /// <summary>Returns the report of what may hold the ports of a proxy. That can be an Envoy without a stream.</summary>
     public ProxyReport? LastOf(ServiceRecord proxy)

@@ -104,7 +104,9 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
         Ask(new InstancesRead(service, inMesh: true, peer, fact));
 
     /// <summary>Returns what <c>*</c> stands for in a terminating gateway.</summary>
-    public IEnumerable<string> OutsideMesh() => ((Sequence<string>)Ask(ServiceNamesRead.OutsideMesh)!).Items
+    /// <param name="names">Null for the services that the caller sees.</param>
+    public IEnumerable<string> OutsideMesh(ServiceNamesRead? names = null) =>
+        ((Sequence<string>)Ask(names ?? ServiceNamesRead.OutsideMesh)!).Items
         .Union(GatewayServices.Destinations(this).Where(MayRead), StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Visits the other datacenters with their mesh gateways.</summary>

@@ -335,16 +335,26 @@ internal sealed class ServiceNamesRead(string key, WatchTopic topic, Func<Servic
     public static readonly ServiceNamesRead OutsideMesh =
         new("names outside the mesh", WatchTopic.Table(WatchTable.Services), GatewayServices.IsOutsideMesh);
 
+    /// <summary>The same with those whose instances are all on nodes that the caller may not read.</summary>
+    public static readonly ServiceNamesRead OutsideMeshAnywhere =
+        new("names outside the mesh", WatchTopic.Table(WatchTable.Services), GatewayServices.IsOutsideMesh) { IsOfAllNodes = true };
+
     public static readonly ServiceNamesRead MeshGateways = new(
         "names of mesh gateways",
         WatchTopic.Named(WatchKind.Proxy, ServiceKinds.MeshGateway),
         static each => each.Kind == ServiceKinds.MeshGateway);
 
+    private bool IsOfAllNodes { get; init; }
+
     public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(topic);
 
-    public override object Ask(StateRoot root) => root.Catalog.ServicesDerived.Find<Sequence<string>>(key)
-        ?? root.Catalog.ServicesDerived.Keep(key, new Sequence<string>([.. root.Catalog.Variants().Where(isWanted)
-            .Select(static service => service.Name).Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal)]));
+    public override object Ask(StateRoot root)
+    {
+        CatalogTables catalog = IsOfAllNodes ? root.Catalog.Complete : root.Catalog;
+        return catalog.ServicesDerived.Find<Sequence<string>>(key)
+            ?? catalog.ServicesDerived.Keep(key, new Sequence<string>([.. catalog.Variants().Where(isWanted)
+                .Select(static service => service.Name).Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal)]));
+    }
 
     public override long IndexOf(StateRoot root) => root.Catalog.ServicesIndex;
 }

@@ -21,14 +21,14 @@ internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord regi
     }
 
     /// <summary>Returns the services behind a gateway, each with the link that leads to it.</summary>
-    internal static IEnumerable<(string Name, LinkedService Link)> Linked(PlanBuilder builder, string gateway)
+    internal static IEnumerable<(string Name, LinkedService Link)> Linked(PlanBuilder builder, string gateway, ServiceNamesRead? all = null)
     {
         IReadOnlyList<LinkedService> linked = builder.Find(TerminatingGateway.Description, gateway)?.Services ?? [];
         var named = linked.Select(static service => service.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (LinkedService service in linked)
         {
             bool isWildcard = service.Name == HostNames.Wildcard;
-            foreach (string name in isWildcard ? builder.OutsideMesh().Where(name => !named.Contains(name)) : [service.Name])
+            foreach (string name in isWildcard ? builder.OutsideMesh(all).Where(name => !named.Contains(name)) : [service.Name])
                 yield return (name, service);
         }
     }

@@ -45,6 +45,9 @@ public sealed class AccessComparison(AccessKey key, AccessMark mark)
     {
         if (held is not null && present.Find(held.Service) is { } now)
             return now.MayDeny(held) ? AccessVerdict.MayDeny : AccessVerdict.Admits;
+        // A service that has lost its last instance was denied to nobody.
+        if (held is not null && present is { HasWildcard: true, HasHidden: false })
+            return AccessVerdict.Admits;
         // The intentions have changed, or the service has left its gateway, or it is one that the agent may not read.
         return present.HasHidden ? AccessVerdict.Unknown : AccessVerdict.MayDeny;
     }

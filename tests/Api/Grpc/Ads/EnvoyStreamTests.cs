@@ -161,6 +161,7 @@ public sealed class EnvoyStreamTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
         await web.RegisterAsync(MeshedProxy.Upstreams(pay));
         await using ScriptedEnvoy envoy = await web.StartAsync();
         (string key, int before) = (KeyIn(envoy.Text(XdsType.Secret, "leaf")), envoy.Responses.Count);
+        string listener = envoy.Text(XdsType.Listener, "public_listener");
 
         await mesh.Server.WriteAsync("/v1/connect/ca/configuration",
             $"{{'Provider':'consul','Config':{{'PrivateKeyType':'ec','PrivateKeyBits':{bits} }} }}");
@@ -169,7 +170,9 @@ public sealed class EnvoyStreamTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
         await mesh.InstanceAsync(pay, "10.1.1.7");
         await envoy.UntilAsync(() => envoy.Text(XdsType.Endpoints).Contains("10.1.1.7"));
 
-        IEnumerable<string> sent = envoy.Responses[before..^1].SelectMany(static each => each.Resources).Select(static each => each.Name);
+        // At a server, a new root gives the same listener a new mark, which drains nothing.
+        IEnumerable<string> sent = envoy.Responses[before..^1].SelectMany(static each => each.Resources)
+            .Where(each => place != Place.Catalog || ScriptedEnvoy.TextOf(each) != listener).Select(static each => each.Name);
         Assert.Equal(["leaf"], sent.Where(static name => name != "roots"));
     }
 

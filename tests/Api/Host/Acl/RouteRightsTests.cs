@@ -141,7 +141,7 @@ public sealed class RouteRightsTests
         PUT /v1/internal/mesh/node/{rest}|named?metrics-port=1||service:write any service
         GET /v1/internal/mesh/access/{rest}|snamed||200 {"Hidden":true,"Services":[]}*
         GET /v1/internal/mesh/mark/{rest}|proxy?subject=snamed||service:write named
-        PUT /v1/internal/mesh/mark/{rest}|proxy|{"Mark":".0123456789abcdef.snamed/"}|200 {"Verdict":"Unknown"}*
+        PUT /v1/internal/mesh/mark/{rest}|proxy|{"Mark":"0123456789abcdef.0123456789abcdef.snamed/"}|200 {"Verdict":"Unknown"}*
         PUT /v1/internal/mesh/envoy/{rest}|proxy?node=named|{}|service:write any service
         PUT /v1/internal/mesh/report/{rest}|proxy?node=named|{}|service:write any service
         GET /v1/internal/mesh/plan/{rest}|proxy?node=named||service:write any service

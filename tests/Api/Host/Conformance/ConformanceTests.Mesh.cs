@@ -44,7 +44,7 @@ public sealed partial class ConformanceTests
         PUT /v1/internal/mesh/node/none?metrics-port=1||404|
         GET /v1/internal/mesh/access/sweb||200|{"Services":
         GET /v1/internal/mesh/mark/none?subject=sweb||200|{"Digests":
-        PUT /v1/internal/mesh/mark/none|{"Mark":".0123456789abcdef.sweb/"}|200|{"Verdict":"Unknown"}
+        PUT /v1/internal/mesh/mark/none|{"Mark":"0123456789abcdef.0123456789abcdef.sweb/"}|200|{"Verdict":"Unknown"}
         PUT /v1/internal/mesh/envoy/none|{}|404|
         PUT /v1/internal/mesh/report/none|{}|404|
         GET /v1/internal/mesh/plan/none||404|

@@ -27,7 +27,7 @@ internal sealed class GuardedMesh : IAsyncDisposable
     private readonly NamedApp _app = new("app");
     private readonly Dictionary<string, int> _ports = s_services.ToDictionary(static name => name, static _ => MeshSteps.NextPort());
     private Func<Stream, Task<Stream>> _asWeb = null!;
-    private RunningProxy? _outside;
+    private RunningProxy _outside = null!;
     private string _policy = "";
 
     public AgentCluster Cluster { get; private set; } = null!;
@@ -154,8 +154,8 @@ internal sealed class GuardedMesh : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await (_outside?.DisposeAsync() ?? default);
-        await (Envoy?.DisposeAsync() ?? default);
+        await _outside.DisposeAsync();
+        await Envoy.DisposeAsync();
         await Cluster.DisposeAsync();
         _app.Dispose();
     }

@@ -3,7 +3,9 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Supply;
+using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Tests.Acl;
 using Praetor.Tests.Simulation.Supply;
 
 namespace Praetor.Tests.Mesh.Plans;
@@ -94,7 +96,9 @@ public sealed class ProxyAccessTests
         mesh.Register(new ServiceRecord { Id = "Older", Name = "Older", Port = 91 });
         mesh.Register(new ServiceRecord { Id = "out", Name = "out", Port = 8443, Kind = ServiceKinds.TerminatingGateway });
 
-        var read = ProxyAccess.Read(CompactJson.BytesOf(ProxyAccess.Of(mesh.Root, s_gateway, s_settings).Write));
+        const string NodeIdentity = """node "n" { policy = "write" } service_prefix "" { policy = "read" }""";
+        StateRoot ofAgent = mesh.Root.VisibleTo(TestRights.Of(NodeIdentity, allowsByDefault: false));
+        var read = ProxyAccess.Read(CompactJson.BytesOf(ProxyAccess.Of(ofAgent, s_gateway, s_settings).Write));
 
         Assert.Equal(2, read.Hashes.Length);
         Assert.Equal(ProxyAccess.Of(mesh.Plan("out", allowsByDefault: false)).Hashes, read.Hashes);
@@ -111,6 +115,18 @@ public sealed class ProxyAccessTests
         mesh.Write(Gateway(linked));
 
         Assert.Equal(verdict, comparison.Compare(ProxyAccess.Of(mesh.Root, s_gateway, s_settings)));
+    }
+
+    [Fact]
+    public void A_service_under_a_wildcard_that_has_gone_closes_nothing()
+    {
+        var mesh = new MeshState(Gateway("*"));
+        var held = new ProxyAccess([Accesses.Of(allowsByDefault: false, ["web=+"], "gone")]);
+        var comparison = new AccessComparison(s_key, s_key.MarkOf("out", s_gateway, held.Services));
+
+        comparison.Learn(held);
+
+        Assert.Equal(AccessVerdict.Admits, comparison.Compare(ProxyAccess.Of(mesh.Root, s_gateway, s_settings)));
     }
 
     [Fact]

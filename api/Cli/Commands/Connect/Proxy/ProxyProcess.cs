@@ -20,7 +20,7 @@ internal sealed class ProxyProcess(ConsulClient client, ProxyChoice choice, Time
             {
                 PlanQuery = choice.PlanQuery,
                 Node = choice.Node,
-                IsRegistered = choice.PlanQuery.Length == 0 || choice.Registration is not null,
+                Reports = choice.PlanQuery.Length == 0 || choice.Registration is not null,
             };
             await proxy.FollowAsync(source).ConfigureAwait(false);
             Task serving = choice.Registration?.KeepAsync(client, () => proxy.IsServing, time, log.CreateLogger("proxy"), interrupts.Token)

@@ -1,5 +1,7 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -25,9 +27,11 @@ public sealed record AccessSubject(string Service, bool IsGateway)
 /// <summary>Who may call the services behind one proxy (dataplane 11.5). Immutable.</summary>
 /// <param name="services">One for each service.</param>
 /// <param name="hasHidden">True if it may lack services whose intentions the reader may not know.</param>
-public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasHidden = false) : IComputed
+/// <param name="hasWildcard">True for a gateway to all services outside the mesh. These come and go with their instances.</param>
+public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasHidden = false, bool hasWildcard = false) : IComputed
 {
-    private const string LeafPrefix = "leaf/";
+    /// <summary>Begins the name of a service's certificate.</summary>
+    public const string LeafPrefix = "leaf/";
 
     private static readonly PlanAccess s_nobody = new(AllowsByDefault: false, []);
 
@@ -37,6 +41,8 @@ public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasH
     public IReadOnlyList<ServiceAccess> Services => services;
 
     public bool HasHidden => hasHidden;
+
+    public bool HasWildcard => hasWildcard;
 
     /// <summary>The <see cref="ServiceAccess.Hash"/> of each service.</summary>
     public string[] Hashes => field ??= [.. services.Select(static each => each.Hash)];
@@ -64,7 +70,7 @@ public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasH
         var document = new DocumentPart(new GoJsonReader(json).ReadAny(), new DocumentReader(DocumentSource.State));
         ServiceAccess[] all = document.Items("Services", static each => new ServiceAccess(each.Text("Service"), PlanJson.AccessIn(each)));
         return document.Reader.Problems.Count == 0 && document.Has("Services")
-            ? Of(all, document.Flag("Hidden"))
+            ? Of(all, document.Flag("Hidden"), document.Flag("Wildcard"))
             : throw new GoJsonException("not the intentions of a proxy");
     }
 
@@ -74,7 +80,7 @@ public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasH
     public bool Covers(ProxyPlan plan) => !hasHidden || Of(plan).Services.All(each => Find(each.Service) is not null);
 
     /// <inheritdoc cref="ServiceAccess.Denying"/>
-    public ProxyAccess Denying() => new([.. services.Select(static each => each.Denying())], hasHidden);
+    public ProxyAccess Denying() => new([.. services.Select(static each => each.Denying())], hasHidden, hasWildcard);
 
     /// <summary>Returns a plan with these intentions. A service that has left its gateway admits nobody; a hidden one stays.</summary>
     public ProxyPlan AppliedTo(ProxyPlan plan)
@@ -89,6 +95,7 @@ public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasH
     {
         json.BeginObject();
         json.MemberIfTrue("Hidden"u8, hasHidden);
+        json.MemberIfTrue("Wildcard"u8, hasWildcard);
         json.Name("Services"u8);
         json.BeginArray();
         foreach (ServiceAccess each in services)
@@ -107,17 +114,24 @@ public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasH
     {
         var builder = new PlanBuilder(root, settings);
         Authorizer rights = root.Viewer?.Rights ?? Authorizer.Everything;
-        bool isLinkHidden = subject.IsGateway && !rights.ServiceRead(subject.Service);
-        string[] names = subject.IsGateway ? [.. TerminatingPlanner.Linked(builder, subject.Service).Select(static each => each.Name)]
+        bool seesLinks = subject.IsGateway && rights.ServiceRead(subject.Service);
+        IReadOnlyList<LinkedService> links = seesLinks ? builder.Find(TerminatingGateway.Description, subject.Service)?.Services ?? [] : [];
+        bool hasWildcard = links.Any(static link => link.Name == HostNames.Wildcard);
+        // An agent's token usually sees only its own node, but the gateway's token has seen the services of all.
+        string[] names = seesLinks
+            ? [.. TerminatingPlanner.Linked(builder, subject.Service, ServiceNamesRead.OutsideMeshAnywhere).Select(static it => it.Name)]
             : [subject.Service];
-        string[] known = isLinkHidden ? [] : Array.FindAll(names, builder.MayGuard);
-        // A wildcard passes over the services that the reader may not see.
-        bool lacksSome = known.Length < names.Length || (subject.IsGateway && !rights.ServiceReadAll);
-        ProxyAccess access = Of([.. known.Select(name => new ServiceAccess(name, builder.AccessTo(name)))], lacksSome);
+        string[] known = subject.IsGateway && !seesLinks ? [] : Array.FindAll(names, builder.MayGuard);
+        // A wildcard passes over the destinations that the reader may not see.
+        bool lacksSome = known.Length < names.Length || (hasWildcard && !rights.ServiceReadAll);
+        ProxyAccess access = Of([.. known.Select(name => new ServiceAccess(name, builder.AccessTo(name)))], lacksSome, hasWildcard);
         answers = builder.Answers;
         return access;
     }
 
-    private static ProxyAccess Of(IEnumerable<ServiceAccess> all, bool lacksSome = false) =>
-        new([.. all.DistinctBy(static each => each.Service).OrderBy(static each => each.Service, StringComparer.Ordinal)], lacksSome);
+    private static ProxyAccess Of(IEnumerable<ServiceAccess> all, bool lacksSome = false, bool isForAll = false)
+    {
+        IEnumerable<ServiceAccess> each = all.DistinctBy(static one => one.Service).OrderBy(static one => one.Service, StringComparer.Ordinal);
+        return new([.. each], lacksSome, isForAll);
+    }
 }

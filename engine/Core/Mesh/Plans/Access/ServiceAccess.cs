@@ -108,7 +108,10 @@ public sealed class ServiceAccess(string service, PlanAccess plan)
         {
             if (earlier.AdmitsNothing || AdmitsAll)
                 return true;
-            return (AllowsRest || !earlier.AllowsRest) && (Jwt.Length == 0 || Jwt == earlier.Jwt) && OnlyWidens(earlier);
+            // The providers of the entry also decide whether a deny by claims applies to a request without its token.
+            bool needsNoMore = Jwt == earlier.Jwt
+                || (Jwt.Length == 0 && Array.TrueForAll(Permissions, static it => it.Allows || it.IsPlainDeny));
+            return (AllowsRest || !earlier.AllowsRest) && needsNoMore && OnlyWidens(earlier);
         }
 
         /// <summary>True if it only gains permissions that allow, and loses such that deny. A deny after all that allows is idle.</summary>
