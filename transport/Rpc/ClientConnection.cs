@@ -24,10 +24,10 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private readonly Dictionary<uint, PendingCall> _calls = [];
-    private ITimer? _deadline;
 
-    /// <summary>Only between datacenters. Within one, gossip finds a frozen server as quickly.</summary>
-    private readonly SilenceWatch? _silence = to.Datacenter.Length > 0 ? new SilenceWatch() : null;
+    /// <summary>Gossip does not see a silent connection, and in a large pool it takes over 10 s to find a stopped server.</summary>
+    private readonly SilenceWatch? _silence = lane == Lane.Calls ? new SilenceWatch() : null;
+    private ITimer? _deadline;
     private ServerCallException? _closed;
     private EventLoop? _loop;
     private volatile Socket? _socket;
@@ -71,7 +71,7 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
             _sender.Attach(dialed.Output, options.Compress && dialed.Welcome.Features.HasFlag(Features.Compression),
                 broken => Close(broken.Message, broken));
             using ITimer? watch = _silence is null ? null
-                : new DutyTimer(time, "silent server", () => Watch(_silence)).Every(SilenceWatch.Period);
+                : new DutyTimer(time, "silent server", () => Watch(_silence)).Every(options.SilenceTick);
             _opened.TrySetResult();
             dialed.Input.OnWait = bytesHere => NoteHeard(bytesHere > -FrameHeader.SizeBytes || dialed.Input.Joining is not null);
             CancellationToken ended = dialed.Plain is NodeStream ? default : _closing.Token;
@@ -182,7 +182,7 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
             call = new PendingCall(_lastStreamId, request.Length, dueAt, timeout);
             if (receiver is not null && _hasParts)
                 call.Parts = new OpenCall(_sender, call.StreamId, _loop, options, null) { Receiver = receiver };
-            _silence?.Called();
+            _silence?.Called(request.Length);
             underWay = _calls.Count;
             _calls.Add(call.StreamId, call);
             Volatile.Write(ref _lastUseAt, time.GetTimestamp());
@@ -292,11 +292,14 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
 
     private void Watch(SilenceWatch silence)
     {
+        // A ping would wait behind the bytes that a slow link has yet to take. If they do not move, TCP ends the connection.
+        if (_sender.Transfer!.Stillness < options.SilenceTick || SocketProgress.HasUnsentBytes(_socket))
+            return;
         bool mustPing, isHung;
         lock (_gate)
         {
-            mustPing = _calls.Count > 0 && silence.Tick();
-            isHung = silence.IsOverdue(_calls.Values.Sum(static call => (long)call.RequestBytes));
+            mustPing = _calls.Count > 0 && silence.Tick(_calls.Values.Sum(static call => (long)call.RequestBytes));
+            isHung = silence.IsOverdue;
         }
 
         if (mustPing)

@@ -127,6 +127,9 @@ public sealed record RpcOptions
     /// <summary>The same limit for a long answer that an agent passes on to a client, which may pause.</summary>
     public TimeSpan ReaderPauseTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>The unit in which a connection for calls counts the silence of its server: a ping after 4, and the end after 8.</summary>
+    public TimeSpan SilenceTick { get; init; } = TimeSpan.FromSeconds(1);
+
     /// <summary>True to compress large bodies if the other side supports it.</summary>
     public bool Compress { get; init; } = true;
 

@@ -228,6 +228,7 @@ public sealed class SlowLinkTests
         {
             // A held link must not end the connection, however slow the machine is.
             var options = new RpcOptions { UnacknowledgedTimeout = s_stillness, MaxUnsentBytesPerAddress = 128 * Megabyte };
+            options = options with { SilenceTick = s_timeout };
             var callee = new ScriptedCallee { OnCall = AnswerAsync, OnOpenCall = static (_, _) => default };
             Server = RpcPair.NewServer(new() { Server = options with { UsePieces = serverSendsPieces }, Time = ServerTime }, callee);
             Server.Start(new IPEndPoint(IPAddress.Loopback, 0));
