@@ -4,8 +4,8 @@ using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Cli;
 
-/// <summary>The client of a command that runs for months: it takes a new file of CAs without a restart. Thread-safe.</summary>
-internal sealed class RenewedClient(ClientSettings settings) : IDisposable
+/// <summary>The client of a command that runs for months: it takes a new file of CAs, and leaves a silent server. Thread-safe.</summary>
+internal sealed class RenewedClient(ClientSettings settings, TimeProvider time) : IDisposable
 {
     private readonly Lock _gate = new();
     private ConsulClient? _client;
@@ -34,7 +34,9 @@ internal sealed class RenewedClient(ClientSettings settings) : IDisposable
                 && (error = ConsulClient.Create(settings, out ConsulClient made)) is null)
             {
                 _client?.Dispose();
-                (_client, _authorities) = (made, authorities);
+                using (made)
+                    _client = made.Over(new WatchedConnections(time));
+                _authorities = authorities;
             }
 
             return _client;

@@ -11,11 +11,11 @@ namespace Praetor.Api.Client;
 /// <summary>Connections of the command line's client: TCP or unix socket, with the TLS material flags and environment name.</summary>
 internal static class ClientTransport
 {
-    /// <summary>Makes the client.</summary>
+    /// <summary>Reads the files, and returns a way to make clients, with watched connections or ordinary ones.</summary>
     /// <returns>Null, or the refusal text.</returns>
-    public static string? Create(ClientEndpoint endpoint, ClientSettings settings, out HttpClient http)
+    public static string? Create(ClientEndpoint endpoint, ClientSettings settings, out Func<WatchedConnections?, HttpClient> make)
     {
-        http = null!;
+        make = null!;
         SslClientAuthenticationOptions? tls = null;
         if (endpoint.BaseUri.Scheme == Uri.UriSchemeHttps)
         {
@@ -28,20 +28,17 @@ internal static class ClientTransport
                 return certificateError;
         }
 
+        Func<CancellationToken, Task<Socket>>? dialLocal =
+            endpoint.SocketPath is { } path ? cancellation => ConnectUnixAsync(path, cancellation) : null;
         // Blocking queries and graceful leave have no time-out: the caller's cancellation is the only limit.
-        http = new HttpClientFactory(ProxyUse.Never)
+        make = watched => new HttpClientFactory(ProxyUse.Never)
         {
             Tls = tls,
             SkipsVerification = settings.SkipVerify,
             KeepsCookies = true,
-            Connect = endpoint.SocketPath is { } path ? (_, cancellation) => ConnectUnixAsync(path, cancellation) : null,
-            Tune = settings.GrpcPort is null ? null : static handler =>
-            {
-                // Blocking queries can take all streams of a connection.
-                handler.EnableMultipleHttp2Connections = true;
-                // A request that times out ends only its stream, so the next one would take the same dead connection.
-                handler.KeepAlivePingDelay = TimeSpan.FromSeconds(30);
-            },
+            Connect = dialLocal is null ? null : async (_, cancellation) =>
+                new NetworkStream(await dialLocal(cancellation).ConfigureAwait(false), ownsSocket: true),
+            Tune = handler => watched?.Tune(handler, dialLocal),
         }.CreateClient(Timeout.InfiniteTimeSpan);
         return null;
     }
@@ -49,13 +46,13 @@ internal static class ClientTransport
     private static bool HasTrustedChain(object stream, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
         OfflineTrust.FaultOf(chain, out _) is { } fault ? throw fault.ToException() : true;
 
-    private static async ValueTask<Stream> ConnectUnixAsync(string path, CancellationToken cancellation)
+    private static async Task<Socket> ConnectUnixAsync(string path, CancellationToken cancellation)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
+            return socket;
         }
         catch
         {

@@ -19,12 +19,17 @@ public sealed class ConsulClient : IDisposable
     private static readonly UriCreationOptions s_verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
     private readonly HttpClient _http;
+    private readonly Func<WatchedConnections?, HttpClient> _make;
+    private readonly WatchedConnections? _watched;
     private readonly ClientEndpoint _endpoint;
     private readonly ClientSettings _settings;
 
-    private ConsulClient(HttpClient http, ClientEndpoint endpoint, ClientSettings settings)
+    private ConsulClient(
+        Func<WatchedConnections?, HttpClient> make, WatchedConnections? watched, ClientEndpoint endpoint, ClientSettings settings)
     {
-        _http = http;
+        _http = make(watched);
+        _make = make;
+        _watched = watched;
         _endpoint = endpoint;
         _settings = settings;
     }
@@ -38,14 +43,26 @@ public sealed class ConsulClient : IDisposable
             return addressError;
         if (settings.GrpcPort is { UsesTls: true } && endpoint.SocketPath is not null)
             endpoint = endpoint with { BaseUri = new Uri("https://localhost") };
-        if (ClientTransport.Create(endpoint, settings, out var http) is { } tlsError)
+        if (ClientTransport.Create(endpoint, settings, out var make) is { } tlsError)
             return tlsError;
-        client = new ConsulClient(http, endpoint, settings);
+        client = new ConsulClient(make, null, endpoint, settings);
         return null;
     }
 
     /// <summary>Sent with each request. Change them only while none is under way.</summary>
     public Dictionary<string, string> Headers { get; } = [];
+
+    /// <summary>A blocking query must not wait longer, or its server is taken to be silent.</summary>
+    internal TimeSpan LongestWait => _watched?.LongestWait ?? TimeSpan.MaxValue;
+
+    /// <summary>Returns a second client with the same settings and headers. It leaves a silent server, so its caller must retry.</summary>
+    internal ConsulClient Over(WatchedConnections connections)
+    {
+        var client = new ConsulClient(_make, connections, _endpoint, _settings);
+        foreach ((string name, string value) in Headers)
+            client.Headers[name] = value;
+        return client;
+    }
 
     /// <summary>GET.</summary>
     public Task<ApiAnswer> GetAsync(ApiQuery query, CancellationToken cancellation) => SendAsync(HttpMethod.Get, query, null, cancellation);
@@ -90,6 +107,8 @@ public sealed class ConsulClient : IDisposable
         var target = TargetOf(query);
         try
         {
+            if (_watched is not null)
+                return await _watched.ExchangeAsync(target, WithinAsync, cancellation).ConfigureAwait(false);
             using var response = await SendRepeatedlyAsync(method, target, body, HttpCompletionOption.ResponseContentRead, cancellation).ConfigureAwait(false);
             var content = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
             return new ApiAnswer((int)response.StatusCode, content) { Index = IndexOf(response) };
@@ -97,6 +116,14 @@ public sealed class ConsulClient : IDisposable
         catch (HttpRequestException e)
         {
             return new ApiAnswer(0, [], Explain(method, target, e));
+        }
+
+        async Task<ApiAnswer> WithinAsync(SilenceLimit limit)
+        {
+            using var response = await SendRepeatedlyAsync(method, target, body, HttpCompletionOption.ResponseHeadersRead, limit.Token)
+                .ConfigureAwait(false);
+            byte[] content = await limit.ReadAsync(response.Content).ConfigureAwait(false);
+            return new ApiAnswer((int)response.StatusCode, content) { Index = IndexOf(response) };
         }
     }
 
@@ -132,6 +159,8 @@ public sealed class ConsulClient : IDisposable
         var request = new HttpRequestMessage(method, new Uri(_endpoint.BaseUri.GetLeftPart(UriPartial.Authority) + target, s_verbatim));
         if (_settings.GrpcPort is not null)
             (request.Version, request.VersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
+        else if (_watched is not null)
+            request.Version = HttpVersion.Version20;
         foreach ((string name, string value) in Headers)
             request.Headers.TryAddWithoutValidation(name, value);
         // The library takes the name that it verifies from here; the agent does not look at it.

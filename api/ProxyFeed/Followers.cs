@@ -21,7 +21,7 @@ namespace Praetor.Api.ProxyFeed;
 internal sealed class Followers(
     DatacenterCall ask, TimeProvider time, Func<ViewTopic, string, CancellationToken, ValueTask<ITopicWatch?>>? open = null)
 {
-    /// <summary>Changed rights of a token wake no query, and a silent loss of the connection ends none. Both are noticed after about this time.</summary>
+    /// <summary>Changed rights of a token wake no query, and are noticed after about this time. The client finds a silent server.</summary>
     private static readonly TimeSpan s_wait = TimeSpan.FromMinutes(1);
 
     /// <summary>Changes that follow each other faster are read together.</summary>

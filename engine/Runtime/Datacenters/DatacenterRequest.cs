@@ -39,6 +39,9 @@ public record DatacenterRequest(string Method, string Resource)
     /// <summary>Returns it as a blocking query, unless the index is 0.</summary>
     public DatacenterRequest After(long index, TimeSpan wait) => index == 0 ? this : this with { Index = index, Wait = wait };
 
+    /// <summary>Returns it with a wait of at most this length.</summary>
+    public DatacenterRequest Within(TimeSpan longest) => Wait > longest ? this with { Wait = longest } : this;
+
     /// <summary>Method and target, without the token.</summary>
     public sealed override string ToString() => $"{Method} {Target}";
 }

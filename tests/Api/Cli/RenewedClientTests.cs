@@ -4,6 +4,7 @@ using Praetor.Api.Client;
 using Praetor.Runtime.Datacenters;
 using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Cli;
 
@@ -17,7 +18,8 @@ public sealed class RenewedClientTests
         using var wrong = Probe.Certificate([], [IPAddress.Loopback]);
         await using var server = new CannedServer(_ => CannedServer.Answer("200 OK", "{}"), right);
         string file = Path.Join(directory.Path, "ca.pem");
-        using var client = new RenewedClient(new ClientSettings { Address = $"https://127.0.0.1:{server.Port}", CaFile = file });
+        var settings = new ClientSettings { Address = $"https://127.0.0.1:{server.Port}", CaFile = file };
+        using var client = new RenewedClient(settings, new ManualTime());
         string[] files = ["", wrong.ExportCertificatePem(), right.ExportCertificatePem(), "torn", wrong.ExportCertificatePem()];
         List<bool> answered = [];
 

@@ -61,7 +61,7 @@ internal sealed class CatalogSyncCommand : ClientCommand
         // The kubelet replaces the file of a token.
         string Token() => Texts.FirstOf(
             settings.SyncToken, (Client.Resolve(call, withToken: true, out ClientSettings now) is null ? now : servers).Token);
-        using var client = new RenewedClient(servers with { TokenSource = Token });
+        using var client = new RenewedClient(servers with { TokenSource = Token }, call.Io.Time);
         using var interrupts = new Interrupts(cancellation);
         Task serving = ServeAsync(call.Io, settings, new Followers(client.AskAsync, call.Io.Time).AskAsync, status, interrupts.Token);
         await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -26,7 +26,7 @@ internal sealed class LoggedInCalls : IDisposable
     /// <param name="time">Clock.</param>
     public LoggedInCalls(ClientSettings settings, string method, string bearerFile, TimeProvider time)
     {
-        _client = new RenewedClient(settings with { TokenSource = () => Volatile.Read(ref _login)?.Secret ?? "" });
+        _client = new RenewedClient(settings with { TokenSource = () => Volatile.Read(ref _login)?.Secret ?? "" }, time);
         (_method, _bearerFile, _time) = (method, bearerFile, time);
     }
 

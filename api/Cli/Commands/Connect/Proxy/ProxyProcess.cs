@@ -13,11 +13,12 @@ internal sealed class ProxyProcess(ConsulClient client, ProxyChoice choice, Time
     {
         ProcessSignals.SurviveHangUp();
         client.Headers[ProxyNeeds.ProxyHeader] = Uri.EscapeDataString(choice.Id);
+        using ConsulClient watched = client.Over(new WatchedConnections(time));
         // Only the first signal is caught: a second one ends the process without waiting for connections.
         using (var interrupts = new Interrupts(cancellation))
         {
-            await proxy.FollowAsync(new ProxySource(choice.Id, CallOf(client)) { PlanQuery = choice.PlanQuery }).ConfigureAwait(false);
-            Task serving = choice.Registration?.KeepAsync(client, () => proxy.IsServing, time, log.CreateLogger("proxy"), interrupts.Token)
+            await proxy.FollowAsync(new ProxySource(choice.Id, CallOf(watched)) { PlanQuery = choice.PlanQuery }).ConfigureAwait(false);
+            Task serving = choice.Registration?.KeepAsync(watched, () => proxy.IsServing, time, log.CreateLogger("proxy"), interrupts.Token)
                 ?? Task.Delay(Timeout.Infinite, interrupts.Token);
             await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -29,8 +30,8 @@ internal sealed class ProxyProcess(ConsulClient client, ProxyChoice choice, Time
     public static DatacenterCall CallOf(ConsulClient client) => async (request, cancellation) =>
     {
         ReadOnlyMemory<byte>? body = request.Body.IsEmpty ? default(ReadOnlyMemory<byte>?) : request.Body;
-        ApiAnswer answer = await client.SendAsync(HttpMethod.Parse(request.Method), new ApiQuery(request.Target), body, cancellation)
-            .ConfigureAwait(false);
+        var query = new ApiQuery(request.Within(client.LongestWait).Target);
+        ApiAnswer answer = await client.SendAsync(HttpMethod.Parse(request.Method), query, body, cancellation).ConfigureAwait(false);
         return answer.TransportError is { } error ? DatacenterAnswer.Failed(error)
             : new DatacenterAnswer(answer.Status, answer.Index, answer.Body);
     };

@@ -1,0 +1,213 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using Praetor.Core.Background;
+using Praetor.Runtime.Outbound;
+
+namespace Praetor.Api.Client;
+
+/// <summary>
+/// The connections of a client that leaves a silent server (mesh 7.1). TCP cannot tell that, because the kernel of a stopped process still
+/// acknowledges. So HTTP/2 has pings, and HTTP/1.1 has short waits with a <see cref="SilenceLimit"/>. Thread-safe.
+/// </summary>
+internal sealed class WatchedConnections(TimeProvider time)
+{
+    /// <summary>The runtime looks once a second, so these mean a ping after 3 s of silence, and 4 s for its answer.</summary>
+    private static readonly TimeSpan s_pingDelay = TimeSpan.FromSeconds(2.5), s_pingTimeout = TimeSpan.FromSeconds(3.5);
+
+    private static readonly TimeSpan s_waitWithoutPings = TimeSpan.FromSeconds(4);
+
+    /// <summary>Longer than a server holds a request while it has no leader.</summary>
+    private static readonly TimeSpan s_silence = TimeSpan.FromSeconds(8);
+
+    /// <summary>Short, because the silent server may be behind the same address as the others. One lost SYN fits into it.</summary>
+    private static readonly TimeSpan s_handshake = TimeSpan.FromSeconds(1.5);
+
+    private static readonly TimeSpan s_longestLimit = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<Connection, bool> _open = new();
+    private readonly ConditionalWeakTable<HttpRequestMessage, Handshake> _handshakes = [];
+
+    /// <summary>Silences in a row by path. The quick answers of one path must not keep a slow one from getting its time.</summary>
+    private readonly ConcurrentDictionary<string, int> _silences = new();
+
+    private volatile bool _hasPings;
+    private int _missedHandshakes;
+    private TimeSpan _lastHandshake;
+    private IPAddress? _used;
+    private IPAddress? _failed;
+
+    /// <summary>The longest wait of a blocking query with which a silence is still noticed.</summary>
+    public TimeSpan LongestWait => _hasPings ? TimeSpan.MaxValue : s_waitWithoutPings;
+
+    /// <summary>Finds the addresses of a host.</summary>
+    public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = SystemResolver.ResolveAsync;
+
+    /// <summary>Makes a handler use these connections.</summary>
+    /// <param name="handler">The handler.</param>
+    /// <param name="dialLocal">Connects to a Unix socket; null for TCP.</param>
+    public void Tune(SocketsHttpHandler handler, Func<CancellationToken, Task<Socket>>? dialLocal)
+    {
+        // Blocking queries can take all streams of a connection.
+        handler.EnableMultipleHttp2Connections = true;
+        handler.KeepAlivePingDelay = s_pingDelay;
+        handler.KeepAlivePingTimeout = s_pingTimeout;
+        handler.ConnectCallback = (context, cancellation) => ConnectAsync(context, dialLocal, cancellation);
+        handler.PlaintextStreamFilter = (context, _) => new(Establish(context));
+    }
+
+    /// <summary>Sends a request and reads its answer.</summary>
+    /// <param name="target">Path and query.</param>
+    /// <param name="exchange">Does it. It renews the limit whenever a part of the answer has arrived.</param>
+    /// <param name="cancellation">Ends the request.</param>
+    /// <exception cref="HttpRequestException">No whole answer has arrived.</exception>
+    public async Task<ApiAnswer> ExchangeAsync(string target, Func<SilenceLimit, Task<ApiAnswer>> exchange, CancellationToken cancellation)
+    {
+        string path = target.Split('?', 2)[0];
+        TimeSpan patience = Grown(s_silence, _silences.GetValueOrDefault(path));
+        using var limit = new SilenceLimit(time, patience, () => !_hasPings, cancellation);
+        try
+        {
+            ApiAnswer answer = await exchange(limit).ConfigureAwait(false);
+            _silences.TryRemove(path, out _);
+            return answer;
+        }
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or IOException
+            && !cancellation.IsCancellationRequested)
+        {
+            lock (_gate)
+                _failed = _used;
+            if (limit.Token.IsCancellationRequested)
+                throw Leave(path, patience);
+            if (failure is IOException)
+                throw new HttpRequestException(failure.Message, failure);
+            throw;
+        }
+    }
+
+    /// <summary>The second try has the same limit, since it may meet the same server. Later ones take the server to be slow.</summary>
+    private static TimeSpan Grown(TimeSpan first, int misses)
+    {
+        TimeSpan doubled = first * (1 << Math.Clamp(misses - 1, 0, 8));
+        return doubled < s_longestLimit ? doubled : s_longestLimit;
+    }
+
+    /// <summary>Closes all connections, because the retry could take an idle one to the same server.</summary>
+    private HttpRequestException Leave(string path, TimeSpan patience)
+    {
+        _silences.AddOrUpdate(path, 1, static (_, before) => before + 1);
+        foreach (Connection connection in _open.Keys)
+            connection.Dispose();
+        return new HttpRequestException($"the server has been silent for {(int)patience.TotalSeconds}s");
+    }
+
+    private async ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context, Func<CancellationToken, Task<Socket>>? dialLocal, CancellationToken cancellation)
+    {
+        // A slow resolver is no fault of the server, so the limit begins after the lookup.
+        DnsEndPoint target = context.DnsEndPoint;
+        IPAddress[] addresses = dialLocal is null ? await Resolve(target.Host.Trim('[', ']'), cancellation).ConfigureAwait(false) : [];
+        Handshake handshake = BeginHandshake();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(handshake.Limit.Token, cancellation);
+        try
+        {
+            Socket socket = await (dialLocal?.Invoke(either.Token) ?? DialAsync(addresses, target.Port, either.Token)).ConfigureAwait(false);
+            var connection = new Connection(socket, _open);
+            _open[connection] = true;
+            handshake.Limit.Token.Register(connection.Dispose);
+            connection.Handshake = handshake.Limit;
+            _handshakes.AddOrUpdate(context.InitialRequestMessage, handshake);
+            return connection;
+        }
+        catch (Exception failure)
+        {
+            handshake.Limit.Dispose();
+            if (failure is OperationCanceledException && !cancellation.IsCancellationRequested)
+                throw new SocketException((int)SocketError.TimedOut);
+            throw;
+        }
+    }
+
+    /// <summary>Tries the addresses in their order, and begins behind the one that has failed last.</summary>
+    private async Task<Socket> DialAsync(IPAddress[] addresses, int port, CancellationToken cancellation)
+    {
+        int first;
+        lock (_gate)
+            first = Array.IndexOf(addresses, _failed) + 1;
+        SocketException? failure = null;
+        foreach (IPAddress address in addresses[first..].Concat(addresses[..first]))
+        {
+            lock (_gate)
+                _used = address;
+            try
+            {
+                return await SystemResolver.ConnectAsync(address.ToString(), port, SocketType.Stream, cancellation).ConfigureAwait(false);
+            }
+            catch (SocketException error)
+            {
+                // That this machine lacks a family says nothing about the host.
+                if (failure is null || error.SocketErrorCode != SocketError.AddressFamilyNotSupported)
+                    failure = error;
+            }
+        }
+
+        throw failure ?? new SocketException((int)SocketError.HostNotFound);
+    }
+
+    private Handshake BeginHandshake()
+    {
+        int missed;
+        TimeSpan usual;
+        lock (_gate)
+        {
+            missed = _missedHandshakes;
+            usual = 2 * _lastHandshake;
+        }
+
+        CancellationTokenSource limit = time.Deadline(Grown(usual > s_handshake ? usual : s_handshake, missed));
+        // Handshakes that fail side by side count once.
+        limit.Token.Register(() =>
+        {
+            lock (_gate)
+            {
+                _missedHandshakes = missed + 1;
+                _failed = _used;
+            }
+        });
+        return new Handshake(limit, time.GetTimestamp());
+    }
+
+    /// <summary>The handler calls this after TLS, if there is any.</summary>
+    private Stream Establish(SocketsHttpPlaintextStreamFilterContext context)
+    {
+        _hasPings = context.NegotiatedHttpVersion.Major > 1;
+        if (_handshakes.TryGetValue(context.InitialRequestMessage, out Handshake? handshake))
+        {
+            handshake.Limit.Dispose();
+            lock (_gate)
+            {
+                _missedHandshakes = 0;
+                _lastHandshake = time.GetElapsedTime(handshake.BegunAt);
+            }
+        }
+
+        return context.PlaintextStream;
+    }
+
+    private sealed record Handshake(CancellationTokenSource Limit, long BegunAt);
+
+    private sealed class Connection(Socket socket, ConcurrentDictionary<Connection, bool> open) : NetworkStream(socket, ownsSocket: true)
+    {
+        /// <summary>Its limit ends with the connection, so that a refused certificate does not count as a silence.</summary>
+        public CancellationTokenSource? Handshake { get; set; }
+
+        protected override void Dispose(bool disposing)
+        {
+            open.TryRemove(this, out _);
+            Handshake?.Dispose();
+            base.Dispose(disposing);
+        }
+    }
+}
