@@ -108,7 +108,7 @@ public sealed class ConsulClient : IDisposable
         try
         {
             if (_watched is not null)
-                return await _watched.ExchangeAsync(target, WithinAsync, cancellation).ConfigureAwait(false);
+                return await _watched.ExchangeAsync(method, target, WithinAsync, cancellation).ConfigureAwait(false);
             using var response = await SendRepeatedlyAsync(method, target, body, HttpCompletionOption.ResponseContentRead, cancellation).ConfigureAwait(false);
             var content = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
             return new ApiAnswer((int)response.StatusCode, content) { Index = IndexOf(response) };
@@ -203,6 +203,7 @@ public sealed class ConsulClient : IDisposable
             AuthenticationException tls when tls.Message.Contains("frame size", StringComparison.Ordinal) => "http: server gave HTTP response to HTTPS client",
             { } inner when CertificateFault.AlertIn(inner) is { } alert => alert,
             AuthenticationException tls => tls.GetBaseException().Message,
+            IOException when error.GetBaseException() is HttpProtocolException http2 => http2.Message,
             IOException => "EOF",
             { } inner => inner.Message,
             null => error.Message,

@@ -13,6 +13,8 @@ namespace Praetor.Api.Client;
 /// </summary>
 internal sealed class WatchedConnections(TimeProvider time)
 {
+    private const int Probes = 3;
+
     /// <summary>The runtime looks once a second, so these mean a ping after 3 s of silence, and 4 s for its answer.</summary>
     private static readonly TimeSpan s_pingDelay = TimeSpan.FromSeconds(2.5), s_pingTimeout = TimeSpan.FromSeconds(3.5);
 
@@ -27,13 +29,16 @@ internal sealed class WatchedConnections(TimeProvider time)
     private static readonly TimeSpan s_longestLimit = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
-    private readonly ConcurrentDictionary<Connection, bool> _open = new();
-    private readonly ConditionalWeakTable<HttpRequestMessage, Handshake> _handshakes = [];
+    private readonly ConcurrentDictionary<WatchedConnection, bool> _open = new();
+
+    /// <summary>The connection that each request has caused. The handler passes nothing else from one step of it to the next.</summary>
+    private readonly ConditionalWeakTable<HttpRequestMessage, WatchedConnection> _newest = [];
 
     /// <summary>Silences in a row by path. The quick answers of one path must not keep a slow one from getting its time.</summary>
     private readonly ConcurrentDictionary<string, int> _silences = new();
 
     private volatile bool _hasPings;
+    private int _leaves;
     private int _missedHandshakes;
     private TimeSpan _lastHandshake;
     private IPAddress? _used;
@@ -59,14 +64,20 @@ internal sealed class WatchedConnections(TimeProvider time)
     }
 
     /// <summary>Sends a request and reads its answer.</summary>
+    /// <param name="method">Method.</param>
     /// <param name="target">Path and query.</param>
-    /// <param name="exchange">Does it. It renews the limit whenever a part of the answer has arrived.</param>
+    /// <param name="exchange">Does it within the limit.</param>
     /// <param name="cancellation">Ends the request.</param>
     /// <exception cref="HttpRequestException">No whole answer has arrived.</exception>
-    public async Task<ApiAnswer> ExchangeAsync(string target, Func<SilenceLimit, Task<ApiAnswer>> exchange, CancellationToken cancellation)
+    public async Task<ApiAnswer> ExchangeAsync(
+        HttpMethod method, string target, Func<SilenceLimit, Task<ApiAnswer>> exchange, CancellationToken cancellation)
     {
         string path = target.Split('?', 2)[0];
-        TimeSpan patience = Grown(s_silence, _silences.GetValueOrDefault(path));
+        int silences = _silences.GetValueOrDefault(path);
+        int leaves = Volatile.Read(ref _leaves);
+        // Plain HTTP has no handshake that shows a stopped process. So the first retries of a read stand in for one.
+        bool isProbe = silences is > 0 and <= Probes && method == HttpMethod.Get && !target.Contains("wait=", StringComparison.Ordinal);
+        TimeSpan patience = isProbe ? s_handshake : Doubled(s_silence, silences - Probes - 1);
         using var limit = new SilenceLimit(time, patience, () => !_hasPings, cancellation);
         try
         {
@@ -79,28 +90,33 @@ internal sealed class WatchedConnections(TimeProvider time)
         {
             lock (_gate)
                 _failed = _used;
-            if (limit.Token.IsCancellationRequested)
-                throw Leave(path, patience);
+            bool isSilent = limit.Token.IsCancellationRequested;
+            if (isSilent && !isProbe)
+                CloseAll();
+            if (isSilent || leaves != Volatile.Read(ref _leaves))
+            {
+                _silences[path] = silences + 1;
+                throw new HttpRequestException("the server is silent");
+            }
+
             if (failure is IOException)
                 throw new HttpRequestException(failure.Message, failure);
             throw;
         }
     }
 
-    /// <summary>The second try has the same limit, since it may meet the same server. Later ones take the server to be slow.</summary>
-    private static TimeSpan Grown(TimeSpan first, int misses)
+    private static TimeSpan Doubled(TimeSpan first, int times)
     {
-        TimeSpan doubled = first * (1 << Math.Clamp(misses - 1, 0, 8));
+        TimeSpan doubled = first * (1 << Math.Clamp(times, 0, 8));
         return doubled < s_longestLimit ? doubled : s_longestLimit;
     }
 
-    /// <summary>Closes all connections, because the retry could take an idle one to the same server.</summary>
-    private HttpRequestException Leave(string path, TimeSpan patience)
+    /// <summary>Also closes the idle ones, because a retry could take one of them to the same server.</summary>
+    private void CloseAll()
     {
-        _silences.AddOrUpdate(path, 1, static (_, before) => before + 1);
-        foreach (Connection connection in _open.Keys)
+        Interlocked.Increment(ref _leaves);
+        foreach (WatchedConnection connection in _open.Keys)
             connection.Dispose();
-        return new HttpRequestException($"the server has been silent for {(int)patience.TotalSeconds}s");
     }
 
     private async ValueTask<Stream> ConnectAsync(
@@ -109,21 +125,19 @@ internal sealed class WatchedConnections(TimeProvider time)
         // A slow resolver is no fault of the server, so the limit begins after the lookup.
         DnsEndPoint target = context.DnsEndPoint;
         IPAddress[] addresses = dialLocal is null ? await Resolve(target.Host.Trim('[', ']'), cancellation).ConfigureAwait(false) : [];
-        Handshake handshake = BeginHandshake();
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(handshake.Limit.Token, cancellation);
+        long begun = time.GetTimestamp();
+        CancellationTokenSource limit = LimitOfHandshake();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         try
         {
-            Socket socket = await (dialLocal?.Invoke(either.Token) ?? DialAsync(addresses, target.Port, either.Token)).ConfigureAwait(false);
-            var connection = new Connection(socket, _open);
-            _open[connection] = true;
-            handshake.Limit.Token.Register(connection.Dispose);
-            connection.Handshake = handshake.Limit;
-            _handshakes.AddOrUpdate(context.InitialRequestMessage, handshake);
+            Task<Socket> dialing = dialLocal?.Invoke(either.Token) ?? DialAsync(addresses, target.Port, either.Token);
+            var connection = new WatchedConnection(await dialing.ConfigureAwait(false), limit, _open, () => NoteHandshake(begun));
+            _newest.AddOrUpdate(context.InitialRequestMessage, connection);
             return connection;
         }
         catch (Exception failure)
         {
-            handshake.Limit.Dispose();
+            limit.Dispose();
             if (failure is OperationCanceledException && !cancellation.IsCancellationRequested)
                 throw new SocketException((int)SocketError.TimedOut);
             throw;
@@ -156,7 +170,8 @@ internal sealed class WatchedConnections(TimeProvider time)
         throw failure ?? new SocketException((int)SocketError.HostNotFound);
     }
 
-    private Handshake BeginHandshake()
+    /// <summary>The second try has the same limit, since it may meet the same server. Later ones take the link to be slow.</summary>
+    private CancellationTokenSource LimitOfHandshake()
     {
         int missed;
         TimeSpan usual;
@@ -166,7 +181,7 @@ internal sealed class WatchedConnections(TimeProvider time)
             usual = 2 * _lastHandshake;
         }
 
-        CancellationTokenSource limit = time.Deadline(Grown(usual > s_handshake ? usual : s_handshake, missed));
+        CancellationTokenSource limit = time.Deadline(Doubled(usual > s_handshake ? usual : s_handshake, missed - 1));
         // Handshakes that fail side by side count once.
         limit.Token.Register(() =>
         {
@@ -176,38 +191,26 @@ internal sealed class WatchedConnections(TimeProvider time)
                 _failed = _used;
             }
         });
-        return new Handshake(limit, time.GetTimestamp());
+        return limit;
+    }
+
+    private void NoteHandshake(long begun)
+    {
+        lock (_gate)
+        {
+            _missedHandshakes = 0;
+            _lastHandshake = time.GetElapsedTime(begun);
+        }
     }
 
     /// <summary>The handler calls this after TLS, if there is any.</summary>
     private Stream Establish(SocketsHttpPlaintextStreamFilterContext context)
     {
-        _hasPings = context.NegotiatedHttpVersion.Major > 1;
-        if (_handshakes.TryGetValue(context.InitialRequestMessage, out Handshake? handshake))
-        {
-            handshake.Limit.Dispose();
-            lock (_gate)
-            {
-                _missedHandshakes = 0;
-                _lastHandshake = time.GetElapsedTime(handshake.BegunAt);
-            }
-        }
-
+        bool hasPings = context.NegotiatedHttpVersion.Major > 1;
+        _hasPings = hasPings;
+        // Without TLS, only the first frame of HTTP/2 shows that the server runs.
+        if (_newest.TryGetValue(context.InitialRequestMessage, out WatchedConnection? connection))
+            connection.EndHandshake(atFirstByte: hasPings && context.PlaintextStream == connection);
         return context.PlaintextStream;
-    }
-
-    private sealed record Handshake(CancellationTokenSource Limit, long BegunAt);
-
-    private sealed class Connection(Socket socket, ConcurrentDictionary<Connection, bool> open) : NetworkStream(socket, ownsSocket: true)
-    {
-        /// <summary>Its limit ends with the connection, so that a refused certificate does not count as a silence.</summary>
-        public CancellationTokenSource? Handshake { get; set; }
-
-        protected override void Dispose(bool disposing)
-        {
-            open.TryRemove(this, out _);
-            Handshake?.Dispose();
-            base.Dispose(disposing);
-        }
     }
 }

@@ -16,6 +16,7 @@ namespace Praetor.Tests.Cli;
 public sealed class WatchedConnectionsTests : IDisposable
 {
     private const string Whole = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}";
+    private const string EmptySettings = "\0\0\0\u0004\0\0\0\0\0";
 
     private static readonly DatacenterRequest s_poll = new DatacenterRequest("GET", "/v1/plan").After(7, TimeSpan.FromMinutes(1));
     private static readonly DatacenterRequest s_other = new("GET", "/v1/roots");
@@ -44,7 +45,7 @@ public sealed class WatchedConnectionsTests : IDisposable
 
         Pass(10);
 
-        Assert.EndsWith("the server has been silent for 8s", await FailureOfAsync(asked));
+        Assert.EndsWith("the server is silent", await FailureOfAsync(asked));
     }
 
     [Fact]
@@ -58,6 +59,47 @@ public sealed class WatchedConnectionsTests : IDisposable
         await FailureOfAsync(waiting);
 
         await AnswerAtNewConnectionAsync(ask(s_poll));
+    }
+
+    [Fact]
+    public async Task A_retry_that_meets_the_stopped_process_again_ends_soon()
+    {
+        Func<DatacenterRequest, Task<DatacenterAnswer>> ask = Client("http");
+        Task<DatacenterAnswer> first = ask(s_poll);
+        await ReadAsync(await AcceptAsync());
+        Pass(8);
+        await FailureOfAsync(first);
+        Task<DatacenterAnswer> retry = ask(new("GET", s_poll.Resource));
+        await ReadAsync(await AcceptAsync());
+
+        Pass(1.5);
+
+        Assert.EndsWith("the server is silent", await FailureOfAsync(retry));
+    }
+
+    [Fact]
+    public async Task A_gRPC_port_without_TLS_must_send_its_first_frame_soon()
+    {
+        Task<DatacenterAnswer> asked = Client("http", new GrpcPort(UsesTls: false, CaPem: ""))(s_poll);
+        await ReadAsync(await AcceptAsync());
+
+        Pass(1.5);
+
+        await FailureOfAsync(asked);
+    }
+
+    [Fact]
+    public async Task A_gRPC_port_that_has_sent_its_first_frame_has_no_other_limit_than_pings()
+    {
+        Task<DatacenterAnswer> asked = Client("http", new GrpcPort(UsesTls: false, CaPem: ""))(s_poll);
+        Stream server = await AcceptAsync();
+        await ReadAsync(server);
+
+        await WriteAsync(server, EmptySettings);
+
+        await Wire.UntilAsync(() => _time.TimesLeft.All(static left => left >= TimeSpan.FromSeconds(8)));
+        Pass(60);
+        Assert.False(asked.IsCompleted);
     }
 
     [Fact]
@@ -100,7 +142,7 @@ public sealed class WatchedConnectionsTests : IDisposable
     public async Task A_slow_path_gets_more_time_although_others_are_answered()
     {
         Func<DatacenterRequest, Task<DatacenterAnswer>> ask = Client("http");
-        for (int miss = 0; miss < 2; miss++)
+        for (int miss = 0; miss < 5; miss++)
         {
             Task<DatacenterAnswer> cut = ask(s_poll);
             await ReadAsync(await AcceptAsync());
@@ -221,9 +263,10 @@ public sealed class WatchedConnectionsTests : IDisposable
         return Own(new NetworkStream(await accepted, ownsSocket: true));
     }
 
-    private Func<DatacenterRequest, Task<DatacenterAnswer>> Client(string scheme)
+    private Func<DatacenterRequest, Task<DatacenterAnswer>> Client(string scheme, GrpcPort? grpc = null)
     {
-        var client = Own(new RenewedClient(new ClientSettings { Address = $"{scheme}://127.0.0.1:{Port}", SkipVerify = true }, _time));
+        var settings = new ClientSettings { Address = $"{scheme}://127.0.0.1:{Port}", SkipVerify = true, GrpcPort = grpc };
+        RenewedClient client = Own(new RenewedClient(settings, _time));
         return request => client.AskAsync(request, default).AsTask();
     }
 
