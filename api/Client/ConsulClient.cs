@@ -203,7 +203,7 @@ public sealed class ConsulClient : IDisposable
             AuthenticationException tls when tls.Message.Contains("frame size", StringComparison.Ordinal) => "http: server gave HTTP response to HTTPS client",
             { } inner when CertificateFault.AlertIn(inner) is { } alert => alert,
             AuthenticationException tls => tls.GetBaseException().Message,
-            IOException when error.GetBaseException() is HttpProtocolException http2 => http2.Message,
+            IOException when error.GetBaseException() is SilentServerException silent => silent.Message,
             IOException => "EOF",
             { } inner => inner.Message,
             null => error.Message,

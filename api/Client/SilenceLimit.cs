@@ -13,14 +13,15 @@ internal sealed class SilenceLimit : IDisposable
     private readonly CancellationTokenRegistration _registration;
 
     /// <param name="time">Clock.</param>
-    /// <param name="patience">The longest silence.</param>
-    /// <param name="applies">Is asked when that has passed, because the protocol is not known before there is a connection.</param>
+    /// <param name="first">The longest time until the head of the answer.</param>
+    /// <param name="patience">The longest silence within its body.</param>
+    /// <param name="applies">Is asked when either has passed, because the protocol is not known before there is a connection.</param>
     /// <param name="cancellation">Ends the request, too.</param>
-    public SilenceLimit(TimeProvider time, TimeSpan patience, Func<bool> applies, CancellationToken cancellation)
+    public SilenceLimit(TimeProvider time, TimeSpan first, TimeSpan patience, Func<bool> applies, CancellationToken cancellation)
     {
         _patience = patience;
         _ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        _silence = time.Deadline(patience);
+        _silence = time.Deadline(first);
         _registration = _silence.Token.Register(() =>
         {
             if (applies())

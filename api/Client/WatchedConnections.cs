@@ -15,8 +15,16 @@ internal sealed class WatchedConnections(TimeProvider time)
 {
     private const int Probes = 3;
 
-    /// <summary>The runtime looks once a second, so these mean a ping after 3 s of silence, and 4 s for its answer.</summary>
-    private static readonly TimeSpan s_pingDelay = TimeSpan.FromSeconds(2.5), s_pingTimeout = TimeSpan.FromSeconds(3.5);
+    /// <summary>The runtime looks once a second, so this means a ping after 3 s of silence.</summary>
+    private static readonly TimeSpan s_pingDelay = TimeSpan.FromSeconds(2.5);
+
+    private static readonly TimeSpan s_silenceWithPings = TimeSpan.FromSeconds(7);
+
+    /// <summary>Silences of connections with pings are in a row if less time lies between them.</summary>
+    private static readonly TimeSpan s_row = TimeSpan.FromMinutes(2);
+
+    /// <summary>A connection that has been heard since is not one of a server that has just missed its limit.</summary>
+    private static readonly TimeSpan s_lately = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan s_waitWithoutPings = TimeSpan.FromSeconds(4);
 
@@ -40,12 +48,27 @@ internal sealed class WatchedConnections(TimeProvider time)
     private volatile bool _hasPings;
     private int _leaves;
     private int _missedHandshakes;
+    private long _missedAt;
+    private int _silentConnections;
+    private long _silentAt;
     private TimeSpan _lastHandshake;
     private IPAddress? _used;
     private IPAddress? _failed;
 
     /// <summary>The longest wait of a blocking query with which a silence is still noticed.</summary>
     public TimeSpan LongestWait => _hasPings ? TimeSpan.MaxValue : s_waitWithoutPings;
+
+    /// <summary>The longest silence of a connection with pings. If that is missed again and again, the link is taken to be slow.</summary>
+    public TimeSpan PatienceWithPings
+    {
+        get
+        {
+            lock (_gate)
+                return Doubled(s_silenceWithPings, SilencesInRow - 1);
+        }
+    }
+
+    private int SilencesInRow => time.GetElapsedTime(_silentAt) < s_row ? _silentConnections : 0;
 
     /// <summary>Finds the addresses of a host.</summary>
     public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = SystemResolver.ResolveAsync;
@@ -58,7 +81,8 @@ internal sealed class WatchedConnections(TimeProvider time)
         // Blocking queries can take all streams of a connection.
         handler.EnableMultipleHttp2Connections = true;
         handler.KeepAlivePingDelay = s_pingDelay;
-        handler.KeepAlivePingTimeout = s_pingTimeout;
+        // Never reached: each connection judges its silence itself.
+        handler.KeepAlivePingTimeout = TimeSpan.FromDays(1);
         handler.ConnectCallback = (context, cancellation) => ConnectAsync(context, dialLocal, cancellation);
         handler.PlaintextStreamFilter = (context, _) => new(Establish(context));
     }
@@ -77,8 +101,8 @@ internal sealed class WatchedConnections(TimeProvider time)
         int leaves = Volatile.Read(ref _leaves);
         // Plain HTTP has no handshake that shows a stopped process. So the first retries of a read stand in for one.
         bool isProbe = silences is > 0 and <= Probes && method == HttpMethod.Get && !target.Contains("wait=", StringComparison.Ordinal);
-        TimeSpan patience = isProbe ? s_handshake : Doubled(s_silence, silences - Probes - 1);
-        using var limit = new SilenceLimit(time, patience, () => !_hasPings, cancellation);
+        TimeSpan patience = Doubled(s_silence, silences - Probes - 1);
+        using var limit = new SilenceLimit(time, isProbe ? s_handshake : patience, patience, () => !_hasPings, cancellation);
         try
         {
             ApiAnswer answer = await exchange(limit).ConfigureAwait(false);
@@ -92,11 +116,11 @@ internal sealed class WatchedConnections(TimeProvider time)
                 _failed = _used;
             bool isSilent = limit.Token.IsCancellationRequested;
             if (isSilent && !isProbe)
-                CloseAll();
+                CloseQuiet();
             if (isSilent || leaves != Volatile.Read(ref _leaves))
             {
                 _silences[path] = silences + 1;
-                throw new HttpRequestException("the server is silent");
+                throw new HttpRequestException(null, new SilentServerException());
             }
 
             if (failure is IOException)
@@ -105,17 +129,54 @@ internal sealed class WatchedConnections(TimeProvider time)
         }
     }
 
+    /// <summary>Notes that a connection is established.</summary>
+    public void NoteHandshake(TimeSpan duration)
+    {
+        lock (_gate)
+        {
+            _missedHandshakes = 0;
+            _lastHandshake = duration;
+        }
+    }
+
+    /// <summary>Notes that one was not established in time. Those that fail side by side count once.</summary>
+    public void NoteMissedHandshake(long begunAt)
+    {
+        lock (_gate)
+        {
+            _failed = _used;
+            if (begunAt < _missedAt)
+                return;
+            _missedHandshakes++;
+            _missedAt = time.GetTimestamp();
+        }
+    }
+
+    /// <summary>Notes that one with pings has fallen silent.</summary>
+    public void NoteSilence()
+    {
+        lock (_gate)
+        {
+            _failed = _used;
+            _silentConnections = SilencesInRow + 1;
+            _silentAt = time.GetTimestamp();
+        }
+    }
+
+    /// <summary>Notes that one is closed.</summary>
+    public void Forget(WatchedConnection connection) => _open.TryRemove(connection, out _);
+
     private static TimeSpan Doubled(TimeSpan first, int times)
     {
         TimeSpan doubled = first * (1 << Math.Clamp(times, 0, 8));
         return doubled < s_longestLimit ? doubled : s_longestLimit;
     }
 
-    /// <summary>Also closes the idle ones, because a retry could take one of them to the same server.</summary>
-    private void CloseAll()
+    /// <summary>Closes the idle ones too, because a retry could take one of them to the same server.</summary>
+    private void CloseQuiet()
     {
         Interlocked.Increment(ref _leaves);
-        foreach (WatchedConnection connection in _open.Keys)
+        foreach (WatchedConnection connection in _open.Keys.Where(static each => each.Silence >= s_lately))
             connection.Dispose();
     }
 
@@ -126,21 +187,22 @@ internal sealed class WatchedConnections(TimeProvider time)
         DnsEndPoint target = context.DnsEndPoint;
         IPAddress[] addresses = dialLocal is null ? await Resolve(target.Host.Trim('[', ']'), cancellation).ConfigureAwait(false) : [];
         long begun = time.GetTimestamp();
-        CancellationTokenSource limit = LimitOfHandshake();
+        TimeSpan patience = PatienceForHandshake();
+        using CancellationTokenSource limit = time.Deadline(patience);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         try
         {
             Task<Socket> dialing = dialLocal?.Invoke(either.Token) ?? DialAsync(addresses, target.Port, either.Token);
-            var connection = new WatchedConnection(await dialing.ConfigureAwait(false), limit, _open, () => NoteHandshake(begun));
+            var connection = new WatchedConnection(await dialing.ConfigureAwait(false), this, time, begun);
+            _open[connection] = true;
             _newest.AddOrUpdate(context.InitialRequestMessage, connection);
+            connection.LimitHandshake(patience);
             return connection;
         }
-        catch (Exception failure)
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            limit.Dispose();
-            if (failure is OperationCanceledException && !cancellation.IsCancellationRequested)
-                throw new SocketException((int)SocketError.TimedOut);
-            throw;
+            NoteMissedHandshake(begun);
+            throw new SocketException((int)SocketError.TimedOut);
         }
     }
 
@@ -171,36 +233,10 @@ internal sealed class WatchedConnections(TimeProvider time)
     }
 
     /// <summary>The second try has the same limit, since it may meet the same server. Later ones take the link to be slow.</summary>
-    private CancellationTokenSource LimitOfHandshake()
-    {
-        int missed;
-        TimeSpan usual;
-        lock (_gate)
-        {
-            missed = _missedHandshakes;
-            usual = 2 * _lastHandshake;
-        }
-
-        CancellationTokenSource limit = time.Deadline(Doubled(usual > s_handshake ? usual : s_handshake, missed - 1));
-        // Handshakes that fail side by side count once.
-        limit.Token.Register(() =>
-        {
-            lock (_gate)
-            {
-                _missedHandshakes = missed + 1;
-                _failed = _used;
-            }
-        });
-        return limit;
-    }
-
-    private void NoteHandshake(long begun)
+    private TimeSpan PatienceForHandshake()
     {
         lock (_gate)
-        {
-            _missedHandshakes = 0;
-            _lastHandshake = time.GetElapsedTime(begun);
-        }
+            return Doubled(2 * _lastHandshake > s_handshake ? 2 * _lastHandshake : s_handshake, _missedHandshakes - 1);
     }
 
     /// <summary>The handler calls this after TLS, if there is any.</summary>
@@ -208,9 +244,8 @@ internal sealed class WatchedConnections(TimeProvider time)
     {
         bool hasPings = context.NegotiatedHttpVersion.Major > 1;
         _hasPings = hasPings;
-        // Without TLS, only the first frame of HTTP/2 shows that the server runs.
         if (_newest.TryGetValue(context.InitialRequestMessage, out WatchedConnection? connection))
-            connection.EndHandshake(atFirstByte: hasPings && context.PlaintextStream == connection);
+            connection.BeginHttp(hasPings, hasTls: context.PlaintextStream != connection);
         return context.PlaintextStream;
     }
 }

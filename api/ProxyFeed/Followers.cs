@@ -36,7 +36,7 @@ internal sealed class Followers(
 
     /// <summary>Follows an answer with blocking queries.</summary>
     public Follower<T> Blocking<T>(DatacenterRequest request, Func<ReadOnlyMemory<byte>, T> read) where T : class =>
-        Repeated((index, stopping) => AskAsync(request.After(index, s_wait), stopping), read, s_shortestPause);
+        Repeated((index, stopping) => AskPatientlyAsync(request.After(index, s_wait), stopping), read, s_shortestPause);
 
     /// <summary>Follows a question by its topic. While that cannot be had, it asks.</summary>
     public Follower<T> Topic<T>(WatchedQuestion<T> question) where T : class
@@ -93,7 +93,7 @@ internal sealed class Followers(
         var copy = new PlanCopy();
         var request = new WantedPlan(source.Agent?.Node ?? "", source.Id, source.IsForEnvoy, source.PlanQuery);
         return Repeated(
-            (index, cancel) => AskAsync((request with { Since = copy.Version }).After(index, s_wait), cancel),
+            (index, cancel) => AskPatientlyAsync((request with { Since = copy.Version }).After(index, s_wait), cancel),
             answer => copy.Apply(answer.Span),
             s_shortestPause)(publish, stopping);
     };
@@ -230,9 +230,16 @@ internal sealed class Followers(
     private static TimeSpan PauseAfter(int failures) => s_backoff.After(failures, Random.Shared.NextDouble());
 
     /// <summary>Sends one request, and gives up on an answer that is overdue.</summary>
-    public async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken stopping)
+    public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken stopping) =>
+        AskAsync(request, request.Wait, stopping);
+
+    /// <summary>A retry does not wait, but gets as much time. Otherwise a slow link that has lost an answer could never bring it.</summary>
+    private ValueTask<DatacenterAnswer> AskPatientlyAsync(DatacenterRequest request, CancellationToken stopping) =>
+        AskAsync(request, s_wait, stopping);
+
+    private async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, TimeSpan wait, CancellationToken stopping)
     {
-        using var limit = time.Deadline(request.Wait + (s_wait / 2));
+        using var limit = time.Deadline(wait + (s_wait / 2));
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, limit.Token);
         return await ask(request, either.Token).ConfigureAwait(false);
     }

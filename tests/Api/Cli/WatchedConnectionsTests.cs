@@ -89,17 +89,54 @@ public sealed class WatchedConnectionsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_gRPC_port_that_has_sent_its_first_frame_has_no_other_limit_than_pings()
+    public async Task A_connection_with_pings_ends_after_seven_silent_seconds_and_gets_longer_from_the_third()
+    {
+        Func<DatacenterRequest, Task<DatacenterAnswer>> ask = Client("http", new GrpcPort(UsesTls: false, CaPem: ""));
+
+        foreach (int seconds in (int[])[7, 7, 14, 28])
+        {
+            Task<DatacenterAnswer> asked = ask(s_poll);
+            Stream server = await AcceptAsync();
+            await ReadAsync(server);
+            await SendUntilRenewedAsync(server, EmptySettings, seconds);
+            Pass(seconds);
+            Assert.EndsWith("the server is silent", await FailureOfAsync(asked));
+        }
+    }
+
+    [Fact]
+    public async Task A_part_of_a_frame_keeps_a_connection_with_pings()
     {
         Task<DatacenterAnswer> asked = Client("http", new GrpcPort(UsesTls: false, CaPem: ""))(s_poll);
         Stream server = await AcceptAsync();
         await ReadAsync(server);
 
-        await WriteAsync(server, EmptySettings);
+        foreach (char part in EmptySettings)
+        {
+            await SendUntilRenewedAsync(server, part.ToString(), 7);
+            Pass(6);
+        }
 
-        await Wire.UntilAsync(() => _time.TimesLeft.All(static left => left >= TimeSpan.FromSeconds(8)));
-        Pass(60);
         Assert.False(asked.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_silent_request_spares_an_answer_that_arrives_beside_it()
+    {
+        Func<DatacenterRequest, Task<DatacenterAnswer>> ask = Client("http");
+        Task<DatacenterAnswer> starved = ask(s_other);
+        await ReadAsync(await AcceptAsync());
+        Task<DatacenterAnswer> large = ask(s_poll);
+        Stream server = await AcceptAsync();
+        await ReadAsync(server);
+        Pass(7);
+        await SendUntilRenewedAsync(server, Whole[..^1], 8);
+
+        Pass(1);
+        await FailureOfAsync(starved);
+
+        await WriteAsync(server, Whole[^1..]);
+        Assert.Equal("{}", (await large).Text);
     }
 
     [Fact]
@@ -112,8 +149,7 @@ public sealed class WatchedConnectionsTests : IDisposable
         foreach (string part in (string[])["HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n", "a", "b"])
         {
             Pass(7);
-            await WriteAsync(server, part);
-            await Wire.UntilAsync(() => _time.TimesLeft.Contains(TimeSpan.FromSeconds(8)));
+            await SendUntilRenewedAsync(server, part, 8);
         }
 
         await WriteAsync(server, "c");
@@ -166,7 +202,7 @@ public sealed class WatchedConnectionsTests : IDisposable
             await ReadAsync(await AcceptAsync());
             limits.Add(_time.TimesLeft.Min().TotalSeconds);
             Pass(limits[^1]);
-            Assert.EndsWith("connection timed out", await FailureOfAsync(asked));
+            Assert.EndsWith("the server is silent", await FailureOfAsync(asked));
         }
 
         Assert.Equal([1.5, 1.5, 3, 6], limits);
@@ -192,9 +228,12 @@ public sealed class WatchedConnectionsTests : IDisposable
     }
 
     [Fact]
-    public async Task Over_TLS_it_takes_HTTP2_and_leaves_the_judgement_to_pings()
+    public async Task Over_TLS_it_takes_HTTP2_and_keeps_the_long_wait()
     {
-        Task<DatacenterAnswer> asked = Client("https")(s_poll);
+        var settings = new ClientSettings { Address = $"https://127.0.0.1:{Port}", SkipVerify = true };
+        Assert.Null(ConsulClient.Create(settings, out ConsulClient plain));
+        ConsulClient client = Own(Own(plain).Over(new WatchedConnections(_time)));
+        _ = client.GetAsync(new ApiQuery(s_other.Target), default);
         using var certificate = Probe.Certificate([], [IPAddress.Loopback]);
         var server = Own(new SslStream(await AcceptAsync()));
         await server.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
@@ -202,22 +241,20 @@ public sealed class WatchedConnectionsTests : IDisposable
             ServerCertificateContext = SslStreamCertificateContext.Create(certificate, null, offline: true),
             ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
         });
+
         Assert.StartsWith("PRI * HTTP/2.0", await ReadAsync(server));
-
-        Pass(60);
-
-        Assert.False(asked.IsCompleted);
+        Assert.Equal(TimeSpan.MaxValue, client.LongestWait);
     }
 
-    /// <summary>The runtime pings by the real clock, and looks at each of the two times once a second.</summary>
+    /// <summary>The runtime pings by the real clock, and looks once a second.</summary>
     [Fact]
-    public void Pings_leave_time_for_a_second_handshake_within_ten_seconds()
+    public void An_idle_connection_is_pinged_after_three_seconds()
     {
         using var handler = new SocketsHttpHandler();
 
         new WatchedConnections(_time).Tune(handler, dialLocal: null);
 
-        Assert.Equal(7, Math.Ceiling(handler.KeepAlivePingDelay.TotalSeconds) + Math.Ceiling(handler.KeepAlivePingTimeout.TotalSeconds));
+        Assert.Equal(3, Math.Ceiling(handler.KeepAlivePingDelay.TotalSeconds));
         Assert.Equal(HttpKeepAlivePingPolicy.Always, handler.KeepAlivePingPolicy);
     }
 
@@ -246,6 +283,12 @@ public sealed class WatchedConnectionsTests : IDisposable
     }
 
     private static ValueTask WriteAsync(Stream server, string text) => server.WriteAsync(Encoding.Latin1.GetBytes(text));
+
+    private async Task SendUntilRenewedAsync(Stream server, string text, int limitSeconds)
+    {
+        await WriteAsync(server, text);
+        await Wire.UntilAsync(() => _time.TimesLeft.Contains(TimeSpan.FromSeconds(limitSeconds)));
+    }
 
     private async Task AnswerAtNewConnectionAsync(Task<DatacenterAnswer> asked, double afterSeconds = 0)
     {

@@ -15,6 +15,28 @@ public sealed class FollowersTests
     private readonly ManualTime _time = new();
 
     [Fact]
+    public async Task The_first_answer_of_a_blocking_query_may_take_as_long_as_later_ones()
+    {
+        var asked = new TaskCompletionSource<CancellationToken>();
+        async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
+        {
+            asked.TrySetResult(cancellation);
+            await Task.Delay(Timeout.Infinite, cancellation);
+            return DatacenterAnswer.Failed("never");
+        }
+
+        using var stop = new CancellationTokenSource();
+        Task running = new Followers(AskAsync, _time).Blocking(new("GET", "/v1/large"), static _ => "")(static _ => { }, stop.Token);
+        CancellationToken limit = await asked.Task;
+
+        _time.Advance(TimeSpan.FromSeconds(89));
+
+        Assert.False(limit.IsCancellationRequested);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    [Fact]
     public async Task A_leaf_is_renewed_before_it_expires_and_stays_while_that_fails()
     {
         var datacenter = new SigningDatacenter(_time) { Lifetime = TimeSpan.FromMinutes(100) };
