@@ -38,7 +38,16 @@ internal static class ClientTransport
             KeepsCookies = true,
             Connect = dialLocal is null ? null : async (_, cancellation) =>
                 new NetworkStream(await dialLocal(cancellation).ConfigureAwait(false), ownsSocket: true),
-            Tune = handler => watched?.Tune(handler, dialLocal),
+            Tune = watched is null ? null : handler =>
+            {
+                // Blocking queries can take all streams of a connection.
+                handler.EnableMultipleHttp2Connections = true;
+                handler.KeepAlivePingDelay = WatchedConnections.PingDelay;
+                // Never reached: each connection judges its silence itself.
+                handler.KeepAlivePingTimeout = TimeSpan.FromDays(1);
+                handler.ConnectCallback = (context, cancellation) => watched.ConnectAsync(context, dialLocal, cancellation);
+                handler.PlaintextStreamFilter = (context, _) => new(watched.Establish(context));
+            },
         }.CreateClient(Timeout.InfiniteTimeSpan);
         return null;
     }

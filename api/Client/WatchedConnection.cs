@@ -48,6 +48,8 @@ internal sealed class WatchedConnection : NetworkStream
             int count = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
             if (count > 0)
                 Hear();
+            else if (_isLate)
+                throw new SilentServerException();
             return count;
         }
         catch (Exception closed) when (closed is IOException or ObjectDisposedException && _isLate)

@@ -15,9 +15,6 @@ internal sealed class WatchedConnections(TimeProvider time)
 {
     private const int Probes = 3;
 
-    /// <summary>The runtime looks once a second, so this means a ping after 3 s of silence.</summary>
-    private static readonly TimeSpan s_pingDelay = TimeSpan.FromSeconds(2.5);
-
     private static readonly TimeSpan s_silenceWithPings = TimeSpan.FromSeconds(7);
 
     /// <summary>Silences of connections with pings are in a row if less time lies between them.</summary>
@@ -55,6 +52,9 @@ internal sealed class WatchedConnections(TimeProvider time)
     private IPAddress? _used;
     private IPAddress? _failed;
 
+    /// <summary>The runtime looks once a second, so this means a ping after 3 s of silence.</summary>
+    public static TimeSpan PingDelay { get; } = TimeSpan.FromSeconds(2.5);
+
     /// <summary>The longest wait of a blocking query with which a silence is still noticed.</summary>
     public TimeSpan LongestWait => _hasPings ? TimeSpan.MaxValue : s_waitWithoutPings;
 
@@ -73,18 +73,41 @@ internal sealed class WatchedConnections(TimeProvider time)
     /// <summary>Finds the addresses of a host.</summary>
     public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = SystemResolver.ResolveAsync;
 
-    /// <summary>Makes a handler use these connections.</summary>
-    /// <param name="handler">The handler.</param>
-    /// <param name="dialLocal">Connects to a Unix socket; null for TCP.</param>
-    public void Tune(SocketsHttpHandler handler, Func<CancellationToken, Task<Socket>>? dialLocal)
+    /// <summary>Opens a connection for a handler: by TCP, or else with the given way to a Unix socket.</summary>
+    public async ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context, Func<CancellationToken, Task<Socket>>? dialLocal, CancellationToken cancellation)
     {
-        // Blocking queries can take all streams of a connection.
-        handler.EnableMultipleHttp2Connections = true;
-        handler.KeepAlivePingDelay = s_pingDelay;
-        // Never reached: each connection judges its silence itself.
-        handler.KeepAlivePingTimeout = TimeSpan.FromDays(1);
-        handler.ConnectCallback = (context, cancellation) => ConnectAsync(context, dialLocal, cancellation);
-        handler.PlaintextStreamFilter = (context, _) => new(Establish(context));
+        // A slow resolver is no fault of the server, so the limit begins after the lookup.
+        DnsEndPoint target = context.DnsEndPoint;
+        IPAddress[] addresses = dialLocal is null ? await Resolve(target.Host.Trim('[', ']'), cancellation).ConfigureAwait(false) : [];
+        long begun = time.GetTimestamp();
+        TimeSpan patience = PatienceForHandshake();
+        using CancellationTokenSource limit = time.Deadline(patience);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
+        try
+        {
+            Task<Socket> dialing = dialLocal?.Invoke(either.Token) ?? DialAsync(addresses, target.Port, either.Token);
+            var connection = new WatchedConnection(await dialing.ConfigureAwait(false), this, time, begun);
+            _open[connection] = true;
+            _newest.AddOrUpdate(context.InitialRequestMessage, connection);
+            connection.LimitHandshake(patience);
+            return connection;
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            NoteMissedHandshake(begun);
+            throw new SocketException((int)SocketError.TimedOut);
+        }
+    }
+
+    /// <summary>The handler calls this after TLS, if there is any.</summary>
+    public Stream Establish(SocketsHttpPlaintextStreamFilterContext context)
+    {
+        bool hasPings = context.NegotiatedHttpVersion.Major > 1;
+        _hasPings = hasPings;
+        if (_newest.TryGetValue(context.InitialRequestMessage, out WatchedConnection? connection))
+            connection.BeginHttp(hasPings, hasTls: context.PlaintextStream != connection);
+        return context.PlaintextStream;
     }
 
     /// <summary>Sends a request and reads its answer.</summary>
@@ -180,32 +203,6 @@ internal sealed class WatchedConnections(TimeProvider time)
             connection.Dispose();
     }
 
-    private async ValueTask<Stream> ConnectAsync(
-        SocketsHttpConnectionContext context, Func<CancellationToken, Task<Socket>>? dialLocal, CancellationToken cancellation)
-    {
-        // A slow resolver is no fault of the server, so the limit begins after the lookup.
-        DnsEndPoint target = context.DnsEndPoint;
-        IPAddress[] addresses = dialLocal is null ? await Resolve(target.Host.Trim('[', ']'), cancellation).ConfigureAwait(false) : [];
-        long begun = time.GetTimestamp();
-        TimeSpan patience = PatienceForHandshake();
-        using CancellationTokenSource limit = time.Deadline(patience);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
-        try
-        {
-            Task<Socket> dialing = dialLocal?.Invoke(either.Token) ?? DialAsync(addresses, target.Port, either.Token);
-            var connection = new WatchedConnection(await dialing.ConfigureAwait(false), this, time, begun);
-            _open[connection] = true;
-            _newest.AddOrUpdate(context.InitialRequestMessage, connection);
-            connection.LimitHandshake(patience);
-            return connection;
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            NoteMissedHandshake(begun);
-            throw new SocketException((int)SocketError.TimedOut);
-        }
-    }
-
     /// <summary>Tries the addresses in their order, and begins behind the one that has failed last.</summary>
     private async Task<Socket> DialAsync(IPAddress[] addresses, int port, CancellationToken cancellation)
     {
@@ -237,15 +234,5 @@ internal sealed class WatchedConnections(TimeProvider time)
     {
         lock (_gate)
             return Doubled(2 * _lastHandshake > s_handshake ? 2 * _lastHandshake : s_handshake, _missedHandshakes - 1);
-    }
-
-    /// <summary>The handler calls this after TLS, if there is any.</summary>
-    private Stream Establish(SocketsHttpPlaintextStreamFilterContext context)
-    {
-        bool hasPings = context.NegotiatedHttpVersion.Major > 1;
-        _hasPings = hasPings;
-        if (_newest.TryGetValue(context.InitialRequestMessage, out WatchedConnection? connection))
-            connection.BeginHttp(hasPings, hasTls: context.PlaintextStream != connection);
-        return context.PlaintextStream;
     }
 }

@@ -22,7 +22,7 @@ public partial class BlockingTests
     /// <summary>A socket that is given the end point of an HTTP handler would look its name up on the shared pool.</summary>
     [Fact]
     public void Only_known_files_take_the_end_point_of_an_http_handler() =>
-        Assert.Equal(["HttpClientFactory", "HttpProbe"], FilesWith(NamedEndPoint()).Order(StringComparer.Ordinal));
+        Assert.Equal(["HttpClientFactory", "HttpProbe", "WatchedConnections"], FilesWith(NamedEndPoint()).Order(StringComparer.Ordinal));
 
     private static IEnumerable<string> FilesWith(Regex pattern) => Repository.Files("*.cs", ["api", "engine", "transport"])
         .Where(path => pattern.IsMatch(File.ReadAllText(path)))

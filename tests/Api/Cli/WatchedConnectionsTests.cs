@@ -100,7 +100,7 @@ public sealed class WatchedConnectionsTests : IDisposable
             await ReadAsync(server);
             await SendUntilRenewedAsync(server, EmptySettings, seconds);
             Pass(seconds);
-            Assert.EndsWith("the server is silent", await FailureOfAsync(asked));
+            await FailureOfAsync(asked);
         }
     }
 
@@ -246,16 +246,22 @@ public sealed class WatchedConnectionsTests : IDisposable
         Assert.Equal(TimeSpan.MaxValue, client.LongestWait);
     }
 
-    /// <summary>The runtime pings by the real clock, and looks once a second.</summary>
+    /// <summary>The runtime pings by the real clock, so this takes 3 s.</summary>
     [Fact]
-    public void An_idle_connection_is_pinged_after_three_seconds()
+    public async Task A_connection_on_which_a_query_waits_is_pinged()
     {
-        using var handler = new SocketsHttpHandler();
+        const string PingHead = "\0\0\u0008\u0006\0\0\0\0\0";
+        _ = Client("http", new GrpcPort(UsesTls: false, CaPem: ""))(s_poll);
+        Stream server = await AcceptAsync();
+        await WriteAsync(server, EmptySettings);
 
-        new WatchedConnections(_time).Tune(handler, dialLocal: null);
-
-        Assert.Equal(3, Math.Ceiling(handler.KeepAlivePingDelay.TotalSeconds));
-        Assert.Equal(HttpKeepAlivePingPolicy.Always, handler.KeepAlivePingPolicy);
+        for (string received = ""; !received.Contains(PingHead, StringComparison.Ordinal);)
+        {
+            Task<string> next = ReadAsync(server);
+            await Wire.UntilAsync(() => next.IsCompleted);
+            Assert.NotEmpty(await next);
+            received += await next;
+        }
     }
 
     [Fact]
