@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Praetor.Api.Grpc.Protos.Discovery;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Tests.Executable;
 using Praetor.Tests.Grpc.Ads;
@@ -42,7 +43,7 @@ public sealed class RefusedEnvoyUpgradeTests
         }
 
         await using (ScriptedEnvoy served = Connect(Agent()))
-            await served.UntilAsync(() => served.Held.Count(static each => each.Value.Version.Contains(".sdb/", StringComparison.Ordinal)) == 2);
+            await served.UntilAsync(() => _held.Values.Count(static each => AccessMark.In(each.Version) is not null) == 2);
         Assert.Equal(listener, TextOfListeners());
 
         await DeleteTokenAsync(Agent());
@@ -59,8 +60,8 @@ public sealed class RefusedEnvoyUpgradeTests
     private static Task IntendAsync(AgentProcess agent, string action) =>
         PutAsync(agent, "/v1/connect/intentions/exact?source=web&destination=db", $"{{'Action':'{action}'}}");
 
-    private static Task CreateTokenAsync(AgentProcess agent) =>
-        PutAsync(agent, "/v1/acl/token", $"{{'SecretID':'{Secret}','AccessorID':'{Accessor}','ServiceIdentities':[{{'ServiceName':'db'}}]}}");
+    private static Task CreateTokenAsync(AgentProcess agent) => PutAsync(agent, "/v1/acl/token",
+        $"{{'SecretID':'{Secret}','AccessorID':'{Accessor}','ServiceIdentities':[{{'ServiceName':'db'}}]}}");
 
     private static async Task DeleteTokenAsync(AgentProcess agent)
     {
@@ -77,8 +78,8 @@ public sealed class RefusedEnvoyUpgradeTests
 
     private ScriptedEnvoy Connect(AgentProcess agent) => new($"http://{agent.Address}:8502", "db-sidecar-proxy", Secret) { Held = _held };
 
-    private string TextOfListeners() =>
-        string.Concat(_held.Where(static each => each.Key.Type == XdsType.Listener).Select(static each => ScriptedEnvoy.TextOf(each.Value)));
+    private string TextOfListeners() => string.Concat(
+        _held.Where(static each => each.Key.Type == XdsType.Listener).Select(static each => ScriptedEnvoy.TextOf(each.Value)));
 
     /// <summary>Lists what the Envoy has, and waits until the leader knows what protects it.</summary>
     private async Task<ScriptedEnvoy> ReconnectAsync(AgentProcess agent, string protection)

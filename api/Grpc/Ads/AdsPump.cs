@@ -153,7 +153,8 @@ internal sealed class AdsPump(
     }
 
     /// <summary>Only an Envoy that runs has something to close. A denial by the down policy is no refusal.</summary>
-    private bool MayHold(AdsClient client, DeltaRequest first) => Refused is not null && client.Caller.AccessorId != RemoteCallers.Unresolved
+    private bool MayHold(AdsClient client, DeltaRequest first) =>
+        Refused is not null && client.Caller.AccessorId != RemoteCallers.Unresolved
         && first is { InitialVersions.Count: > 0, Node: { Id.Length: > 0, IsTooOld: false } };
 
     private async Task<DeltaRequest?> FirstRequestAsync(TimeProvider time)

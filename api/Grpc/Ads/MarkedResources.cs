@@ -5,7 +5,7 @@ using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Ads;
 
-/// <summary>Begins the version of each listener and routes that have intentions with the mark of these (dataplane 11.5). Immutable.</summary>
+/// <summary>Begins the versions of listeners and routes that have intentions with the mark of these (dataplane 11.5). Immutable.</summary>
 internal sealed class MarkedResources
 {
     private readonly bool _isGateway;

@@ -89,7 +89,7 @@ internal sealed class RefusedEnvoy : IEnvoyStream
     public IReadOnlyList<XdsStatus> Status() => [];
 
     /// <summary>Completes when the client has ended the call.</summary>
-    /// <exception cref="Grpc.Core.RpcException">The token works again, so that a new stream can restore all. Or there is no room.</exception>
+    /// <exception cref="Grpc.Core.RpcException">The token works again, or there is no room.</exception>
     public async Task RunAsync(DeltaRequest first, IHeldCall call, CancellationToken cancellation)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -181,8 +181,9 @@ internal sealed class RefusedEnvoy : IEnvoyStream
         try
         {
             Caller caller = await _parts.Callers.CallerAsync(_token, ending).ConfigureAwait(false);
+            ServiceRecord? proxy = _parts.Judge.Find(Node, Id);
             return caller.AccessorId != RemoteCallers.Unresolved
-                && (_parts.Judge.Find(Node, Id) is not { } proxy || caller.Authorizer.Allows(ProxyRights.Needed(ProxyRights.ServiceOf(proxy))));
+                && (proxy is null || caller.Authorizer.Allows(ProxyRights.Needed(ProxyRights.ServiceOf(proxy))));
         }
         catch (Exception refusal) when (refusal is PermissionDeniedException or OverloadedException)
         {

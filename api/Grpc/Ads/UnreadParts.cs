@@ -39,7 +39,8 @@ internal sealed class UnreadParts(AdsClient client)
 
     private static bool HidesInstances(Authorizer rights, string cluster)
     {
-        bool isOfService = !cluster.Contains(".query.", StringComparison.Ordinal) && !cluster.Contains(".external.", StringComparison.Ordinal);
-        return !rights.NodeReadAll || !(isOfService && LiveReports.ServiceOf(cluster) is { } name ? rights.ServiceRead(name) : rights.ServiceReadAll);
+        bool isOfQueryOrPeer = cluster.Split('.').Any(static label => label is "query" or "external");
+        string? service = isOfQueryOrPeer ? null : LiveReports.ServiceOf(cluster);
+        return !rights.NodeReadAll || !(service is null ? rights.ServiceReadAll : rights.ServiceRead(service));
     }
 }

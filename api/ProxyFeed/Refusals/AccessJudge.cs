@@ -25,7 +25,8 @@ internal sealed class AccessJudge(
 
     /// <summary>True if a proxy is registered for a subject. Otherwise the holder of its mark must cause no report about that id.</summary>
     public bool IsRegistered(string node, string id, AccessSubject subject) => Find(node, id) is { } proxy
-        && AccessSubject.Of(proxy.Kind, ProxyRights.ServiceOf(proxy))?.Name.Equals(subject.Name, StringComparison.OrdinalIgnoreCase) == true;
+        && AccessSubject.Of(proxy.Kind, ProxyRights.ServiceOf(proxy)) is { } own
+        && own.Name.Equals(subject.Name, StringComparison.OrdinalIgnoreCase);
 
     /// <inheritdoc cref="AccessKeys.For"/>
     public AccessKey KeyFor(bool isLocal) => keys.For(isLocal);

@@ -82,7 +82,8 @@ public sealed class HarmlessRefusalTests
         await using GuardedMesh primary = await StartAsync(clients: 0);
         string place = $"'datacenter':'dc2','primary_datacenter':'dc1','retry_join_wan':['{primary.Server.Address}'],";
         AgentCluster far = await AgentCluster.StartAsync(1, 1, SettingsOf("'down_policy':'deny','token_ttl':'1s',", place));
-        await far.Agents[0].UntilAsync(async () => (await far.Agents[0].GetAsync("/v1/agent/connect/ca/leaf/any")).Status == 200, "authority");
+        HostedAgent server = far.Agents[0];
+        await server.UntilAsync(async () => (await server.GetAsync("/v1/agent/connect/ca/leaf/any")).Status == 200, "authority");
         await using GuardedMesh mesh = await InAsync(far, primary);
 
         await primary.Server.StopAsync();

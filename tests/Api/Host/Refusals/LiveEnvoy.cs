@@ -45,7 +45,8 @@ internal sealed class LiveEnvoy : IAsyncDisposable
     /// <param name="isPooled">True for a connection that was open before its listener was removed.</param>
     public int Call(string caller, bool isPooled = false) => Locked(() =>
     {
-        IEnumerable<ModelParent> listeners = _model.Proxy.Active.Values.Concat(isPooled ? _model.Proxy.Draining.AsEnumerable().Reverse() : []);
+        IEnumerable<ModelParent> draining = isPooled ? _model.Proxy.Draining.AsEnumerable().Reverse() : [];
+        IEnumerable<ModelParent> listeners = _model.Proxy.Active.Values.Concat(draining);
         if (listeners.FirstOrDefault(static each => each.Resource.Name.Split(':')[0] is "public_listener" or "default") is not { } listener)
             return 0;
         // The rules of routes replace those of the filter.
@@ -132,5 +133,6 @@ internal sealed class LiveEnvoy : IAsyncDisposable
         }
     }
 
-    private HeldVersion VersionOf(string name, string version) => new() { Name = name, Version = HidesMarks ? version.Split('/')[^1] : version };
+    private HeldVersion VersionOf(string name, string version) =>
+        new() { Name = name, Version = HidesMarks ? version.Split('/')[^1] : version };
 }

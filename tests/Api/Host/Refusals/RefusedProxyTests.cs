@@ -32,7 +32,11 @@ public sealed class RefusedProxyTests
     {
         await using GuardedMesh mesh = await StartAsync();
         Func<Task<int>>[] pools =
-            [mesh.Pool("inside", HttpVersion.Version20), mesh.Pool("outside", HttpVersion.Version11), mesh.Pool("outside", HttpVersion.Version20)];
+        [
+            mesh.Pool("inside", HttpVersion.Version20),
+            mesh.Pool("outside", HttpVersion.Version11),
+            mesh.Pool("outside", HttpVersion.Version20),
+        ];
         Assert.All(await Task.WhenAll(pools.Select(static call => call())), static status => Assert.Equal(200, status));
         await mesh.SetPolicyAsync("");
 

@@ -110,7 +110,8 @@ public sealed class ProxyAccessTests
     public void A_gateway_may_gain_a_service_but_not_lose_one_even_if_its_agent_remembers_nothing(string linked, AccessVerdict verdict)
     {
         var mesh = new MeshState(Gateway("a b"), Intentions("*", "allow"));
-        var comparison = new AccessComparison(s_key, s_key.MarkOf("out", s_gateway, ProxyAccess.Of(mesh.Root, s_gateway, s_settings).Services));
+        AccessMark mark = s_key.MarkOf("out", s_gateway, ProxyAccess.Of(mesh.Root, s_gateway, s_settings).Services);
+        var comparison = new AccessComparison(s_key, mark);
 
         mesh.Write(Gateway(linked));
 

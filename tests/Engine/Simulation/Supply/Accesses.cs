@@ -40,7 +40,8 @@ internal static class Accesses
     {
         static string ActionOf(string part) => part[0] == '+' ? "allow" : "deny";
         string[] sides = rule.Split('=');
-        IEnumerable<string> permissions = sides[1].Split(',').Select(each => $"{{'Action':'{ActionOf(each)}','HTTP':{{'PathExact':'/{each[1..]}'}} }}");
+        IEnumerable<string> permissions = sides[1].Split(',')
+            .Select(each => $"{{'Action':'{ActionOf(each)}','HTTP':{{'PathExact':'/{each[1..]}'}} }}");
         string effect = sides[1].Length == 1 ? $"'Action':'{ActionOf(sides[1])}'" : $"'Permissions':[{string.Join(',', permissions)}]";
         byte[] json = Encoding.UTF8.GetBytes($"[{{'SourceName':'{sides[0]}',{effect} }}]".Replace('\'', '"'));
         return Intention.ReadAll(new GoJsonReader(json).ReadAny())[0];

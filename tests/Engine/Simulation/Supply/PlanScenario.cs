@@ -190,7 +190,8 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
         Step(new PlanEvent.Tick());
         if (_source == Source.View)
             NoteShown();
-        bool isSameLayout = _source == Source.View && (_seen == Layout || (_seen is not null && sabotage == SupplySabotage.LayoutAsEndpoints));
+        bool isOverlooked = _seen is not null && sabotage == SupplySabotage.LayoutAsEndpoints;
+        bool isSameLayout = _source == Source.View && (_seen == Layout || isOverlooked);
         SetState[] states = [.. _upstreams.Select(name => _sets[name].State)];
         SetState worst = Array.Find([SetState.WithoutView, SetState.Awaited, SetState.Viewed], states.Contains);
         ShownOffer? before = Looks.Last;

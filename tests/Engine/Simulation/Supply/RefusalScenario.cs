@@ -62,7 +62,8 @@ internal sealed class RefusalScenario(int seed, SupplySabotage sabotage)
         }
     }
 
-    private static PlanEntrance EntranceOf(PlanAccess access) => new() { Tls = new("leaf/db", RequiresClient: true, null), Access = access };
+    private static PlanEntrance EntranceOf(PlanAccess access) =>
+        new() { Tls = new("leaf/db", RequiresClient: true, null), Access = access };
 
     private static PlanAccess AccessOf(ProxyPlan plan) => plan.Listeners[0].Entrances[0].Access!;
 

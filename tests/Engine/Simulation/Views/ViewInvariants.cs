@@ -102,7 +102,8 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
             && key.EndsWith(Encoding.Latin1.GetString(CatalogKey.Of(each.Node, each.Id)), StringComparison.Ordinal)),
         ViewKind.Intentions => rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, topic.Name)),
         ViewKind.Access => ((ProxyAccess)row).Services.All(each =>
-            rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, each.Service)) || rights.Allows(ProxyRights.Needed(each.Service))),
+            rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, each.Service))
+            || rights.Allows(ProxyRights.Needed(each.Service))),
         ViewKind.Chain => rights.ServiceRead(topic.Name),
         _ => throw new NotSupportedException($"the simulation has no rights for the kind {topic.Kind}"),
     };

@@ -131,7 +131,7 @@ public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasH
 
     private static ProxyAccess Of(IEnumerable<ServiceAccess> all, bool lacksSome = false, bool isForAll = false)
     {
-        IEnumerable<ServiceAccess> each = all.DistinctBy(static one => one.Service).OrderBy(static one => one.Service, StringComparer.Ordinal);
-        return new([.. each], lacksSome, isForAll);
+        IEnumerable<ServiceAccess> each = all.DistinctBy(static one => one.Service);
+        return new([.. each.OrderBy(static one => one.Service, StringComparer.Ordinal)], lacksSome, isForAll);
     }
 }
