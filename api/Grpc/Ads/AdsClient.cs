@@ -114,11 +114,11 @@ internal sealed class AdsClient : IConfiguredStream, IDisposable
     }
 
     /// <summary>See <see cref="XdsStream.CloseGuarded"/>. Returns true if the client had such a listener. Only within an update.</summary>
-    public bool CloseGuarded(Predicate<string> isGuarded, Func<string, XdsResource> closedRoutes)
+    public bool CloseGuarded(Func<string, XdsResource> closedRoutes)
     {
         lock (_gate)
         {
-            XdsStep step = _wire.Stream.CloseGuarded(isGuarded, closedRoutes);
+            XdsStep step = _wire.Stream.CloseGuarded(closedRoutes);
             Queue(step);
             _revision++;
             return step.Responses.Count > 0;

@@ -47,6 +47,12 @@ internal sealed partial class AdsLog(ILogger log, TimeProvider time)
             WriteProblem(log, XdsRefusal.Clean(proxy), XdsRefusal.Clean(problem) + more);
     }
 
+    public void Remark(string proxy, string remark)
+    {
+        if (Admit(proxy, remark) is { } more)
+            WriteRemark(log, XdsRefusal.Clean(proxy), XdsRefusal.Clean(remark) + more);
+    }
+
     public void Unregistered(string proxy, string node)
     {
         if (Admit(proxy, "unregistered") is { } more)
@@ -94,6 +100,9 @@ internal sealed partial class AdsLog(ILogger log, TimeProvider time)
 
     [LoggerMessage(9420, LogLevel.Information, "an Envoy gets its last known configuration, until the servers answer: proxy={Proxy}")]
     private static partial void WriteKept(ILogger log, string proxy);
+
+    [LoggerMessage(9421, LogLevel.Information, "a setting has no effect on an Envoy: proxy={Proxy} remark={Remark}")]
+    private static partial void WriteRemark(ILogger log, string proxy, string remark);
 
     /// <summary>Returns null if the line must be left out; otherwise its suffix, which counts the lines left out.</summary>
     private string? Admit(string proxy, string kind)

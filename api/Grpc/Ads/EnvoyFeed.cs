@@ -158,8 +158,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private void CloseGuarded(ProxyProblem why)
     {
         _trial.End();
-        // The listeners of an earlier release are known only by their names: that of a sidecar, and the usual one of a gateway.
-        if (client.CloseGuarded(static name => name.Split(':')[0] is "public_listener" or "default", parts.Resources.ClosedRoutes))
+        if (client.CloseGuarded(parts.Resources.ClosedRoutes))
             parts.Log.Problem(client.Node.Id, why.Text);
     }
 
@@ -255,6 +254,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         if (_admission.Borrowing is not null)
             _unread.Spare(complete.Plan, inputs.Failures, client.Caller.Authorizer);
         Configure(complete with { TcpIdleTimeoutNs = parts.TcpIdleTimeoutNs }, rights);
+        _presence.NoteConfigured();
         if (isLastKnown)
             parts.Log.Kept(client.Node.Id);
         if (_keptFor is null)
@@ -296,7 +296,9 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 
         if (setup is null)
             UpdateProblems(inputs);
-        if (setup is null && _inUse is null && _admission is { Envoy: not null, MayGoWithoutServers: true })
+        // A closed proxy of the catalog can only be registered again by the servers.
+        bool mayTakeKept = _presence.MayTakeKept && (_inUse is null || _admission.IsLocal);
+        if (setup is null && mayTakeKept && _admission is { Envoy: not null, MayGoWithoutServers: true })
             return await KeptSetupAsync(inputs).ConfigureAwait(false);
         // A proxy that was registered a moment ago is admitted by the next update.
         if (setup is null || _admission.Envoy is not null)
@@ -401,7 +403,13 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         bool isBehind = Array.Exists(problems, static each => each.Kind == ProblemKind.Plan);
         envoy.Standing = new(_intentions, refusal, isBehind ? envoy.Standing.BehindSince ?? parts.Time.GetUtcNow() : null);
         foreach (ProxyProblem problem in problems.Except(envoy.Problems))
-            parts.Log.Problem(envoy.Id, problem.Text);
+        {
+            if (problem.Kind == ProblemKind.Remark)
+                parts.Log.Remark(envoy.Id, problem.Text);
+            else
+                parts.Log.Problem(envoy.Id, problem.Text);
+        }
+
         envoy.Problems = problems;
     }
 }

@@ -15,7 +15,10 @@ internal sealed class ProxySymptoms(VisibleReports reports, Authorizer rights)
 
     /// <summary>Returns the critical ones first, since an answer is cut.</summary>
     public IEnumerable<Symptom> All() => Refused()
-        .Concat(reports.WithoutAuthorizer().Select(each => Of(each, ProxyFacts.WithoutAuthorizer, SymptomKind.MissingAuthorizer)))
+        .Concat(reports.With(static facts => facts.HasClosedListener).Take(Thresholds.NamedNodes)
+            .Select(each => Of(each, $"of {GoQuote.Quote(each.Service)}", SymptomKind.ClosedListener)))
+        .Concat(reports.With(static facts => facts.LacksAuthorizer)
+            .Select(each => Of(each, ProxyFacts.WithoutAuthorizer, SymptomKind.MissingAuthorizer)))
         .Concat(Ending().Take(Thresholds.NamedNodes))
         .Concat(reports.ServicesWithEnvoys().Order(StringComparer.Ordinal).SelectMany(Outdated))
         .Concat(new PinnedEnvoys(reports).Outdated().Select(each => Of(each, "trusts a former root", SymptomKind.PinnedRoot)));

@@ -137,6 +137,9 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
             return hasEnded ? new("", Rejection.Conflict) : null;
         }
 
+        // The agent's own proxy has given way to this Envoy. If it returns, it reports again at once.
+        if (!hasEnded && _reports.Before(report) is { Facts.IsInAgent: true } replaced)
+            _reports.Drop(replaced);
         return _envoys.TryPut(report) ? null : new("", Rejection.Busy);
     }
 

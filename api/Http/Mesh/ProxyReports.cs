@@ -123,6 +123,16 @@ internal sealed class ProxyReports(TimeSpan lifetime)
             return _reports.GetValueOrDefault(KeyOf(report));
     }
 
+    /// <summary>Drops a report, unless a newer one has replaced it.</summary>
+    public void Drop(ProxyReport report)
+    {
+        lock (_gate)
+        {
+            if (ReferenceEquals(_reports.GetValueOrDefault(KeyOf(report)), report) && _reports.Remove(KeyOf(report)))
+                Count(report.Sender, -report.SizeBytes);
+        }
+    }
+
     private static string KeyOf(ProxyReport report) => $"{report.Node}\0{report.Id}";
 
     /// <summary>Drops any reports until the rest fits. Their proxies send new ones.</summary>

@@ -110,6 +110,9 @@ public enum SymptomKind : byte
 
     /// <summary>The token of a proxy of the node expires soon. The detail names the proxy, and says when.</summary>
     EndingProxyToken = 35,
+
+    /// <summary>A listener of a proxy of the node is left closed. The detail names the proxy.</summary>
+    ClosedListener = 36,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

@@ -157,6 +157,10 @@ internal static class SymptomChecks
                 found.Add(true, Topics.Mesh, node, $"An ext-authz extension is left out: {symptom.Detail}.",
                     "The log of its agent tells the cause. Mend the extension, or remove it. Only Envoy can apply one.");
                 break;
+            case SymptomKind.ClosedListener:
+                found.Add(true, Topics.Mesh, node, $"A listener of a proxy is left closed, and takes no call: {symptom.Detail}.",
+                    "`praetor health` and the log of its agent tell the cause. Mend the extension, the override or the certificate.");
+                break;
             case SymptomKind.PinnedRoot:
                 found.Warn(Topics.Mesh, node, $"An Envoy may get no change once its stream breaks: {symptom.Detail}.",
                     "Start it again with a new bootstrap, whose -grpc-ca-file has the active root (runbooks/rotate.md).");

@@ -93,6 +93,8 @@ public sealed class DiagnosisTests
         }), "critical mesh c1: an Envoy is refused: db.|warning mesh c1: old intentions: web."),
         ["the token of a proxy ends"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.EndingProxyToken, "c1", "db")] }),
             "warning mesh c1: expires soon: db."),
+        ["a listener is left closed"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.ClosedListener, "c1", "db")] }),
+            "critical mesh c1: is left closed, and takes no call: db."),
         ["only this agent cannot reach the leader"] = (Only("s1", Silent), "warning ports s1: s1:8300 does not answer this agent: refused"),
         ["gossip ports are closed"] = (Only("s2 c2", static agent => agent with { ClosedPort = 8301 }), "warning ports s2 c2: port 8301"),
         ["an agent has failed"] = (Only("c2", static agent => agent with { HasFailed = true, Release = "old" }),

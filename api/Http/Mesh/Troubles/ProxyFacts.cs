@@ -62,6 +62,7 @@ internal sealed class ProxyFacts
         bool Holds(string name) => GoTime.TryParse(TextOf(certificates, name), out DateTimeOffset end) && end > report.Arrived.Wall;
         List<ProxyProblem> problems = [.. ProblemJson.Read(content).Where(IsFault).Take(MaxItems)];
         LacksAuthorizer = problems.Exists(IsOfAuthorizer);
+        HasClosedListener = problems.Exists(Closes);
         foreach (ProxyProblem problem in problems)
         {
             ProxyFault fault = ProxyFault.OfProblem(Cut(problem), report, Holds);
@@ -125,6 +126,9 @@ internal sealed class ProxyFacts
     /// <summary>See <see cref="ProxyFeed.IEnvoyStream.MeshSigners"/>. Null if the agent has an older release.</summary>
     public string? MeshSigners { get; private set; }
 
+    /// <summary>True if a listener is left closed, because something that it needs is broken or missing.</summary>
+    public bool HasClosedListener { get; private set; }
+
     /// <summary>True if calls pass without an external authorizer that is configured for them.</summary>
     public bool LacksAuthorizer { get; private set; }
 
@@ -184,6 +188,8 @@ internal sealed class ProxyFacts
         AwaitsListeners = Count("Pending", "listeners") + Count("Pending", "routes") > 0;
         Lag = LagOf(hasRefused, problems);
         LacksAuthorizer = problems.Exists(IsOfAuthorizer);
+        // Envoy opens its ports itself. So a problem with one means that its agent has left the listener out.
+        HasClosedListener = problems.Exists(static each => Closes(each) || each.Kind == ProblemKind.Bind);
         if (LacksAuthorizer)
             _faults.Add(new(TroubleCause.Configuration, WithoutAuthorizer, Harm.Risk));
         if (Lag.Length > 0)
@@ -215,6 +221,9 @@ internal sealed class ProxyFacts
     /// <summary>True if the plan cannot be had. The other problems of that kind have closed the listeners.</summary>
     private static bool IsOfSupply(ProxyProblem problem) =>
         problem.Kind == ProblemKind.Plan && (problem.Subject.Length > 0 || problem.IsOfToken);
+
+    private static bool Closes(ProxyProblem problem) =>
+        problem.Kind == ProblemKind.ClosedListener || (problem.Kind == ProblemKind.Plan && !IsOfSupply(problem));
 
     /// <summary>The problem that comes with <see cref="TokenRefusal"/> is for older leaders.</summary>
     private bool IsFault(ProxyProblem problem) =>

@@ -118,9 +118,9 @@ internal sealed class VisibleReports(
     /// <summary>Returns the readable services that have Envoys.</summary>
     public List<string> ServicesWithEnvoys() => ServicesWith(static all => all.Any(static each => each.IsOfEnvoy));
 
-    /// <summary>Returns the proxies of readable services that pass calls without their external authorizer.</summary>
-    public IEnumerable<ProxyReport> WithoutAuthorizer() => ServicesWith(static all => all.Any(static each => each.Facts.LacksAuthorizer))
-        .Order(StringComparer.Ordinal).SelectMany(Of).Where(static each => each.Facts.LacksAuthorizer);
+    /// <summary>Returns the running proxies of readable services whose facts pass a test.</summary>
+    public IEnumerable<ProxyReport> With(Func<ProxyFacts, bool> test) =>
+        ServicesWith(all => all.Any(each => test(each.Facts))).Order(StringComparer.Ordinal).SelectMany(Of).Where(each => test(each.Facts));
 
     /// <summary>Returns the faults of a proxy as the caller may see them. The proxy's token may read more services.</summary>
     public IEnumerable<ProxyFault> FaultsOf(ProxyReport proxy) => proxy.Facts.Faults

@@ -22,8 +22,17 @@ public sealed class ProxyPresence
 
     public Presence State { get; private set; }
 
+    /// <summary>
+    /// True if the proxy may be built from the inputs that its agent has kept, while no server answers: it has no configuration, or it
+    /// was closed. The agent's word has closed it, so it must not need the servers' word to open.
+    /// </summary>
+    public bool MayTakeKept { get; private set; } = true;
+
     /// <summary>When the next step is due; null for never.</summary>
     public long? WakeAtMs => State == Presence.Missing ? _dueMs : null;
+
+    /// <summary>Takes note that the proxy has been sent a whole configuration.</summary>
+    public void NoteConfigured() => MayTakeKept = false;
 
     /// <summary>Takes what the agent says now.</summary>
     /// <param name="isRegistered">Null while it says nothing. What it has said last then stands.</param>
@@ -42,6 +51,7 @@ public sealed class ProxyPresence
         else if (State == Presence.Missing && nowMs >= _dueMs)
         {
             State = Presence.Forgotten;
+            MayTakeKept = true;
         }
     }
 }

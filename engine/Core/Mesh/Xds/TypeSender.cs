@@ -156,8 +156,10 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
     /// </summary>
     private XdsResponse? Respell(List<Offer> offers, ref uint nonces)
     {
-        bool MayBeRefused(Offer offer) => offer.Entry.Refusal is not null
-            || (IsReconnected && offer.Entry.IsUnsent && Ledger.KeptVersionOf(offer.Entry) != offer.Resource!.Version);
+        // A kept version is known until this stream has sent the name, whether the request or the configuration came first.
+        bool MayBeRefused(Offer offer) => offer.Entry.Refusal is not null || (Ledger.KeptVersionOf(offer.Entry) is { } kept
+            ? kept != offer.Resource!.Version
+            : IsReconnected && offer.Entry.IsUnsent);
 
         List<XdsResource> others = offers.FindAll(each => each.Resource?.Respelled is not null && MayBeRefused(each))
             .ConvertAll(static each => each.Resource!.Respelled!);

@@ -90,9 +90,8 @@ public abstract class XdsStream
     public void Spare(Func<XdsType, string, bool> isSpared) => Array.ForEach(_senders, sender => sender.IsSpared = isSpared);
 
     /// <summary>Removes the listeners with access rules, and closes their routes. The next configuration brings all back.</summary>
-    /// <param name="isGuarded">Tells by its name whether a listener of an earlier release has such rules.</param>
     /// <param name="closedRoutes">Makes routes of a name that refuse all requests, for the open connections.</param>
-    public XdsStep CloseGuarded(Predicate<string> isGuarded, Func<string, XdsResource> closedRoutes)
+    public XdsStep CloseGuarded(Func<string, XdsResource> closedRoutes)
     {
         List<TrackedResource> routes = _routes.MaySendEarly ? [.. _routes.Ledger.Entries.Where(static each => each.IsMarked)] : [];
         routes.RemoveAll(each => !_routes.Ledger.Covers(each));
@@ -101,7 +100,7 @@ public abstract class XdsStream
             (_responses ??= []).Add(_routes.Early(routes, ref _nonces));
         foreach (TrackedResource entry in _listeners.MaySendEarly ? _listeners.Ledger.Entries.ToArray() : [])
         {
-            if (entry.Wanted is { } listener ? listener.Rules != 0 : entry.IsMarked || isGuarded(entry.Name))
+            if (entry.Wanted is { } listener ? listener.Rules != 0 : entry.IsMarked || HadIntentionsBeforeMarks(entry.Name))
                 CloseEarly(entry);
         }
 
@@ -181,6 +180,17 @@ public abstract class XdsStream
         };
         return [.. resources.Select(Kept).OfType<XdsResource>()];
     }
+
+    /// <summary>
+    /// Judges a listener of 0.5.0 or Consul by its name. Terminating and mesh gateways have the same, but only the first has the leaves of
+    /// other services.
+    /// </summary>
+    private bool HadIntentionsBeforeMarks(string listener) => listener.Split(':')[0] switch
+    {
+        "public_listener" => true,
+        "default" => _secrets.Ledger.Entries.Any(static secret => secret.Name.StartsWith("leaf/", StringComparison.Ordinal)),
+        _ => false,
+    };
 
     private bool Put(IReadOnlyList<XdsResource> resources)
     {

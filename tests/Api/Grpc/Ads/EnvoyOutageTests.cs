@@ -45,6 +45,22 @@ public sealed class EnvoyOutageTests
     }
 
     [Fact]
+    public async Task An_Envoy_that_was_closed_without_its_registration_opens_when_that_returns()
+    {
+        await using AgentCluster cluster = await StartAsync("allow");
+        MeshedProxy web = await ProxyAsync(cluster.Agents[1], "web");
+        await using ScriptedEnvoy envoy = await web.StartAsync();
+        string[] before = envoy.Names(XdsType.Listener);
+        await cluster.Agents[0].StopAsync();
+        await web.DeregisterAsync();
+        await envoy.UntilAsync(() => envoy.Text(XdsType.Listener, "public_listener").Length == 0);
+
+        await web.RegisterAsync();
+
+        await envoy.UntilAsync(() => envoy.Names(XdsType.Listener).SequenceEqual(before));
+    }
+
+    [Fact]
     public async Task A_second_Envoy_is_served_while_the_stream_of_the_first_is_still_open()
     {
         await using AgentCluster cluster = await StartAsync();

@@ -75,6 +75,20 @@ public sealed class OutdatedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
 
         await MeshSteps.UntilTextAsync(
             async () => (await mesh.Client.RunAsync("health")).Output, $"/{db.Id} cannot open the listener public_listener");
+        Assert.Matches($"CRITICAL mesh.*\\n?.*is left closed, and takes no call: .{db.Id}", (await mesh.Client.RunAsync("doctor")).Output);
+        await db.DeregisterAsync();
+    }
+
+    [Fact]
+    public async Task An_extension_with_nothing_to_do_is_logged_as_a_remark()
+    {
+        (_, MeshedProxy db) = await PairAsync(Place.Catalog);
+        await mesh.Server.EntryAsync("service-defaults", db.Service, "'Protocol':'http','EnvoyExtensions':[{'Name':'builtin/lua',"
+            + "'Arguments':{'ProxyType':'connect-proxy','Listener':'outbound','Script':'function envoy_on_request(handle) end'}}]");
+
+        await using ScriptedEnvoy envoy = await db.StartAsync();
+
+        Assert.Contains("[INFO]", Assert.Single(await mesh.LinesAsync(db.Id, "changes nothing")), StringComparison.Ordinal);
         await db.DeregisterAsync();
     }
 

@@ -35,6 +35,7 @@ public sealed class RefusalTests
     [Theory]
     [InlineData("", "S ./file1, S file1")]
     [InlineData(" =file1", "S file1")]
+    [InlineData(" =file0", "S ./file1, S file1")]
     public void A_new_stream_spells_a_secret_of_files_anew_unless_Envoy_has_it(string held, string responses) =>
         new XdsScript(new DeltaStream()).Play($"""
             set S:file1 C:a1

@@ -1,0 +1,50 @@
+using Praetor.Core.Mesh.Xds;
+
+namespace Praetor.Tests.Mesh.Xds;
+
+/// <summary>What an Envoy loses that reconnects to an agent without its registration (dataplane 11.4).</summary>
+public sealed class ClosingTests
+{
+    private static readonly string s_plain = new('a', 64), s_marked = $"0123456789abcdef.0123456789abcdef.sdb/{s_plain}";
+
+    [Theory]
+    [InlineData("default:10.0.0.1:8443", "", false)]
+    [InlineData("default:10.0.0.1:8443", "mesh-gateway", false)]
+    [InlineData("default:10.0.0.1:8443", "leaf/db", true)]
+    [InlineData("public_listener:10.0.0.1:21000", "leaf", true)]
+    [InlineData("db:127.0.0.1:9191", "leaf", false)]
+    public void A_listener_without_a_mark_is_closed_only_if_it_is_known_to_have_intentions(string listener, string secret, bool isClosed)
+    {
+        DeltaStream stream = Listing((XdsType.Listener, listener, s_plain), (XdsType.Secret, secret, s_plain));
+
+        Assert.Equal(isClosed ? [listener] : [], stream.CloseGuarded(Closed).Responses.SelectMany(static each => each.Removed));
+    }
+
+    [Fact]
+    public void A_listener_with_a_mark_is_closed_under_any_name_after_its_routes()
+    {
+        DeltaStream stream = Listing((XdsType.Listener, "mine", s_marked), (XdsType.Route, "rules", s_marked));
+
+        IReadOnlyList<XdsResponse> sent = stream.CloseGuarded(Closed).Responses;
+
+        Assert.Equal(["rules", "mine"], sent.SelectMany(static each => each.Resources.Select(static it => it.Name).Concat(each.Removed)));
+    }
+
+    private static XdsResource Closed(string name) => new(XdsType.Route, name, "closed"u8.ToArray());
+
+    private static DeltaStream Listing(params (XdsType Type, string Name, string Version)[] held)
+    {
+        var stream = new DeltaStream();
+        foreach ((XdsType type, string name, string version) in held.Where(static each => each.Name.Length > 0))
+        {
+            stream.Receive(new DeltaRequest(type.Url())
+            {
+                Node = XdsScript.Envoy,
+                Subscribe = type == XdsType.Listener ? [] : [name],
+                InitialVersions = new Dictionary<string, string> { [name] = version },
+            });
+        }
+
+        return stream;
+    }
+}
