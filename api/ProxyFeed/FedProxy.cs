@@ -37,6 +37,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
 
     /// <summary>The listeners whose intentions <see cref="_standing"/> has.</summary>
     private IReadOnlyList<PlanListener> _hashed = [];
+    private volatile AccessMark? _mark;
     private bool _isUnkept;
     private long _keptAt;
 
@@ -57,6 +58,9 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
 
     /// <summary>Which intentions it has, and whether its plan is current.</summary>
     public ProxyStanding Standing => _standing;
+
+    /// <inheritdoc cref="IRefusalGuard.Mark"/>
+    public AccessMark? Mark => _mark;
 
     /// <summary>For the steps of a hand-over, before <see cref="EndAsync"/>.</summary>
     public MeshProxy Proxy => _proxy;
@@ -168,6 +172,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
                 bool isForgotten = presence.State == Presence.Forgotten;
                 if (guarded is not null && (setup is not null || guard.Refusal.IsRefused))
                     await (isForgotten || guard.Refusal.IsClosed ? CloseAsync(guarded) : UseAsync(guarded)).ConfigureAwait(false);
+                _mark = guard.Mark;
                 NoteStanding(offer, guard.Refusal);
                 if (setup is not null || time.GetElapsedTime(begun) > s_quietStart)
                     Note(source.Id, ProblemsOf(offer, inputs, isForgotten));

@@ -25,8 +25,10 @@ internal sealed class AccessJudge(
 
     /// <summary>True if a proxy is registered for a subject. Otherwise the holder of its mark must cause no report about that id.</summary>
     public bool IsRegistered(string node, string id, AccessSubject subject) => Find(node, id) is { } proxy
-        && AccessSubject.Of(proxy.Kind, ProxyRights.ServiceOf(proxy)) is { } own
-        && own.Name.Equals(subject.Name, StringComparison.OrdinalIgnoreCase);
+        && AccessSubject.OfAny(proxy.Kind, ProxyRights.ServiceOf(proxy)).Name.Equals(subject.Name, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>True if this agent has made a mark for a proxy.</summary>
+    public bool HasSealed(AccessMark mark, string id) => keys.Of(mark, id) is not null;
 
     /// <inheritdoc cref="AccessKeys.For"/>
     public AccessKey KeyFor(bool isLocal) => keys.For(isLocal);

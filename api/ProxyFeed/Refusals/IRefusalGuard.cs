@@ -11,6 +11,9 @@ internal interface IRefusalGuard : IAsyncDisposable
     /// <summary>True if its agent is known to have the proxy, although its token does not find it.</summary>
     bool IsRegistered { get; }
 
+    /// <summary>Proves to its agent who the proxy is, without a token. Null if it has none.</summary>
+    AccessMark? Mark => null;
+
     /// <summary>Takes a round of the feed, and returns the setup to use.</summary>
     /// <param name="answer">Of the supply.</param>
     /// <param name="given">The last setup that was made from a plan.</param>

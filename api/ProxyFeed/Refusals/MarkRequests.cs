@@ -41,10 +41,16 @@ internal sealed record GivenMarks(string Seal, IReadOnlyDictionary<string, strin
 /// <param name="Refusal">How it stands. Null if it was only told that it is not registered.</param>
 internal sealed record MarkQuestion(string Node, string Id, AccessMark Mark, RefusalReport? Refusal) : TypedRequest("PUT")
 {
+    /// <summary>The id of the check of a proxy that has registered itself ends in this.</summary>
+    public const string HeartbeatSuffix = "-ttl";
+
+    /// <summary>If it is set, the proxy asks nothing. It only gives that check the status that its token no longer may.</summary>
+    public bool? IsServing { get; init; }
+
     public override string Resource => new ApiQuery(GivenMarks.Path + Uri.EscapeDataString(Id)).WithOptional("node", Node).ToString();
 
-    public override ReadOnlyMemory<byte> Body =>
-        CompactJson.BytesOf(json => json.Any(JsonValues.Object((nameof(Mark), Mark.Text), (RefusalReport.Member, Refusal?.ToJson()))));
+    public override ReadOnlyMemory<byte> Body => CompactJson.BytesOf(json =>
+        json.Any(JsonValues.Object((nameof(Mark), Mark.Text), (RefusalReport.Member, Refusal?.ToJson()), ("Serving", IsServing))));
 
     /// <summary>Reads a body; null if it has no mark.</summary>
     public static MarkQuestion? Read(string node, string id, byte[] body)
@@ -54,7 +60,7 @@ internal sealed record MarkQuestion(string Node, string Id, AccessMark Mark, Ref
             return new GoJsonReader(body).ReadAny() is SortedList<string, object?> members
                 && AccessMark.In(members.GetValueOrDefault(nameof(Mark)) as string ?? "") is { } mark
                 && (mark.Subject.IsGateway || mark.Digests.Count == 1)
-                    ? new(node, id, mark, RefusalReport.In(members))
+                    ? new(node, id, mark, RefusalReport.In(members)) { IsServing = members.GetValueOrDefault("Serving") as bool? }
                     : null;
         }
         catch (GoJsonException)

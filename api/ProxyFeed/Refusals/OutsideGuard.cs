@@ -35,29 +35,31 @@ internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action
 
     public bool IsRegistered => _asking?.Latest.Value?.IsRegistered == true;
 
+    public AccessMark? Mark { get; private set; }
+
     public ProxySetup Step(SupplyAnswer answer, ProxySetup given)
     {
         Refusal.Hear(answer == SupplyAnswer.Deregistered && IsRegistered ? SupplyAnswer.Refused : answer, time.GetUtcNow());
-        if (AccessSubject.Of(given.Plan.Kind, given.Plan.Service) is not { } subject)
-        {
-            Refusal.Protect(Protection.Callees);
-            return given;
-        }
-
+        bool hasIntentions = AccessSubject.Of(given.Plan.Kind, given.Plan.Service) is not null;
+        var subject = AccessSubject.OfAny(given.Plan.Kind, given.Plan.Service);
         FollowMarks(subject, given.Plan);
+        Mark = _marks?.MarkOf(subject, _access);
+        if (!hasIntentions)
+            Refusal.Protect(Protection.Callees);
         // Also before the verdict, for the first question.
         _told = RefusalReport.Of(Refusal);
         if (answer is SupplyAnswer.Supplied or SupplyAnswer.Away)
         {
             End(ref _asking);
         }
-        else if (_marks?.MarkOf(subject, _access) is { } mark)
+        else if (Mark is { } mark)
         {
             _asking ??= new(_follow.Repeated((_, ended) => AskAsync(mark, ended), MarkAnswer.Read, s_askInterval), changed, time);
             Followed<MarkAnswer> last = _asking.Latest;
             // Until the first answer it counts as watched, so that its log does not begin with a false alarm.
             AccessVerdict otherwise = last.IsPending ? AccessVerdict.Admits : AccessVerdict.Unknown;
-            Refusal.Judge(last is { Value: { } judged, Failure: null } ? judged.Verdict : otherwise);
+            if (hasIntentions)
+                Refusal.Judge(last is { Value: { } judged, Failure: null } ? judged.Verdict : otherwise);
             _told = RefusalReport.Of(Refusal);
         }
 
@@ -81,14 +83,14 @@ internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action
     private void FollowMarks(AccessSubject subject, ProxyPlan plan)
     {
         // An agent that has a token cached gives no digests once the servers have taken its rights away.
-        if (_marking?.Latest.Value is { } fresh && fresh != _marks && fresh.MarkOf(subject, _access) is not null)
+        if (_marking?.Latest.Value is { Seal.Length: > 0 } fresh && fresh != _marks && fresh.MarkOf(subject, _access) is not null)
             _marks = fresh;
         if (_listeners?.SequenceEqual(plan.Listeners) == true)
             return;
         _listeners = plan.Listeners;
         string[] before = _access.Hashes;
         _access = ProxyAccess.Of(plan);
-        if (before.AsSpan().SequenceEqual(_access.Hashes))
+        if (_marking is not null && before.AsSpan().SequenceEqual(_access.Hashes))
             return;
         End(ref _marking);
         DatacenterRequest request = GivenMarks.RequestOf(source.Id, subject);

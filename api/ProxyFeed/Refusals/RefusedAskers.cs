@@ -82,7 +82,7 @@ internal sealed class RefusedAskers(AccessJudge judge, TimeProvider time) : IAsy
     /// <summary>Requires the lock.</summary>
     private void Report(Asker asker, MarkQuestion question, RefusalReport told, MarkVerdict verdict)
     {
-        RefusalReport refusal = told.Protection == Protection.Closed ? told
+        RefusalReport refusal = told.Protection is Protection.Closed or Protection.Callees ? told
             : told with { Protection = ProxyRefusal.After(verdict.Verdict) };
         string news = $"{refusal.Protection} {verdict.Unchanged.Length}";
         if (!asker.Sending.IsCompleted || (news == asker.Reported && time.GetElapsedTime(asker.ReportedAt) < s_interval))

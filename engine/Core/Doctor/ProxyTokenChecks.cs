@@ -3,7 +3,8 @@ namespace Praetor.Core.Doctor;
 /// <summary>Findings about the tokens of sidecars and gateways. Each kind of proxy gets a new token in another way.</summary>
 internal static class ProxyTokenChecks
 {
-    private const string OrPolicy = "If the token has only lost a policy, give that back instead.";
+    private const string OrPolicy = "If the token has only lost a policy, give that back instead. Denies reach a refused proxy "
+        + "only if the token of its agent may read intentions.";
 
     public static void Check(Symptom symptom, SeenAgent[] node, FindingList found)
     {

@@ -3,6 +3,8 @@ using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Supply;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Agent;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Http.Agent.Connect;
@@ -10,7 +12,8 @@ namespace Praetor.Api.Http.Agent.Connect;
 /// <summary>Lets a built-in proxy in another process learn of a deny after its token has ended (dataplane 11.5). Thread-safe.</summary>
 /// <param name="judge">Makes the marks.</param>
 /// <param name="askers">Judges them.</param>
-internal sealed class MarkEndpoints(AccessJudge judge, RefusedAskers askers)
+/// <param name="agent">Has the checks of proxies that register themselves.</param>
+internal sealed class MarkEndpoints(AccessJudge judge, RefusedAskers askers, LocalAgent agent)
 {
     /// <summary>Room for a gateway with 16,000 services.</summary>
     private const int MaxQuestionBytes = 256 * 1024;
@@ -58,7 +61,19 @@ internal sealed class MarkEndpoints(AccessJudge judge, RefusedAskers askers)
             return;
         }
 
-        MarkAnswer answer = await askers.AnswerAsync(question, request.Aborted).ConfigureAwait(false);
+        MarkAnswer answer = question.IsServing is { } isServing
+            ? new(AccessVerdict.Unknown, await BeatAsync(request, question.Mark, isServing).ConfigureAwait(false))
+            : await askers.AnswerAsync(question, request.Aborted).ConfigureAwait(false);
         await request.RespondJsonAsync(answer.Write).ConfigureAwait(false);
+    }
+
+    /// <summary>Renews the proxy's own heartbeat, and returns true if it has one. Otherwise its TTL would close it by a timer.</summary>
+    private async Task<bool> BeatAsync(ApiRequest request, AccessMark mark, bool isServing)
+    {
+        string id = request.Tail, check = id + MarkQuestion.HeartbeatSuffix;
+        return judge.HasSealed(mark, id) && judge.IsRegistered(request.Options.NodeName, id, mark.Subject)
+            && agent.Snapshot.Checks.GetValueOrDefault(check)?.Record.ServiceId == id
+            && await agent.UpdateTtlAsync(check, isServing ? CheckStatus.Passing : CheckStatus.Critical, "", request.Aborted)
+                .ConfigureAwait(false) is null;
     }
 }

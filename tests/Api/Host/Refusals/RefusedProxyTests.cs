@@ -2,6 +2,7 @@ using System.Net;
 using Grpc.Core;
 using Praetor.Api.Grpc.Protos.Discovery;
 using Praetor.Core.Mesh.Xds;
+using Praetor.Tests.Host.Gateways;
 using Praetor.Tests.Host.Proxies;
 using static Praetor.Tests.Host.Refusals.GuardedMesh;
 
@@ -141,6 +142,24 @@ public sealed class RefusedProxyTests
 
         await mesh.IntendAsync("web=deny");
         await mesh.UntilAsync(AllRefuse);
+    }
+
+    [Theory]
+    [InlineData("-service=own -service-addr=127.0.0.1:1 -listen=ADDRESS", "own-proxy")]
+    [InlineData("-gateway=ingress -service=door -address=ADDRESS", "door")]
+    public async Task A_proxy_that_has_registered_itself_keeps_its_heartbeat(string flags, string id)
+    {
+        await using GuardedMesh mesh = await StartAsync(acl: "'token_ttl':'1ms',");
+        flags = flags.Replace("ADDRESS", $"{mesh.Agent.Address}:{MeshSteps.NextPort()}", StringComparison.Ordinal);
+        await using var proxy = new RunningProxy(mesh.Agent, $"{flags} -register -token={Secret}");
+        await mesh.Server.UntilReportedAsync(id.Split('-')[0], "ReportedAt");
+        await mesh.Server.UntilBodyAsync($"/v1/health/checks/{id}", "passing");
+        await mesh.DeleteTokenAsync();
+
+        await mesh.Agent.WriteAsync($"/v1/agent/check/warn/{id}-ttl");
+
+        await GatewaySteps.UntilAsync("passing",
+            async () => $"{(await mesh.Agent.JsonAsync("/v1/agent/checks")).GetProperty($"{id}-ttl").GetProperty("Status")}");
     }
 
     [Fact]

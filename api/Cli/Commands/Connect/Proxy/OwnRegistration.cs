@@ -2,9 +2,11 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
 using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Api.Shapes;
 using Praetor.Core.Background;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Cli.Commands.Connect.Proxy;
@@ -19,7 +21,7 @@ internal sealed record OwnRegistration(ServiceRecord Service, string DeregisterA
     /// <summary>Writes the members of the check; null for no check. Only the default fits <see cref="KeepAsync"/>.</summary>
     public Action<GoJsonWriter>? Check { get; init; } = json =>
     {
-        json.Member("CheckID"u8, $"{Service.Id}-ttl");
+        json.Member("CheckID"u8, Service.Id + MarkQuestion.HeartbeatSuffix);
         json.Member("Name"u8, "proxy heartbeat");
         json.Member("TTL"u8, "30s");
     };
@@ -29,7 +31,7 @@ internal sealed record OwnRegistration(ServiceRecord Service, string DeregisterA
         (await client.PutAsync(new ApiQuery("/v1/agent/service/register"), CompactJson.BytesOf(Write), cancellation).ConfigureAwait(false)).Error;
 
     /// <summary>Passes the check while the proxy serves, registers again with an agent that has forgotten it, and deregisters at the end.</summary>
-    public async Task KeepAsync(ConsulClient client, Func<bool> isServing, TimeProvider time, ILogger log, CancellationToken stopping)
+    public async Task KeepAsync(ConsulClient client, FedProxy proxy, TimeProvider time, ILogger log, CancellationToken stopping)
     {
         string id = Uri.EscapeDataString(Service.Id);
         await BeatAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -40,13 +42,17 @@ internal sealed record OwnRegistration(ServiceRecord Service, string DeregisterA
         {
             while (true)
             {
-                bool serves = isServing();
+                bool serves = proxy is { IsServing: true, Standing.Refusal: not { Protection: Protection.Closed } };
                 ApiAnswer answer = await client.PutAsync(new ApiQuery($"/v1/agent/check/{(serves ? "pass" : "fail")}/{id}-ttl"), null, stopping).ConfigureAwait(false);
                 if (answer.IsNotFound)
                     Log(await RegisterAsync(client, stopping).ConfigureAwait(false));
+                else if (answer.Status == 403 && proxy.Mark is { } mark)
+                    answer = await BeatWithoutTokenAsync(new("", Service.Id, mark, null) { IsServing = serves }).ConfigureAwait(false);
                 await time.Delay(serves && answer.Error is null ? s_heartbeat : s_heartbeat / 20, stopping).ConfigureAwait(false);
             }
         }
+
+        Task<ApiAnswer> BeatWithoutTokenAsync(MarkQuestion beat) => client.PutAsync(new ApiQuery(beat.Target), beat.Body, stopping);
 
         async Task DeregisterAsync() => Log((await client.PutAsync(new ApiQuery($"/v1/agent/service/deregister/{id}"), null, limit.Token).ConfigureAwait(false)).Error);
 

@@ -24,7 +24,7 @@ internal sealed class ProxyProcess(ConsulClient client, ProxyChoice choice, Time
                 Reports = choice.PlanQuery.Length == 0 || choice.Registration is not null,
             };
             await proxy.FollowAsync(source).ConfigureAwait(false);
-            Task serving = choice.Registration?.KeepAsync(watched, () => proxy.IsServing, time, log.CreateLogger("proxy"), interrupts.Token)
+            Task serving = choice.Registration?.KeepAsync(watched, proxy, time, log.CreateLogger("proxy"), interrupts.Token)
                 ?? Task.Delay(Timeout.Infinite, interrupts.Token);
             await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

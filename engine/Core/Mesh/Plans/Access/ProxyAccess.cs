@@ -18,7 +18,10 @@ public sealed record AccessSubject(string Service, bool IsGateway)
 
     /// <summary>Returns that of a proxy; null for a kind whose callees judge the calls.</summary>
     public static AccessSubject? Of(string kind, string service) =>
-        kind is ServiceKinds.ConnectProxy or ServiceKinds.TerminatingGateway ? new(service, kind != ServiceKinds.ConnectProxy) : null;
+        kind is ServiceKinds.ConnectProxy or ServiceKinds.TerminatingGateway ? OfAny(kind, service) : null;
+
+    /// <summary>The same for any kind. The mark of a gateway without intentions has no digest, and only proves who it is.</summary>
+    public static AccessSubject OfAny(string kind, string service) => new(service, IsGateway: kind != ServiceKinds.ConnectProxy);
 
     /// <summary>Reads a <see cref="Name"/>; null for any other text.</summary>
     public static AccessSubject? Parse(string name) => name is ['g' or 's', _, ..] ? new(name[1..], name[0] == 'g') : null;
