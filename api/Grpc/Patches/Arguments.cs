@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Grpc.Schema;
 using Praetor.Api.Grpc.Xds.Accepted;
@@ -68,20 +67,20 @@ internal sealed class Arguments
     public static bool Means(string key, string name) =>
         key.Replace("_", "", StringComparison.Ordinal).Equals(name, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>The value as it was written; null if there is none.</summary>
+    /// <summary>The value as it was written; null if there is none. Of several spellings the closest one counts, as in Consul.</summary>
     public JsonNode? Raw(string name)
     {
-        string? found = null;
-        foreach ((string key, _) in _members)
-        {
-            if (Means(key, name))
-                found = found is null ? key : throw Error(name, "is given twice");
-        }
-
-        if (found is null)
+        List<string> keys = [.. Shapes.Spellings(_members, name).OrderBy(Distance)];
+        if (keys.Count == 0)
             return null;
-        _read.Add(found);
-        return _members[found];
+        if (keys.Count > 1 && Distance(keys[0]) == Distance(keys[1]))
+            throw Error(name, "is given twice");
+        _read.Add(keys[0]);
+        foreach (string other in keys.Skip(1).Where(_read.Add))
+            Remark(other, "has no effect");
+        return _members[keys[0]];
+
+        int Distance(string key) => (key == name ? 0 : 1) + (key.Length == name.Length ? 0 : 1);
     }
 
     /// <summary>Empty if there is none.</summary>
@@ -100,28 +99,39 @@ internal sealed class Arguments
 
     public bool IsInbound(string name, string? usual) => Choice(name, usual, "inbound", "outbound") == "inbound";
 
-    public bool Flag(string name) =>
-        GoStrconv.TryParseBool(Text(name, "false"), out bool flag, out _) ? flag : throw Error(name, "must be true or false");
+    public bool Flag(string name, bool usual = false)
+    {
+        if (GoValues.NumberOf(Raw(name)) is { } number)
+            return number != 0;
+        if (Text(name).Length == 0)
+            return usual;
+        return GoStrconv.TryParseBool(Text(name), out bool flag, out _) ? flag : throw Error(name, "must be true or false");
+    }
 
+    /// <summary>A number for a field of 32 bits. A larger one loses its upper bits, as in Consul.</summary>
     public long? Number(string name, long least = 0)
     {
-        string text = Text(name);
+        string text = WholeText(name);
         if (text.Length == 0)
             return null;
-        return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
-            && number >= least && number <= uint.MaxValue
-            ? number
-            : throw Error(name, $"must be a whole number from {least} to {uint.MaxValue}");
+        if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number) || number < least)
+            throw Error(name, $"must be a whole number from {Math.Max(least, -1)} to {uint.MaxValue}");
+        return number < 0 ? number : number & uint.MaxValue;
     }
 
     /// <summary>Nanoseconds, from Go's text or from a number. Zero is taken for none.</summary>
-    public long? Duration(string name)
+    public long? Duration(string name) => SignedDuration(name) switch
     {
-        string text = Text(name, "0");
-        bool isNumber = Raw(name)?.GetValueKind() == JsonValueKind.Number;
-        if (!GoDuration.TryParse(isNumber ? text + "ns" : text, out long nanoseconds, out _) || nanoseconds < 0)
-            throw Error(name, "must be a duration, such as \"2s\"");
-        return nanoseconds == 0 ? null : nanoseconds;
+        < 0 => throw NoDuration(name),
+        0 => null,
+        long nanoseconds => nanoseconds,
+    };
+
+    /// <summary>Nanoseconds; zero if there is none.</summary>
+    public long SignedDuration(string name)
+    {
+        string text = GoValues.NumberOf(Raw(name)) is null ? Text(name, "0") : WholeText(name) + "ns";
+        return GoDuration.TryParse(text, out long nanoseconds, out _) ? nanoseconds : throw NoDuration(name);
     }
 
     /// <summary>A list of texts; a single one is a list of one.</summary>
@@ -132,6 +142,9 @@ internal sealed class Arguments
 
     /// <summary>An object of further arguments; null if there is none.</summary>
     public Arguments? Part(string name) => Raw(name) is null ? null : Below(Map(name), name);
+
+    /// <summary>The same for a mere look: what it leaves unread is not noted as unknown.</summary>
+    public Arguments? Peek(string name) => Raw(name) is null ? null : new Arguments(Map(name), $"{_path}{name}.", Findings);
 
     public Arguments NeedPart(string name) => Part(name) ?? throw Error(name, "is required");
 
@@ -155,6 +168,9 @@ internal sealed class Arguments
     /// <summary>Notes an argument that is well-formed, but for which Envoy would refuse the resource. Null is no problem.</summary>
     public void Refuse(string name, string? problem) => Findings.Refusal ??= problem is null ? null : $"{_path}{name} {problem}";
 
+    /// <summary>Notes an argument that Consul takes, but that does not do what it seems to.</summary>
+    public void Remark(string name, string remark) => Findings.Remarks.Add($"{GoQuote.Printable(_path + name)} {remark}");
+
     public string TextOf(JsonNode? value, string name) => value switch
     {
         null => "",
@@ -162,9 +178,14 @@ internal sealed class Arguments
         _ => throw Error(name, "must be a single value"),
     };
 
+    /// <summary>The text of an argument. A number loses its fraction.</summary>
+    private string WholeText(string name) => GoValues.WholeOf(Raw(name))?.ToString(CultureInfo.InvariantCulture) ?? Text(name);
+
+    private FormatException NoDuration(string name) => Error(name, "must be a duration, such as \"2s\"");
+
     private IEnumerable<JsonNode?> Items(string name) => Raw(name) switch
     {
-        null => [],
+        null or JsonObject { Count: 0 } => [],
         JsonArray list => list,
         JsonNode single => (JsonNode?[])[single],
     };
@@ -186,6 +207,9 @@ internal sealed class Findings(EnvoyRelease envoy)
 
     /// <summary>The unknown arguments. A write is refused for them. A stored extension applies without them, as in Consul.</summary>
     public List<string> Unknown { get; } = [];
+
+    /// <summary>The arguments that are taken without their effect, as in Consul. They are only logged.</summary>
+    public List<string> Remarks { get; } = [];
 
     /// <summary>The operators that <see cref="Formats"/> has left out.</summary>
     public List<string> Problems { get; } = [];

@@ -12,25 +12,37 @@ internal sealed class CallTarget
     private readonly int _port;
 
     /// <summary>Reads the argument Target of a GrpcService or an HttpService.</summary>
-    public CallTarget(Arguments service)
+    /// <param name="service">The one that has it.</param>
+    /// <param name="timeout">Replaces that of the target. Optional.</param>
+    public CallTarget(Arguments service, long? timeout)
     {
         Arguments target = service.NeedPart("Target");
-        Upstream = target.Part("Service") is { } named ? ExtensionParts.ServiceName(named) : null;
-        Timeout = Messages.Seconds(target.Duration("Timeout"));
+        Upstream = ExtensionParts.CalledName(target.Part("Service")) is { Length: > 0 } name ? name : null;
+        long? ofTarget = target.Duration("Timeout");
+        Timeout = Messages.Seconds(timeout ?? ofTarget);
         string uri = target.Text("URI");
         if (Upstream is null == (uri.Length == 0))
             throw service.Error("Target", "needs either Service or URI");
         if (Upstream is not null)
             return;
-        // These calls are in plain text, so they must not leave the host.
-        int colon = uri.LastIndexOf(':');
-        _host = uri[..Math.Max(colon, 0)] is "[::1]" ? "::1" : uri[..Math.Max(colon, 0)];
+        // A scheme means nothing, as in Consul. These calls are in plain text, so they must not leave the host.
+        string address = uri.Split("://", 2)[^1];
+        int colon = address.LastIndexOf(':');
+        _host = address[..Math.Max(colon, 0)] switch
+        {
+            "" when colon == 0 => "localhost",
+            "[::1]" => "::1",
+            string host => host,
+        };
         if (_host is not ("localhost" or "127.0.0.1" or "::1")
-            || !int.TryParse(uri.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _port)
-            || _port is 0 or > ushort.MaxValue)
+            || !int.TryParse(address.AsSpan(colon + 1), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _port)
+            || _port is <= 0 or > ushort.MaxValue)
         {
             throw target.Error("URI", "must be localhost, 127.0.0.1 or [::1], with a port");
         }
+
+        if (uri.StartsWith("https://", StringComparison.OrdinalIgnoreCase))
+            target.Remark("URI", "is called without TLS, whatever its scheme says");
     }
 
     /// <summary>Null for a local port.</summary>
@@ -66,12 +78,12 @@ internal sealed class CallTarget
 }
 
 /// <summary>The argument GrpcService.</summary>
-internal sealed class GrpcTarget(Arguments service)
+internal sealed class GrpcTarget(Arguments service, long? timeout = null)
 {
     private readonly string _authority = service.Text("Authority");
     private readonly JsonArray? _metadata = ExtensionParts.Headers(service, "InitialMetadata");
 
-    public CallTarget Target { get; } = new(service);
+    public CallTarget Target { get; } = new(service, timeout);
 
     /// <summary>Makes Envoy's GrpcService, and its cluster if that is local.</summary>
     public JsonObject ServiceIn(EnvoyResources resources, Roles roles, string localName) => Message(

@@ -34,8 +34,8 @@ internal sealed class ExtAuthz : Extension
         Arguments? grpc = config.Part("GrpcService"), http = config.Part("HttpService");
         if (grpc is null == http is null)
             throw arguments.Error("Config", "needs either GrpcService or HttpService");
-        _grpc = grpc is null ? null : new GrpcTarget(grpc);
-        _target = _grpc?.Target ?? new CallTarget(http!);
+        _grpc = grpc is null ? null : new GrpcTarget(grpc, grpc.Duration("Timeout"));
+        _target = _grpc?.Target ?? new CallTarget(http!, http!.Duration("Timeout"));
         Arguments? request = http?.Part("AuthorizationRequest");
         _httpService = http is null ? null : Message(
             ("pathPrefix", PathPrefix(http)),
@@ -44,11 +44,11 @@ internal sealed class ExtAuthz : Extension
         _common = Message(
             ("statPrefix", config.Text("StatPrefix", "response")),
             ("transportApiVersion", "V3"),
-            ("failureModeAllow", !isRequired),
+            ("failureModeAllow", config.Flag("FailureModeAllow", usual: !isRequired)),
             ("includePeerCertificate", config.Flag("IncludePeerCertificate")),
             ("bootstrapMetadataLabelsKey", config.Text("BootstrapMetadataLabelsKey")));
         _httpOnly = Message(
-            ("allowedHeaders", request is null ? null : Patterns(request, "AllowedHeaders")),
+            ("allowedHeaders", Patterns([.. config.Parts("AllowedHeaders"), .. request?.Parts("AllowedHeaders") ?? []])),
             ("clearRouteCache", config.Flag("ClearRouteCache")),
             ("metadataContextNamespaces", Messages.Strings(config.Texts("MetadataContextNamespaces"))),
             ("statusOnError", Status(config)),
@@ -114,21 +114,18 @@ internal sealed class ExtAuthz : Extension
         return Named("envoy.filters.http.ext_authz", "envoy.extensions.filters.http.ext_authz.v3.ExtAuthz", config);
     }
 
-    /// <summary>A write without the slash is refused. A stored one gets it, since its listener would be refused or closed.</summary>
+    /// <summary>Adds a missing slash, without which Envoy may refuse the listener.</summary>
     private static string PathPrefix(Arguments http)
     {
         string prefix = http.Text("PathPrefix");
-        if (prefix is "" or ['/', ..])
-            return prefix;
-        http.Refuse("PathPrefix", http.Findings.Envoy == EnvoyRelease.Any ? "must begin with a slash" : null);
-        return "/" + prefix;
+        return prefix is "" or ['/', ..] ? prefix : "/" + prefix;
     }
 
     private static JsonObject? Response(Arguments? response) =>
-        response is null ? null : Message([.. s_responseLists.Select(name => (FieldOf(name), (JsonNode?)Patterns(response, name)))]);
+        response is null ? null : Message([.. s_responseLists.Select(name => (FieldOf(name), (JsonNode?)Patterns(response.Parts(name))))]);
 
-    private static JsonObject? Patterns(Arguments parent, string name) =>
-        Messages.Repeated(parent.Parts(name).Select(Pattern)) is { } patterns ? Message(("patterns", patterns)) : null;
+    private static JsonObject? Patterns(List<Arguments> matchers) =>
+        Messages.Repeated(matchers.Select(Pattern)) is { } patterns ? Message(("patterns", patterns)) : null;
 
     private static JsonObject Pattern(Arguments matcher)
     {
@@ -151,10 +148,17 @@ internal sealed class ExtAuthz : Extension
         _ => throw config.Error("StatusOnError", "must be a status code of HTTP"),
     };
 
-    private static JsonObject? Body(Arguments? body) => body is null ? null : Message(
-        ("maxRequestBytes", body.Number("MaxRequestBytes", least: 1) ?? throw body.Error("MaxRequestBytes", "is required")),
-        ("allowPartialMessage", body.Flag("AllowPartialMessage")),
-        ("packAsBytes", body.Flag("PackAsBytes")));
+    private static JsonObject? Body(Arguments? body)
+    {
+        if (body is null || Array.TrueForAll(["MaxRequestBytes", "AllowPartialMessage", "PackAsBytes"], name => body.Raw(name) is null))
+            return null;
+        // Consul casts it, so -1 is the largest size.
+        long most = (body.Number("MaxRequestBytes", least: long.MinValue) ?? 0) & uint.MaxValue;
+        return Message(
+            ("maxRequestBytes", most > 0 ? most : throw body.Error("MaxRequestBytes", "is required, and must not be 0")),
+            ("allowPartialMessage", body.Flag("AllowPartialMessage")),
+            ("packAsBytes", body.Flag("PackAsBytes")));
+    }
 
     private static string FieldOf(string argument) => char.ToLowerInvariant(argument[0]) + argument[1..];
 }

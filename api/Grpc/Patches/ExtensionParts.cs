@@ -13,12 +13,18 @@ internal static class ExtensionParts
     /// <summary>False for the headers that Envoy lets nobody set or remove.</summary>
     public static bool IsChangeable(string name) => !name.StartsWith(':') && !name.Equals("host", StringComparison.OrdinalIgnoreCase);
 
-    public static string ServiceName(Arguments service)
+    /// <summary>The name of the service that a filter calls; empty if there is none. Consul ignores its namespace and partition.</summary>
+    public static string CalledName(Arguments? service)
     {
-        service.Choice("Namespace", "default", "default");
-        service.Choice("Partition", "default", "default");
-        return service.NeedText("Name");
+        if (service is null)
+            return "";
+        OtherScopes(service).ForEach(scope => service.Remark(scope, "has no effect"));
+        return service.Text("Name");
     }
+
+    /// <summary>Those of the arguments Namespace and Partition that are not the default.</summary>
+    public static List<string> OtherScopes(Arguments service) =>
+        [.. ((string[])["Namespace", "Partition"]).Where(scope => service.Text(scope, "default") != "default")];
 
     /// <summary>Reads a list of Key and Value; null if it is empty.</summary>
     public static JsonArray? Headers(Arguments parent, string name) => Messages.Repeated(parent.Parts(name).Select(Header));

@@ -59,6 +59,7 @@ internal static class ExtensionRunner
                 roles.RequiredFilters.UnionWith(FiltersOf(patched).Except(FiltersOf(resources)));
             if (!Adopt(resources, patched))
                 resources.Remarks.Add($"{subject}: it changes nothing in this proxy");
+            resources.Remarks.AddRange(findings.Remarks.Distinct().Select(remark => $"{subject}: {remark}"));
             resources.Problems.AddRange(findings.Unknown.Select(unknown => $"{subject}: {unknown} is ignored"));
             resources.Problems.AddRange(findings.Problems.Union(patched.Problems).Select(problem => $"{subject}: {problem}"));
         }

@@ -14,50 +14,81 @@ internal sealed class FieldPatch
 
     private readonly IReadOnlyList<ProtoField> _fields;
 
+    private readonly bool _adds;
+
     // Null clears the field.
     private readonly JsonNode? _value;
 
-    public FieldPatch(Arguments patch, string type, bool debug)
-    {
-        bool adds = patch.Choice("Op", usual: null, "add", "remove") == "add";
-        JsonNode? value = patch.Raw("Value");
-        if (adds != value is not null)
-            throw patch.Error("Value", adds ? "is required to add" : "has no meaning with remove");
-        if (patch.NeedText("Path").Split('/') is not ["", _, ..] steps)
-            throw patch.Error("Path", "must begin with /");
-        string[] path = steps[1..];
+    // The member of a wrapper or a duration that the path ends in; empty if it ends in a whole field.
+    private readonly string _part = "";
 
-        // In protobuf's own form a duration is a message.
-        if (path is [_, .., "seconds"] && FieldsAt(patch, type, path[..^1], debug)[^1].Message?.Form == JsonForm.Duration)
+    /// <param name="patch">Its arguments.</param>
+    /// <param name="type">Of the resources.</param>
+    /// <param name="debug">True if an error lists all fields.</param>
+    /// <param name="splitsDurations">True if some patch is of nanos. Otherwise seconds stand for a whole duration.</param>
+    public FieldPatch(Arguments patch, string type, bool debug, bool splitsDurations)
+    {
+        _adds = patch.Choice("Op", usual: null, "add", "remove") == "add";
+        JsonNode? value = patch.Raw("Value");
+        if (_adds != value is not null)
+            throw patch.Error("Value", _adds ? "is required to add" : "has no meaning with remove");
+        string[] path = patch.NeedText("Path").TrimStart('/').Split('/');
+
+        // In protobuf's own form, wrappers and durations are messages. A member that is removed from one is zero.
+        if (path is [_, .., var last and ("seconds" or "nanos" or "value")]
+            && FieldsAt(patch, type, path[..^1], debug)[^1].Message?.Form == (last == "value" ? JsonForm.Wrapper : JsonForm.Duration))
         {
             path = path[..^1];
-            value = adds ? new JsonObject { ["seconds"] = value!.DeepClone() } : null;
+            _part = last == "seconds" && !splitsDurations ? "" : last;
+            if (_adds)
+                value = new JsonObject { [last] = value!.DeepClone() };
+            else if (IsOfPart)
+                value = new JsonObject();
         }
 
         _fields = FieldsAt(patch, type, path, debug);
         if (TopField is "name" or "clusterName")
             throw patch.Error("Path", "must not be the name of the resource");
-        if (_fields[^1].IsMap || _fields[^1].Message?.Form == JsonForm.Any)
+        if (_adds && (_fields[^1].IsMap || _fields[^1].Message?.Form == JsonForm.Any))
             throw patch.Error("Path", "must not lead to a map or to an Any");
         _value = value is null ? null : Checked(patch, type, value);
-        patch.Refuse("Value", FieldRanges.FaultOf(_fields[^1], _value) is { } fault ? $"does not fit: {fault}" : null);
+        if (!IsOfPart || (_adds && _part == "value"))
+            patch.Refuse("Value", FieldRanges.FaultOf(_fields[^1], _value) is { } fault ? $"does not fit: {fault}" : null);
     }
 
     /// <summary>The field of the resource itself that is changed, or that holds the changed one.</summary>
     public string TopField => _fields[0].JsonName;
 
+    /// <summary>True if the result depends on what the field had, so that only <see cref="CheckResult"/> can judge it.</summary>
+    public bool IsOfPart => _part.Length > 0;
+
     public void Apply(JsonObject resource)
     {
-        if (_value is not null)
-        {
-            Set(resource, _value.DeepClone());
-            return;
-        }
+        JsonObject? parent = ParentIn(resource);
+        JsonNode? present = parent?[_fields[^1].JsonName];
+        if (_value is null)
+            parent?.Remove(_fields[^1].JsonName);
+        else if (_adds || present is not null)
+            Set(resource, _part is "seconds" or "nanos" ? WithPart(present) : _value.DeepClone());
+    }
 
-        JsonNode? parent = resource;
-        foreach (ProtoField field in _fields.SkipLast(1))
-            parent = parent?[field.JsonName];
-        (parent as JsonObject)?.Remove(_fields[^1].JsonName);
+    /// <summary>Fails if Envoy would refuse the field as all patches have left it.</summary>
+    public void CheckResult(JsonObject resource)
+    {
+        if (FieldRanges.FaultOf(_fields[^1], ParentIn(resource)?[_fields[^1].JsonName]) is { } fault)
+            throw new FormatException(fault);
+    }
+
+    private JsonObject? ParentIn(JsonObject resource) =>
+        _fields.SkipLast(1).Aggregate((JsonNode?)resource, static (parent, step) => parent?[step.JsonName]) as JsonObject;
+
+    /// <summary>Returns a duration with the part that this patch sets, and with the other part as it is.</summary>
+    private JsonNode WithPart(JsonNode? present)
+    {
+        (long seconds, int nanos) = JsonScalars.Duration(present).GetValueOrDefault();
+        decimal kept = _part == "nanos" ? seconds : (decimal)nanos / GoDuration.Second;
+        decimal set = decimal.Parse(_value!.ToString().TrimEnd('s'), CultureInfo.InvariantCulture);
+        return JsonValue.Create(string.Create(CultureInfo.InvariantCulture, $"{kept + set:0.#########}s"));
     }
 
     private void Set(JsonObject resource, JsonNode value)
@@ -84,7 +115,7 @@ internal sealed class FieldPatch
             value = DurationOf(duration) ?? throw patch.Error("Value", "must have only whole numbers for seconds and nanos");
 
         var probe = new JsonObject();
-        Set(probe, value);
+        Set(probe, GoValues.For(field, value)!);
         try
         {
             return _fields.Aggregate((JsonNode)ProtoJson.Checked(type, probe), static (parent, step) => parent[step.JsonName]!);
@@ -103,7 +134,8 @@ internal sealed class FieldPatch
         long nanoseconds = 0;
         foreach ((string unit, JsonNode? part) in parts)
         {
-            if (unit is not ("seconds" or "nanos") || !uint.TryParse(part?.ToString(), CultureInfo.InvariantCulture, out uint count))
+            string? text = GoValues.WholeOf(part)?.ToString(CultureInfo.InvariantCulture) ?? part?.ToString();
+            if (unit is not ("seconds" or "nanos") || !uint.TryParse(text, CultureInfo.InvariantCulture, out uint count))
                 return null;
             nanoseconds += count * (unit == "seconds" ? GoDuration.Second : 1);
         }

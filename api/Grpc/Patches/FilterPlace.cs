@@ -4,7 +4,7 @@ using Praetor.Core.Codec;
 namespace Praetor.Api.Grpc.Patches;
 
 /// <summary>Where a filter goes in a list of network or HTTP filters.</summary>
-/// <param name="Location">As the argument of that name.</param>
+/// <param name="Location">As the argument of that name. Empty for before the named filter if there is one, else before the last.</param>
 /// <param name="FilterName">The filter that the location refers to; empty for the last one.</param>
 internal sealed record FilterPlace(string Location, string FilterName)
 {
@@ -16,10 +16,16 @@ internal sealed record FilterPlace(string Location, string FilterName)
     {
         if (options is null)
             return BeforeLast;
+        var place = new FilterPlace(options.Text("Location"), options.Text("FilterName"));
         string[] byName = ["BeforeFirstMatch", "BeforeLastMatch", "AfterFirstMatch", "AfterLastMatch"];
-        var place = new FilterPlace(options.Choice("Location", byName[0], ["First", "BeforeLast", .. byName]), options.Text("FilterName"));
-        if (place.FilterName.Length > 0 && !byName.Contains(place.Location))
-            throw options.Error("FilterName", $"has no meaning with the Location {place.Location}");
+        // Given a FilterName, Consul puts the filter first for each Location that it does not know, also for BeforeLast.
+        if (place is { FilterName.Length: > 0, Location: not ("" or "Last") } && !byName.Contains(place.Location))
+        {
+            options.Remark("FilterName", "has no effect with this Location: the filter comes first");
+            return new FilterPlace("First", "");
+        }
+
+        options.Choice("Location", byName[0], ["First", "BeforeLast", .. byName]);
         if (place.FilterName.Length == 0 && place.IsAfter)
             throw options.Error("FilterName", $"is required with the Location {place.Location}");
         return place;
@@ -47,6 +53,8 @@ internal sealed record FilterPlace(string Location, string FilterName)
     {
         List<string> names = [.. filters.Select(static filter => (filter as JsonObject).Text("name"))];
         int index = Location.EndsWith("LastMatch", StringComparison.Ordinal) ? names.LastIndexOf(FilterName) : names.IndexOf(FilterName);
+        if (index < 0 && Location.Length == 0)
+            return names.Count - 1;
         return index >= 0 ? index : throw new FormatException($"a filter chain has no filter {GoQuote.Quote(FilterName)}");
     }
 }

@@ -25,11 +25,13 @@ internal sealed class Lambda : Extension
         }
 
         _region = region;
-        bool waits = arguments.Choice("InvocationMode", "synchronous", "synchronous", "asynchronous") == "synchronous";
+        string mode = arguments.Text("InvocationMode", "synchronous");
+        if (mode is not ("synchronous" or "asynchronous"))
+            arguments.Remark("InvocationMode", "is unknown, and counts as synchronous");
         _filter = Named("envoy.filters.http.aws_lambda", FilterType, Message(
             ("arn", arn),
             ("payloadPassthrough", arguments.Flag("PayloadPassthrough")),
-            ("invocationMode", waits ? null : "ASYNCHRONOUS")));
+            ("invocationMode", mode == "asynchronous" ? "ASYNCHRONOUS" : null)));
     }
 
     public override void Apply(EnvoyResources resources, Roles roles, string service)

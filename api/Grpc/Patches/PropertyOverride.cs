@@ -27,24 +27,29 @@ internal sealed class PropertyOverride : Extension
     public PropertyOverride(Arguments arguments)
     {
         bool debug = arguments.Flag("Debug");
-        foreach (Arguments patch in arguments.Parts("Patches"))
+        List<Arguments> patches = arguments.Parts("Patches");
+        bool splitsDurations = patches.Exists(static patch => patch.Text("Path").EndsWith("/nanos", StringComparison.Ordinal));
+        foreach (Arguments patch in patches)
         {
             Arguments filter = patch.NeedPart("ResourceFilter");
+            List<Arguments> services = filter.Parts("Services");
             var selection = new Selection(
                 filter.Choice("ResourceType", usual: null, [.. s_types.Keys]),
                 filter.IsInbound("TrafficDirection", usual: null),
-                [.. filter.Parts("Services").Select(ExtensionParts.ServiceName)]);
-            if (selection is { IsInbound: true, Services.Count: > 0 })
+                [.. services.Select(SelectedName).OfType<string>()]);
+            if (selection.IsInbound && services.Count > 0)
                 throw filter.Error("Services", "has no meaning for inbound traffic");
-            var change = new FieldPatch(patch, s_types[selection.Type], debug);
+            var change = new FieldPatch(patch, s_types[selection.Type], debug, splitsDurations);
             // An override may have a default chain, whose TLS a path could reach.
             bool isDetour = change.TopField == "defaultFilterChain" || PublicListenerGuard.Detours.Contains(change.TopField);
             if (selection is { IsInbound: true, Type: "listener" } && isDetour)
                 throw patch.Error("Path", "is not allowed, because calls could get past the intentions");
-            _patches.Add((selection, change));
+            // Without any service a selection takes all.
+            if (services.Count == 0 || selection.Services.Count > 0)
+                _patches.Add((selection, change));
         }
 
-        if (_patches.Count == 0)
+        if (patches.Count == 0)
             throw arguments.Error("Patches", "is required");
     }
 
@@ -55,6 +60,21 @@ internal sealed class PropertyOverride : Extension
             foreach (JsonObject resource in selection.In(resources, roles))
                 change.Apply(resource);
         }
+
+        foreach ((Selection selection, FieldPatch change) in _patches.Where(static each => each.Change.IsOfPart))
+        {
+            foreach (JsonObject resource in selection.In(resources, roles))
+                change.CheckResult(resource);
+        }
+    }
+
+    /// <summary>Null for a service of another namespace or partition, which no proxy calls.</summary>
+    private static string? SelectedName(Arguments service)
+    {
+        string name = service.NeedText("Name");
+        List<string> scopes = ExtensionParts.OtherScopes(service);
+        scopes.ForEach(scope => service.Remark(scope, "is not default, so it selects nothing"));
+        return scopes.Count == 0 ? name : null;
     }
 
     private sealed record Selection(string Type, bool IsInbound, List<string> Services)

@@ -60,8 +60,11 @@ internal sealed class VersionConstraints
     {
         public static Number? Of(string text)
         {
-            string[] halves = (text.StartsWith('v') ? text[1..] : text).Split('+')[0].Split('-', 2);
-            string[] written = halves[0].Split('.');
+            string version = (text.StartsWith('v') ? text[1..] : text).Split('+')[0];
+            // A pre-release that begins with a letter needs no hyphen.
+            int end = version.TakeWhile(static each => !char.IsAsciiLetter(each) && each is not ('-' or '~')).Count();
+            string preRelease = version[end..] is ['-', .. string rest] ? rest : version[end..];
+            string[] written = version[..end].Split('.');
             int[] parts = new int[written.Length];
             for (int i = 0; i < parts.Length; i++)
             {
@@ -69,7 +72,7 @@ internal sealed class VersionConstraints
                     return null;
             }
 
-            return text.Contains(' ', StringComparison.Ordinal) ? null : new Number(parts, halves.Length > 1 ? halves[1] : "");
+            return text.Contains(' ', StringComparison.Ordinal) ? null : new Number(parts, preRelease);
         }
 
         public int CompareTo(Number other)

@@ -58,24 +58,33 @@ internal sealed class Wasm : Extension
     private JsonObject Code(Arguments machine)
     {
         Arguments code = machine.NeedPart("Code");
-        Arguments? local = code.Part("Local"), remote = code.Part("Remote");
-        if (local is null == remote is null)
+        string file = code.Part("Local")?.Text("Filename") ?? "";
+        if (file.Length > 0 == NamesSource(code.Peek("Remote")?.Peek("HttpURI")))
             throw machine.Error("Code", "needs either Local or Remote");
-        if (remote is null)
-            return Message(("local", Message(("filename", local!.NeedText("Filename")))));
+        if (file.Length > 0)
+        {
+            if (code.Map("Remote").Count > 0)
+                code.Remark("Remote", "has no effect");
+            return Message(("local", Message(("filename", file))));
+        }
 
-        Arguments location = remote.NeedPart("HttpURI");
-        _source = ExtensionParts.ServiceName(location.NeedPart("Service"));
+        Arguments remote = code.NeedPart("Remote"), location = remote.NeedPart("HttpURI");
+        _source = ExtensionParts.CalledName(location.Part("Service"));
+        if (_source.Length == 0)
+            throw location.Error("Service.Name", "is required");
+        // Envoy takes only a host and a path from the URI, so it needs no scheme.
         string uri = location.NeedText("URI"), hash = remote.NeedText("SHA256");
-        if (!Uri.TryCreate(uri, UriKind.Absolute, out Uri? parsed) || parsed.Scheme is not ("http" or "https"))
-            throw location.Error("URI", "must be a URL with http or https");
+        long timeout = location.SignedDuration("Timeout");
         if (hash.Length != 64 || !Array.TrueForAll(hash.ToCharArray(), char.IsAsciiHexDigit))
             throw remote.Error("SHA256", "must be 64 hexadecimal digits");
         return Message(("remote", Message(
-            ("httpUri", Message(("uri", uri), ("timeout", Messages.Seconds(location.Duration("Timeout")) ?? "1s"))),
+            ("httpUri", Message(("uri", uri), ("timeout", timeout > 0 ? Messages.Seconds(timeout) : "1s"))),
             ("sha256", hash.ToLowerInvariant()),
             ("retryPolicy", ExtensionParts.RetryPolicy(remote)))));
     }
+
+    private static bool NamesSource(Arguments? location) =>
+        location is not null && (location.Text("URI").Length > 0 || location.Peek("Service")?.Text("Name").Length > 0);
 
     private static JsonObject? Configuration(Arguments parent) =>
         parent.Text("Configuration") is { Length: > 0 } text ? Any("google.protobuf.StringValue", Message(("value", text))) : null;
@@ -102,13 +111,9 @@ internal sealed class Wasm : Extension
         if (restriction is null)
             return null;
         var allowed = new JsonObject();
-        foreach ((string name, JsonNode? value) in restriction.Map("AllowedCapabilities"))
-        {
-            allowed[name] = Arguments.AsObject(value ?? new JsonObject()) is { Count: 0 } empty
-                ? empty
-                : throw restriction.Error("AllowedCapabilities", "must have an empty object for each name");
-        }
-
+        // Only the names count: Envoy has no settings for a capability.
+        foreach ((string name, _) in restriction.Map("AllowedCapabilities"))
+            allowed[name] = new JsonObject();
         return Message(("allowedCapabilities", allowed));
     }
 }

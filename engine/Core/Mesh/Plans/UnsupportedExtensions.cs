@@ -83,12 +83,11 @@ public static class UnsupportedExtensions
     /// <summary>An extension is for sidecars, unless its argument ProxyType names a kind of gateway.</summary>
     private static string KindOf(EnvoyExtension extension)
     {
-        foreach ((string name, object? value) in CentralConfig.MembersOf(extension.ArgumentsJson))
-        {
-            if (name.Equals("ProxyType", StringComparison.OrdinalIgnoreCase) && value is string kind && ServiceKinds.IsGateway(kind))
-                return kind;
-        }
-
-        return ServiceKinds.ConnectProxy;
+        // Of several spellings the exact one counts, as for Envoy.
+        object? written = CentralConfig.MembersOf(extension.ArgumentsJson)
+            .Where(static each => each.Key.Equals("ProxyType", StringComparison.OrdinalIgnoreCase))
+            .OrderBy(static each => each.Key != "ProxyType")
+            .FirstOrDefault().Value;
+        return written is string kind && ServiceKinds.IsGateway(kind) ? kind : ServiceKinds.ConnectProxy;
     }
 }

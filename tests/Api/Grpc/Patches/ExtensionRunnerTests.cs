@@ -22,7 +22,9 @@ public sealed class ExtensionRunnerTests
         },
         {
             // It fails at the second listener, after it has changed the first one and added a cluster.
-            "ext-authz", "{'ListenerType':'outbound','InsertOptions':{'FilterName':'envoy.filters.http.router'}," + Local + "}",
+            "ext-authz",
+            "{'ListenerType':'outbound','InsertOptions':{'Location':'BeforeFirstMatch','FilterName':'envoy.filters.http.router'},"
+            + Local + "}",
             "failed to patch xDS resources in the \"builtin/ext-authz\" extension: "
             + "a filter chain has no filter \"envoy.filters.http.router\""
         },

@@ -81,7 +81,7 @@ public sealed class PropertyOverrideTests
     [InlineData("'Op':'add','Path':'/stat_prefix'", "Value is required")]
     [InlineData("'Op':'remove','Path':'/stat_prefix','Value':1", "Value has no meaning")]
     [InlineData("'Op':'move','Path':'/stat_prefix'", "Op must be add or remove")]
-    [InlineData("'Op':'remove','Path':'stat_prefix'", "Path must begin with /")]
+    [InlineData("'Op':'remove','Path':'/'", "Path /: unknown field")]
     [InlineData("'Op':'remove','Path':'/colour'", "Path /colour: unknown field")]
     [InlineData("'Op':'remove','Path':'/filter_chains/0/transport_socket'", "Path /filter_chains: can only be set as a whole")]
     [InlineData("'Op':'remove','Path':'/name'", "Path must not be the name")]

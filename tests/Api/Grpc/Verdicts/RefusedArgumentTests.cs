@@ -33,16 +33,6 @@ public sealed class RefusedArgumentTests
         { "property-override", Patch + "'/common_lb_config/healthy_panic_threshold/value','Value':100.5}]}", "at most 100", false },
     };
 
-    [Fact]
-    public void A_path_prefix_without_a_slash_cannot_be_written_and_gets_one_if_stored()
-    {
-        EnvoyExtension check = Extension("ext-authz", "{'Config':{'HttpService':{" + Target + ",'PathPrefix':'check'}}}");
-
-        Assert.EndsWith(
-            "PathPrefix must begin with a slash", Assert.Single(PatchRulesTests.ProblemsOf(null, [check])), StringComparison.Ordinal);
-        Assert.Equal("/check", (string?)new TestProxy().With(check).Patch().Added(Public)["httpService"]!["pathPrefix"]);
-    }
-
     [Theory]
     [MemberData(nameof(Faults))]
     public void What_no_Envoy_takes_cannot_be_written_and_is_left_out_if_stored(string name, string arguments, string fault, bool _)

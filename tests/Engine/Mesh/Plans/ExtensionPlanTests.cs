@@ -64,6 +64,14 @@ public sealed class ExtensionPlanTests
         Assert.Equal((ofSidecar, ofGateway), (mesh.Plan("web-21000").Listeners.Count, mesh.Plan("gw8443").Listeners.Count));
     }
 
+    [Fact]
+    public void Of_two_spellings_of_ProxyType_the_exact_one_counts()
+    {
+        const string Lua = "{'Name':'builtin/lua','Required':true,'Arguments':{'PROXYTYPE':'api-gateway','ProxyType':'connect-proxy'}}";
+
+        Assert.Empty(Mesh(Entry("service-defaults", "web", Lua)).Plan("web-21000").Listeners);
+    }
+
     [Theory]
     [InlineData(Required, "10.0.0.1:21001*1", 0)]
     [InlineData(Lambda, "", 1)]
