@@ -98,7 +98,8 @@ internal static class EnvoyReport
         [
             ("Connected", isConnected), ("Agent", agent), ("Version?", version), ("Since", GoTime.Format(since)),
             ("Repeated?", isRepeated), ("KeepsOld", kept), ("MeshSigners", signers),
-            ("Counts", status.Select(CountsOf)), ("Services", ServicesOf(status)), ("Details", DetailsOf(status, problems, end)),
+            ("Counts", status.Select(CountsOf)), ("Services", ServicesOf(status)),
+            ("Details", DetailsOf(status, problems, end, standing.FarMembers)),
             .. standing.Members,
         ]));
     }
@@ -106,7 +107,8 @@ internal static class EnvoyReport
     private static object CountsOf(XdsStatus status) => JsonValues.Object(("Type", TypeOf(status)), ("Accepted", status.Accepted.Count),
         ("Pending", status.Pending.Count), ("Refused", status.Refused.Count), ("Missing", status.Missing.Count));
 
-    private static object DetailsOf(IReadOnlyList<XdsStatus> status, IReadOnlyList<ProxyProblem> problems, string? end)
+    private static object DetailsOf(IReadOnlyList<XdsStatus> status, IReadOnlyList<ProxyProblem> problems, string? end,
+        IReadOnlyList<FarMember> far)
     {
         object Names(Func<XdsStatus, IReadOnlyList<string>> of) =>
             JsonValues.Map(status.Where(each => of(each).Count > 0), TypeOf, each => of(each).Take(MaxNames).Select(Short));
@@ -115,11 +117,14 @@ internal static class EnvoyReport
         IEnumerable<object> refused = status.Reverse().SelectMany(each => each.Refused.Select(refusal => JsonValues.Object(
             ("Type", TypeOf(each)), ("Name", Short(refusal.Name)), ("Words", XdsRefusal.Clean(refusal.Words)),
             ("Absent?", each.Absent.Contains(refusal.Name)))));
+        IEnumerable<object> members = far.OrderByDescending(static each => each.IsAvoided).Take(MaxNames)
+            .Select(static each => (each with { Name = Short(each.Name), LostPeer = Short(each.LostPeer) }).ToJson());
         return ProblemJson.ObjectOf([.. problems.Take(MaxTexts).Select(static each => each with { Text = XdsRefusal.Clean(each.Text) })],
             ("EndCause", end is { Length: > 0 } ? XdsRefusal.Clean(end) : null),
             ("Accepted", Names(static each => each.Accepted)),
             ("Pending", Names(static each => each.Pending)),
             ("Missing", Names(static each => each.Missing)),
+            (FarMember.Member, far.Count > 0 ? members : null),
             ("Refused", refused.Take(MaxTexts)));
     }
 

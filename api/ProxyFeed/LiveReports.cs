@@ -180,6 +180,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
         return JsonValues.Object(
             ("Name", name), ("Service", ServiceOf(name) ?? ownService), ("Protocol", planned.Protocol),
             ("Instances", cluster.Instances.Count), ("Healthy", cluster.Instances.Count(IsInUse)),
+            ("LostPeer?", FarMember.LostPeerOf(planned)),
             ("CallsPerSecond", all), ("FailuresPerSecond", failed),
             ("Failing?", isDown ? "all" : trend.Failing),
             ("Cause?", trend.Failing.Length == 0 ? "" : isDown ? TroubleCause.LocalService : CauseOf(cluster)),

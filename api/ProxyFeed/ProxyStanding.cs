@@ -15,6 +15,9 @@ internal sealed record ProxyStanding(IReadOnlyList<string> Intentions, RefusalRe
     /// <summary>The start of its last refusal, even of one that was over between two looks. Its agent may have reported that.</summary>
     public DateTimeOffset? LastRefusal { get; init; }
 
+    /// <summary>Only for an Envoy. A built-in proxy reports all its upstreams.</summary>
+    public IReadOnlyList<FarMember> FarMembers { get; init; } = [];
+
     /// <summary>Its members of a report.</summary>
     public (string, object?)[] Members =>
     [

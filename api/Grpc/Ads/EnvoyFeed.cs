@@ -262,6 +262,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             inputs.Plan.Tell(new PlanEvent.Taken());
             _servedFor = new ServedTokens(complete.Plan.Service, _admission.ReaderToken, client.Token, rights);
             parts.Kept.Follow(_admission.Request, _servedFor, _inUse!.Plan, OnAskedToKeep);
+            parts.FarPlans.Set(_admission.Request, _admission.ReaderToken, client.Token, _inUse.Plan);
         }
 
         UpdateProblems(inputs);
@@ -378,14 +379,14 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         return new MarkedResources(plan, access, mark);
     }
 
-    /// <summary>Keeps the clusters whose endpoints cannot be sent alone: far ones, and all members while one of them is lost.</summary>
+    /// <summary>Keeps the clusters whose endpoints cannot be sent alone: far ones, and all members while one of them is in doubt.</summary>
     internal static ProxyPlan FarPartOf(ProxyPlan plan)
     {
-        bool hasLost = plan.Clusters.Any(static cluster => cluster.IsLost);
+        bool hasDoubt = plan.Clusters.Any(Failovers.IsInDoubt);
         return plan with
         {
             Listeners = [],
-            Clusters = [.. plan.Clusters.Where(cluster => cluster.IsFar || (hasLost && cluster.IsFailoverMember))],
+            Clusters = [.. plan.Clusters.Where(cluster => cluster.IsFar || (hasDoubt && cluster.IsFailoverMember))],
             Peers = [],
             TokenProviders = [],
             Envoy = null,
@@ -400,6 +401,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         ProxyProblem[] problems = [.. inputs.Failures.Concat(_leftOut).Concat(refusal is null ? [] : [UnreadParts.Problem]).Distinct()];
         bool isBehind = Array.Exists(problems, static each => each.Kind == ProblemKind.Plan);
         envoy.Standing = new(_intentions, refusal, isBehind ? envoy.Standing.BehindSince ?? parts.Time.GetUtcNow() : null);
+        envoy.Standing = envoy.Standing with { FarMembers = FarMember.AllOf(_inUse?.Plan) };
         foreach (ProxyProblem problem in problems.Except(envoy.Problems))
             parts.Log.Problem(envoy.Id, problem.Text);
         envoy.Problems = problems;

@@ -51,6 +51,8 @@ internal sealed class EnvoyParts
 
     public required KeptEnvoys Kept { get; init; }
 
+    public required KeptFarPlans FarPlans { get; init; }
+
     public required XdsPacing Pacing { get; init; }
 
     public required WakeQueue Wakes { get; init; }

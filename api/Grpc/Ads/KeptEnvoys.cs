@@ -13,7 +13,9 @@ namespace Praetor.Api.Grpc.Ads;
 /// <param name="isNeeded">Asked every two minutes for each kept proxy, by its node and id. False drops it.</param>
 /// <param name="callers">Checks the kept tokens as often. Null while access control is off.</param>
 /// <param name="time">Clock.</param>
-internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerResolver? callers, TimeProvider time) : IAsyncDisposable
+/// <param name="stored">Has the far clusters from before a restart, and loses those of a proxy that is dropped here. Optional.</param>
+internal sealed class KeptEnvoys(
+    Func<string, string, bool> isNeeded, ICallerResolver? callers, TimeProvider time, KeptFarPlans? stored = null) : IAsyncDisposable
 {
     /// <summary>How long a new stream waits for the servers before it takes what is kept.</summary>
     public const long PatienceUs = 500_000;
@@ -46,7 +48,11 @@ internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerRes
     /// <summary>Notes that a token may not act for a proxy. Inputs that are read with it are dropped.</summary>
     public void Revoke(PlanRequest proxy, string token)
     {
-        if (EntryOf(proxy) is { } entry && entry.Tokens.Revoke(token))
+        // What an earlier process has stored stays: after a start without servers, the down policy refuses good tokens, too.
+        if (EntryOf(proxy) is not { } entry)
+            return;
+        stored?.Revoke(proxy, token);
+        if (entry.Tokens.Revoke(token))
             Drop(KeyOf(proxy), entry);
     }
 
@@ -65,7 +71,9 @@ internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerRes
     /// <summary>Returns a plan with the newest far endpoints that an earlier stream knows; null if the new one may have none.</summary>
     public async ValueTask<ProxyPlan?> FarPlanAsync(PlanRequest proxy, string reader, string token, Caller caller)
     {
-        if (EntryOf(proxy) is not { } entry || entry.Tokens.RightsOf(reader, token, caller) is null)
+        if (EntryOf(proxy) is not { } entry)
+            return stored?.Find(proxy, reader, token, caller);
+        if (entry.Tokens.RightsOf(reader, token, caller) is null)
             return null;
         return entry.Inputs is { } inputs ? await inputs.FarPlanAsync().ConfigureAwait(false) : entry.Far;
     }
@@ -117,6 +125,7 @@ internal sealed class KeptEnvoys(Func<string, string, bool> isNeeded, ICallerRes
             if (_entries.GetValueOrDefault(key) != entry)
                 return;
             _entries.Remove(key);
+            stored?.Remove(key.Node, key.Id);
         }
 
         _duties.Track("end of an Envoy's inputs", entry.EndAsync());

@@ -12,18 +12,23 @@ using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Hosting.GrpcPorts;
 
-/// <summary>Serves xDS on the gRPC ports (dataplane 2). Nothing runs before the first connection.</summary>
+/// <summary>Serves xDS on the gRPC ports (dataplane 2). Before the first connection, it only looks after its file.</summary>
 internal sealed class XdsServing : IAsyncDisposable
 {
     private readonly GrpcParts _parts;
     private readonly ConnectedEnvoys _connected = new();
     private readonly XdsPacing _pacing = new();
+    private readonly KeptFarPlans _farPlans;
     private StreamSlots? _slots;
     private WakeQueue? _wakes;
     private KeptEnvoys? _kept;
     private (long Index, int Count) _proxies = (-1, 0);
 
-    private XdsServing(GrpcParts parts) => _parts = parts;
+    private XdsServing(GrpcParts parts)
+    {
+        _parts = parts;
+        _farPlans = new KeptFarPlans(parts.Context.Config.DataDirectory, IsLocal, parts.Context.Time, parts.Context.LogOf("proxy"));
+    }
 
     /// <summary>Call it during the start of the agent.</summary>
     public static XdsServing Start(GrpcParts parts)
@@ -62,7 +67,8 @@ internal sealed class XdsServing : IAsyncDisposable
             Leaves = context.Leaves,
             Followers = _parts.Datacenter.Followers,
             Judge = _parts.Judge,
-            Kept = _kept = new KeptEnvoys((node, id) => IsNeeded(server, node, id), _parts.Datacenter.Callers, context.Time),
+            Kept = _kept = new KeptEnvoys((node, id) => IsNeeded(server, node, id), _parts.Datacenter.Callers, context.Time, _farPlans),
+            FarPlans = _farPlans,
             Pacing = _pacing,
             Wakes = _wakes = new WakeQueue(context.Time),
             Resources = new AdsResources(),
@@ -87,11 +93,14 @@ internal sealed class XdsServing : IAsyncDisposable
         _wakes?.Dispose();
         if (_kept is not null)
             await _kept.DisposeAsync().ConfigureAwait(false);
+        await _farPlans.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>The Envoy of a local proxy can only come back to this agent. One of the catalog may have gone to another server.</summary>
-    private bool IsNeeded(ServerRuntime? server, string node, string id) =>
-        (node == _parts.Context.Config.NodeName && _parts.Agent.Agent.Snapshot.Services.ContainsKey(id)) || server is { LeaderId: null };
+    private bool IsNeeded(ServerRuntime? server, string node, string id) => IsLocal(node, id) || server is { LeaderId: null };
+
+    private bool IsLocal(string node, string id) =>
+        node == _parts.Context.Config.NodeName && _parts.Agent.Agent.Snapshot.Services.ContainsKey(id);
 
     private void SetRate(AgentConfig config)
     {

@@ -11,24 +11,28 @@ namespace Praetor.Api.Http.Mesh.Troubles;
 /// <param name="now">The time of day.</param>
 internal sealed class LostMembers(string source, VisibleReports reports, Func<string, bool> isAlive, DateTimeOffset now)
 {
+    /// <summary>Only the proxies know the instances in another datacenter, and how long they still wait after a loss.</summary>
+    private List<FarMember> Reported => field ??= [.. reports.Of(source).SelectMany(static each => FarMember.In(each.Read() ?? []))];
+
     /// <summary>Returns the reason; empty if the member is used.</summary>
     public string LossOf(ChainTarget member)
     {
         TargetName name = member.Name;
         if (name.Peer.Length > 0)
-        {
-            bool isLost = now - reports.Root.Peerings.Find(name.Peer)?.LostAt >= TimeSpan.FromMilliseconds(FarPlace.AbsentGraceMs);
-            return isLost && reports.Root.Viewer?.SeesImports() != false ? $"the stream of peer {name.Peer} is lost" : "";
-        }
-
+            return reports.Root.Viewer?.SeesImports() != false ? LossOf(name.Peer) : "";
         if (!isAlive(name.Datacenter))
             return $"no server of {name.Datacenter} is alive";
-        // Only the proxies know the instances there, and how long they still wait after a loss.
         string cluster = PlanWay.Short(member.Sni);
-        ReportedUpstream[] seen =
-            [.. reports.Of(source).SelectMany(static each => each.Facts.Upstreams).Where(each => each.Name == cluster)];
-        return seen.Length > 0 && Array.TrueForAll(seen, static each => each.LacksInstances)
+        List<FarMember> seen = Reported.FindAll(each => each.Name == cluster);
+        return seen.Count > 0 && seen.TrueForAll(static each => each.IsAvoided)
             ? $"it has no healthy instance, or {name.Datacenter} has only just returned"
             : "";
+    }
+
+    private string LossOf(string peer)
+    {
+        if (now - reports.Root.Peerings.Find(peer)?.LostAt >= TimeSpan.FromMilliseconds(FarPlace.AbsentGraceMs))
+            return $"the stream of peer {peer} is lost";
+        return Reported.Exists(each => each.LostPeer == peer) ? $"peer {peer} has only just returned" : "";
     }
 }

@@ -53,11 +53,20 @@ public sealed record PlanCluster([Field(FieldStyle.Shown)] string Name)
     /// <summary>For a member of a failover in a peer whose stream is lost: since when, in milliseconds since 1970. Otherwise 0.</summary>
     public long PeerLostAtMs { get; init; }
 
-    /// <summary>Set by the proxy's supply if it has never had the endpoints. That is not the same as having none.</summary>
+    /// <summary>
+    /// Set by the proxy's supply if it has never had the instances. That is not the same as having none. A member of a failover may still
+    /// have the mesh gateways that lead to them.
+    /// </summary>
     [Field("Unknown")] public bool IsUnknown { get; init; }
 
     /// <summary>Set by the proxy's supply for a member of a failover whose datacenter or peer is lost.</summary>
     [Field("Lost")] public bool IsLost { get; init; }
+
+    /// <summary>Set beside <see cref="IsLost"/> while that place answers again, so that its instances are current.</summary>
+    [Field("Returning")] public bool IsReturning { get; init; }
+
+    /// <summary>Set by the proxy's supply if the endpoints are mesh gateways, and no last known instance behind them is healthy.</summary>
+    [Field("Down")] public bool IsDown { get; init; }
 
     /// <summary>The instances, in the order of the catalog.</summary>
     public IReadOnlyList<PlanEndpoint> Endpoints { get; init; } = [];

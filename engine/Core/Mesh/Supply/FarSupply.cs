@@ -28,8 +28,8 @@ public sealed record FarEvent(ProxyPlan Plan, IReadOnlyList<FarReport?> Reports,
 }
 
 /// <summary>
-/// Fills in the clusters of a plan that lie in other datacenters, behind prepared queries or in peers. Their instances are known, unknown
-/// or lost (dataplane 5.6). A lost cluster keeps them: only <see cref="Failovers"/> acts on that mark. Not thread-safe.
+/// Fills in the clusters of a plan that lie in other datacenters, behind prepared queries or in peers. Their instances are unknown, last
+/// known or alive (dataplane 5.6). A lost cluster keeps them: only <see cref="Failovers"/> acts on that mark. Not thread-safe.
 /// </summary>
 public sealed class FarSupply
 {
@@ -47,12 +47,15 @@ public sealed class FarSupply
         PlanCluster[] clusters = [.. seen.Plan.Clusters];
         StepPlaces(seen, nowMs);
         ILookup<string, PlanCluster>? inUse = null;
+        PlanCluster? LastKnown(PlanCluster cluster) => (inUse ??= KnownIn(seen.InUse))[TargetOf(cluster)].FirstOrDefault();
         for (int i = 0; i < clusters.Length; i++)
         {
             PlanCluster cluster = clusters[i];
             if (seen.Reports[i] is { } report)
-                cluster = Filled(cluster, report) ?? AsBefore(cluster, (inUse ??= KnownIn(seen.InUse))[TargetOf(cluster)].FirstOrDefault());
-            clusters[i] = PlaceOf(cluster) is { } place && _places![place].IsLost ? cluster with { IsLost = true } : cluster;
+                cluster = Filled(cluster, report, LastKnown(cluster));
+            if (PlaceOf(cluster) is { } name && _places![name] is { IsLost: true } place)
+                cluster = cluster with { IsLost = true, IsReturning = place.Standing == Standing.Returning };
+            clusters[i] = cluster;
         }
 
         return clusters;
@@ -73,26 +76,27 @@ public sealed class FarSupply
     private static ILookup<string, PlanCluster> KnownIn(ProxyPlan? plan) =>
         (plan?.Clusters ?? []).Where(static cluster => cluster is { IsFar: true, IsUnknown: false }).ToLookup(TargetOf);
 
-    /// <summary>Returns the cluster with the endpoints of its report; null if these are not known.</summary>
-    private static PlanCluster? Filled(PlanCluster cluster, FarReport report)
+    /// <summary>Returns the cluster with the endpoints of its report, or else with the last known ones.</summary>
+    private static PlanCluster Filled(PlanCluster cluster, FarReport report, PlanCluster? before)
     {
-        if (cluster.Query.Length > 0)
-            return report.Instances is { } found ? With(cluster, found, report.Identities) : null;
-        IReadOnlyList<PlanEndpoint>? endpoints = cluster.Remote!.GatewayMode switch
-        {
-            "local" => cluster.Endpoints,
-            "remote" => report.Gateways,
-            _ => report.Instances,
-        };
-        if (endpoints is null)
-            return null;
+        if (cluster.Query.Length > 0 || cluster.Remote!.GatewayMode is not ("local" or "remote"))
+            return report.Instances is { } found ? With(cluster, found, report.Identities) : AsBefore(cluster, before);
+        if ((cluster.Remote.GatewayMode == "local" ? cluster.Endpoints : report.Gateways) is not { } gateways)
+            return AsBefore(cluster, before);
         // Gateways are only as healthy as the service behind them, or no failover would pass them.
-        bool isDown = report.Instances?.Any(static instance => instance.IsHealthy) == false;
-        return cluster with { Endpoints = isDown ? Failovers.Unhealthy(endpoints) : endpoints };
+        bool? isDown = report.Instances is { } instances ? !instances.Any(static each => each.IsHealthy) : before?.IsDown;
+        return cluster with
+        {
+            Endpoints = isDown == true ? [.. gateways.Select(static each => each with { IsHealthy = false })] : gateways,
+            IsDown = isDown == true,
+            // A lone target has no other way, so it follows its gateways whatever is behind them.
+            IsUnknown = cluster.IsUnknown || (isDown is null && cluster.IsFailoverMember && gateways.Count > 0),
+        };
     }
 
-    private static PlanCluster AsBefore(PlanCluster cluster, PlanCluster? before) =>
-        before is null ? cluster with { IsUnknown = true } : With(cluster, before.Endpoints, before.Tls?.Identities ?? []);
+    private static PlanCluster AsBefore(PlanCluster cluster, PlanCluster? before) => before is null
+        ? cluster with { IsUnknown = true }
+        : With(cluster, before.Endpoints, before.Tls?.Identities ?? []) with { IsDown = before.IsDown };
 
     private static PlanCluster With(PlanCluster cluster, IReadOnlyList<PlanEndpoint> endpoints, IReadOnlyList<string> identities) =>
         cluster is { Query.Length: > 0, Tls: { } tls }

@@ -25,6 +25,8 @@ internal sealed class FakeEnvoy(string id = "web-proxy") : IEnvoyStream
 
     public string? EndCause { get; set; }
 
+    public ProxyStanding Standing { get; init; } = ProxyStanding.None;
+
     public int Revision { get; set; }
 
     public IReadOnlyList<XdsStatus> State { get; set; } = [new(XdsType.Cluster, [ClusterOf("db"), "local_app"], [], [], [])];

@@ -25,6 +25,9 @@ internal sealed class FarScenario
     private bool _isLocalHealthy = true;
     private bool _hasInstances;
     private bool _mayLackLone;
+
+    /// <summary>True while an Envoy is at an agent that has never had its instances, as after a move to another server.</summary>
+    private bool _lacksCopy;
     private bool _isWoken = true;
     private long _serversBackMs;
     private long _startedMs;
@@ -39,6 +42,15 @@ internal sealed class FarScenario
         _mode = s_modes[seed % s_modes.Length];
         _random.Shuffle(_members);
         _members = [.. _members, Local];
+    }
+
+    private enum Connection
+    {
+        None,
+        Open,
+
+        /// <summary>It was open during a loss, and calls could go elsewhere.</summary>
+        Old,
     }
 
     private bool HasServers => _nowMs >= _serversBackMs;
@@ -73,8 +85,8 @@ internal sealed class FarScenario
                 place.Suffer(Contact.Absent, _nowMs, _random.Next(1, 25));
                 break;
             case 2 or 3:
-                // Short losses in a row are a flapping link.
-                place.Suffer(isPeer ? Contact.Absent : Contact.Failed, _nowMs, _random.Next(1, 75));
+                // Short losses in a row are a flapping link. Servers that have restarted no longer list a dead datacenter.
+                place.Suffer(isPeer || _random.Next(3) == 0 ? Contact.Absent : Contact.Failed, _nowMs, _random.Next(1, 75));
                 break;
             case 4:
                 _serversBackMs = _nowMs + (_random.Next(1, 70) * StepMs);
@@ -89,15 +101,20 @@ internal sealed class FarScenario
         }
     }
 
-    /// <summary>A built-in proxy has its setup on disk. An Envoy and its agent each keep it while the other restarts.</summary>
+    /// <summary>The agent has the far clusters of both kinds of proxy on disk. But an Envoy may come to an agent without them.</summary>
     private void Restart(bool ofAgent)
     {
         _supply = new FarSupply();
         _hasInstances = false;
         _isWoken = true;
         _startedMs = _nowMs;
-        if ((_isEnvoy && ofAgent) || _sabotage == SupplySabotage.PredecessorUntold)
+        bool hasMoved = _isEnvoy && ofAgent && _random.Next(2) == 0;
+        _lacksCopy |= hasMoved;
+        bool isUnstored = _isEnvoy && ofAgent && _sabotage == SupplySabotage.FarClustersUnstored;
+        if (hasMoved || isUnstored || _sabotage == SupplySabotage.PredecessorUntold)
             _inUse = null;
+        foreach (Place place in _places.Values.Where(place => hasMoved || !_isEnvoy || !ofAgent))
+            place.Connection = Connection.None;
         if (_isEnvoy && !ofAgent)
         {
             _mayLackLone |= _inUse is not null && _inUse.Clusters[^1].IsUnknown;
@@ -126,7 +143,24 @@ internal sealed class FarScenario
             WallMs = WallAtStartMs + _nowMs,
         };
         _inUse = plan with { Clusters = _supply.Step(seen, _nowMs) };
-        _running = Plans.Applied(Failovers.PassOverLost(_inUse), _isEnvoy && _sabotage != SupplySabotage.UnknownAsNone ? _running : null);
+        _running = Plans.Applied(Given(_inUse), _isEnvoy && _sabotage != SupplySabotage.UnknownAsNone ? _running : null);
+    }
+
+    private ProxyPlan Given(ProxyPlan plan)
+    {
+        PlanCluster Told(PlanCluster cluster) => _sabotage switch
+        {
+            SupplySabotage.ReturnUntold => cluster with { IsReturning = false },
+            SupplySabotage.UnknownAsHealthy when cluster.Endpoints.Count > 0 => cluster with { IsUnknown = false },
+            _ => cluster,
+        };
+        PlanCluster Listed(PlanCluster given, PlanCluster whole) =>
+            _sabotage == SupplySabotage.PassedOverAsUnhealthy && given is { IsLost: true, Endpoints.Count: 0 }
+                ? given with { Endpoints = [.. whole.Endpoints.Select(static each => each with { IsHealthy = false })] }
+                : given;
+
+        ProxyPlan passed = Failovers.PassOverLost(plan with { Clusters = [.. plan.Clusters.Select(Told)] });
+        return passed with { Clusters = [.. passed.Clusters.Zip(plan.Clusters, Listed)] };
     }
 
     private static string NameOf(string member) => PlanCluster.MemberPrefix + member;
@@ -146,29 +180,57 @@ internal sealed class FarScenario
         };
     }
 
-    private bool IsHealthy(string name) =>
-        _running!.Clusters.Single(each => each.Name == name).Endpoints.Any(static each => each.IsHealthy);
+    private IReadOnlyList<PlanEndpoint> EndpointsOf(string name) => _running!.Clusters.Single(each => each.Name == name).Endpoints;
+
+    private bool IsHealthy(string name) => EndpointsOf(name).Any(static each => each.IsHealthy);
+
+    private bool IsLost(string member) => _inUse!.Clusters.Single(each => each.Name == NameOf(member)).IsLost;
 
     private string? Serving() => Array.Find(_members, member => IsHealthy(NameOf(member)));
 
     private void Judge()
     {
-        // An Envoy and its agent that both restart within an outage have nothing left.
+        // An Envoy that moves and restarts within an outage has nothing left.
         _mayLackLone &= !_hasInstances;
+        _lacksCopy &= !_hasInstances;
         Demand(IsHealthy(Lone) || _mayLackLone, "a lone target has lost its endpoints");
-        bool hasRestarted = _isEnvoy && !_hasInstances;
-        Demand(Serving() is not null || hasRestarted, "no member serves");
+        Demand(Serving() is not null, "no member serves");
+        bool hasOther = _isLocalHealthy || !IsLost(Peer);
+        Demand(IsHealthy(NameOf(Far)) || _lacksCopy || (IsLost(Far) && hasOther), "the last known instances are gone");
         foreach ((string name, Place place) in _places)
         {
             long limitMs = place.Seen == Contact.Failed ? 5_000 : FarPlace.AbsentGraceMs + StepMs;
             bool isLongLost = _nowMs - Math.Max(place.BadSinceMs ?? _nowMs, _startedMs) > limitMs;
             Demand(!(isLongLost && _isLocalHealthy && Serving() == name), "no failover");
-            bool isLost = _inUse!.Clusters.Single(each => each.Name == NameOf(name)).IsLost;
+            bool isLost = IsLost(name);
             bool isNews = place.WasLost != isLost;
             Demand(!(isNews && isLost) || place.IsLossReal(_nowMs), "traffic has moved without a loss");
             Demand(!(isNews && !isLost) || _nowMs == _startedMs || _nowMs - place.GoodSinceMs >= FarPlace.SettleMs, "traffic swings");
             place.WasLost = isLost;
+            JudgeAbsence(name, place);
+            JudgeConnection(name, place);
         }
+    }
+
+    private void JudgeAbsence(string name, Place place)
+    {
+        place.IsLeft &= _isLocalHealthy && place.Seen != Contact.Answers;
+        Demand(!(place.IsLeft && Serving() == name), "calls go back to a lost place");
+        place.IsLeft |= _isLocalHealthy && IsLost(name) && place.IsLossReal(_nowMs);
+    }
+
+    /// <summary>A data plane keeps its connection to an endpoint as long as that is listed, healthy or not.</summary>
+    private void JudgeConnection(string name, Place place)
+    {
+        bool hasChoice = _isLocalHealthy || (!_lacksCopy && _places.Keys.Any(other => !IsLost(other)));
+        if (EndpointsOf(NameOf(name)).Count == 0)
+            place.Connection = Connection.None;
+        else if (IsLost(name) && place.Connection != Connection.None)
+            place.Connection = hasChoice ? Connection.Old : Connection.Open;
+        if (Serving() != name)
+            return;
+        Demand(place.Connection != Connection.Old, "calls return to an old connection");
+        place.Connection = Connection.Open;
     }
 
     private void Demand(bool holds, string violation) => Assert.True(holds, $"seed {_seed} at {_nowMs} ms: {violation}");
@@ -190,6 +252,11 @@ internal sealed class FarScenario
         public long? MarkedMs { get; private set; }
 
         public bool WasLost { get; set; }
+
+        /// <summary>True if calls have left it for a loss, and have had no reason to return.</summary>
+        public bool IsLeft { get; set; }
+
+        public Connection Connection { get; set; }
 
         public void Suffer(Contact trouble, long nowMs, int seconds)
         {

@@ -58,4 +58,16 @@ public enum SupplySabotage
 
     /// <summary>A restarted proxy gets nothing from its predecessor.</summary>
     PredecessorUntold,
+
+    /// <summary>A member that is passed over keeps its endpoints, as unhealthy ones.</summary>
+    PassedOverAsUnhealthy,
+
+    /// <summary>A lost member behind the one that serves keeps its endpoints until it is back.</summary>
+    ReturnUntold,
+
+    /// <summary>An agent does not store the far clusters of an Envoy.</summary>
+    FarClustersUnstored,
+
+    /// <summary>Local gateways count as healthy while the instances behind them are unknown.</summary>
+    UnknownAsHealthy,
 }

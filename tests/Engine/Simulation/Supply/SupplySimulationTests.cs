@@ -42,7 +42,11 @@ public sealed class SupplySimulationTests
     [InlineData(SupplySabotage.LossUntold, true, "no failover")]
     [InlineData(SupplySabotage.SilenceAsLoss, true, "moved without a loss")]
     [InlineData(SupplySabotage.UnknownAsNone, true, "lone target")]
-    [InlineData(SupplySabotage.PredecessorUntold, true, "lone target")]
+    [InlineData(SupplySabotage.PredecessorUntold, true, "lone target|last known")]
+    [InlineData(SupplySabotage.PassedOverAsUnhealthy, true, "old connection")]
+    [InlineData(SupplySabotage.ReturnUntold, true, "old connection")]
+    [InlineData(SupplySabotage.FarClustersUnstored, true, "last known")]
+    [InlineData(SupplySabotage.UnknownAsHealthy, true, "back to a lost")]
     public void Each_sabotage_is_detected(SupplySabotage sabotage, bool isFar, string violation) =>
         Assert.Matches(violation, Assert.Throws<TrueException>(() => Run(Enumerable.Range(1, UsualSeeds), sabotage, isFar)).Message);
 
