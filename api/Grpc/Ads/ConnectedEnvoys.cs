@@ -21,6 +21,12 @@ internal sealed class ConnectedEnvoys
             return [.. _all];
     }
 
+    public bool Has(string node, string id)
+    {
+        lock (_gate)
+            return _all.Any(each => each.Id == id && each.Node == node);
+    }
+
     public void Add(ConnectedEnvoy envoy)
     {
         lock (_gate)

@@ -96,8 +96,12 @@ internal sealed class XdsServing : IAsyncDisposable
         await _farPlans.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>The Envoy of a local proxy can only come back to this agent. One of the catalog may have gone to another server.</summary>
-    private bool IsNeeded(ServerRuntime? server, string node, string id) => IsLocal(node, id) || server is { LeaderId: null };
+    /// <summary>
+    /// The Envoy of a local proxy can only come back to this agent. One of the catalog may have gone to another server. One that is still
+    /// connected may be registered again while the servers are away.
+    /// </summary>
+    private bool IsNeeded(ServerRuntime? server, string node, string id) =>
+        IsLocal(node, id) || server is { LeaderId: null } || _connected.Has(node, id);
 
     private bool IsLocal(string node, string id) =>
         node == _parts.Context.Config.NodeName && _parts.Agent.Agent.Snapshot.Services.ContainsKey(id);

@@ -14,9 +14,6 @@ internal sealed record ReportedUpstream(
     /// <summary>How many of its recent calls got status 403.</summary>
     public Harm Forbidden { get; init; }
 
-    /// <summary>True if the proxy has said that it uses no instance of it.</summary>
-    public bool LacksInstances { get; init; }
-
     public double ErrorPercent => PercentOf(Failures, Calls);
 
     public static double PercentOf(double failures, double calls) =>
@@ -80,7 +77,6 @@ internal sealed class ProxyFacts
                 RateOf(each, "CallsPerSecond"), RateOf(each, "FailuresPerSecond"), harm, each.GetValueOrDefault("Closed") is true)
             {
                 Forbidden = ShareOf("Forbidden"),
-                LacksInstances = each.ContainsKey("Healthy") && RateOf(each, "Healthy") == 0,
             };
             if (upstream.Name.Length == 0 || upstream.Service.Length == 0)
                 continue;
