@@ -51,9 +51,23 @@ internal sealed class ClusterResources(Translation work)
         (followsCaller ? "useDownstreamProtocolConfig" : "explicitHttpConfig",
             Message(("http2ProtocolOptions", Message()), ("httpProtocolOptions", followsCaller ? Message() : null))))));
 
+    private static bool IsHttp2(PlanCluster cluster) => cluster.Protocol is "http2" or "grpc";
+
+    /// <summary>
+    /// Adds a connection for each request that may run. Envoy counts an aged HTTP/2 connection while it has a stream, and at the limit
+    /// new calls would wait although no connection takes them.
+    /// </summary>
+    private static long? ConnectionLimit(PlanCluster cluster)
+    {
+        if (cluster.MaxConnectionAgeNs == 0 || !IsHttp2(cluster))
+            return cluster.Limits?.MaxConnections;
+        static long InEffect(long? limit) => Math.Clamp(limit ?? ProxyLimits.Concurrency, 0, uint.MaxValue);
+        return InEffect(cluster.Limits?.MaxConnections) + InEffect(cluster.Limits?.MaxConcurrentRequests);
+    }
+
     private static JsonObject? ProtocolOptions(PlanCluster cluster)
     {
-        bool isHttp2 = cluster.Protocol is "http2" or "grpc";
+        bool isHttp2 = IsHttp2(cluster);
         if (cluster.MaxConnectionAgeNs == 0)
             return isHttp2 ? Http2Options(followsCaller: cluster.Protocol == "http2" && MeshPorts.IsApplication(cluster.Name)) : null;
         return Message(($"envoy.extensions.{HttpOptions}", Typed(HttpOptions,
@@ -92,7 +106,7 @@ internal sealed class ClusterResources(Translation work)
         made.With(
             // By default, Envoy calls all instances once fewer than half are healthy.
             ("commonLbConfig", Message(("healthyPanicThreshold", Message()))),
-            ("circuitBreakers", Breakers(limits?.MaxConnections, limits?.MaxPendingRequests, limits?.MaxConcurrentRequests)),
+            ("circuitBreakers", Breakers(ConnectionLimit(cluster), limits?.MaxPendingRequests, limits?.MaxConcurrentRequests)),
             ("outlierDetection", Outliers(cluster.PassiveHealthCheck)),
             ("upstreamConnectionOptions", KeepAlive(cluster)));
         AddBalancer(made, cluster.LoadBalancer);

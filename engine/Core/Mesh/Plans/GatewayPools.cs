@@ -1,6 +1,7 @@
 using System.Globalization;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State.Catalog;
 
@@ -17,19 +18,17 @@ internal sealed class GatewayPools
     /// </summary>
     private const long Unlimited = 1_000_000;
 
-    private readonly long _ageNs;
+    private readonly PlanBuilder _builder;
+    private readonly long? _givenAgeMs;
     private readonly UpstreamLimits? _limits;
 
     public GatewayPools(PlanBuilder builder, ServiceRecord proxy, ProxyConfig config)
     {
-        if (!int.TryParse(config.GatewayConnectionAgeMs, NumberStyles.None, CultureInfo.InvariantCulture, out int ageMs))
-        {
-            ageMs = DefaultAgeMs;
-            if (config.GatewayConnectionAgeMs.Length > 0)
-                builder.AddProblem($"gateway_connection_age_ms is ignored: it must be a whole number from 0 to {int.MaxValue}");
-        }
-
-        _ageNs = ageMs * 1_000_000L;
+        _builder = builder;
+        if (int.TryParse(config.GatewayConnectionAgeMs, NumberStyles.None, CultureInfo.InvariantCulture, out int ageMs))
+            _givenAgeMs = ageMs;
+        else if (config.GatewayConnectionAgeMs.Length > 0)
+            builder.AddProblem($"gateway_connection_age_ms is ignored: it must be a whole number from 0 to {int.MaxValue}");
         if (proxy.Kind is not (ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway))
             return;
         UpstreamLimits? own = builder.Find(ServiceDefaults.Description, proxy.Name)?.UpstreamConfig?.Defaults?.Limits;
@@ -47,8 +46,17 @@ internal sealed class GatewayPools
         if (_limits is not null && cluster.Members.Count == 0)
             cluster = cluster with { Limits = _limits };
         bool hasPools = DiscoveryChain.HasRequests(cluster.Protocol);
-        return hasPools && PassesGateway(cluster) ? cluster with { MaxConnectionAgeNs = _ageNs } : cluster;
+        return hasPools && PassesGateway(cluster) ? cluster with { MaxConnectionAgeNs = AgeMsOf(cluster) * 1_000_000 } : cluster;
     }
+
+    /// <summary>A callee that limits its connections gets no default age: aged ones with long streams would use that limit up.</summary>
+    private long AgeMsOf(PlanCluster cluster) =>
+        _givenAgeMs ?? (cluster.Remote is { } remote && LimitsConnections(remote.Service) ? 0 : DefaultAgeMs);
+
+    /// <summary>Config entries are the same in all datacenters. What a registration there or a peer sets is not known here.</summary>
+    private bool LimitsConnections(string service) => ProxyConfig.Of(Documents.Join(
+        _builder.Find(ProxyDefaults.Description, ProxyDefaults.Global)?.ProxyConfig,
+        _builder.Find(ServiceDefaults.Description, service)?.ProxyConfig)).MaxInboundConnections > 0;
 
     /// <summary>True if a gateway ties each connection to an endpoint whose health the caller does not see.</summary>
     private static bool PassesGateway(PlanCluster cluster) =>

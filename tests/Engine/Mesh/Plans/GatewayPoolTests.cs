@@ -26,6 +26,20 @@ public sealed class GatewayPoolTests
     }
 
     [Theory]
+    [InlineData("api", "", 0)]
+    [InlineData("web", "", 20_000)]
+    [InlineData("web", ""","max_inbound_connections":5""", 0)]
+    [InlineData("api", ""","gateway_connection_age_ms":20000""", 20_000)]
+    public void Calls_to_a_service_that_limits_its_connections_get_only_an_age_that_is_set(string limited, string ofAll, long ageMs)
+    {
+        string limit = $$"""{"Kind":"service-defaults","Name":"{{limited}}","Protocol":"grpc","MaxInboundConnections":3}""";
+
+        ProxyPlan plan = CallerPlan("remote", $"\"protocol\":\"grpc\"{ofAll}", limit);
+
+        Assert.Equal(ageMs * 1_000_000, plan.Clusters.Single(static each => each.IsFar).MaxConnectionAgeNs);
+    }
+
+    [Theory]
     [InlineData("-1")]
     [InlineData("\"20s\"")]
     public void A_wrong_age_is_a_problem(string age) => Assert.StartsWith(
@@ -54,9 +68,10 @@ public sealed class GatewayPoolTests
     private static (long?, long?, long?) ValuesOf(UpstreamLimits limits) =>
         (limits.MaxConnections, limits.MaxPendingRequests, limits.MaxConcurrentRequests);
 
-    private static ProxyPlan CallerPlan(string mode, string config)
+    private static ProxyPlan CallerPlan(string mode, string config, params string[] entries)
     {
-        var mesh = new MeshState($$"""{"Kind":"proxy-defaults","MeshGateway":{"Mode":"{{mode}}"},"Config":{ {{config}} } }""");
+        string defaults = $$"""{"Kind":"proxy-defaults","MeshGateway":{"Mode":"{{mode}}"},"Config":{ {{config}} } }""";
+        var mesh = new MeshState([defaults, .. entries]);
         var upstream = new ServiceUpstream { DestinationName = "api", Datacenter = "dc2", LocalBindPort = 1 };
         mesh.RegisterSidecar("web", 21000, proxy: new() { Upstreams = [upstream] });
         return mesh.Plan("web-21000");
