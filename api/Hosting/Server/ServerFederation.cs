@@ -36,7 +36,11 @@ internal sealed class ServerFederation
         {
             MaxStreams = (int)(config.Limits.RpcMaxConnsPerClient * 0.9),
             OnRouter = router => NodeCalls.WatchLeader(context, router, calls),
+            Probing = pools.Wan?.Loop is { } pool
+                ? new WanProbing(pool.Profile, () => pool.Servers, pool.ReachAsync, () => !server.Freshness.Contact.IsLost, context.Duties)
+                : null,
         };
+        pools.Wan?.Loop.Suspected = Datacenters.OnSuspect;
         tokens.Federation = Datacenters;
         Failover = new QueryFailover(server, Datacenters, tokens.Callers, tokens.IsLocal, Random.Shared, context.Time);
         Names = new OtherDatacenters(Datacenters, tokens.IsLocal, () => server.Root);
@@ -133,7 +137,7 @@ internal sealed class ServerFederation
         datacenter => (request, body, reply, cancelled) => Datacenters.StreamAsync(datacenter, ServerMethod.HttpStream, request, body, reply, cancelled),
         _tokens.IsLocal)
     {
-        IsAlive = Datacenters.IsAlive,
+        IsAlive = Datacenters.IsHeard,
         Limits = limits,
         AwaitCopy = AwaitCopyAsync,
     };

@@ -18,7 +18,7 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
     /// <summary>Answers reads of all datacenters; null if the server that gets the request does it.</summary>
     public AllDatacenters? All { get; set; }
 
-    /// <summary>True for another datacenter with a living server. Null on a client agent, which does not know.</summary>
+    /// <summary>True for another datacenter with a living server, unless it is silent. Null on a client agent.</summary>
     public Func<string, bool>? IsAlive { get; init; }
 
     /// <summary>Limits of this server. Optional.</summary>

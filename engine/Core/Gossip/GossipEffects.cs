@@ -124,6 +124,9 @@ public sealed class GossipEffects
     /// <summary>Names of the members that have answered <see cref="GossipPool.Reach"/>.</summary>
     public List<string> Reached { get; } = [];
 
+    /// <summary>The members that have come under suspicion, by this node's probe or by a rumour.</summary>
+    public List<Member> Suspects { get; } = [];
+
     /// <summary>Changes of the member list, in order.</summary>
     public List<MemberChange> Changes { get; } = [];
 
@@ -158,6 +161,7 @@ public sealed class GossipEffects
         Exchanges.Clear();
         Joins.Clear();
         Reached.Clear();
+        Suspects.Clear();
         Changes.Clear();
         Events.Clear();
         Notes.Clear();

@@ -229,6 +229,7 @@ public sealed partial class GossipPool
         long minUs = _profile.SuspicionMinUs(members);
         peer.Suspicion = new Suspicion(from, wanted, minUs, minUs * _profile.SuspicionMaxTimeoutMult, nowUs);
         _suspects.Add(peer);
+        effects.Suspects.Add(peer.Snapshot());
         TellAccusation(GossipMessage.Suspect, peer, incarnation, from);
     }
 

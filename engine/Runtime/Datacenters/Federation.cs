@@ -31,6 +31,7 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     // Counter [datacenter]: Requests sent to another datacenter.
     private readonly Counter<long>? _crossed = meter?.CreateCounter<long>("rpc.cross-dc");
     private readonly ConcurrentDictionary<string, Remote> _remotes = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, SilenceProbes> _probes = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, bool> _seen = new(StringComparer.Ordinal);
     private readonly LogPace _pace = new(kinds: 2);
     private readonly ChangeSignal _joined = new();
@@ -43,6 +44,9 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     /// <summary>Called once for the router of each datacenter that is used. Optional.</summary>
     public Action<ServerRouter>? OnRouter { get; init; }
 
+    /// <summary>Finds a silent datacenter before the WAN pool has failed all its servers. Optional.</summary>
+    public WanProbing? Probing { get; init; }
+
     /// <summary>Completes when a server joins the WAN pool, or returns to it: a failed request is worth another try.</summary>
     public Task NextJoin => _joined.Next;
 
@@ -54,6 +58,9 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
 
     /// <summary>True if the WAN pool has a living server of another datacenter.</summary>
     public bool IsAlive(string datacenter) => Find(datacenter) is { IsAlive: true };
+
+    /// <summary>True if it has one, and the datacenter is not silent.</summary>
+    public bool IsHeard(string datacenter) => Find(datacenter) is { IsAlive: true, Probes: not { IsSilent: true } };
 
     /// <summary>True if the WAN pool has had a server of a datacenter since the start, even one that has left.</summary>
     public bool HasSeen(string datacenter) => _seen.ContainsKey(datacenter);
@@ -74,14 +81,18 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     /// <summary>Sends a request to a server of another datacenter; see <see cref="ServerRouter.AskAsync"/>.</summary>
     /// <exception cref="IOException">No server of the datacenter is known, none is alive, or none answers.</exception>
     public ValueTask<ReadOnlyMemory<byte>> AskAsync(
-        string datacenter, ServerMethod method, ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, TimeSpan timeout, CancellationToken cancellation) =>
-        RouterTo(datacenter).AskAsync(method, request, isRead, wait, timeout, cancellation);
+        string datacenter, ServerMethod method, ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, TimeSpan timeout, CancellationToken cancellation)
+    {
+        Remote remote = Living(datacenter);
+        ValueTask<ReadOnlyMemory<byte>> asked = remote.Router.AskAsync(method, request, isRead, wait, timeout, cancellation);
+        return remote.Probes is { } probes ? OutcomeAsync(asked, isRead, probes) : asked;
+    }
 
     /// <summary>Sends a request with streams to a server of another datacenter; see <see cref="ServerRouter.StreamAsync"/>.</summary>
     /// <exception cref="IOException">As for <see cref="AskAsync"/>.</exception>
     public async Task StreamAsync(string datacenter, ServerMethod method, ReadOnlyMemory<byte> request, Stream body, Stream reply, CancellationToken cancellation)
     {
-        ServerRouter router = RouterTo(datacenter);
+        ServerRouter router = Living(datacenter).Router;
         try
         {
             if (_streams.AddOrUpdate(datacenter, 1, static (_, open) => open + 1) > MaxStreams && MaxStreams > 0)
@@ -110,6 +121,16 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
             _joined.Raise();
     }
 
+    /// <summary>
+    /// Handles a suspicion in the WAN pool. So a server finds a silent datacenter also without calls to it, and an agent that moves to
+    /// this server does not wait anew.
+    /// </summary>
+    public void OnSuspect(Member server)
+    {
+        if (server.Tags.GetValueOrDefault("dc") is { Length: > 0 } datacenter && datacenter != own)
+            ProbesOf(datacenter)?.OnFailure();
+    }
+
     /// <summary>Logs a failed try of a failover, whose client sees only an empty result (datacenters 3).</summary>
     internal void ReportFailedQuery(string service, string datacenter, string error)
     {
@@ -119,12 +140,36 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
 
     private static double MedianOf(double[] sorted) => sorted[sorted.Length / 2];
 
-    private ServerRouter RouterTo(string datacenter)
+    /// <summary>
+    /// A silent datacenter is still asked, so silence fails no request: it only names the cause of a read that has failed anyway. The
+    /// failure of a write keeps its text, which says that it may have been applied.
+    /// </summary>
+    private static async ValueTask<ReadOnlyMemory<byte>> OutcomeAsync(
+        ValueTask<ReadOnlyMemory<byte>> asked, bool isRead, SilenceProbes probes)
+    {
+        try
+        {
+            ReadOnlyMemory<byte> answer = await asked.ConfigureAwait(false);
+            probes.OnAnswer();
+            return answer;
+        }
+        catch (IOException refused) when (refused.InnerException is ServerErrorException)
+        {
+            probes.OnAnswer();
+            throw;
+        }
+        catch (IOException lost) when (isRead && probes.IsSilent)
+        {
+            throw new IOException(RequestFailure.NoLivingServer, lost);
+        }
+    }
+
+    private Remote Living(string datacenter)
     {
         Remote remote = Find(datacenter) ?? throw new IOException(RequestFailure.NoPath);
         _crossed?.Add(1, KeyValuePair.Create<string, object?>("datacenter", datacenter));
         if (remote.IsAlive)
-            return remote.Router;
+            return remote;
         if (_pace.MayWrite(0, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
             DatacenterLog.Unreachable(log, datacenter, LogPace.More(leftOut));
         throw new IOException(RequestFailure.NoLivingServer);
@@ -140,13 +185,28 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
         var servers = new ServerDirectory(wan.Members, datacenter);
         if (servers.All.Count == 0)
             return null;
-        var router = new ServerRouter(servers, calls, holdTime, seed, time) { RoundTrips = wan.RoundTrips, Log = log };
-        if (_remotes.TryAdd(datacenter, new Remote(servers, router)))
+        SilenceProbes? probes = ProbesOf(datacenter);
+        var router = new ServerRouter(servers, calls, holdTime, seed, time)
+        {
+            RoundTrips = wan.RoundTrips,
+            Log = log,
+            OnFailure = probes is null ? null : probes.OnFailure,
+        };
+        if (_remotes.TryAdd(datacenter, new Remote(servers, router, probes)))
             OnRouter?.Invoke(router);
         return _remotes[datacenter];
     }
 
-    private sealed record Remote(ServerDirectory Servers, ServerRouter Router)
+    private SilenceProbes? ProbesOf(string datacenter)
+    {
+        if (Probing is null)
+            return null;
+        if (!_probes.ContainsKey(datacenter) && _probes.TryAdd(datacenter, new SilenceProbes(datacenter, Probing, time)))
+            _probes[datacenter].Start();
+        return _probes[datacenter];
+    }
+
+    private sealed record Remote(ServerDirectory Servers, ServerRouter Router, SilenceProbes? Probes)
     {
         public bool IsAlive => Servers.All.Any(static server => server.Status == MemberStatus.Alive);
     }

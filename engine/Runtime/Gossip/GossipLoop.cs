@@ -88,6 +88,9 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     /// </summary>
     public Action? HeldDead { get; set; }
 
+    /// <summary>Called when a member comes under suspicion. Must not block, nor call the pool.</summary>
+    public Action<Member>? Suspected { get; set; }
+
     /// <summary>This node's name in the pool.</summary>
     public string Name => _pool.Name;
 
@@ -325,6 +328,8 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
 
         if (_effects.Touched.Count > 0)
             Publish(_effects.Touched);
+        foreach (Member suspect in _effects.Suspects)
+            Suspected?.Invoke(suspect);
         foreach (MemberChange change in _effects.Changes)
         {
             _meters?.Changed(Kind, change);

@@ -60,6 +60,9 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     /// <summary>Round-trip times in seconds by member name. If set, near servers come first.</summary>
     public Func<IReadOnlyDictionary<string, double>>? RoundTrips { get; init; }
 
+    /// <summary>Called when a call to a server has failed, also if another server then answers. Must not block. Optional.</summary>
+    internal Action? OnFailure { get; init; }
+
     /// <summary>True if a <see cref="LeaderWatch"/> runs. A shuffle then only proposes a server, which may be without a leader.</summary>
     internal bool IsWatched { get; set; }
 
@@ -395,6 +398,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private void Failed(string id)
     {
         _failed?.Add(1, KeyValuePair.Create<string, object?>("server", directory.Find(id)?.Name ?? id));
+        OnFailure?.Invoke();
         lock (_gate)
         {
             if (_order.Remove(id))
