@@ -81,7 +81,8 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     /// <summary>Sends a request to a server of another datacenter; see <see cref="ServerRouter.AskAsync"/>.</summary>
     /// <exception cref="IOException">No server of the datacenter is known, none is alive, or none answers.</exception>
     public ValueTask<ReadOnlyMemory<byte>> AskAsync(
-        string datacenter, ServerMethod method, ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, TimeSpan timeout, CancellationToken cancellation)
+        string datacenter, ServerMethod method, ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, TimeSpan timeout,
+        CancellationToken cancellation)
     {
         Remote remote = Living(datacenter);
         ValueTask<ReadOnlyMemory<byte>> asked = remote.Router.AskAsync(method, request, isRead, wait, timeout, cancellation);
