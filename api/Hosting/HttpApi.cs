@@ -62,7 +62,7 @@ internal sealed class HttpApi
             routes.Map("GET", NodeFacts.Path, facts.AnswerAsync, RouteRules.Agent);
             // PUT /v1/internal/mesh/node/: Makes this agent free the port at which an Envoy will serve its metrics.
             routes.Map("PUT", NodeFacts.Path, request => facts.ClaimPortAsync(request, free), RouteRules.Agent);
-            new MarkEndpoints(judge, context.Keep(new RefusedAskers(judge, context.Time)), agent.Agent).Map(routes);
+            new MarkEndpoints(judge, context.Keep(new RefusedAskers(judge, context.Time)), agent.Agent, datacenter.Callers).Map(routes);
         }
 
         MapUi(routes, context);

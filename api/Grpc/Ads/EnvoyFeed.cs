@@ -402,8 +402,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         RefusalReport? refusal = _unread.IsSpared && _admission.Borrowing is { } now ? new(now.Since, Protection.Followed) : null;
         ProxyProblem[] problems = [.. inputs.Failures.Concat(_leftOut).Concat(refusal is null ? [] : [UnreadParts.Problem]).Distinct()];
         bool isBehind = Array.Exists(problems, static each => each.Kind == ProblemKind.Plan);
-        envoy.Standing = new(_intentions, refusal, isBehind ? envoy.Standing.BehindSince ?? parts.Time.GetUtcNow() : null);
-        envoy.Standing = envoy.Standing with { FarMembers = FarMember.AllOf(_inUse?.Plan) };
+        DateTimeOffset? behindSince = isBehind ? envoy.Standing.BehindSince ?? parts.Time.GetUtcNow() : null;
+        envoy.Standing = new(_intentions, refusal, behindSince) { FarMembers = FarMember.AllOf(_inUse?.Plan) };
         foreach (ProxyProblem problem in problems.Except(envoy.Problems))
         {
             if (problem.Kind == ProblemKind.Remark)

@@ -116,6 +116,8 @@ internal sealed class Arguments
             return null;
         if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number) || number < least)
             throw Error(name, $"must be a whole number from {Math.Max(least, -1)} to {uint.MaxValue}");
+        if (number > uint.MaxValue)
+            Remark(name, "is too large, and loses its upper bits");
         return number < 0 ? number : number & uint.MaxValue;
     }
 

@@ -1,9 +1,11 @@
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.ProxyFeed.Refusals;
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Datacenters;
 
@@ -13,7 +15,8 @@ namespace Praetor.Api.Http.Agent.Connect;
 /// <param name="judge">Makes the marks.</param>
 /// <param name="askers">Judges them.</param>
 /// <param name="agent">Has the checks of proxies that register themselves.</param>
-internal sealed class MarkEndpoints(AccessJudge judge, RefusedAskers askers, LocalAgent agent)
+/// <param name="callers">Resolves the tokens of their registrations. Null while access control is off.</param>
+internal sealed class MarkEndpoints(AccessJudge judge, RefusedAskers askers, LocalAgent agent, ICallerResolver? callers)
 {
     /// <summary>Room for a gateway with 16,000 services.</summary>
     private const int MaxQuestionBytes = 256 * 1024;
@@ -73,7 +76,24 @@ internal sealed class MarkEndpoints(AccessJudge judge, RefusedAskers askers, Loc
         string id = request.Tail, check = id + MarkQuestion.HeartbeatSuffix;
         return judge.HasSealed(mark, id) && judge.IsRegistered(request.Options.NodeName, id, mark.Subject)
             && agent.Snapshot.Checks.GetValueOrDefault(check)?.Record.ServiceId == id
+            && agent.Snapshot.Services.GetValueOrDefault(id) is { } proxy
+            && await IsRefusedAsync(proxy, request.Aborted).ConfigureAwait(false)
             && await agent.UpdateTtlAsync(check, isServing ? CheckStatus.Passing : CheckStatus.Critical, "", request.Aborted)
                 .ConfigureAwait(false) is null;
+    }
+
+    /// <summary>A mark outlives its token. Its holder must not set the check of a successor, whose registration has a new one.</summary>
+    private async Task<bool> IsRefusedAsync(LocalService proxy, CancellationToken cancellation)
+    {
+        try
+        {
+            Caller caller = await callers.CallerAsync(proxy.Token, cancellation).ConfigureAwait(false);
+            string[] services = [proxy.Record.Name, ProxyRights.ServiceOf(proxy.Record)];
+            return !Array.TrueForAll(services, each => caller.Authorizer.Allows(ProxyRights.Needed(each)));
+        }
+        catch (PermissionDeniedException)
+        {
+            return true;
+        }
     }
 }

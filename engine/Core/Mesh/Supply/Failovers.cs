@@ -22,7 +22,10 @@ public static class Failovers
         {
             PlanCluster[] members = [.. failover.Members.SelectMany(name => byName[name])];
             int last = Array.FindLastIndex(members, CanServe);
-            passed.UnionWith(members.Take(last).Select(NameOf));
+            passed.UnionWith(members.Take(last).Where(static each => each.IsLost).Select(NameOf));
+            // Healthy gateways to instances that are just as unknown are no reason to leave one that is not lost.
+            int lastKnown = Array.FindLastIndex(members, static each => CanServe(each) && !each.IsUnknown);
+            passed.UnionWith(members.Take(lastKnown).Select(NameOf));
             // One that stands behind all that serve may have connections from an earlier failover. These end before it counts as back.
             if (last >= 0)
                 passed.UnionWith(members.Where(static each => each is { IsReturning: true, IsUnknown: false }).Select(NameOf));

@@ -182,8 +182,8 @@ public abstract class XdsStream
     }
 
     /// <summary>
-    /// Judges a listener of 0.5.0 or Consul by its name. Terminating and mesh gateways have the same, but only the first has the leaves of
-    /// other services.
+    /// Judges a listener of 0.5.0 or Consul by its name. Terminating and mesh gateways have the same, but with 0.5.0 the first also lists
+    /// the leaves of other services.
     /// </summary>
     private bool HadIntentionsBeforeMarks(string listener) => listener.Split(':')[0] switch
     {

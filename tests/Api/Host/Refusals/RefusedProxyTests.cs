@@ -1,6 +1,10 @@
 using System.Net;
+using System.Text;
+using System.Text.Json;
 using Grpc.Core;
 using Praetor.Api.Grpc.Protos.Discovery;
+using Praetor.Api.ProxyFeed.Refusals;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Tests.Host.Gateways;
 using Praetor.Tests.Host.Proxies;
@@ -160,6 +164,24 @@ public sealed class RefusedProxyTests
 
         await GatewaySteps.UntilAsync("passing",
             async () => $"{(await mesh.Agent.JsonAsync("/v1/agent/checks")).GetProperty($"{id}-ttl").GetProperty("Status")}");
+    }
+
+    [Fact]
+    public async Task A_mark_does_not_set_the_heartbeat_of_a_proxy_whose_token_works()
+    {
+        await using GuardedMesh mesh = await StartAsync();
+        string listen = $"-listen={mesh.Agent.Address}:{MeshSteps.NextPort()}";
+        await using var proxy = new RunningProxy(mesh.Agent, $"-service=own -service-addr=127.0.0.1:1 {listen} -register -token={Secret}");
+        await mesh.Server.UntilBodyAsync("/v1/health/checks/own-proxy", "passing");
+        JsonElement given = await mesh.Agent.JsonAsync("/v1/internal/mesh/mark/own-proxy?subject=sown");
+        string digest = given.GetProperty("Digests").EnumerateObject().Single().Value.GetString()!;
+        AccessMark mark = AccessMark.In($"{digest}.{given.GetProperty("Seal")}.sown/")!;
+        var beat = new MarkQuestion("", "own-proxy", mark, null) { IsServing = false };
+
+        await mesh.Agent.WriteAsync(beat.Target, Encoding.UTF8.GetString(beat.Body.Span));
+
+        JsonElement checks = await mesh.Agent.JsonAsync("/v1/agent/checks");
+        Assert.Equal("passing", checks.GetProperty("own-proxy-ttl").GetProperty("Status").GetString());
     }
 
     [Fact]

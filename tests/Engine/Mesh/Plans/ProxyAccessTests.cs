@@ -47,6 +47,7 @@ public sealed class ProxyAccessTests
     [InlineData("web=-x,+y", "web=+y", false)]
     [InlineData("web=+x", "web=+x,-y", false)]
     [InlineData("web=+x", "web=+", false)]
+    [InlineData("web=-x,+y,+z", "web=+y,-x,+y,+z", false)]
     [InlineData("web=+", "web=-", true)]
     [InlineData("web=+", "cron=+", true)]
     [InlineData("web=+", "web=+x", true)]

@@ -28,6 +28,15 @@ public sealed class FarSupplyTests
         Assert.Equal((false, true), (far.IsUnknown, far.Endpoints.Single().IsHealthy));
     }
 
+    [Fact]
+    public void Gateways_to_unknown_instances_are_not_left_for_others_that_are_just_as_unknown()
+    {
+        ProxyPlan plan = Step(s_silent);
+        plan = plan with { Clusters = [plan.Clusters[0], plan.Clusters[1], plan.Clusters[1] with { Name = Near }] };
+
+        Assert.True(Given(plan).Endpoints.Single().IsHealthy);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

@@ -114,7 +114,9 @@ public sealed class ServiceAccess(string service, PlanAccess plan)
             return (AllowsRest || !earlier.AllowsRest) && needsNoMore && OnlyWidens(earlier);
         }
 
-        /// <summary>True if it only gains permissions that allow, and loses such that deny. A deny after all that allows is idle.</summary>
+        /// <summary>
+        /// True if it only gains permissions that allow, and loses such that deny or has them later. A deny after all that allows is idle.
+        /// </summary>
         private bool OnlyWidens(CallerRule earlier)
         {
             int lastAllow = earlier.AllowsRest ? int.MaxValue : Array.FindLastIndex(earlier.Permissions, static each => each.Allows);
@@ -122,9 +124,10 @@ public sealed class ServiceAccess(string service, PlanAccess plan)
             foreach (Permission permission in Permissions)
             {
                 int found = earlier.IndexOf(permission, next);
+                bool cameEarlier = permission.IsPlainDeny && Array.IndexOf(earlier.Permissions, permission, 0, next) >= 0;
                 if (found >= 0)
                     next = found + 1;
-                else if (!permission.Allows && next <= lastAllow)
+                else if (!permission.Allows && next <= lastAllow && !cameEarlier)
                     return false;
             }
 
