@@ -32,6 +32,20 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
     /// <summary>The clusters that are empty only because their endpoints are not known.</summary>
     public IReadOnlyList<string> Unknown { get; init; } = [];
 
+    /// <summary>The generated names of the listeners that are left out for lack of their guard.</summary>
+    public IReadOnlyList<string> Closed { get; init; } = [];
+
+    /// <inheritdoc cref="GuardedRoutes.Intentions"/>
+    public int Intentions { get; init; }
+
+    /// <summary>The clusters that its resources lead to. Filled only if overrides have other names than their own.</summary>
+    public IReadOnlyList<string> NamedClusters { get; init; } = [];
+
+    /// <summary>Those of its resources that no build has made, because they are from an earlier configuration.</summary>
+    public IReadOnlyList<XdsResource> Kept { get; init; } = [];
+
+    public static ProxyProblem ClosedListener(string name) => new($"listener {name}: its guard is broken", ProblemKind.Bind, name);
+
     /// <summary>Translates, patches and encodes a setup.</summary>
     /// <param name="setup">Of the proxy.</param>
     /// <param name="envoyVersion">Empty if it is not known.</param>
@@ -56,6 +70,8 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
 
         EnvoyResources all = ProxyResources.Of(
             setup with { Plan = plan with { Clusters = [.. plan.Clusters.Select(WithoutEndpoints)] } }, envoyVersion);
+        List<ProxyProblem> leftOut = [.. plan.Listeners.Where(static each => each is not { Port: 0, SocketPath: "" })
+            .Select(static each => each.Name).Except(all.Listeners.Select(static each => each.Text("name"))).Select(LeftOut)];
         var proxy = new PatchedProxy(plan.Kind, plan.Service, envoyVersion, ProductVersion.ConsulLevel, naming);
         var guarded = new GuardedRoutes(plan.Kind, shared);
         guarded.NoteIntentions(all);
@@ -74,6 +90,8 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
             catch (Exception error) when (error is FormatException or ArgumentException)
             {
                 all.Faults.Add($"the resource {name} cannot be encoded: {error.Message}");
+                if (type == XdsType.Listener)
+                    leftOut.Add(LeftOut(name));
                 return null;
             }
         }
@@ -93,7 +111,8 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
         [
             .. plan.Problems,
             .. all.Problems.Select(static text => new ProxyProblem(text)),
-            .. all.Closed.Select(static name => new ProxyProblem($"listener {name}: its guard is broken", ProblemKind.Bind, name)),
+            .. all.Closed.Select(ClosedListener),
+            .. leftOut,
             .. all.Remarks.Select(static text => new ProxyProblem(text, ProblemKind.Remark)),
             .. all.LacksAuthorizer ? [WithoutAuthorizer] : Array.Empty<ProxyProblem>(),
         ];
@@ -111,9 +130,40 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
             StandIns = StandInsOf(standIns, marks),
             Overrides = [.. NamesOf(roles)],
             Faults = all.Faults,
+            Closed = all.Closed,
+            Intentions = guarded.Intentions,
+            NamedClusters = naming is null ? [] : [.. all.Listeners.Concat(all.Routes).Concat(all.Clusters).SelectMany(ClustersNamedIn)],
             Unknown = [.. plan.Clusters.Where(static each => each.IsUnknown).Select(static each => each.Name)],
         };
     }
+
+    public XdsResource? Find(XdsType type, string name) => Resources.FirstOrDefault(each => each.Type == type && each.Name == name);
+
+    /// <summary>Returns the same with those of some earlier resources whose names it lacks.</summary>
+    public EnvoyConfiguration Keeping(IEnumerable<XdsResource> earlier)
+    {
+        HashSet<(XdsType, string)> taken = [.. Resources.Select(static each => (each.Type, each.Name))];
+        XdsResource[] added = [.. earlier.Where(each => taken.Add((each.Type, each.Name)))];
+        return this with
+        {
+            Resources = [.. Resources, .. added],
+            Kept = [.. Kept, .. added],
+            NamedClusters = [.. NamedClusters, .. added.SelectMany(static each => each.Clusters)],
+        };
+    }
+
+    private static ProxyProblem LeftOut(string name) => new($"listener {name}: it cannot be set up", ProblemKind.Bind, name);
+
+    /// <summary>A user's JSON may have any filter, so this goes by the names of the fields: Envoy's have the word cluster in them.</summary>
+    private static IEnumerable<string> ClustersNamedIn(JsonObject resource) =>
+        from part in Patches.Shapes.Objects(resource)
+        where part != resource["loadAssignment"]
+        from member in part
+        where member.Key.Contains("cluster", StringComparison.OrdinalIgnoreCase)
+        from item in member.Value is JsonArray items ? items.ToArray() : new[] { member.Value }
+        let name = (item is JsonObject share ? share["name"] : item) as JsonValue
+        where name is not null
+        select name.ToString();
 
     /// <summary>A method of its own, because a stream may keep the result, which must not refer to the JSON of a build.</summary>
     private static Func<OlderRoutes, XdsResource?> StandInsOf(RouteStandIns standIns, MarkedResources? marks) =>

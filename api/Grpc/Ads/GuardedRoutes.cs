@@ -32,10 +32,16 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
     /// <summary>The intentions of the public listener, or of each service of a terminating gateway, as JSON by family.</summary>
     private readonly Dictionary<string, string> _intentions = [];
 
+    /// <summary>A hash of who may call: of the intentions or the tokens of routes, and their providers. Patches are no part of it.</summary>
+    public int Intentions { get; private set; }
+
     public static string Digest(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 6);
 
     /// <summary>Returns the name of routes without its list.</summary>
     public static string FamilyOf(string routes) => routes.Split(Mark)[0];
+
+    /// <summary>Returns the list in the name of routes.</summary>
+    public static string[] ItemsOf(string routes) => [.. routes[FamilyOf(routes).Length..].Split('-').Skip(1)];
 
     /// <summary>True for the routes of a sidecar's public listener. An upstream may have that name, but its routes have no list.</summary>
     public static bool ArePublic(string routes) =>
@@ -83,9 +89,16 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
             string family = isGateway ? $"{chain["filterChainMatch"]?["serverNames"]?[0]}" : EntranceName.Public;
             JsonObject? filter = Patches.Shapes.Filters(chain)
                 .FirstOrDefault(static each => each.Text("name") is HttpFilters.Rbac or "envoy.filters.network.rbac");
-            if (filter?["typedConfig"]?["rules"] is { } rules && !_intentions.ContainsKey(family))
-                _intentions[family] = rules.ToJsonString();
+            if (filter?["typedConfig"]?["rules"] is not { } rules || _intentions.ContainsKey(family))
+                continue;
+            _intentions[family] = rules.ToJsonString();
+            Intentions = HashCode.Combine(Intentions, _intentions[family], ProvidersOf(Patches.Shapes.ManagerOf(chain)));
         }
+
+        if (kind != ServiceKinds.ApiGateway)
+            return;
+        IEnumerable<string?> providers = generated.Listeners.SelectMany(Patches.Shapes.Managers).Select(ProvidersOf);
+        Intentions = HashCode.Combine(string.Concat(providers), string.Join(' ', generated.Routes.Select(RulesOf).Except([0])));
     }
 
     /// <summary>A user's own listener keeps its routes: if Envoy refused these apart from it, it would go to work without any.</summary>
@@ -130,7 +143,9 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
 
     private static bool IsOfPort(string cluster) => cluster.StartsWith(MeshPorts.LocalPrefix, StringComparison.Ordinal);
 
-    private static JsonObject? ConfigOf(JsonObject manager, string filter) =>
+    private static string? ProvidersOf(JsonObject? manager) => ConfigOf(manager, JwtProviders.FilterName)?.ToJsonString();
+
+    private static JsonObject? ConfigOf(JsonObject? manager, string filter) =>
         manager.Items("httpFilters").FirstOrDefault(each => each.Text("name") == filter)?["typedConfig"] as JsonObject;
 
     private static string KeyOf(string filter, string key) => Digest($"{filter} {key}")[..KeyLength];

@@ -23,24 +23,68 @@ internal static class NarrowedGateway
     {
         // Without the last routes all would count as new, which only a required extension justifies.
         bool holdsBack = last is null ? missing.IsRequiredAmong : missing.IsGuardAmong;
-        foreach (JsonObject host in made.Items("virtualHosts"))
+        if (holdsBack)
+            AddDeletedHosts(made, last);
+        foreach (JsonObject host in made.Items("virtualHosts").Where(static each => each.ContainsKey("routes")))
         {
-            JsonObject[] earlier = [.. last.Items("virtualHosts").FirstOrDefault(each => NameOf(each) == NameOf(host)).Items("routes")];
-            ILookup<string, JsonObject> byMatch = earlier.ToLookup(MatchOf);
-            foreach (JsonObject route in host.Items("routes").Where(IsOpen).ToArray())
-            {
-                JsonObject? same = byMatch[MatchOf(route)].FirstOrDefault();
-                Narrow(route, same, missing);
-                if (same is null && holdsBack)
-                    HoldBack(route, missing);
-            }
+            JsonObject[] earlier = [.. HostFor(NameOf(host), last).Items("routes")];
+            host["routes"] = new JsonArray([.. Follow([.. host.Items("routes").Select(Patches.Shapes.Copy)], earlier, missing, holdsBack)]);
+        }
+    }
 
-            if (missing.IsRequiredAmong)
-                CloseDeletedRoutes(host, earlier);
+    private static List<JsonObject> Follow(JsonObject[] routes, JsonObject[] earlier, MissingFilters missing, bool holdsBack)
+    {
+        ILookup<string, JsonObject> byMatch = earlier.ToLookup(MatchOf);
+        HashSet<string> present = [.. routes.Select(MatchOf)];
+        HashSet<JsonObject> deleted = [.. earlier.Where(each => !present.Contains(MatchOf(each)))];
+        HashSet<JsonObject> shadowed = [];
+        List<JsonObject> made = [];
+        void Add(JsonObject route)
+        {
+            made.Add(route);
+            shadowed.UnionWith(byMatch[MatchOf(route)]);
         }
 
-        if (missing.IsRequiredAmong)
-            CloseDeletedHosts(made, last);
+        foreach (JsonObject route in routes)
+        {
+            JsonObject? same = byMatch[MatchOf(route)].FirstOrDefault();
+            Narrow(route, same, missing);
+            // A route that the last ones lack may rely on a missing extension. It gets only the calls of those that it replaces.
+            bool isHeldBack = IsOpen(route) && same is null && holdsBack && (RulesIn(route) is null || missing.IsRequiredAmong);
+            // The calls that a deleted route has refused would go on to a wider one.
+            bool Matters(JsonObject each) => deleted.Contains(each) && (isHeldBack ? IsOpen(each) : Refuses(each));
+
+            if (deleted.Count > 0 && (isHeldBack || (IsOpen(route) && missing.IsRequiredAmong)))
+            {
+                List<JsonObject> rivals = [.. earlier.TakeWhile(each => each != same)
+                    .Where(each => !shadowed.Contains(each) && RouteOverlap.IsPossible(MatchIn(route), MatchIn(each)))];
+                foreach (JsonObject part in rivals.Take(rivals.FindLastIndex(Matters) + 1).SelectMany(each => Shared(route, each)))
+                {
+                    // These routes are the last ones of the next change, so those that no call reaches would multiply.
+                    if (!made.Exists(each => RouteOverlap.Includes(MatchIn(each), MatchIn(part))))
+                        Add(part);
+                }
+            }
+
+            // Without it, its other calls go where they went before. One that asks for tokens must refuse those without.
+            if (!isHeldBack)
+                Add(route);
+            else if (RulesIn(route) is not null)
+                Add(Unavailable(route["match"]!));
+        }
+
+        return made;
+    }
+
+    /// <summary>Returns routes for the calls that a route has in common with an earlier one. They must satisfy both.</summary>
+    private static JsonObject[] Shared(JsonObject route, JsonObject earlier)
+    {
+        bool rewrites = IsOpen(earlier) && route["route"]!["prefixRewrite"] is not null;
+        JsonObject match = RouteOverlap.Of(MatchIn(route), MatchIn(earlier), rewrites, out bool isWhole);
+        JsonObject made = IsOpen(earlier) ? route.Copy().With(("match", match)) : Unavailable(match);
+        if (RulesIn(earlier) is { } before)
+            SetRules(made, RulesIn(route) is { } rules ? NarrowedRules.Both(before, rules) : before);
+        return isWhole || !Refuses(earlier) ? [made] : [made, Unavailable(earlier["match"]!)];
     }
 
     private static JsonObject Unavailable(JsonNode match) =>
@@ -48,21 +92,15 @@ internal static class NarrowedGateway
 
     private static string NameOf(JsonObject host) => $"{host["domains"]![0]}";
 
+    private static IEnumerable<string> DomainsOf(JsonObject host) => host["domains"]!.AsArray().Select(static domain => $"{domain}");
+
+    private static JsonObject MatchIn(JsonObject route) => route["match"]!.AsObject();
+
     private static bool IsOpen(JsonObject route) => route.ContainsKey("route");
 
     private static bool Refuses(JsonObject route) => !IsOpen(route) || RulesIn(route) is not null;
 
     private static string MatchOf(JsonObject route) => $"{IsOpen(route)} {route["match"]!.ToJsonString()}";
-
-    /// <summary>Holds back a route that the last ones lack, because it may rely on a missing extension.</summary>
-    private static void HoldBack(JsonObject route, MissingFilters missing)
-    {
-        // Without it, its calls go where they went before. One that asks for tokens must refuse those without.
-        if (RulesIn(route) is null)
-            route.Parent!.AsArray().Remove(route);
-        else if (missing.IsRequiredAmong)
-            route.Become(Unavailable(route["match"]!));
-    }
 
     /// <summary>Changes the tokens of one route, given the same in the last routes if these have it.</summary>
     private static void Narrow(JsonObject route, JsonObject? earlier, MissingFilters missing)
@@ -78,32 +116,30 @@ internal static class NarrowedGateway
             SetRules(route, testable);
     }
 
-    /// <summary>Puts a refusal in the place of each deleted route that refused calls. These would go on to a wider one.</summary>
-    private static void CloseDeletedRoutes(JsonObject host, JsonObject[] earlier)
+    /// <summary>Returns the virtual host that takes the calls for a domain: its own, or that of the longest wildcard.</summary>
+    private static JsonObject? HostFor(string domain, JsonObject? routes)
     {
-        JsonArray routes = host.ListAt("routes");
-        ILookup<string, JsonObject> present = routes.OfType<JsonObject>().ToLookup(MatchOf);
-        int place = routes.Count;
-        for (int at = earlier.Length - 1; at >= 0; at--)
+        int Fit(string other)
         {
-            if (present[MatchOf(earlier[at])].FirstOrDefault() is { } kept)
-                place = routes.IndexOf(kept);
-            else if (Refuses(earlier[at]))
-                routes.Insert(place, Unavailable(earlier[at]["match"]!));
+            if (other.Equals(domain, StringComparison.OrdinalIgnoreCase))
+                return int.MaxValue;
+            return other is ['*', .. var end] && domain.EndsWith(end, StringComparison.OrdinalIgnoreCase) ? other.Length : 0;
         }
+
+        return routes.Items("virtualHosts").Where(host => DomainsOf(host).Max(Fit) > 0).MaxBy(host => DomainsOf(host).Max(Fit));
     }
 
-    /// <summary>The same for deleted hosts, whose calls would go on to a wildcard. Envoy refuses a domain that is there twice.</summary>
-    private static void CloseDeletedHosts(JsonObject made, JsonObject? last)
+    /// <summary>Gives each deleted host the routes of the wildcard that now has its calls, so that these meet its own last ones.</summary>
+    private static void AddDeletedHosts(JsonObject made, JsonObject? last)
     {
-        static IEnumerable<string> DomainsOf(JsonObject host) => host["domains"]!.AsArray().Select(static domain => $"{domain}");
-
+        // Envoy refuses a domain that is there twice.
         HashSet<string> taken = new(made.Items("virtualHosts").SelectMany(DomainsOf), StringComparer.OrdinalIgnoreCase);
-        foreach (JsonObject host in last.Items("virtualHosts").Where(static each => each.Items("routes").Any(Refuses)))
+        foreach (JsonObject host in last.Items("virtualHosts").Where(each => !taken.Contains(NameOf(each))))
         {
+            if (HostFor(NameOf(host), made) is not { } wider)
+                continue;
             string[] free = [.. DomainsOf(host).Where(taken.Add)];
-            if (free.Length > 0)
-                made.ListAt("virtualHosts").Add((JsonNode)ClosedHost(free[0], free));
+            made.ListAt("virtualHosts").Add((JsonNode)wider.Copy().With(("name", free[0]), ("domains", Messages.Strings(free))));
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using Praetor.Api.Grpc.Patches;
 using Praetor.Core.Mesh.Xds;
 
@@ -31,9 +30,11 @@ internal sealed class OverrideTrial(IConfiguredStream client)
             tried.Find(each => each.Type == type && each.Generated == generated)?.Before ?? own;
         // An override may have taken the name that another one would be tried under.
         tried.RemoveAll(each => all.Exists(other => other.Type == each.Type && other.Own == each.Before));
-        EnvoyConfiguration? trial = tried.Count == 0 ? null : build(TrialName);
-        if (trial is not null && tried.RemoveAll(each => IsNamedByOthers(each, trial)) > 0)
-            trial = tried.Count == 0 ? null : build(TrialName);
+        EnvoyConfiguration? Trial() => tried.Count == 0 ? null : build(TrialName).Keeping(built.Kept);
+        EnvoyConfiguration? trial = Trial();
+        // A user's JSON may name a cluster by the name that it lacks during a trial, so that calls would lead nowhere.
+        if (trial is not null && tried.RemoveAll(each => each.Type == XdsType.Cluster && trial.NamedClusters.Contains(each.Own)) > 0)
+            trial = Trial();
         _all = all;
         _state = trial is null ? null : new(tried, built, trial);
         if (!Review())
@@ -64,20 +65,6 @@ internal sealed class OverrideTrial(IConfiguredStream client)
         EnvoyConfiguration chosen = tries ? state.Trial : state.Final;
         client.Configure(chosen.Resources, chosen.StandIns, chosen.Unknown);
         return true;
-    }
-
-    /// <summary>
-    /// True if a user's JSON names a cluster by the name that it lacks during a trial, so that calls would lead nowhere. Any extension
-    /// may name one, so the bytes are searched. A chance match only costs the trial.
-    /// </summary>
-    private static bool IsNamedByOthers(Names names, EnvoyConfiguration trial)
-    {
-        byte[] name = Encoding.UTF8.GetBytes(names.Own);
-        // Protobuf puts the length before a text. That of a long one takes two bytes.
-        byte[] encoded = name.Length < 128 ? [(byte)name.Length, .. name] : name;
-        return names.Type == XdsType.Cluster && trial.Resources.Any(each =>
-            each.Type is XdsType.Listener or XdsType.Route or XdsType.Cluster
-            && !(each.Type == XdsType.Cluster && each.Name == names.Before) && each.Bytes.Span.IndexOf(encoded) >= 0);
     }
 
     private sealed record Names(XdsType Type, string Generated, string Own, string Before);

@@ -31,7 +31,7 @@ internal sealed class RouteStandIns(
     {
         string family = FamilyOf(older.Name);
         if (present.Find(each => each.Family == family) is { } successor && Find(XdsType.Route, successor.Name) is { } routes)
-            return Following(older, [.. older.Name[family.Length..].Split('-').Skip(1)], successor, routes);
+            return Following(older, ItemsOf(older.Name), successor, routes);
         bool isPublic = ArePublic(older.Name);
         string? rules = intentions.GetValueOrDefault(isPublic ? EntranceName.Public : family);
         if (IsGone(family) || (isPublic && rules is null))

@@ -11,13 +11,19 @@ namespace Praetor.Api.Grpc.Ads;
 /// </summary>
 internal sealed class WorkingPatches
 {
+    private const string StayInForce = "the settings that have last worked stay in force";
+    private const string LeftOut = "it is left out";
+
     private static readonly PlanEnvoy s_none = new();
 
     /// <summary>Has only the settings with overrides, and the proxy's extensions. Null until a build has worked.</summary>
     private PlanEnvoy? _last;
 
-    /// <summary>A hash of the access rules of that build.</summary>
-    private int _lastRules;
+    /// <summary>The intentions of that build.</summary>
+    private int _lastIntentions;
+
+    /// <summary>Null unless the last listeners have had guards.</summary>
+    private LastListeners? _listeners;
 
     /// <summary>Returns the configuration with its faults among the problems, and the patches that it is made with.</summary>
     /// <param name="wanted">Has the patches of the plan.</param>
@@ -28,35 +34,44 @@ internal sealed class WorkingPatches
         if (built.Faults.Count == 0)
         {
             _last = PatchesOf(wanted);
-            _lastRules = RulesOf(built);
-            return (built, wanted);
+            _lastIntentions = built.Intentions;
+            return Remembered(built, wanted);
         }
 
-        foreach (PlanEnvoy earlier in Fallbacks(wanted))
+        // New rules may admit callers only because the missing guard would judge them.
+        bool MayServe(PlanEnvoy earlier) => built.Intentions == _lastIntentions || !LacksGuard(earlier, wanted);
+        foreach (PlanEnvoy earlier in Fallbacks(wanted).Where(MayServe))
         {
             EnvoyConfiguration working = build(earlier);
-            // New rules may admit callers only because the missing guard would judge them.
-            if (working.Faults.Count > 0 || (LacksGuard(earlier, wanted) && RulesOf(working) != _lastRules))
-                continue;
-            if (HasAuthorizer(wanted) && !HasAuthorizer(earlier))
-                working = working with { Problems = [.. working.Problems, EnvoyConfiguration.WithoutAuthorizer] };
-            return (Reported(working, built.Faults, "the settings that have last worked stay in force"), earlier);
+            if (working.Faults.Count == 0)
+                return Remembered(Reported(Lacking(working, earlier, wanted), built.Faults, StayInForce), earlier);
         }
 
-        return (Reported(built, built.Faults, "it is left out"), wanted);
+        if (_listeners?.AreClosedBy(built) != true)
+            return Remembered(Reported(built, built.Faults, LeftOut), wanted);
+        if (MayServe(_listeners.Patches))
+            built = _listeners.KeptIn(built, build(wanted with { Extensions = [.. wanted.Extensions.Except(GuardsOf(wanted))] }));
+        return built.Kept.Count == 0
+            ? (Reported(built, built.Faults, LeftOut), wanted)
+            : (Reported(Lacking(built, _listeners.Patches, wanted), built.Faults, StayInForce), wanted);
     }
 
-    private static int RulesOf(EnvoyConfiguration built) =>
-        built.Resources.Where(static each => each.Rules != 0).Aggregate(0, static (hash, each) => HashCode.Combine(hash, each.Rules));
+    /// <summary>Adds the problem that earlier patches have no authorizer, if the wanted ones do.</summary>
+    private static EnvoyConfiguration Lacking(EnvoyConfiguration built, PlanEnvoy earlier, PlanEnvoy wanted) =>
+        HasAuthorizer(wanted) && !HasAuthorizer(earlier)
+            ? built with { Problems = [.. built.Problems, EnvoyConfiguration.WithoutAuthorizer] }
+            : built;
+
+    private static IEnumerable<EnvoyExtension> GuardsOf(PlanEnvoy patches) =>
+        patches.Extensions.Where(static each => each.Required && Extension.IsGuard(each.Name));
 
     private static bool HasAuthorizer(PlanEnvoy patches) => patches.Extensions.Any(static each => each.Name == ExtAuthz.Name);
 
     /// <summary>True if earlier patches lack a required extension that decides about calls, or the wanted public listener.</summary>
     private static bool LacksGuard(PlanEnvoy earlier, PlanEnvoy wanted)
     {
-        IEnumerable<EnvoyExtension> guards = wanted.Extensions.Where(static each => each.Required && Extension.IsGuard(each.Name));
         var overrides = new OverrideConfig(wanted.ConfigJson);
-        return guards.Except(earlier.Extensions).Any() || (overrides.Has(OverrideKey.PublicListener)
+        return GuardsOf(wanted).Except(earlier.Extensions).Any() || (overrides.Has(OverrideKey.PublicListener)
             && !overrides.HasSame(OverrideKey.PublicListener, new OverrideConfig(earlier.ConfigJson)));
     }
 
@@ -72,6 +87,13 @@ internal sealed class WorkingPatches
         return upstreams.Length == 0 && envoy.Extensions.Count == 0 && new OverrideConfig(envoy.ConfigJson).IsEmpty
             ? s_none
             : new PlanEnvoy { ConfigJson = envoy.ConfigJson, Extensions = envoy.Extensions, Upstreams = upstreams };
+    }
+
+    private (EnvoyConfiguration Built, PlanEnvoy Patches) Remembered(EnvoyConfiguration built, PlanEnvoy patches)
+    {
+        bool hasGuard = GuardsOf(patches).Any() || built.Overrides.Any(static each => Roles.IsPublicName(each.Generated));
+        _listeners = hasGuard ? new(built, PatchesOf(patches)) : null;
+        return (built, patches);
     }
 
     /// <summary>Returns the wanted patches with the last overrides, with the last extensions, and with both.</summary>

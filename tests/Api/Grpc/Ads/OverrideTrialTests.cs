@@ -87,6 +87,22 @@ public sealed class OverrideTrialTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
         Assert.DoesNotContain(envoy.Responses.Skip(1).SelectMany(static each => each.Resources), static each => each.Name == "local_app");
     }
 
+    [Fact]
+    public async Task A_cluster_that_is_named_like_its_upstream_has_a_trial()
+    {
+        MeshedProxy web = await mesh.ProxyAsync(Place.Catalog);
+        const string Upstream = "'Upstreams':[{'DestinationName':'pay','LocalBindPort':9100,'Config':{'protocol':'http'";
+        await web.RegisterAsync(Upstream + "}}]");
+        await using ScriptedEnvoy envoy = await web.StartAsync();
+        envoy.Refuse = RefuseFaulty;
+
+        await web.RegisterAsync($"{Upstream},{Setting("envoy_cluster_json", "{'name':'pay','alt_stat_name':'faulty'}")} }} }}]");
+        await envoy.UntilAsync(() => Refusals(envoy) > 0);
+
+        Assert.DoesNotContain(envoy.Responses.Where(static each => each.TypeUrl == XdsType.Cluster.Url())
+            .SelectMany(static each => each.Resources), static each => each.Name == "pay");
+    }
+
     private static string Setting(string key, string json) => $"'{key}':'{json.Replace("'", "\\'", StringComparison.Ordinal)}'";
 
     private static bool Has(DeltaDiscoveryResponse response, string word) =>

@@ -67,6 +67,12 @@ internal sealed class Probes
         return Destinations.Of(cluster.Content!, endpoints?.Content);
     }
 
+    /// <summary>Returns the virtual host for a name: its own, or that of the longest wildcard. Null if Envoy answers 404.</summary>
+    public static JsonNode? HostIn(JsonNode routes, string name) =>
+        new[] { name, "*." + name.Split('.', 2)[^1], "*" }
+            .Select(domain => routes.All("virtualHosts").SingleOrDefault(host => host.All("domains").Texts().Contains(domain)))
+            .FirstOrDefault(static host => host is not null);
+
     /// <summary>The chain of a listener that each call takes; null for those to other ports, and those that no chain takes.</summary>
     public Chain?[] ChainsOf(ModelResource listener) =>
         _chains.GetOrAdd(listener.Content!, content => Array.ConvertAll(All, probe => ChainOf(content, probe)));

@@ -109,7 +109,7 @@ internal static class RealForms
         return s_built.GetOrAdd((settings, faults, variant), _ => faults switch
         {
             Faults.None => EnvoyConfiguration.Of(setup, Version, s_shared, patches, naming),
-            Faults.TrialIgnoresNames => WithoutNames(Built(settings, Faults.None, patches, naming)),
+            Faults.TrialIgnoresNames => Built(settings, Faults.None, patches, naming) with { NamedClusters = [] },
             _ => Falsified(setup, patches, faults),
         });
     }
@@ -186,6 +186,7 @@ internal static class RealForms
         {
             StandIns = older => hasStandIns && !IsFrozen(older.Name) ? standIns.For(older) : null,
             Faults = all.Faults,
+            Intentions = guarded.Intentions,
         };
     }
 
@@ -204,13 +205,6 @@ internal static class RealForms
 
         return listener with { Entrances = [.. listener.Entrances.Select(Answering)] };
     }
-
-    /// <summary>Hides from a trial which clusters the listeners name.</summary>
-    private static EnvoyConfiguration WithoutNames(EnvoyConfiguration built) => built with
-    {
-        Resources = [.. built.Resources.Select(static each => each.Type != XdsType.Listener ? each
-            : new(each.Type, each.Name, SHA256.HashData(each.Bytes.Span), each.Children) { Rules = each.Rules, Wrapped = Read(each) })],
-    };
 
     private static XdsResource WithoutRules(XdsResource routes) =>
         new(routes.Type, routes.Name, routes.Bytes) { Clusters = routes.Clusters };
