@@ -23,6 +23,9 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
     /// <summary>Gives the routes for older listeners, which drain or are still at work.</summary>
     public Func<OlderRoutes, XdsResource?>? StandIns { get; init; }
 
+    /// <summary>Makes <see cref="StandIns"/> for the case that its listeners had further guards, given as items of a name.</summary>
+    public Func<string[], Func<OlderRoutes, XdsResource?>>? StandInsBehind { get; init; }
+
     /// <summary>The overrides in it.</summary>
     public IReadOnlyList<OverrideName> Overrides { get; init; } = [];
 
@@ -128,6 +131,7 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
         return new(Array.ConvertAll(resources, Marked), problems, isPatched)
         {
             StandIns = StandInsOf(standIns, marks),
+            StandInsBehind = GuardedStandInsOf(standIns, marks),
             Overrides = [.. NamesOf(roles)],
             Faults = all.Faults,
             Closed = all.Closed,
@@ -154,7 +158,7 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
 
     private static ProxyProblem LeftOut(string name) => new($"listener {name}: it cannot be set up", ProblemKind.Bind, name);
 
-    /// <summary>A user's JSON may have any filter, so this goes by the names of the fields: Envoy's have the word cluster in them.</summary>
+    /// <summary>A user's JSON may have any filter, so this goes by the word cluster in the names of Envoy's fields.</summary>
     private static IEnumerable<string> ClustersNamedIn(JsonObject resource) =>
         from part in Patches.Shapes.Objects(resource)
         where part != resource["loadAssignment"]
@@ -168,6 +172,9 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
     /// <summary>A method of its own, because a stream may keep the result, which must not refer to the JSON of a build.</summary>
     private static Func<OlderRoutes, XdsResource?> StandInsOf(RouteStandIns standIns, MarkedResources? marks) =>
         older => standIns.For(older) is { } routes ? marks?.OfRoutes(routes) ?? routes : null;
+
+    private static Func<string[], Func<OlderRoutes, XdsResource?>> GuardedStandInsOf(RouteStandIns standIns, MarkedResources? marks) =>
+        guards => StandInsOf(standIns.Behind(guards), marks);
 
     /// <summary>The local cluster replaces several, and counts as the first of them.</summary>
     private static IEnumerable<OverrideName> NamesOf(Roles roles)

@@ -27,15 +27,19 @@ internal sealed class GuardedRoutes(string kind, AdsResources shared)
     /// <summary>An item of the list is a digest of the key in the metadata, and one of how its value is made.</summary>
     public const int KeyLength = 8;
 
+    /// <summary>The item for the filter of an extension is only one digest.</summary>
+    public const int DigestLength = 12;
+
     private readonly List<PresentRoutes> _present = [];
 
     /// <summary>The intentions of the public listener, or of each service of a terminating gateway, as JSON by family.</summary>
     private readonly Dictionary<string, string> _intentions = [];
 
-    /// <summary>A hash of who may call: of the intentions or the tokens of routes, and their providers. Patches are no part of it.</summary>
+    /// <summary>A hash of the intentions or the tokens of routes, with their providers. Patches are no part of it.</summary>
     public int Intentions { get; private set; }
 
-    public static string Digest(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 6);
+    public static string Digest(string text) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, DigestLength / 2);
 
     /// <summary>Returns the name of routes without its list.</summary>
     public static string FamilyOf(string routes) => routes.Split(Mark)[0];

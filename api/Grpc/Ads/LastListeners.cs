@@ -36,9 +36,10 @@ internal sealed class LastListeners(EnvoyConfiguration last, PlanEnvoy patches)
             {
                 Problems = [.. built.Problems.Where(each => each != EnvoyConfiguration.ClosedListener(name))],
                 Closed = [.. built.Closed.Where(each => each != name)],
-                // Still older chains may lack the guard, so they must not follow the routes that are made without it.
-                StandIns = hasSameIntentions && listener.Rules != 0 ? last.StandIns : built.StandIns,
             };
+            // Still older chains may lack the guard, so they cannot simply follow the routes that are made without it.
+            if (listener.Rules != 0)
+                built = built with { StandIns = hasSameIntentions ? last.StandIns : unguarded.StandInsBehind?.Invoke(GuardsOf(listener)) };
         }
 
         return built;
@@ -52,6 +53,9 @@ internal sealed class LastListeners(EnvoyConfiguration last, PlanEnvoy patches)
         return listener.Children is [var own, ..] && GuardedRoutes.ArePublic(own) && successor?.Children is [var wanted, ..]
             && !GuardedRoutes.ItemsOf(wanted).Except(GuardedRoutes.ItemsOf(own)).Any();
     }
+
+    private static string[] GuardsOf(XdsResource listener) =>
+        Array.FindAll(GuardedRoutes.ItemsOf(listener.Children[0]), static item => item.Length == GuardedRoutes.DigestLength);
 
     private XdsResource? ListenerFor(string generated) => last.Find(XdsType.Listener,
         last.Overrides.FirstOrDefault(each => each.Type == XdsType.Listener && each.Generated == generated)?.Own ?? generated);

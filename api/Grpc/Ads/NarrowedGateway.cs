@@ -84,7 +84,7 @@ internal static class NarrowedGateway
         JsonObject made = IsOpen(earlier) ? route.Copy().With(("match", match)) : Unavailable(match);
         if (RulesIn(earlier) is { } before)
             SetRules(made, RulesIn(route) is { } rules ? NarrowedRules.Both(before, rules) : before);
-        return isWhole || !Refuses(earlier) ? [made] : [made, Unavailable(earlier["match"]!)];
+        return isWhole || !Refuses(earlier) ? [made] : [made, Unavailable(RouteOverlap.Rest(MatchIn(route), MatchIn(earlier)))];
     }
 
     private static JsonObject Unavailable(JsonNode match) =>

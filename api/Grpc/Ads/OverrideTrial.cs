@@ -54,7 +54,9 @@ internal sealed class OverrideTrial(IConfiguredStream client)
             return false;
         string? Held(XdsType type, string name) =>
             (next?.TypeUrl == type.Url() ? next.InitialVersions.GetValueOrDefault(name) : null) ?? client.Held(type, name);
-        bool IsUnproven(Names names) => Held(names.Type, names.Own) is null && Held(names.Type, names.Before) is { } version
+        // After a reconnect a cluster may be on its way under its own name before the trial begins. That proves nothing.
+        bool IsAccepted(Names names) => Held(names.Type, names.Own) is { } own && (own.Length > 0 || names.Type != XdsType.Cluster);
+        bool IsUnproven(Names names) => !IsAccepted(names) && Held(names.Type, names.Before) is { } version
             && !state.Trial.Resources.Any(each => each.Type == names.Type && each.Name == names.Before && each.Version == version);
         state.IsRefused |= state.IsProven && client.Status().Any(status =>
             state.Tried.Exists(each => each.Type == status.Type && status.Absent.Contains(each.Own)));

@@ -37,6 +37,16 @@ internal static class RouteOverlap
         return made;
     }
 
+    /// <summary>Returns a match for at least those requests that <see cref="Of"/> has left out.</summary>
+    public static JsonObject Rest(JsonObject own, JsonObject other)
+    {
+        string expression = (other["safeRegex"] as JsonObject).Text("regex");
+        bool isAnchored = expression.Contains('$', StringComparison.Ordinal) || expression.Contains(@"\z", StringComparison.Ordinal);
+        JsonObject made = own.Copy();
+        Add(made, "headers", [Matchers.Value(Target, Matchers.Pattern($@"(?:{(isAnchored ? ".*" : expression)})\?.*"))]);
+        return made;
+    }
+
     private static bool IsExpression(JsonObject match) => match.ContainsKey("safeRegex");
 
     private static bool IgnoresCase(JsonObject match) => match.ContainsKey("caseSensitive");
@@ -59,7 +69,7 @@ internal static class RouteOverlap
             : !IgnoresCase(narrow) && Contains(wide, narrow, StringComparison.Ordinal);
     }
 
-    /// <summary>The header has the query, too. An expression could match a part of that, so it is tried only on paths without one.</summary>
+    /// <summary>The header has the query, too. An expression could match a part of that, so it gets only paths without one.</summary>
     private static JsonObject[] TestsOfPath(JsonObject match)
     {
         if (match["safeRegex"] is JsonObject expression)

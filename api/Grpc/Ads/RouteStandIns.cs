@@ -39,6 +39,14 @@ internal sealed class RouteStandIns(
         return rules is null ? null : Denying(older, rules);
     }
 
+    /// <summary>Returns the same for listeners that have required guards beside those of the present configuration.</summary>
+    public RouteStandIns Behind(string[] guards)
+    {
+        PresentRoutes Guarded(PresentRoutes each) =>
+            each with { Guards = [.. each.Guards, .. guards], RequiredGuards = [.. each.RequiredGuards, .. guards] };
+        return new(kind, shared, resources, present.ConvertAll(Guarded), intentions);
+    }
+
     private static JsonObject Parse(byte[] json) => JsonNode.Parse(json, documentOptions: new() { MaxDepth = 256 })!.AsObject();
 
     private static bool IsOvergrown(byte[] last, int presentBytes) => last.Length > ((long)MaxGrowthFactor * presentBytes) + MaxGrowthBytes;

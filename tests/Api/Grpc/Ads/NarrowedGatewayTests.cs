@@ -55,6 +55,16 @@ public sealed class NarrowedGatewayTests
     }
 
     [Fact]
+    public void An_edited_expression_takes_no_call_from_another_route()
+    {
+        XdsResource before = RoutesOf(Gateway(null, "", "prefix /shop/v1 blue", "prefix /vault blue token", "prefix / blue"));
+
+        XdsResource older = Gateway(false, "", "regex /shop/.* green", "prefix / blue").StandIn(before);
+
+        Assert.Equal("blue", ServiceOf(older, "/vault"));
+    }
+
+    [Fact]
     public void The_stand_in_for_an_edited_route_does_not_grow()
     {
         Served edited = Gateway(true, "", "regex /shop/.* green", "prefix /shop green", "prefix / blue");

@@ -10,7 +10,8 @@ namespace Praetor.Tests.Grpc.Ads;
 public sealed class WorkingPatchesTests
 {
     private const string AsksDb = "'Config':{'GrpcService':{'Target':{'Service':{'Name':'db'}}}}";
-    private const string AfterTokens = "'InsertOptions':{'Location':'AfterFirstMatch','FilterName':'envoy.filters.http.jwt_authn'}," + AsksDb;
+    private const string AfterTokens =
+        "'InsertOptions':{'Location':'AfterFirstMatch','FilterName':'envoy.filters.http.jwt_authn'}," + AsksDb;
     private const string AllowsA = "{'Name':'a','Action':'allow'}";
     private const string AllowsB = "{'Name':'b','Action':'allow'}";
     private const string ByToken =

@@ -17,6 +17,12 @@ public enum Script
 
     /// <summary>A required authorizer without its upstream, which the agent cannot apply.</summary>
     Broken,
+
+    /// <summary>A required plugin from the upstream files. The agent can apply it only while the proxy has that.</summary>
+    Plugin,
+
+    /// <summary>A required authorizer behind the filter for tokens. The agent can apply it only while a rule needs that.</summary>
+    Authorizer,
 }
 
 /// <summary>The settings beside the usual ones that the edits of one run change.</summary>
@@ -26,10 +32,19 @@ public enum Theme
     Scripts,
     Logs,
     Overrides,
+
+    /// <summary>Guards that other changes can break.</summary>
+    Guards,
+
+    /// <summary>The matches and hosts of an API gateway's routes, beside its scripts.</summary>
+    Routes,
+
+    /// <summary>The port of the proxy, and limits on connections.</summary>
+    Limits,
 }
 
 /// <summary>What the operators of a small mesh have written, as one proxy sees it. With few choices, earlier ones often return.</summary>
-/// <param name="Kind">Of the proxy: the sidecar of web, a terminating gateway for web, or an API gateway.</param>
+/// <param name="Kind">Of the proxy: the sidecar of web, a terminating gateway for web, an API gateway or a mesh gateway.</param>
 /// <param name="AllowsByDefault">The default of intentions.</param>
 internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
 {
@@ -41,9 +56,11 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
         ["10.0.0.3"] = "green",
         ["10.0.0.4"] = "vault",
         ["10.0.0.5"] = "web",
+        ["10.0.0.6"] = "shop",
+        ["198.18.1.1"] = "far",
     };
 
-    /// <summary>Envoy refuses a listener that has this word. A script with the other one refuses the path /vault.</summary>
+    /// <summary>Envoy refuses a resource that has this word. A script with the other one refuses the path /vault.</summary>
     public const string Slip = "slip", Guard = "guard";
 
     private const string Token = "'JWT':{'Providers':[{'Name':'p'}]}";
@@ -51,6 +68,7 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
     private const string OtherToken = "'JWT':{'Providers':[{'Name':'q'}]}";
     private const string Rest = "{'Action':'allow','HTTP':{'PathPrefix':'/'}}";
     private const string NoRest = "{'Action':'deny','HTTP':{'PathPrefix':'/'}}";
+    private const string Limits = "'MaxInboundConnections':100,'UpstreamConfig':{'Defaults':{'Limits':{'MaxConnections':3}}}";
 
     private static readonly string[] s_intentions =
     [
@@ -66,6 +84,14 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
 
     /// <summary>The filters of the gateway's route to vault; null for no such route.</summary>
     private static readonly string?[] s_filters = [null, null, null, "", Token, Token, AdminToken, OtherToken];
+
+    private static readonly string[] s_shopPaths =
+    [
+        "'Match':'prefix','Value':'/shop/v1'", "'Match':'prefix','Value':'/shop'", "'Match':'exact','Value':'/shop/v1'",
+        "'Match':'regex','Value':'/shop/v[12]'",
+    ];
+
+    private static readonly string[] s_hostnames = ["", "'Hostnames':['shop.example'],", "'Hostnames':['*.example'],"];
 
     /// <summary>Chooses the intentions of web, or what the gateway's route to vault requires.</summary>
     public int Rules { get; init; }
@@ -87,22 +113,70 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
     /// <summary>Envoy refuses all listeners for the path of their access log.</summary>
     public bool HasBadLog { get; init; }
 
-    /// <summary>Of the sidecar's upstream blue: 1 for a cluster of the user's, and 2 for also a listener that names it.</summary>
+    /// <summary>
+    /// Of the sidecar's upstream blue: 1 for a cluster of the user's, 2 for also a listener that names it, and 3 for a cluster that Envoy
+    /// refuses and that is named like the upstream.
+    /// </summary>
     public int Overrides { get; init; }
+
+    /// <summary>The sidecar has the upstream from which its plugin comes.</summary>
+    public bool HasSource { get; init; } = true;
+
+    /// <summary>False if the authorizer has no place of its own among the filters.</summary>
+    public bool PlacesAuthorizer { get; init; } = true;
+
+    /// <summary>Chooses the match of the gateway's route to shop.</summary>
+    public int ShopPath { get; init; }
+
+    /// <summary>Chooses the hosts of the gateway's routes.</summary>
+    public int Hostnames { get; init; }
+
+    /// <summary>The proxy is registered at <see cref="Probes.OtherPort"/>.</summary>
+    public bool IsMoved { get; init; }
+
+    /// <summary>The connections of the proxy are limited.</summary>
+    public bool HasLimits { get; init; }
+
+    /// <summary>True if the intentions need neither a header nor a token.</summary>
+    public bool HasPlainRules => Rules < 3;
+
+    /// <summary>True if the agent cannot apply the extension.</summary>
+    public bool IsBroken => Script switch
+    {
+        Script.Plugin => !HasSource,
+        Script.Authorizer => PlacesAuthorizer && !s_intentions[Rules].Contains("JWT", StringComparison.Ordinal),
+        _ => Script == Script.Broken,
+    };
+
+    /// <summary>The same without what Envoy refuses or the agent cannot apply.</summary>
+    public MeshSettings Mended() =>
+        this with { Script = Script > Script.Required ? Script.None : Script, HasBadLog = false, Overrides = Overrides % 3 };
+
+    public bool HasIntentionsOf(MeshSettings other) =>
+        Rules == other.Rules && (Audience == other.Audience || !s_intentions[Rules].Contains("'p'", StringComparison.Ordinal));
 
     /// <summary>Equal if the gateway asks for no tokens, or for the same ones at the same listener.</summary>
     public string GatewayTokens() => s_filters[Rules] switch
     {
         null or "" => "",
-        Token or AdminToken => $"{s_filters[Rules]} {Audience} {Script} {HasBadLog}",
-        var other => $"{other} {Script} {HasBadLog}",
+        Token or AdminToken => $"{s_filters[Rules]} {Audience} {Script} {HasBadLog} {Hostnames}",
+        var other => $"{other} {Script} {HasBadLog} {Hostnames}",
     };
 
     public MeshSettings Edited(Random random, Theme theme) => (random.Next(4) == 0 ? theme : Theme.None) switch
     {
         Theme.Scripts => this with { Script = (Script)random.Next(Kind == ServiceKinds.ConnectProxy ? 6 : 5) },
         Theme.Logs => this with { HasBadLog = !HasBadLog },
-        Theme.Overrides => this with { Overrides = random.Next(3) },
+        Theme.Overrides => this with { Overrides = random.Next(4) },
+        Theme.Guards when random.Next(2) == 0 => this with { HasSource = !HasSource },
+        Theme.Guards => this with { Script = random.GetItems([Script.None, Script.Broken, Script.Plugin, Script.Authorizer], 1)[0] },
+        Theme.Routes => random.Next(3) switch
+        {
+            0 => this with { Script = (Script)random.Next(5) },
+            1 => this with { ShopPath = random.Next(s_shopPaths.Length) },
+            _ => this with { Hostnames = random.Next(s_hostnames.Length) },
+        },
+        Theme.Limits => random.Next(2) == 0 ? this with { IsMoved = !IsMoved } : this with { HasLimits = !HasLimits },
         _ => Edited(random),
     };
 
@@ -117,7 +191,16 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
 
     public ProxySetup Setup()
     {
-        Scene scene = (Kind == ServiceKinds.ConnectProxy ? Sidecar() : Kind == ServiceKinds.ApiGateway ? Api() : Terminating())
+        Scene scene = Kind switch
+        {
+            ServiceKinds.ConnectProxy => Sidecar(),
+            ServiceKinds.ApiGateway => Api(),
+            ServiceKinds.MeshGateway => WithServices(Scene.Gateway(Kind)),
+            _ => Terminating(),
+        };
+        if (HasLimits)
+            scene.Entry("service-defaults", Kind == ServiceKinds.ConnectProxy ? "web" : Kind, Limits);
+        scene.Registered(proxy => IsMoved ? proxy with { Port = Probes.OtherPort } : proxy)
             .Entry("jwt-provider", "p", $"'Issuer':'p','Audiences':['{Audience}'],{SidecarScenes.LocalKeys}")
             .Entry("jwt-provider", "q", "'Issuer':'q','JSONWebKeySet':{'Remote':{'URI':'http://keys.test/k'}}");
         string log = HasBadLog ? $",'AccessLogs':{{'Enabled':true,'Type':'file','Path':'/{Slip}'}}" : "";
@@ -142,6 +225,12 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
             Script.Required => Lua("true", Guard),
             Script.OptionalWithSlip => Lua("false", Slip),
             Script.RequiredWithSlip => Lua("true", $"{Guard} {Slip}"),
+            Script.Plugin => "{'Name':'builtin/wasm','Required':true,'Arguments':{'Protocol':'http','ListenerType':'inbound',"
+                + $"'PluginConfig':{{'VmConfig':{{'Code':{{'Remote':{{'SHA256':'{new string('a', 64)}',"
+                + "'HttpURI':{'Service':{'Name':'files'},'URI':'http://files/plugin'}}}}}}}",
+            Script.Authorizer => "{'Name':'builtin/ext-authz','Required':true,'Arguments':{"
+                + (PlacesAuthorizer ? "'InsertOptions':{'Location':'AfterFirstMatch','FilterName':'envoy.filters.http.jwt_authn'}," : "")
+                + "'Config':{'GrpcService':{'Target':{'URI':'127.0.0.1:9191'}}}}}",
             _ => "{'Name':'builtin/ext-authz','Required':true,"
                 + "'Arguments':{'Config':{'GrpcService':{'Target':{'Service':{'Name':'opa'}}}}}}",
         };
@@ -151,9 +240,10 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
     {
         string chain = Patches.TestProxy.Chain(Patches.TestProxy.Manager(Patches.TestProxy.Inline("mine")));
         var config = new JsonObject();
+        string name = Overrides == 3 ? $"'name':'blue','altStatName':'{Slip}'" : "'name':'mine'";
         if (Overrides > 0)
-            config["envoy_cluster_json"] = Scene.Json("{'name':'mine','type':'EDS'}");
-        if (Overrides > 1)
+            config["envoy_cluster_json"] = Scene.Json($"{{{name},'type':'EDS'}}");
+        if (Overrides == 2)
             config["envoy_listener_json"] = Scene.Json($"{{'name':'own','filterChains':[{chain}]}}");
         return config.ToJsonString();
     }
@@ -180,8 +270,11 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
                 new() { DestinationType = "prepared_query", DestinationName = "near", LocalBindPort = 2 },
                 new() { DestinationName = "ext", LocalBindPort = 3 },
                 new() { DestinationName = "blue", LocalBindPort = 4, ConfigJson = OverridesOfBlue() },
+                new() { DestinationName = "far", Datacenter = "dc2", LocalBindPort = 6 },
+                .. HasSource ? [new() { DestinationName = "files", LocalBindPort = 5 }] : Array.Empty<ServiceUpstream>(),
             ],
         });
+        scene.Entry("service-defaults", "far", "'Protocol':'grpc','MeshGateway':{'Mode':'remote'}");
         return Target == "db" ? scene : scene.Resolver("db", $"'Failover':{{'*':{{'Targets':[{{'Service':'{Target}'}}]}}}}");
     }
 
@@ -190,11 +283,13 @@ internal sealed record MeshSettings(string Kind, bool AllowsByDefault)
 
     private Scene Api()
     {
-        static string Rule(string path, string service, string filters) =>
-            $"{{'Matches':[{{'Path':{{'Match':'prefix','Value':'{path}'}}}}],'Services':[{{'Name':'{service}'}}],'Filters':{{{filters}}}}}";
+        static string Matching(string path, string service, string filters) =>
+            $"{{'Matches':[{{'Path':{{{path}}}}}],'Services':[{{'Name':'{service}'}}],'Filters':{{{filters}}}}}";
+        static string Rule(string path, string service, string filters) => Matching($"'Match':'prefix','Value':'{path}'", service, filters);
 
         string vault = s_filters[Rules] is { } filters ? "," + Rule("/vault", "vault", filters) : "";
+        string rules = $"{Matching(s_shopPaths[ShopPath], "shop", "")},{Rule("/", Target, "")},{Rule("/ext", "ext", "")}{vault}";
         const string Tls = ",'TLS':{'Certificates':[{'Kind':'file-system-certificate','Name':'f'}]}";
-        return WithServices(GatewayScenes.Api("http", Tls, $"'Rules':[{Rule("/", Target, "")},{Rule("/ext", "ext", "")}{vault}]"));
+        return WithServices(GatewayScenes.Api("http", Tls, $"{s_hostnames[Hostnames]}'Rules':[{rules}]"));
     }
 }

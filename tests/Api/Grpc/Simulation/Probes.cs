@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Praetor.Api.Grpc.Xds;
 using Praetor.Core.Mesh.Proxies;
@@ -16,12 +17,25 @@ namespace Praetor.Tests.Grpc.Simulation;
 /// <param name="Path">Its path.</param>
 /// <param name="Lines">Of its header x, separated by line breaks. Optional.</param>
 /// <param name="Token">The issuer, audience and role of its token, separated by spaces. Optional.</param>
-internal sealed record Probe(
-    int Port, string ServerName = "", string Caller = "a", string Path = "/", string? Lines = null, string? Token = null);
+/// <param name="Host">Its header Host.</param>
+internal sealed record Probe(int Port, string ServerName = "", string Caller = "a", string Path = "/", string? Lines = null,
+    string? Token = null, string Host = "shop.example")
+{
+    /// <summary>False for a call of the sidecar's own service to an upstream.</summary>
+    public bool IsInbound => Port > 1024;
+}
 
 /// <summary>The calls that are made through a proxy, and what the filters of a chain and its routes do with each: rule 20.</summary>
 internal sealed class Probes
 {
+    /// <summary>Callers follow a proxy that moves there.</summary>
+    public const int OtherPort = 8444;
+
+    /// <summary>That of an upstream for gRPC behind a mesh gateway.</summary>
+    public const int FarPort = 6;
+
+    public const string Blue = "blue.default.dc1.internal.td.consul";
+
     private const string Web = "web.default.dc1.internal.td.consul";
     private const string JwtFilter = "envoy.filters.http.jwt_authn";
 
@@ -39,9 +53,14 @@ internal sealed class Probes
             [.. s_tokens.SelectMany(token => new[] { first with { Token = token }, first with { Token = token, Path = "/vault" } })];
         Probe[] mesh = [.. requests, first with { Caller = "b" }, first with { Lines = "one" }, first with { Lines = "one\ntwo" },
             first with { Lines = "two\none" }];
-        All = kind == ServiceKinds.ApiGateway ? requests
-            : kind == ServiceKinds.TerminatingGateway ? mesh
-            : [.. mesh, new(8443, AdminPort), new(8443, AdminPort, "b"), new(1), new(2), new(4)];
+        All = kind switch
+        {
+            ServiceKinds.ApiGateway => [.. requests, first with { Path = "/shop/v1" }, first with { Path = "/shop/v2" },
+                first with { Host = "other.example" }, first with { Host = "other.test", Path = "/vault" }],
+            ServiceKinds.TerminatingGateway => mesh,
+            ServiceKinds.MeshGateway => [new(8443, Blue)],
+            _ => [.. mesh, new(8443, AdminPort), new(8443, AdminPort, "b"), new(1), new(2), new(4), new(FarPort)],
+        };
     }
 
     public Probe[] All { get; }
@@ -91,19 +110,24 @@ internal sealed class Probes
 
         return [.. All.Select((_, at) =>
         {
-            Chain? chain = served.All(XdsType.Listener).Select(listener => ChainsOf(listener)[at]).OfType<Chain>().SingleOrDefault();
+            ModelResource? listener = served.All(XdsType.Listener).SingleOrDefault(each => ChainsOf(each)[at] is not null);
+            Chain? chain = listener is null ? null : ChainsOf(listener)[at];
             ModelResource? routes = served.Find(XdsType.Route, chain?.Routes ?? "");
             string? arrival = chain is not null && ClusterOf(chain, routes, at) is { } cluster ? Arrival(cluster, Find) : null;
             string[] read =
                 [.. (routes?.Content).All("metadataMatcher").Select(static test => $"{test["filter"]} {test["path"]![0]!["key"]}")];
             return new Verdict(arrival is ['!', ..] ? null : arrival, chain?.Entrance,
-                read.Distinct().ToDictionary(static each => each, each => chain!.Made[each]), chain?.Script ?? "");
+                read.Distinct().ToDictionary(static each => each, each => chain!.Made[each]), chain?.Script ?? "", listener)
+            {
+                LacksHost = routes is not null && HostIn(routes.Content!, All[at].Host) is null,
+            };
         })];
     });
 
     private static Chain? ChainOf(JsonObject listener, Probe probe)
     {
-        if (listener["address"].All("portValue").Texts()[0] != $"{probe.Port}")
+        string port = listener["address"].All("portValue").Texts()[0];
+        if ((port == $"{OtherPort}" ? "8443" : port) != $"{probe.Port}")
             return null;
         JsonNode? Named(string? name) => listener.All("filterChains").FirstOrDefault(chain =>
             chain["filterChainMatch"].All("serverNames").Texts() is var names && (name is null ? names.Length == 0 : names.Contains(name)));
@@ -120,13 +144,17 @@ internal sealed class Probes
         return new($"{filter["statPrefix"]} {found["filterChainMatch"]}", filter, routes, made, ScriptOf(filter), found);
     }
 
-    private static string ScriptOf(JsonObject manager) =>
-        string.Concat(manager.All("defaultSourceCode").Select(static code => $"{code["inlineString"]}"));
+    /// <summary>A plugin and an authorizer refuse the same calls as the required script.</summary>
+    private static string ScriptOf(JsonObject manager) => string.Concat(
+        manager.All("defaultSourceCode").Select(static code => $"{code["inlineString"]}").Concat(manager.All("httpFilters")
+            .Select(Strict.NameOf).Where(static name => name.Split('.')[^1] is "wasm" or "ext_authz")
+            .Select(static name => $"{MeshSettings.Guard} {name}")));
 
     private static string? Decide(JsonObject manager, JsonObject? routes, Probe probe)
     {
+        bool isByName = manager.Parent!.Parent.All("name").Texts().Contains("envoy.filters.network.sni_cluster");
         if (manager["httpFilters"] is not JsonArray filters)
-            return (string?)manager["cluster"];
+            return isByName ? probe.ServerName : (string?)manager["cluster"];
         if (probe.Path == "/vault" && ScriptOf(manager).Contains(MeshSettings.Guard, StringComparison.Ordinal))
             return null;
         JsonObject tokens = [];
@@ -147,8 +175,7 @@ internal sealed class Probes
             Is140 = true,
             Filters = filters,
         };
-        JsonNode host = (manager["routeConfig"] ?? routes)!["virtualHosts"]![0]!;
-        if (envoy.FindRouteIn(host) is not { } route)
+        if (HostIn((manager["routeConfig"] ?? routes)!, probe.Host) is not { } host || envoy.FindRouteIn(host) is not { } route)
             return null;
         // The rules of a route replace those of the filter, and mean nothing without it.
         JsonNode? own = (route["typedPerFilterConfig"] ?? host["typedPerFilterConfig"])?[HttpFilters.Rbac]?["rbac"];
@@ -160,12 +187,20 @@ internal sealed class Probes
 
     private static class Destinations
     {
+        /// <summary>So many are open in each cluster, and each has outlived the age of its connection.</summary>
+        private const int LongStreams = 3;
+
         private static readonly ConcurrentDictionary<(JsonObject Cluster, JsonObject? Endpoints), string> s_known = [];
 
         public static string Of(JsonObject cluster, JsonObject? endpoints) => s_known.GetOrAdd((cluster, endpoints), static key =>
         {
             if ((key.Cluster["loadAssignment"] ?? key.Endpoints).All("socketAddress").FirstOrDefault() is not { } address)
                 return $"!no endpoints {key.Cluster["name"]}";
+            // Rule 41.
+            bool isAged = key.Cluster.All("maxConnectionDuration").Any() && key.Cluster.All("http2ProtocolOptions").Any();
+            string[] limits = key.Cluster.All("maxConnections").Texts();
+            if (isAged && limits.Any(static limit => long.Parse(limit, CultureInfo.InvariantCulture) <= LongStreams))
+                return $"!overflow {key.Cluster["name"]}";
             string service = MeshSettings.Instances.GetValueOrDefault($"{address["address"]}", $"port {address["portValue"]}");
             string[] demanded = key.Cluster.All("matchTypedSubjectAltNames").SelectMany(static each => each.All("exact")).Texts();
             return demanded.Length == 0 || demanded.Any(each => each.EndsWith($"/svc/{service}", StringComparison.Ordinal)) ? service
@@ -189,4 +224,9 @@ internal sealed record Chain(
 /// <param name="Entrance">That of the chain which takes it. Optional.</param>
 /// <param name="Needs">The part of <see cref="Chain.Made"/> that the rules read.</param>
 /// <param name="Script">That of the chain.</param>
-internal sealed record Verdict(string? Service, string? Entrance, Dictionary<string, string> Needs, string Script);
+/// <param name="Listener">The one with that chain. Optional.</param>
+internal sealed record Verdict(string? Service, string? Entrance, Dictionary<string, string> Needs, string Script, ModelResource? Listener)
+{
+    /// <summary>No rule refuses the call, but no route is for its host.</summary>
+    public bool LacksHost { get; init; }
+}

@@ -7,8 +7,10 @@ using Praetor.Api.Grpc.Patches;
 using Praetor.Api.Grpc.Xds;
 using Praetor.Api.Proxy;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State.Catalog;
 using Praetor.Tests.Grpc.Schema;
@@ -66,6 +68,24 @@ public enum Faults
     /// <summary>While an extension cannot be applied, no configuration is sent.</summary>
     BrokenPatchStops = 8192,
 
+    /// <summary>A chain of a gateway that lacks the new script loses an edited route, and does not get its successor.</summary>
+    EditedRouteLost = 1 << 14,
+
+    /// <summary>A listener is closed as soon as the plan breaks its guard.</summary>
+    BrokenGuardCloses = 1 << 15,
+
+    /// <summary>A cluster has no trial if any text in another resource equals its name.</summary>
+    TrialSearchesBytes = 1 << 16,
+
+    /// <summary>A closed proxy is not built from kept inputs.</summary>
+    OpensOnlyWithServers = 1 << 17,
+
+    /// <summary>Each inherited listener of the name default counts as one with intentions.</summary>
+    ClosesByName = 1 << 18,
+
+    /// <summary>Those that change no resource.</summary>
+    OfTheFeed = ListenersFirst | NoKeepAlive | BrokenPatchStops | BrokenGuardCloses | OpensOnlyWithServers | ClosesByName,
+
     /// <summary>The forms of release f3b66dab.</summary>
     Release030 = RulesNotInRoutes | EndpointsTimeOut | EndpointsWithoutTarget | WatchedFolder | UnknownPortsAnswer,
 
@@ -85,6 +105,8 @@ internal static class RealForms
     private static readonly ConcurrentDictionary<MeshSettings, ProxySetup> s_setups = [];
     private static readonly ConcurrentDictionary<(MeshSettings, Faults, string), EnvoyConfiguration> s_built = [];
     private static readonly ConcurrentDictionary<(XdsType, string), ModelResource> s_read = [];
+
+    public static AdsResources Shared => s_shared;
 
     public static ProxySetup SetupOf(MeshSettings settings) => s_setups.GetOrAdd(settings, static each => each.Setup());
 
@@ -106,9 +128,12 @@ internal static class RealForms
         IEnumerable<string> names = naming is null ? []
             : Built(settings, faults, patches).Overrides.Select(each => naming(each.Type, each.Generated, each.Own));
         string variant = string.Join(' ', patches.Extensions.Select(static each => each.ArgumentsJson).Concat(names));
+        faults &= ~Faults.OfTheFeed;
         return s_built.GetOrAdd((settings, faults, variant), _ => faults switch
         {
-            Faults.None => EnvoyConfiguration.Of(setup, Version, s_shared, patches, naming),
+            Faults.None => EnvoyConfiguration.Of(setup, Version, s_shared, patches, naming, MarksOf(setup.Plan)),
+            Faults.EditedRouteLost => WithoutSharedRoutes(Built(settings, Faults.None, patches, naming)),
+            Faults.TrialSearchesBytes => Built(settings, Faults.None, patches, naming) with { NamedClusters = ["blue"] },
             Faults.TrialIgnoresNames => Built(settings, Faults.None, patches, naming) with { NamedClusters = [] },
             _ => Falsified(setup, patches, faults),
         });
@@ -117,6 +142,14 @@ internal static class RealForms
     /// <summary>A stand-in may have the version of other routes, so only the bytes tell a resource.</summary>
     public static ModelResource Read(XdsResource resource) => (ModelResource)(resource.Wrapped ??=
         s_read.GetOrAdd((resource.Type, Convert.ToHexString(SHA256.HashData(resource.Bytes.Span))), _ => Decode(resource)));
+
+    private static MarkedResources? MarksOf(ProxyPlan plan)
+    {
+        if (AccessSubject.Of(plan.Kind, plan.Service) is not { } subject)
+            return null;
+        ProxyAccess access = ProxyAccess.Of(plan);
+        return new(plan, access, new AccessKey(new byte[32]).MarkOf(Scene.Own, subject, access.Services));
+    }
 
     private static ModelResource Decode(XdsResource resource)
     {
@@ -128,13 +161,13 @@ internal static class RealForms
         JsonNode? eds = content["edsClusterConfig"];
         IEnumerable<string> children =
             eds is null ? content.All("routeConfigName").Texts() : [(string?)eds["serviceName"] ?? resource.Name];
-        bool hasSlip = resource.Type == XdsType.Listener && content.ToJsonString().Contains(MeshSettings.Slip, StringComparison.Ordinal);
+        bool hasSlip = resource.Type != XdsType.Secret && content.ToJsonString().Contains(MeshSettings.Slip, StringComparison.Ordinal);
         JsonNode? inline = content.All("routeConfig").FirstOrDefault(static each => $"{each["validateClusters"]}" != "false");
         return new(resource.Type, resource.Name, hasSlip ? ModelResource.Refused : 1, string.Join(',', children.Distinct()))
         {
             Cluster = inline.All("cluster").Texts().FirstOrDefault() ?? "",
             ValidatesCluster = inline is not null,
-            Fetches = content.All("asyncFetch").Any(static each => $"{each["fastListener"]}" != "true"),
+            Fetches = content.All("asyncFetch").Any(static each => $"{each["fastListener"]}" != "true") || content.All("sha256").Any(),
             Content = content,
             Secrets = string.Join(',', content.All("sdsConfig").Select(static source => Strict.NameOf(source.Parent)).Distinct()),
             Members = string.Join(',', content["clusterType"].All("clusters").Texts()),
@@ -186,6 +219,7 @@ internal static class RealForms
         {
             StandIns = older => hasStandIns && !IsFrozen(older.Name) ? standIns.For(older) : null,
             Faults = all.Faults,
+            Closed = all.Closed,
             Intentions = guarded.Intentions,
         };
     }
@@ -204,6 +238,23 @@ internal static class RealForms
         }
 
         return listener with { Entrances = [.. listener.Entrances.Select(Answering)] };
+    }
+
+    /// <summary>Takes from the stand-ins of a gateway each route whose match the present routes lack.</summary>
+    private static EnvoyConfiguration WithoutSharedRoutes(EnvoyConfiguration built)
+    {
+        XdsResource? StandIn(OlderRoutes older)
+        {
+            XdsResource? routes = built.StandIns!(older);
+            if (built.Resources.FirstOrDefault(each => each.Version == routes?.Version) is not { } present)
+                return routes;
+            JsonObject made = JsonNode.Parse(routes!.Json)!.AsObject();
+            string[] matches = JsonNode.Parse(present.Json).All("match").Texts();
+            Drop(made.All("routes").Where(each => each["route"] is not null && !matches.Contains($"{each["match"]}")));
+            return s_shared.StandIn(made, present, routes.KeepsClusters);
+        }
+
+        return built with { StandIns = StandIn };
     }
 
     private static XdsResource WithoutRules(XdsResource routes) =>

@@ -16,11 +16,14 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     private const string OwnEntrance = "s ";
 
     private readonly Probes _probes = Probes.Of(kind);
-    private readonly List<(MeshSettings Settings, Verdict[] Verdicts)> _history = [];
+    private readonly List<Stage> _history = [];
 
     /// <summary>For each version of a listener and each call, the oldest configuration that may still decide.</summary>
     private readonly Dictionary<ModelParent, int[]> _oldest = [];
     private readonly HashSet<ModelResource> _of030 = [];
+
+    /// <summary>The listeners of earlier releases, whose routes have no marks.</summary>
+    private readonly HashSet<ModelResource> _unmarked = [];
 
     /// <summary>The listeners whose last rules the present stream may not know.</summary>
     private readonly HashSet<ModelParent> _inherited = [];
@@ -29,27 +32,68 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     private readonly Dictionary<int, Chain> _pooled = [];
     private int _atRest;
 
+    /// <summary>This stream has begun while the cluster of blue had a name of the user's, under which it cannot try another.</summary>
+    private bool _hasUnknownOverride;
+
+    /// <summary>The calls that had a listener at the last rest.</summary>
+    private HashSet<int> _taken = [];
+
     private bool IsApiGateway => kind == ServiceKinds.ApiGateway;
 
     private IEnumerable<ModelParent> Listeners =>
         proxy.Active.Values.Concat(proxy.Draining).Where(static each => each.Resource.Type == XdsType.Listener);
 
-    public void Add(MeshSettings settings)
+    /// <param name="settings">By which calls must end from now on.</param>
+    /// <param name="mayClose">True if inbound calls may as well be refused.</param>
+    public void Add(MeshSettings settings, bool mayClose)
     {
-        if (_history.Count == 0 || _history[^1].Settings != settings)
-            _history.Add((settings, _probes.Verdicts(settings)));
+        if (_history.Count == 0 || _history[^1].Settings != settings || _history[^1].MayClose != mayClose)
+            _history.Add(new(settings, _probes.Verdicts(settings), mayClose));
     }
 
-    /// <summary>The listeners at work have come from release f3b66dab.</summary>
-    public void NoteUpgradeFrom030() => _of030.UnionWith(Listeners.Select(static each => each.Resource));
+    /// <summary>The proxy has stayed without a registration. A mesh gateway has no rules that could be behind.</summary>
+    public void NoteForgotten() => Add(_history[^1].Settings, mayClose: kind != ServiceKinds.MeshGateway);
 
-    public void NoteNewStream() => _inherited.UnionWith(Listeners.Concat(proxy.Warming));
+    /// <summary>The listeners at work have come from an earlier release.</summary>
+    public void NoteUpgrade(bool isFrom030)
+    {
+        _unmarked.UnionWith(Listeners.Select(static each => each.Resource));
+        _of030.UnionWith(isFrom030 ? _unmarked : []);
+    }
+
+    /// <summary>No deny could reach a forgotten proxy, so no call passes that intentions would decide.</summary>
+    public void JudgeClosed()
+    {
+        foreach (ModelParent listener in kind is ServiceKinds.ConnectProxy or ServiceKinds.TerminatingGateway ? Listeners : [])
+        {
+            Chain?[] chains = _probes.ChainsOf(listener.Resource);
+            bool isDraining = proxy.Draining.Contains(listener);
+            for (int at = 0; at < chains.Length; at++)
+            {
+                if (chains[at] is not { } chain || !_probes.All[at].IsInbound || (isDraining && _unmarked.Contains(listener.Resource)))
+                    continue;
+                count("call to a forgotten proxy");
+                if (!isDraining || _probes.ClusterOf(chain, RoutesOf(listener, chain), at) is not null)
+                    Assert.Fail($"a forgotten proxy stays open: {_probes.All[at]} by {chain.Routes}");
+            }
+        }
+    }
+
+    public void NoteNewStream()
+    {
+        _inherited.UnionWith(Listeners.Concat(proxy.Warming));
+        _hasUnknownOverride |= proxy.Newest(XdsType.Cluster, "mine") is not null || proxy.Newest(XdsType.Cluster, Probes.Blue) is null;
+    }
 
     /// <summary>Nothing is on its way, and nothing warms.</summary>
     public void NoteRest()
     {
         _atRest = _history.Count - 1;
+        // A fresh Envoy would lack a listener that it refuses, too.
+        _taken = [.. Enumerable.Range(0, _probes.All.Length)
+            .Where(at => _history[^1].Verdicts[at].Listener?.IsBad == false || HasListener(at))];
         Judge(isQuiet: true, isAtRest: true);
+        _hasUnknownOverride &= _history[^1].Settings.Overrides >= 2;
         foreach (ModelParent listener in Listeners.Where(IsNewest))
         {
             _inherited.Remove(listener);
@@ -61,6 +105,7 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     /// <param name="isAtRest">None does.</param>
     public void Judge(bool isQuiet = false, bool isAtRest = false)
     {
+        JudgePorts();
         Dictionary<string, string> arrivals = [];
         foreach (ModelParent listener in Listeners)
         {
@@ -75,20 +120,44 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
                 bool isExcepted = isQuiet && IsExcepted(listener, chain, _history[^1].Verdicts[at]);
                 if (isAtRest && !isExcepted)
                     oldest[at] = _atRest;
-                ModelResource? routes =
-                    Array.Find(listener.Children, child => child.Type == XdsType.Route && child.Name == chain.Routes)?.Value;
+                ModelResource? routes = RoutesOf(listener, chain);
                 string? arrival = null;
                 if (_probes.ClusterOf(chain, routes, at) is { } cluster && !arrivals.TryGetValue(cluster, out arrival))
                     arrivals[cluster] = arrival = Probes.Arrival(cluster, Find);
-                string? violation = Violation(listener, chain, at, oldest[at], arrival, mustBeNewest: isQuiet && !isExcepted)
-                    ?? (isQuiet && isExcepted ? PlainViolation(listener, chain, at, arrival) : null);
+                // A deleted host is no deny. Like a deleted route, it waits for the clusters.
+                bool isDue = isQuiet && !(_history[^1].Verdicts[at].LacksHost && proxy.WarmingCount(XdsType.Cluster) > 0);
+                string? violation = Violation(listener, chain, at, oldest[at], arrival, mustBeNewest: isDue && !isExcepted)
+                    ?? (isDue && isExcepted ? PlainViolation(listener, chain, at, arrival) : null);
                 if (violation is not null)
                 {
                     string place = proxy.Draining.Contains(listener) ? "an open connection" : "a new connection";
                     Assert.Fail($"{violation} on {place}: {_probes.All[at]} by {chain.Routes} gives {arrival ?? "a refusal"} under\n"
-                        + string.Join('\n', _history.Skip(oldest[at]).Select(static each => each.Settings)));
+                        + string.Join('\n', _history.Skip(oldest[at])));
                 }
             }
+        }
+    }
+
+    private static ModelResource? RoutesOf(ModelParent listener, Chain chain) =>
+        Array.Find(listener.Children, child => child.Type == XdsType.Route && child.Name == chain.Routes)?.Value;
+
+    private bool HasListener(int probe) =>
+        proxy.Active.Values.Any(each => each.Resource.Type == XdsType.Listener && _probes.ChainsOf(each.Resource)[probe] is not null);
+
+    private bool MayRefuse(Stage stage, int probe) =>
+        stage.Verdicts[probe].Service is null || (stage.MayClose && _probes.All[probe].IsInbound);
+
+    /// <summary>A new connection finds a listener: rule 36. Envoy cannot hand a port from one name to another without a gap.</summary>
+    private void JudgePorts()
+    {
+        foreach (int at in _taken.Where(at => !HasListener(at)))
+        {
+            List<Stage> since = _history[_atRest..];
+            if (since.Exists(each => MayRefuse(each, at)))
+                continue;
+            if (since.DistinctBy(each => each.Verdicts[at].Listener!.Name).Count() == 1)
+                Assert.Fail($"lost call without a listener: {_probes.All[at]} under\n{string.Join('\n', since)}");
+            count("port between two names");
         }
     }
 
@@ -123,7 +192,7 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
 
     /// <summary>What a configuration says about a call if its script is left aside.</summary>
     private Verdict PlainVerdict(MeshSettings settings, int probe) =>
-        _probes.Verdicts(settings.Script == Script.Broken ? settings : settings with { Script = Script.None })[probe];
+        _probes.Verdicts(settings.IsBroken ? settings : settings with { Script = Script.None })[probe];
 
     /// <summary>Even a chain that cannot follow all rules must obey what needs neither metadata nor a script.</summary>
     private string? PlainViolation(ModelParent listener, Chain chain, int probe, string? arrival)
@@ -161,14 +230,17 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     private string? Violation(ModelParent listener, Chain chain, int probe, int oldest, string? arrival, bool mustBeNewest)
     {
         // A chain without the script follows moved routes. A call for a route that it lacks still takes the one for all paths.
-        bool IsMovedThere(MeshSettings each) => each.Script != Script.None
-            && (PlainVerdict(each, probe).Service == arrival || (IsApiGateway && each.Target == arrival));
+        bool HasLackedRoute(Stage each) => PlainVerdict(each.Settings, probe).Service is not ("vault" or "shop");
+        bool IsMovedThere(MeshSettings each) => each.Script != Script.None && (PlainVerdict(each, probe).Service == arrival
+            || (IsApiGateway && each.Target == arrival && _history.Skip(oldest).Any(HasLackedRoute)));
 
         bool isAllowed = false, isDenied = false, isRight = false;
         for (int at = oldest; at < _history.Count; at++)
         {
             string? service = _history[at].Verdicts[probe].Service;
-            (isAllowed, isDenied, isRight) = (isAllowed || service is not null, isDenied || service is null, isRight || service == arrival);
+            isAllowed |= service is not null;
+            isDenied |= MayRefuse(_history[at], probe);
+            isRight |= service == arrival;
         }
 
         if (arrival is null or ['!', ..])
@@ -181,7 +253,7 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
 
     private bool IsExcused(ModelParent listener, Chain chain, int probe, int oldest, string? arrival)
     {
-        IEnumerable<(MeshSettings Settings, Verdict[] Verdicts)> since = _history.Skip(oldest);
+        IEnumerable<Stage> since = _history.Skip(oldest);
         // The name of the routes does not tell what a chain of 0.3.0 makes.
         bool LacksMetadata(Verdict verdict) =>
             verdict.Needs.Any(need => _of030.Contains(listener.Resource) || chain.Made.GetValueOrDefault(need.Key) != need.Value);
@@ -199,6 +271,7 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
             ['!', 'm', ..] when IsApiGateway && _inherited.Contains(listener)
                 && since.Any(static each => each.Settings.HasBadLog && each.Settings.GatewayTokens().Length > 0) =>
                 "new listener of a gateway before its new cluster",
+            "!missing cluster blue" when _hasUnknownOverride => "refused override whose predecessor a new stream does not know",
             ['!', 'n', ..] when proxy.Active.Values.Any(static each => each is { IsExcused: true, Endpoints: null }) =>
                 "endpoints that a new stream does not know",
             _ => null,
@@ -206,5 +279,11 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
         if (excuse is not null)
             count(excuse);
         return excuse is not null;
+    }
+
+    /// <summary>One configuration, with what it says about each call.</summary>
+    private sealed record Stage(MeshSettings Settings, Verdict[] Verdicts, bool MayClose)
+    {
+        public override string ToString() => MayClose ? $"{Settings}, or closed" : $"{Settings}";
     }
 }

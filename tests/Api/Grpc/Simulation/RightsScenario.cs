@@ -1,3 +1,4 @@
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State.Catalog;
 using Praetor.Tests.Simulation;
@@ -20,15 +21,25 @@ internal sealed class RightsScenario
     private readonly int _seed;
     private readonly Dictionary<string, int> _counts;
     private readonly Random _random;
-    private readonly ModelEnvoy _envoy = new();
-    private readonly RightsJudge _judge;
     private readonly Queue<XdsResponse> _responses = [];
+
+    /// <summary>All that has happened, for the message of a failure.</summary>
+    private readonly List<object> _events = [];
     private readonly Theme _theme;
+
+    /// <summary>True if registrations and servers come and go.</summary>
+    private readonly bool _hasOutages;
+    private ModelEnvoy _envoy = new();
+    private RightsJudge _judge;
+    private ModelAgent _agent = new();
+    private PromisedGuards _guards = new();
     private MeshSettings _settings;
 
-    /// <summary>The last settings of this stream that the agent could apply.</summary>
-    private MeshSettings? _working;
+    /// <summary>The settings of the last configuration. Later ones may not have reached a proxy that had no registration.</summary>
+    private MeshSettings _supplied;
     private Faults _faults;
+
+    /// <summary>True if this stream must have had a configuration since it began, or since the proxy was last forgotten.</summary>
     private bool _isConfigured;
 
     /// <summary>Null while the server has given the stream up, and Envoy has not noticed: rule 22.</summary>
@@ -38,33 +49,23 @@ internal sealed class RightsScenario
     {
         (_seed, _faults, _counts, _random) = (seed, faults, counts, new(seed));
         string kind = s_kinds[seed % s_kinds.Length];
-        _settings = new(kind, kind != ServiceKinds.ApiGateway && _random.Next(2) == 0);
+        // A mesh gateway has no rules, so a few seeds are enough for it.
+        if (kind == ServiceKinds.TerminatingGateway && _random.Next(4) == 0)
+            kind = ServiceKinds.MeshGateway;
+        _hasOutages = _random.Next(3) == 0 || kind == ServiceKinds.MeshGateway;
+        _supplied = _settings = new(kind, kind != ServiceKinds.ApiGateway && _random.Next(2) == 0);
         _judge = new(_envoy.Proxy, kind, Count);
         Theme[] themes = kind switch
         {
-            ServiceKinds.ConnectProxy => [Theme.None, Theme.Scripts, Theme.Logs, Theme.Overrides],
-            ServiceKinds.ApiGateway => [Theme.None, Theme.Scripts, Theme.Logs],
-            _ => [Theme.None, Theme.Logs],
+            ServiceKinds.ConnectProxy => [Theme.None, Theme.Scripts, Theme.Logs, Theme.Overrides, Theme.Guards, Theme.Limits],
+            ServiceKinds.ApiGateway => [Theme.None, Theme.Scripts, Theme.Logs, Theme.Routes, Theme.Routes],
+            _ => [Theme.None, Theme.Logs, Theme.Limits],
         };
         _theme = themes[seed / s_kinds.Length % themes.Length];
     }
 
     /// <summary>The forms of an earlier release, with which Envoy begins before its agent is upgraded. Optional.</summary>
     public Faults StartsWith { get; init; }
-
-    /// <summary>The last script that has worked stands in for a broken one, until the rules change.</summary>
-    private MeshSettings InForce
-    {
-        get
-        {
-            if (_settings.Script != Script.Broken || _working is null)
-                return _settings;
-            IEnumerable<int> RulesOf(MeshSettings each) =>
-                RealForms.Of(each, _faults).Resources.Select(static resource => resource.Rules).Where(static rules => rules != 0);
-            MeshSettings earlier = _settings with { Script = _working.Script };
-            return RulesOf(earlier).SequenceEqual(RulesOf(_working)) ? earlier : _settings;
-        }
-    }
 
     public void Run()
     {
@@ -83,10 +84,13 @@ internal sealed class RightsScenario
                 }
 
                 ComeToRest();
+                if (_random.Next(12) == 0)
+                    RestartEnvoy();
             }
 
             // With a valid configuration and no connection left, it must have just what a fresh Envoy gets.
-            _settings = _settings with { Script = _settings.Script > Script.Required ? Script.None : _settings.Script, HasBadLog = false };
+            _settings = _settings.Mended();
+            _agent = _agent with { IsRegistered = true, HasServers = true };
             Configure();
             ComeToRest();
             EndDrains();
@@ -94,9 +98,19 @@ internal sealed class RightsScenario
         }
         catch (Exception failure)
         {
-            throw new SimulationException($"seed {_seed}: {failure.Message}", failure);
+            string events = TestRun.Setting("PRAETOR_SIM_EVENTS", 0) > 0 ? string.Join('\n', _events.Select(Described).Prepend("")) : "";
+            throw new SimulationException($"seed {_seed}: {failure.Message}{events}", failure);
         }
     }
+
+    private static string Described(object happened) => happened switch
+    {
+        XdsResponse sent => $"< {sent.Type} {sent.Nonce}: {string.Join(' ', sent.Resources.Select(static each => each.Name))}"
+            + $", removed: {string.Join(' ', sent.Removed)}",
+        DeltaRequest request => $"> {XdsTypes.Of(request.TypeUrl)} {request.Nonce} {request.Error}: {string.Join(' ', request.Subscribe)}"
+            + $", held: {string.Join(' ', request.InitialVersions.Keys)}",
+        _ => $"{happened}",
+    };
 
     private void Start()
     {
@@ -108,17 +122,19 @@ internal sealed class RightsScenario
         ComeToRest();
         if (StartsWith == Faults.None)
             return;
-        if (StartsWith == Faults.Release030)
-            _judge.NoteUpgradeFrom030();
+        _judge.NoteUpgrade(isFrom030: StartsWith == Faults.Release030);
         _faults = faults;
+        _agent = new();
         Connect();
     }
 
     /// <summary>What was on its way is lost. A new stream may get requests before it has a configuration.</summary>
     private void Connect()
     {
-        (_stream, _isConfigured) = (new(Write), false);
-        _working = null;
+        _stream = new(Write, _faults);
+        _isConfigured = false;
+        _guards = new();
+        _events.Add("new stream");
         _judge.NoteNewStream();
         _responses.Clear();
         _envoy.Connect();
@@ -126,13 +142,67 @@ internal sealed class RightsScenario
             Configure();
     }
 
+    /// <summary>Lets the feed act on all that is new. What it owes the proxy is decided here, and not by the feed.</summary>
     private void Configure()
     {
-        if (_settings.Script != Script.Broken)
-            _working = _settings;
-        _judge.Add(InForce);
-        _isConfigured = true;
-        _stream?.Configure(_settings, _faults);
+        if (_agent.IsRegistered && (_agent.HasServers || (_agent.HasKept && !_isConfigured)))
+        {
+            Count(_agent.HasServers ? "configuration from the servers" : "configuration from kept inputs");
+            _judge.Add(_guards.InForce(_settings, out bool mayClose), mayClose);
+            _supplied = _settings;
+            _isConfigured = true;
+            _agent = _agent with { HasKept = true };
+        }
+
+        _events.Add((_envoy.Proxy.NowMs, _agent, _settings));
+        _stream?.Update(_settings, _agent, _envoy.Proxy.NowMs);
+    }
+
+    private void RestartEnvoy()
+    {
+        Count("restart of Envoy");
+        _envoy = new();
+        _judge = new(_envoy.Proxy, _settings.Kind, Count);
+        _settings = _settings with { Overrides = _settings.Mended().Overrides };
+        _agent = _agent with { IsRegistered = true, HasServers = _agent.HasServers || !_agent.HasKept };
+        Connect();
+        ComeToRest();
+    }
+
+    private void DisturbAgent()
+    {
+        switch (_random.Next(6))
+        {
+            case < 2:
+                _agent = _agent with { IsRegistered = !_agent.IsRegistered };
+                break;
+            case < 4:
+                _agent = _agent with { HasServers = !_agent.HasServers };
+                break;
+            case 4 when _envoy.KnowsItsVersions:
+                Count("restart of the agent");
+                _agent = _agent with { IsRegistered = _random.Next(2) == 0, HasKept = false };
+                Connect();
+                return;
+            default:
+                PassGrace();
+                return;
+        }
+
+        Configure();
+    }
+
+    /// <summary>No message takes that long, so all are delivered first.</summary>
+    private void PassGrace()
+    {
+        if (_agent.IsRegistered || _stream is null)
+            return;
+        Configure();
+        DeliverAll();
+        _envoy.Proxy.NowMs += ProxyPresence.GraceMs;
+        _judge.NoteForgotten();
+        _isConfigured = false;
+        Configure();
     }
 
     private void Write(XdsStep step)
@@ -144,8 +214,11 @@ internal sealed class RightsScenario
 
     private void Disturb()
     {
-        switch (_random.Next(24))
+        switch (_random.Next(_hasOutages ? 32 : 24))
         {
+            case >= 24:
+                DisturbAgent();
+                break;
             // Envoy would tell a new stream wrong versions of a response that it has applied in part, which the stream cannot find out.
             case < 4 when !_envoy.KnowsItsVersions:
                 break;
@@ -173,6 +246,8 @@ internal sealed class RightsScenario
 
     private void Edit()
     {
+        if (!_agent.HasServers)
+            return;
         for (int edits = _random.Next(1, 3); edits > 0; edits--)
             _settings = _settings.Edited(_random, _theme);
         Configure();
@@ -224,6 +299,7 @@ internal sealed class RightsScenario
     {
         if (_stream is not null && (_responses.Count == 0 || _random.Next(2) == 0) && _envoy.Outbox.TryDequeue(out DeltaRequest? request))
         {
+            _events.Add(request);
             _stream.Receive(request);
             return true;
         }
@@ -232,20 +308,35 @@ internal sealed class RightsScenario
             return false;
         foreach (XdsResource resource in response.Resources)
             RealForms.Read(resource);
+        _events.Add(response);
         _envoy.Receive(response);
         _judge.Judge();
         return true;
+    }
+
+    private void DeliverAll()
+    {
+        for (int messages = 0; Deliver(); messages++)
+            Require(messages < MostMessagesUntilRest, "no rest", "too many messages");
     }
 
     private void ComeToRest()
     {
         if (!_isConfigured)
             Configure();
-        int messages = 0;
+        PassGrace();
+        if (!_isConfigured)
+        {
+            Count("rest without a configuration");
+            DeliverAll();
+            if (!_agent.IsRegistered && _stream is not null)
+                _judge.JudgeClosed();
+            return;
+        }
+
         do
         {
-            while (Deliver())
-                Require(messages++ < MostMessagesUntilRest, "no rest", "too many messages");
+            DeliverAll();
             Count(_envoy.Proxy.WarmingCount(XdsType.Cluster) > 0 ? "quiet while DNS is silent" : "quiet");
             Count(_envoy.Proxy.WarmingCount(XdsType.Listener) > 0 ? "quiet while a listener warms" : "quiet without a warming listener");
             _judge.Judge(isQuiet: true);
@@ -254,8 +345,12 @@ internal sealed class RightsScenario
 
         if (_stream is null)
             return;
+        _events.Add("rest");
         _judge.NoteRest();
-        ModelResource[] wanted = [.. RealForms.Of(InForce, _faults).Resources.Select(RealForms.Read)];
+        // During a trial, or with the last listener, a running Envoy has more than a fresh one could get.
+        bool isAsFresh = !_supplied.IsBroken && _supplied.Overrides < 3;
+        IReadOnlyList<XdsResource> resources = isAsFresh ? RealForms.Of(_supplied, _faults).Resources : _stream.Resources ?? [];
+        ModelResource[] wanted = [.. resources.Select(RealForms.Read)];
         bool isRefused = wanted.Any(static each => each.IsBad);
         Count(isRefused ? "rest with a refused listener" : "rest with a valid configuration");
         AtRest(_envoy, wanted, _stream.Status());

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Praetor.Core.Mesh.Xds;
+using Praetor.Core.State.Catalog;
 using Praetor.Tests.Grpc.Xds;
 using Praetor.Tests.Simulation;
 using Praetor.Tests.Simulation.Xds;
@@ -13,28 +14,13 @@ public sealed class RightsSimulationTests
 {
     private const int UsualSeeds = 60;
 
+    [Fact]
+    public void A_denied_call_never_passes_an_allowed_one_arrives_and_a_deny_holds_on_every_connection() => RunSeeds(Faults.None);
+
     [Theory]
-    [InlineData(Faults.None)]
     [InlineData(Faults.Release030)]
     [InlineData(Faults.Release040)]
-    public void A_denied_call_never_passes_an_allowed_one_arrives_and_a_deny_holds_on_every_connection(Faults startsWith)
-    {
-        Dictionary<string, int> counts = [];
-        int seeds = TestRun.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
-
-        foreach (int seed in Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), seeds))
-            new RightsScenario(seed, Faults.None, counts) { StartsWith = startsWith }.Run();
-
-        TestContext.Current.TestOutputHelper?.WriteLine(string.Join(", ", counts));
-        string[] cases =
-        [
-            "reconnect while warming", "silent break", "quiet while DNS is silent", "open connection that must follow",
-            "open connection that may keep its rules", "quiet while a listener warms", "rest with a refused listener",
-            "plain verdict on an older listener at work",
-        ];
-        if (seeds >= UsualSeeds)
-            Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds / 10, $"too few cases of {each}"));
-    }
+    public void The_same_holds_through_an_upgrade(Faults startsWith) => RunSeeds(startsWith);
 
     [Theory]
     [InlineData(true)]
@@ -57,7 +43,18 @@ public sealed class RightsSimulationTests
         Assert.Equal(!asksEarly, envoy.Proxy.Active[(XdsType.Cluster, "own")].HasFailedCheck);
     }
 
-    /// <summary>The first seed selects the kind of proxy: 0 a sidecar, 1 a terminating gateway, 2 an API gateway.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_call_through_a_gateway_passes_beside_long_streams(bool hasLimits)
+    {
+        var settings = new MeshSettings(ServiceKinds.ConnectProxy, AllowsByDefault: false) { HasLimits = hasLimits };
+        Probes probes = Probes.Of(settings.Kind);
+
+        Assert.Equal("far", probes.Verdicts(settings)[Array.IndexOf(probes.All, new(Probes.FarPort))].Service);
+    }
+
+    /// <summary>The first seed selects the kind of proxy: 0 a sidecar, 1 a terminating or mesh gateway, 2 an API gateway.</summary>
     [Slow]
     [Theory]
     [InlineData(Faults.RulesNotInRoutes, 0, "late deny on an open connection")]
@@ -77,7 +74,39 @@ public sealed class RightsSimulationTests
     [InlineData(Faults.UnknownPortsAnswer, 0, "a pooled connection stays in the wrong chain")]
     [InlineData(Faults.TrialIgnoresNames, 0, "no convergence|lost call")]
     [InlineData(Faults.BrokenPatchStops, 0, "late deny")]
+    [InlineData(Faults.EditedRouteLost, 2, "(lost call|wrong service).*Path = /shop/v1")]
+    [InlineData(Faults.BrokenGuardCloses, 0, "(?s)lost call.*Script = Plugin")]
+    [InlineData(Faults.BrokenGuardCloses, 0, "(?s)lost call.*Script = Authorizer")]
+    [InlineData(Faults.TrialSearchesBytes, 0, "lost call.*missing cluster blue")]
+    [InlineData(Faults.OpensOnlyWithServers, 0, "lost call")]
+    [InlineData(Faults.ClosesByName, 1, "(?s)lost call without a listener.*mesh-gateway")]
     public void Every_fault_is_found(Faults fault, int first, string violation) =>
-        Assert.Contains(Enumerable.Range(0, 300).Select(round => first + (3 * round)), seed =>
+        Assert.Contains(Enumerable.Range(0, 1000).Select(round => first + (3 * round)), seed =>
             Record.Exception(new RightsScenario(seed, fault, []).Run) is { } found && Regex.IsMatch(found.Message, violation));
+
+    private static void RunSeeds(Faults startsWith)
+    {
+        Dictionary<string, int> counts = [];
+        int seeds = TestRun.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
+
+        List<string> found = [];
+        foreach (int seed in Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), seeds))
+        {
+            if (Record.Exception(new RightsScenario(seed, Faults.None, counts) { StartsWith = startsWith }.Run) is { } failure)
+                found.Add(failure.Message);
+        }
+
+        Assert.True(found.Count == 0, string.Join('\n', found));
+
+        TestContext.Current.TestOutputHelper?.WriteLine(string.Join(", ", counts));
+        string[] cases =
+        [
+            "reconnect while warming", "silent break", "quiet while DNS is silent", "open connection that must follow",
+            "open connection that may keep its rules", "quiet while a listener warms", "rest with a refused listener",
+            "plain verdict on an older listener at work", "call to a forgotten proxy", "configuration from kept inputs",
+            "restart of the agent", "restart of Envoy",
+        ];
+        if (seeds >= UsualSeeds)
+            Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds / 10, $"too few cases of {each}"));
+    }
 }

@@ -12,6 +12,9 @@ internal sealed class ModelEnvoy
     private readonly List<XdsType> _used = [XdsType.Cluster];
     private readonly HashSet<XdsType> _opened = [];
     private readonly Queue<DeltaRequest> _held = [];
+
+    /// <summary>The secrets whose last user the present response has removed. A new one in it asks for them again.</summary>
+    private readonly HashSet<string> _lapsed = [];
     private bool _hasClusters;
     private bool _hasStarted;
 
@@ -96,6 +99,7 @@ internal sealed class ModelEnvoy
         {
             foreach (string name in response.Removed)
                 Proxy.Remove(response.Type, name);
+            _lapsed.UnionWith(response.Removed.Count > 0 ? _subscribed[XdsType.Secret].Except(Proxy.Needs(XdsType.Secret)) : []);
             refused = resources.FindAll(resource => !Proxy.Put(resource));
         }
 
@@ -117,6 +121,17 @@ internal sealed class ModelEnvoy
     private void Resubscribe(XdsType type, bool asksOneByOne)
     {
         HashSet<string> subscribed = _subscribed[type], needed = Proxy.Needs(type);
+        if (type == XdsType.Secret)
+        {
+            foreach (string name in _lapsed.Intersect(needed))
+            {
+                subscribed.Remove(name);
+                _acknowledged.Remove((type, name));
+            }
+
+            _lapsed.Clear();
+        }
+
         if (subscribed.SetEquals(needed))
             return;
         string[] gone = [.. subscribed.Except(needed)], added = [.. needed.Except(subscribed)];
