@@ -21,11 +21,13 @@ internal sealed class OverrideTrial(IConfiguredStream client)
         foreach ((XdsType type, string generated, string own) in built.Overrides)
         {
             Names? last = _all.Find(each => each.Type == type && each.Generated == generated);
-            string? before = Array.Find([last?.Own, last?.Before], name => name is not null && client.Held(type, name) is not null);
+            bool isRenamed = last is not null && IsAccepted(type, client.Held(type, last.Own));
+            string?[] earlier = isRenamed ? [last!.Own] : [last?.Before, last?.Own];
+            string? before = Array.Find(earlier, name => name is not null && client.Held(type, name) is not null);
             all.Add(new(type, generated, own, before ?? generated));
         }
 
-        List<Names> tried = all.FindAll(each => each.Own != each.Before && client.Held(each.Type, each.Own) is null);
+        List<Names> tried = all.FindAll(each => each.Own != each.Before && !IsAccepted(each.Type, client.Held(each.Type, each.Own)));
         string TrialName(XdsType type, string generated, string own) =>
             tried.Find(each => each.Type == type && each.Generated == generated)?.Before ?? own;
         // An override may have taken the name that another one would be tried under.
@@ -54,9 +56,8 @@ internal sealed class OverrideTrial(IConfiguredStream client)
             return false;
         string? Held(XdsType type, string name) =>
             (next?.TypeUrl == type.Url() ? next.InitialVersions.GetValueOrDefault(name) : null) ?? client.Held(type, name);
-        // After a reconnect a cluster may be on its way under its own name before the trial begins. That proves nothing.
-        bool IsAccepted(Names names) => Held(names.Type, names.Own) is { } own && (own.Length > 0 || names.Type != XdsType.Cluster);
-        bool IsUnproven(Names names) => !IsAccepted(names) && Held(names.Type, names.Before) is { } version
+        bool IsUnproven(Names names) => !IsAccepted(names.Type, Held(names.Type, names.Own))
+            && Held(names.Type, names.Before) is { } version
             && !state.Trial.Resources.Any(each => each.Type == names.Type && each.Name == names.Before && each.Version == version);
         state.IsRefused |= state.IsProven && client.Status().Any(status =>
             state.Tried.Exists(each => each.Type == status.Type && status.Absent.Contains(each.Own)));
@@ -68,6 +69,12 @@ internal sealed class OverrideTrial(IConfiguredStream client)
         client.Configure(chosen.Resources, chosen.StandIns, chosen.Unknown);
         return true;
     }
+
+    /// <summary>
+    /// A cluster that is only on its way proves nothing: after a reconnect it may have left under its own name before the trial began. A
+    /// listener that is on its way has taken the port of its predecessor.
+    /// </summary>
+    private static bool IsAccepted(XdsType type, string? held) => held is not null && (held.Length > 0 || type != XdsType.Cluster);
 
     private sealed record Names(XdsType Type, string Generated, string Own, string Before);
 

@@ -89,7 +89,8 @@ internal sealed class RouteStandIns(
             NarrowedGateway.Apply(made, last, missing);
         else
             NarrowHosts(made, last, missing);
-        return shared.StandIn(made, routes, keepsClusters);
+        // Behind a guard, the successor may have the same name. With its version, too, it could never replace these.
+        return older.Name == routes.Name ? shared.Share(XdsType.Route, made) : shared.StandIn(made, routes, keepsClusters);
     }
 
     /// <summary>True if the routes from an earlier stream are better than any that can be made without knowing them.</summary>

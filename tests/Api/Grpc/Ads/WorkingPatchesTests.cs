@@ -52,7 +52,7 @@ public sealed class WorkingPatchesTests
         EnvoyConfiguration after = Choose("http", AfterTokens, AllowsB);
 
         Assert.Same(PublicOf(before), PublicOf(after));
-        string routes = Simulation.RealForms.Read(after.Find(XdsType.Route, PublicOf(after)!.Children[0])!).Content!.ToJsonString();
+        string routes = Simulation.RealForms.Read(RoutesOf(after)).Content!.ToJsonString();
         Assert.Contains("svc/b", routes, StringComparison.Ordinal);
         Assert.DoesNotContain("svc/a", routes, StringComparison.Ordinal);
     }
@@ -70,12 +70,25 @@ public sealed class WorkingPatchesTests
         Assert.Contains(after.Problems, each => each.Kind == ProblemKind.Bind && each.Subject == PublicOf(before)!.Name);
     }
 
+    [Fact]
+    public void A_chain_from_before_the_guard_gets_other_routes_than_after_its_removal()
+    {
+        XdsResource older = RoutesOf(Choose("http", arguments: null, AllowsA));
+        Choose("http", AfterTokens, ByToken);
+
+        XdsResource narrowed = Choose("http", AfterTokens, AllowsB).StandIns!(new(older.Name, older))!;
+
+        Assert.NotEqual(narrowed.Version, RoutesOf(Choose("http", arguments: null, AllowsB)).Version);
+    }
+
+    private static XdsResource RoutesOf(EnvoyConfiguration built) => built.Find(XdsType.Route, PublicOf(built)!.Children[0])!;
+
     private static XdsResource? PublicOf(EnvoyConfiguration built) =>
         built.Resources.SingleOrDefault(static each => each is { Type: XdsType.Listener, Rules: not 0 });
 
-    private EnvoyConfiguration Choose(string protocol, string arguments, string sources, bool hasUpstream = true)
+    private EnvoyConfiguration Choose(string protocol, string? arguments, string sources, bool hasUpstream = true)
     {
-        string guard = $"{{'Name':'builtin/ext-authz','Required':true,'Arguments':{{{arguments}}}}}";
+        string guard = arguments is null ? "" : $"{{'Name':'builtin/ext-authz','Required':true,'Arguments':{{{arguments}}}}}";
         ProxySetup setup = Scene.Sidecar().Proxy(proxy => hasUpstream ? proxy : proxy with { Upstreams = [] })
             .Entry("jwt-provider", "p", $"'Issuer':'p',{SidecarScenes.LocalKeys}")
             .Entry("service-defaults", "web", $"'Protocol':'{protocol}','EnvoyExtensions':[{guard}]")

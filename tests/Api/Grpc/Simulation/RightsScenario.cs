@@ -353,7 +353,7 @@ internal sealed class RightsScenario
         ModelResource[] wanted = [.. resources.Select(RealForms.Read)];
         bool isRefused = wanted.Any(static each => each.IsBad);
         Count(isRefused ? "rest with a refused listener" : "rest with a valid configuration");
-        AtRest(_envoy, wanted, _stream.Status());
+        AtRest(_envoy, wanted, _stream.Status(), hasOlderListener: resources.Any(static each => each.KeepsClusters));
         Require(isRefused || _stream.Status().All(static status => status.Pending.Count == 0), "wrong status", "something is pending");
         // A file is missing, and then renamed into its place: rule 23.
         Require(

@@ -13,8 +13,8 @@ internal sealed class ModelEnvoy
     private readonly HashSet<XdsType> _opened = [];
     private readonly Queue<DeltaRequest> _held = [];
 
-    /// <summary>The secrets whose last user the present response has removed. A new one in it asks for them again.</summary>
-    private readonly HashSet<string> _lapsed = [];
+    /// <summary>What has lost its last user by the present response. A new user in that response asks for it again.</summary>
+    private readonly HashSet<(XdsType Type, string Name)> _lapsed = [];
     private bool _hasClusters;
     private bool _hasStarted;
 
@@ -99,7 +99,8 @@ internal sealed class ModelEnvoy
         {
             foreach (string name in response.Removed)
                 Proxy.Remove(response.Type, name);
-            _lapsed.UnionWith(response.Removed.Count > 0 ? _subscribed[XdsType.Secret].Except(Proxy.Needs(XdsType.Secret)) : []);
+            foreach (XdsType type in response.Removed.Count > 0 ? s_children.Except([XdsType.Endpoints]) : [])
+                _lapsed.UnionWith(_subscribed[type].Except(Proxy.Needs(type)).Select(name => (type, name)));
             refused = resources.FindAll(resource => !Proxy.Put(resource));
         }
 
@@ -121,17 +122,13 @@ internal sealed class ModelEnvoy
     private void Resubscribe(XdsType type, bool asksOneByOne)
     {
         HashSet<string> subscribed = _subscribed[type], needed = Proxy.Needs(type);
-        if (type == XdsType.Secret)
+        foreach (string name in needed.Where(name => _lapsed.Contains((type, name))))
         {
-            foreach (string name in _lapsed.Intersect(needed))
-            {
-                subscribed.Remove(name);
-                _acknowledged.Remove((type, name));
-            }
-
-            _lapsed.Clear();
+            subscribed.Remove(name);
+            _acknowledged.Remove((type, name));
         }
 
+        _lapsed.RemoveWhere(each => each.Type == type);
         if (subscribed.SetEquals(needed))
             return;
         string[] gone = [.. subscribed.Except(needed)], added = [.. needed.Except(subscribed)];

@@ -26,10 +26,10 @@ internal static class XdsInvariants
     }
 
     /// <summary>When nothing is on its way, Envoy has all that it can accept, and the stream knows what it could not.</summary>
-    public static void AtRest(ModelEnvoy envoy, ModelResource[] wanted, IReadOnlyList<XdsStatus> statuses)
+    public static void AtRest(ModelEnvoy envoy, ModelResource[] wanted, IReadOnlyList<XdsStatus> statuses, bool hasOlderListener = false)
     {
         ModelResource? Wanted(XdsType type, string name) => Array.Find(wanted, each => each.Type == type && each.Name == name);
-        bool keepsClusters = wanted.Any(each => each is { IsBad: true, Type: not XdsType.Endpoints })
+        bool keepsClusters = hasOlderListener || wanted.Any(each => each is { IsBad: true, Type: not XdsType.Endpoints })
             || envoy.Proxy.Children(XdsType.Route).Any(route => Wanted(route.Type, route.Name) is null);
 
         // A listener from an earlier stream may wait for a route that is gone, until Envoy accepts another in its place.
