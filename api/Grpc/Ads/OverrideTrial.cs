@@ -1,4 +1,3 @@
-using System.Text;
 using Praetor.Api.Grpc.Patches;
 using Praetor.Core.Mesh.Xds;
 
@@ -22,18 +21,22 @@ internal sealed class OverrideTrial(IConfiguredStream client)
         foreach ((XdsType type, string generated, string own) in built.Overrides)
         {
             Names? last = _all.Find(each => each.Type == type && each.Generated == generated);
-            string? before = Array.Find([last?.Own, last?.Before], name => name is not null && client.Held(type, name) is not null);
+            bool isRenamed = last is not null && IsAccepted(type, client.Held(type, last.Own));
+            string?[] earlier = isRenamed ? [last!.Own] : [last?.Before, last?.Own];
+            string? before = Array.Find(earlier, name => name is not null && client.Held(type, name) is not null);
             all.Add(new(type, generated, own, before ?? generated));
         }
 
-        List<Names> tried = all.FindAll(each => each.Own != each.Before && client.Held(each.Type, each.Own) is null);
+        List<Names> tried = all.FindAll(each => each.Own != each.Before && !IsAccepted(each.Type, client.Held(each.Type, each.Own)));
         string TrialName(XdsType type, string generated, string own) =>
             tried.Find(each => each.Type == type && each.Generated == generated)?.Before ?? own;
         // An override may have taken the name that another one would be tried under.
         tried.RemoveAll(each => all.Exists(other => other.Type == each.Type && other.Own == each.Before));
-        EnvoyConfiguration? trial = tried.Count == 0 ? null : build(TrialName);
-        if (trial is not null && tried.RemoveAll(each => IsNamedByOthers(each, trial)) > 0)
-            trial = tried.Count == 0 ? null : build(TrialName);
+        EnvoyConfiguration? Trial() => tried.Count == 0 ? null : build(TrialName).Keeping(built.Kept);
+        EnvoyConfiguration? trial = Trial();
+        // A user's JSON may name a cluster by the name that it lacks during a trial, so that calls would lead nowhere.
+        if (trial is not null && tried.RemoveAll(each => each.Type == XdsType.Cluster && trial.NamedClusters.Contains(each.Own)) > 0)
+            trial = Trial();
         _all = all;
         _state = trial is null ? null : new(tried, built, trial);
         if (!Review())
@@ -53,7 +56,8 @@ internal sealed class OverrideTrial(IConfiguredStream client)
             return false;
         string? Held(XdsType type, string name) =>
             (next?.TypeUrl == type.Url() ? next.InitialVersions.GetValueOrDefault(name) : null) ?? client.Held(type, name);
-        bool IsUnproven(Names names) => Held(names.Type, names.Own) is null && Held(names.Type, names.Before) is { } version
+        bool IsUnproven(Names names) => !IsAccepted(names.Type, Held(names.Type, names.Own))
+            && Held(names.Type, names.Before) is { } version
             && !state.Trial.Resources.Any(each => each.Type == names.Type && each.Name == names.Before && each.Version == version);
         state.IsRefused |= state.IsProven && client.Status().Any(status =>
             state.Tried.Exists(each => each.Type == status.Type && status.Absent.Contains(each.Own)));
@@ -67,18 +71,10 @@ internal sealed class OverrideTrial(IConfiguredStream client)
     }
 
     /// <summary>
-    /// True if a user's JSON names a cluster by the name that it lacks during a trial, so that calls would lead nowhere. Any extension
-    /// may name one, so the bytes are searched. A chance match only costs the trial.
+    /// A cluster that is only on its way proves nothing: after a reconnect it may have left under its own name before the trial began. A
+    /// listener that is on its way has taken the port of its predecessor.
     /// </summary>
-    private static bool IsNamedByOthers(Names names, EnvoyConfiguration trial)
-    {
-        byte[] name = Encoding.UTF8.GetBytes(names.Own);
-        // Protobuf puts the length before a text. That of a long one takes two bytes.
-        byte[] encoded = name.Length < 128 ? [(byte)name.Length, .. name] : name;
-        return names.Type == XdsType.Cluster && trial.Resources.Any(each =>
-            each.Type is XdsType.Listener or XdsType.Route or XdsType.Cluster
-            && !(each.Type == XdsType.Cluster && each.Name == names.Before) && each.Bytes.Span.IndexOf(encoded) >= 0);
-    }
+    private static bool IsAccepted(XdsType type, string? held) => held is not null && (held.Length > 0 || type != XdsType.Cluster);
 
     private sealed record Names(XdsType Type, string Generated, string Own, string Before);
 

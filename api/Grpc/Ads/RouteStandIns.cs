@@ -31,12 +31,20 @@ internal sealed class RouteStandIns(
     {
         string family = FamilyOf(older.Name);
         if (present.Find(each => each.Family == family) is { } successor && Find(XdsType.Route, successor.Name) is { } routes)
-            return Following(older, [.. older.Name[family.Length..].Split('-').Skip(1)], successor, routes);
+            return Following(older, ItemsOf(older.Name), successor, routes);
         bool isPublic = ArePublic(older.Name);
         string? rules = intentions.GetValueOrDefault(isPublic ? EntranceName.Public : family);
         if (IsGone(family) || (isPublic && rules is null))
             return shared.ClosedRoutes(older.Name);
         return rules is null ? null : Denying(older, rules);
+    }
+
+    /// <summary>Returns the same for listeners that have required guards beside those of the present configuration.</summary>
+    public RouteStandIns Behind(string[] guards)
+    {
+        PresentRoutes Guarded(PresentRoutes each) =>
+            each with { Guards = [.. each.Guards, .. guards], RequiredGuards = [.. each.RequiredGuards, .. guards] };
+        return new(kind, shared, resources, present.ConvertAll(Guarded), intentions);
     }
 
     private static JsonObject Parse(byte[] json) => JsonNode.Parse(json, documentOptions: new() { MaxDepth = 256 })!.AsObject();
@@ -81,7 +89,8 @@ internal sealed class RouteStandIns(
             NarrowedGateway.Apply(made, last, missing);
         else
             NarrowHosts(made, last, missing);
-        return shared.StandIn(made, routes, keepsClusters);
+        // Behind a guard, the successor may have the same name. With its version, too, it could never replace these.
+        return older.Name == routes.Name ? shared.Share(XdsType.Route, made) : shared.StandIn(made, routes, keepsClusters);
     }
 
     /// <summary>True if the routes from an earlier stream are better than any that can be made without knowing them.</summary>

@@ -12,6 +12,9 @@ internal sealed class ModelEnvoy
     private readonly List<XdsType> _used = [XdsType.Cluster];
     private readonly HashSet<XdsType> _opened = [];
     private readonly Queue<DeltaRequest> _held = [];
+
+    /// <summary>What has lost its last user by the present response. A new user in that response asks for it again.</summary>
+    private readonly HashSet<(XdsType Type, string Name)> _lapsed = [];
     private bool _hasClusters;
     private bool _hasStarted;
 
@@ -96,6 +99,8 @@ internal sealed class ModelEnvoy
         {
             foreach (string name in response.Removed)
                 Proxy.Remove(response.Type, name);
+            foreach (XdsType type in response.Removed.Count > 0 ? s_children.Except([XdsType.Endpoints]) : [])
+                _lapsed.UnionWith(_subscribed[type].Except(Proxy.Needs(type)).Select(name => (type, name)));
             refused = resources.FindAll(resource => !Proxy.Put(resource));
         }
 
@@ -117,6 +122,13 @@ internal sealed class ModelEnvoy
     private void Resubscribe(XdsType type, bool asksOneByOne)
     {
         HashSet<string> subscribed = _subscribed[type], needed = Proxy.Needs(type);
+        foreach (string name in needed.Where(name => _lapsed.Contains((type, name))))
+        {
+            subscribed.Remove(name);
+            _acknowledged.Remove((type, name));
+        }
+
+        _lapsed.RemoveWhere(each => each.Type == type);
         if (subscribed.SetEquals(needed))
             return;
         string[] gone = [.. subscribed.Except(needed)], added = [.. needed.Except(subscribed)];
