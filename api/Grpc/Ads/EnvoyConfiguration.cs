@@ -41,6 +41,9 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
     /// <inheritdoc cref="GuardedRoutes.Intentions"/>
     public int Intentions { get; init; }
 
+    /// <summary>True if a sidecar's public listener also admits callers without TLS.</summary>
+    public bool IsPermissive { get; init; }
+
     /// <summary>The clusters that its resources lead to. Filled only if overrides have other names than their own.</summary>
     public IReadOnlyList<string> NamedClusters { get; init; } = [];
 
@@ -136,6 +139,7 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
             Faults = all.Faults,
             Closed = all.Closed,
             Intentions = guarded.Intentions,
+            IsPermissive = plan.Listeners.Any(static each => Roles.IsPublicName(each.Name) && each.IsTransparent),
             NamedClusters = naming is null ? [] : [.. all.Listeners.Concat(all.Routes).Concat(all.Clusters).SelectMany(ClustersNamedIn)],
             Unknown = [.. plan.Clusters.Where(static each => each.IsUnknown).Select(static each => each.Name)],
         };

@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Api.Grpc.Patches;
 using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;
@@ -24,7 +25,9 @@ internal sealed class LastListeners(EnvoyConfiguration last, PlanEnvoy patches)
     public EnvoyConfiguration KeptIn(EnvoyConfiguration built, EnvoyConfiguration unguarded)
     {
         bool hasSameIntentions = built.Intentions == last.Intentions;
-        foreach (string name in built.Closed.Distinct())
+        // No route can take the chain without TLS away.
+        bool hasTurnedStrict = last.IsPermissive && !built.IsPermissive;
+        foreach (string name in built.Closed.Distinct().Where(each => !(hasTurnedStrict && Roles.IsPublicName(each))))
         {
             XdsResource? successor = unguarded.Find(XdsType.Listener, name);
             if (ListenerFor(name) is not { } listener || !(hasSameIntentions || CanFollow(listener, successor)))

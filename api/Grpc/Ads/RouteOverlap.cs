@@ -41,6 +41,9 @@ internal static class RouteOverlap
     public static JsonObject Rest(JsonObject own, JsonObject other)
     {
         string expression = (other["safeRegex"] as JsonObject).Text("regex");
+        // An expression must match the whole path, so an anchor at its end says nothing.
+        if (expression is [.., not '\\', '$'])
+            expression = expression[..^1];
         bool isAnchored = expression.Contains('$', StringComparison.Ordinal) || expression.Contains(@"\z", StringComparison.Ordinal);
         JsonObject made = own.Copy();
         Add(made, "headers", [Matchers.Value(Target, Matchers.Pattern($@"(?:{(isAnchored ? ".*" : expression)})\?.*"))]);

@@ -70,6 +70,18 @@ public sealed class WorkingPatchesTests
         Assert.Contains(after.Problems, each => each.Kind == ProblemKind.Bind && each.Subject == PublicOf(before)!.Name);
     }
 
+    [Theory]
+    [InlineData("permissive", true)]
+    [InlineData("strict", false)]
+    public void Its_permissive_listener_stays_only_while_that_is_the_mode(string mode, bool stays)
+    {
+        Choose("tcp", AsksDb, AllowsA, mode: "permissive");
+
+        EnvoyConfiguration after = Choose("tcp", AsksDb, AllowsA, hasUpstream: false, mode);
+
+        Assert.Equal(stays, PublicOf(after) is not null);
+    }
+
     [Fact]
     public void A_chain_from_before_the_guard_gets_other_routes_than_after_its_removal()
     {
@@ -86,12 +98,13 @@ public sealed class WorkingPatchesTests
     private static XdsResource? PublicOf(EnvoyConfiguration built) =>
         built.Resources.SingleOrDefault(static each => each is { Type: XdsType.Listener, Rules: not 0 });
 
-    private EnvoyConfiguration Choose(string protocol, string? arguments, string sources, bool hasUpstream = true)
+    private EnvoyConfiguration Choose(string protocol, string? arguments, string sources, bool hasUpstream = true, string mode = "")
     {
         string guard = arguments is null ? "" : $"{{'Name':'builtin/ext-authz','Required':true,'Arguments':{{{arguments}}}}}";
-        ProxySetup setup = Scene.Sidecar().Proxy(proxy => hasUpstream ? proxy : proxy with { Upstreams = [] })
+        Scene scene = mode.Length > 0 ? Scene.Sidecar().Transparent() : Scene.Sidecar();
+        ProxySetup setup = scene.Proxy(proxy => hasUpstream ? proxy : proxy with { Upstreams = [] })
             .Entry("jwt-provider", "p", $"'Issuer':'p',{SidecarScenes.LocalKeys}")
-            .Entry("service-defaults", "web", $"'Protocol':'{protocol}','EnvoyExtensions':[{guard}]")
+            .Entry("service-defaults", "web", $"'Protocol':'{protocol}','MutualTLSMode':'{mode}','EnvoyExtensions':[{guard}]")
             .Intentions(sources).Setup();
         return _patches.Choose(setup.Plan.Envoy!, patches => EnvoyConfiguration.Of(setup, "1.40.2", _shared, patches)).Built;
     }
