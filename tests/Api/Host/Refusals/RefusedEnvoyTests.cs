@@ -142,7 +142,8 @@ public sealed class RefusedEnvoyTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
     [Fact]
     public async Task The_mark_of_another_proxy_makes_a_stranger_learn_nothing()
     {
-        (MeshedProxy own, MeshedProxy victim) = (await AllowingAsync(Place.Client), await AllowingAsync(Place.Client));
+        MeshedProxy own = await AllowingAsync(Place.Client);
+        MeshedProxy victim = await AllowingAsync(Place.Client);
         await own.RegisterAsync();
         await victim.RegisterAsync();
         await using ScriptedEnvoy rightful = await own.StartAsync();

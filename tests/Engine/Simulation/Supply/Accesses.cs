@@ -27,8 +27,9 @@ internal static class Accesses
             Intention? first = access.Intentions.FirstOrDefault(each => each.SourceName == caller || each.SourceName == "*");
             foreach (string path in Paths)
             {
-                string? action = first?.Permissions is { } all ? all.FirstOrDefault(each => each.Http!.PathExact == $"/{path}")?.Action
-                    : first?.Action;
+                string? action = first?.Action;
+                if (first?.Permissions is { } all)
+                    action = all.FirstOrDefault(each => each.Http!.PathExact == $"/{path}")?.Action;
                 bits = (bits << 1) | ((action is null ? access.AllowsByDefault : action == "allow") ? 1 : 0);
             }
         }
