@@ -34,8 +34,11 @@ internal sealed class MarkedResources
     /// <summary>Returns a listener with its mark, if it has intentions.</summary>
     /// <param name="listener">The listener.</param>
     /// <param name="isPublic">True if it is that of a sidecar, or the user's own in its place.</param>
-    public XdsResource OfListener(XdsResource listener, bool isPublic) =>
-        (_isGateway ? listener.Rules != 0 : isPublic) ? listener.Marked(_whole) : listener;
+    public XdsResource OfListener(XdsResource listener, bool isPublic)
+    {
+        bool hasIntentions = _isGateway ? listener.Rules != 0 : isPublic;
+        return hasIntentions ? listener.Marked(_whole) : listener;
+    }
 
     /// <summary>Returns routes with their mark, if they have intentions.</summary>
     public XdsResource OfRoutes(XdsResource routes)

@@ -143,8 +143,12 @@ internal sealed class CallVerdict
             return;
         bool areAll = silent.Count == proxies.Count && !silent.Exists(each => _reports.LifeOf(each) == Life.Listens);
         string cause = _reports.LastOf(first)?.Facts.TokenRefusal is null ? "its token is deleted or has expired" : ProxyFacts.TokenRefused;
-        string more = _reports.LifeOf(first) == Life.Refused ? $" and learns of no change: {cause}"
-            : areAll ? ", and no check shows that it runs" : "";
+        string more = _reports.LifeOf(first) switch
+        {
+            Life.Refused => $" and learns of no change: {cause}",
+            _ when areAll => ", and no check shows that it runs",
+            _ => "",
+        };
         Note(areAll ? ifAll : ifSome, $"{first.Node}/{first.Id} sends no report{more}"
             + (proxies.Count > 1 ? $" ({silent.Count} of {proxies.Count} proxies)" : ""));
     }

@@ -172,10 +172,12 @@ internal sealed class ProxyFacts
             .Sum(each => type is null || TextOf(each, "Type") == type ? RateOf(each, state) : 0);
         IsConnected = content.GetValueOrDefault("Connected") is true;
         MeshSigners = content.ContainsKey("MeshSigners") ? TextOf(content, "MeshSigners") : null;
-        Refusal = Version.TryParse(TextOf(content, "Version"), out Version? version) && version < XdsNode.OldestEnvoy
-                ? $"its version {version} is too old"
-            : TokenRefusal is not null || problems.Exists(static each => each is { IsOfToken: true, Kind: ProblemKind.Plan }) ? TokenRefused
-            : TextOf(details, "EndCause").Length > 0 ? "its agent has ended its stream" : "";
+        if (Version.TryParse(TextOf(content, "Version"), out Version? version) && version < XdsNode.OldestEnvoy)
+            Refusal = $"its version {version} is too old";
+        else if (TokenRefusal is not null || problems.Exists(static each => each is { IsOfToken: true, Kind: ProblemKind.Plan }))
+            Refusal = TokenRefused;
+        else
+            Refusal = TextOf(details, "EndCause").Length > 0 ? "its agent has ended its stream" : "";
         (bool hasRefused, bool lacksPlan) = (Count("Refused") > 0, problems.Exists(static each => each.Kind == ProblemKind.Plan));
         // An agent of an older release does not tell what is kept.
         string kept = hasRefused ? TextOf(content, "KeepsOld") : "nothing";

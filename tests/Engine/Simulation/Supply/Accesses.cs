@@ -30,7 +30,8 @@ internal static class Accesses
                 string? action = first?.Action;
                 if (first?.Permissions is { } all)
                     action = all.FirstOrDefault(each => each.Http!.PathExact == $"/{path}")?.Action;
-                bits = (bits << 1) | ((action is null ? access.AllowsByDefault : action == "allow") ? 1 : 0);
+                bool isAdmitted = action is null ? access.AllowsByDefault : action == "allow";
+                bits = (bits << 1) | (isAdmitted ? 1 : 0);
             }
         }
 
