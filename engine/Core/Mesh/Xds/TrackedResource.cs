@@ -6,6 +6,17 @@ internal sealed class TrackedResource(string name)
     /// <summary>Equals no version: the proxy may have any, or none.</summary>
     public const string Unknown = "";
 
+    /// <summary>Holds two flags, because a ninth byte would cost each entry of each stream eight.</summary>
+    private Traits _traits;
+
+    [Flags]
+    private enum Traits : byte
+    {
+        None = 0,
+        Inherited = 1,
+        Marked = 2,
+    }
+
     public string Name { get; set; } = name;
 
     /// <summary>What the proxy should have.</summary>
@@ -42,10 +53,18 @@ internal sealed class TrackedResource(string name)
     public bool IsUnsent { get; set; } = true;
 
     /// <summary>The proxy has it from an earlier stream, perhaps in another version.</summary>
-    public bool IsInherited { get; set; }
+    public bool IsInherited
+    {
+        get => (_traits & Traits.Inherited) != 0;
+        set => _traits = value ? _traits | Traits.Inherited : _traits & ~Traits.Inherited;
+    }
 
     /// <summary>The version that the proxy has, or was last sent, has the mark of its intentions.</summary>
-    public bool IsMarked { get; set; }
+    public bool IsMarked
+    {
+        get => (_traits & Traits.Marked) != 0;
+        set => _traits = value ? _traits | Traits.Marked : _traits & ~Traits.Marked;
+    }
 
     public bool Differs => Wanted is null ? Held is not null && !IsRetired : Held != Wanted.Version;
 
