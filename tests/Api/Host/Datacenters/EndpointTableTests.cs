@@ -12,7 +12,7 @@ public sealed class EndpointTableTests
     /// <summary>These ignore the parameter. All others follow it, so a new endpoint does unless it is named here.</summary>
     private const string OfThisOne = @"/v1/(operator/move|"
         + @"agent/(?!connect/ca/roots)|catalog/(de)?register|internal/service-virtual-ip|\w+/datacenters|event/list|"
-        + @"\w+/keyring|peering|openapi|internal/mesh/node|internal/ui/(metrics-|local-checks))";
+        + @"\w+/keyring|peering|openapi|internal/mesh/(node|mark)|internal/ui/(metrics-|local-checks))";
 
     /// <summary>These would end the agent, or never end.</summary>
     private const string NotAsked = "/v1/agent/(leave|monitor|metrics/stream)";
