@@ -175,9 +175,11 @@ internal static class SymptomChecks
         }
     }
 
-    /// <summary>True for a symptom that is sent only for agents that do not know another one.</summary>
-    public static bool IsForOlderAgents(Symptom symptom, IReadOnlyList<Symptom> all) =>
-        symptom.Kind == SymptomKind.OutdatedEnvoy && all.Contains(symptom with { Kind = SymptomKind.RefusedEnvoy });
+    /// <summary>
+    /// True for a symptom that is sent only for agents that do not know another one. Those of hidden proxies are all equal, so it counts.
+    /// </summary>
+    public static bool IsForOlderAgents(Symptom symptom, IReadOnlyList<Symptom> all) => symptom.Kind == SymptomKind.OutdatedEnvoy
+        && all.Count(symptom.Equals) <= all.Count((symptom with { Kind = SymptomKind.RefusedEnvoy }).Equals);
 
     /// <summary>True for what a server has learned by gossip about a client agent that has answered itself.</summary>
     public static bool IsHearsay(Symptom symptom, SeenAgent teller, IReadOnlyList<SeenAgent> agents) =>

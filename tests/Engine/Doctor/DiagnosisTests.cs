@@ -91,6 +91,11 @@ public sealed class DiagnosisTests
             Symptoms = [new(SymptomKind.RefusedEnvoy, "c1", "db"), new(SymptomKind.OutdatedEnvoy, "c1", "db"),
                 new(SymptomKind.OutdatedEnvoy, "c1", "web")],
         }), "critical mesh c1: an Envoy is refused: db.|warning mesh c1: old intentions: web."),
+        ["a hidden refused Envoy hides no other that is outdated"] = (Facts("s1", s_well with
+        {
+            Symptoms = [new(SymptomKind.RefusedEnvoy, "c1", "hidden"), new(SymptomKind.OutdatedEnvoy, "c1", "hidden"),
+                new(SymptomKind.OutdatedEnvoy, "c1", "hidden")],
+        }), "critical mesh c1: an Envoy is refused: hidden.|warning mesh c1: old intentions: hidden."),
         ["the token of a proxy ends"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.EndingProxyToken, "c1", "db")] }),
             "warning mesh c1: expires soon: db."),
         ["a listener is left closed"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.ClosedListener, "c1", "db")] }),
