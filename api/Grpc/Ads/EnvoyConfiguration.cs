@@ -131,11 +131,15 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
             _ => each,
         };
 
-        return new(Array.ConvertAll(resources, Marked), problems, isPatched)
+        OverrideName[] overrides = [.. NamesOf(roles)];
+        var replaced = overrides.ToLookup(static each => (each.Type, each.Own), static each => each.Generated);
+        XdsResource Tagged(XdsResource each) => replaced[(each.Type, each.Name)].FirstOrDefault() is { } name ? each.Replacing(name) : each;
+
+        return new(Array.ConvertAll(resources, each => Marked(Tagged(each))), problems, isPatched)
         {
             StandIns = StandInsOf(standIns, marks),
             StandInsBehind = GuardedStandInsOf(standIns, marks),
-            Overrides = [.. NamesOf(roles)],
+            Overrides = overrides,
             Faults = all.Faults,
             Closed = all.Closed,
             Intentions = guarded.Intentions,

@@ -75,6 +75,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         {
             _admission.HasReconnected = true;
             _unplanned.Recall(first);
+            // The request that makes the feed was not expected.
+            _trial.NoteInherited(first);
         }
 
         return false;

@@ -12,26 +12,24 @@ internal sealed class OverrideTrial(IConfiguredStream client)
     private List<Names> _all = [];
     private State? _state;
 
+    /// <summary>For each type, the names of the overrides that Envoy has from an earlier stream, by their tags.</summary>
+    private Dictionary<XdsType, ILookup<string?, string>>? _inherited;
+
+    /// <summary>Gives the last configuration again. Null unless it has overrides, and Envoy had not yet listed what it has.</summary>
+    private Action<DeltaRequest>? _configureAgain;
+
     /// <summary>Gives a configuration to the stream.</summary>
     /// <param name="built">Its overrides have their own names.</param>
     /// <param name="build">Makes the same with other names.</param>
-    public EnvoyConfiguration Configure(EnvoyConfiguration built, Func<OverrideNaming, EnvoyConfiguration> build)
+    /// <param name="next">A request that the stream is about to take. Optional.</param>
+    public EnvoyConfiguration Configure(EnvoyConfiguration built, Func<OverrideNaming, EnvoyConfiguration> build, DeltaRequest? next = null)
     {
-        List<Names> all = [];
-        foreach ((XdsType type, string generated, string own) in built.Overrides)
-        {
-            Names? last = _all.Find(each => each.Type == type && each.Generated == generated);
-            bool isRenamed = last is not null && IsAccepted(type, client.Held(type, last.Own));
-            string?[] earlier = isRenamed ? [last!.Own] : [last?.Before, last?.Own];
-            string? before = Array.Find(earlier, name => name is not null && client.Held(type, name) is not null);
-            all.Add(new(type, generated, own, before ?? generated));
-        }
-
-        List<Names> tried = all.FindAll(each => each.Own != each.Before && !IsAccepted(each.Type, client.Held(each.Type, each.Own)));
+        List<Names> all = [.. built.Overrides.Select(each => new Names(each.Type, each.Generated, each.Own, NameAtWork(each, next)))];
+        List<Names> tried = all.FindAll(each => each.Own != each.Before && !IsAccepted(each.Type, Held(each.Type, each.Own, next)));
         string TrialName(XdsType type, string generated, string own) =>
             tried.Find(each => each.Type == type && each.Generated == generated)?.Before ?? own;
-        // An override may have taken the name that another one would be tried under.
-        tried.RemoveAll(each => all.Exists(other => other.Type == each.Type && other.Own == each.Before));
+        // Another resource may have taken the name that an override would be tried under.
+        tried.RemoveAll(each => built.Find(each.Type, each.Before) is not null);
         EnvoyConfiguration? Trial() => tried.Count == 0 ? null : build(TrialName).Keeping(built.Kept);
         EnvoyConfiguration? trial = Trial();
         // A user's JSON may name a cluster by the name that it lacks during a trial, so that calls would lead nowhere.
@@ -39,25 +37,61 @@ internal sealed class OverrideTrial(IConfiguredStream client)
             trial = Trial();
         _all = all;
         _state = trial is null ? null : new(tried, built, trial);
-        if (!Review())
+        // Envoy lists its clusters only when none warms, which can be after several configurations.
+        bool isEarly = all.Count > 0 && client.Status().Count(static status => status.Type is XdsType.Cluster or XdsType.Listener) < 2;
+        _configureAgain = isEarly ? listing => Configure(built, build, listing) : null;
+        if (!Turn(next))
             client.Configure(built.Resources, built.StandIns, built.Unknown);
-        // Endpoints that were sent alone would be missing in both lists.
-        return built with { IsPatched = built.IsPatched || _state is not null };
+        // Endpoints that were sent alone would be missing in what is kept here.
+        return built with { IsPatched = built.IsPatched || _state is not null || isEarly };
     }
 
     /// <summary>Drops a trial under way, whose configurations must not be sent any more.</summary>
-    public void End() => _state = null;
+    public void End()
+    {
+        _state = null;
+        _configureAgain = null;
+    }
 
-    /// <summary>Begins or ends a trial if it is time. Returns true if it has.</summary>
+    /// <summary>Begins or ends a trial if it is time.</summary>
     /// <param name="next">A request that the stream is about to take. It may tell what Envoy has from an earlier stream.</param>
-    public bool Review(DeltaRequest? next = null)
+    public void Review(DeltaRequest? next = null)
+    {
+        if (next is not null && NoteInherited(next) && _configureAgain is { } again)
+            again(next);
+        else
+            Turn(next);
+    }
+
+    /// <summary>Notes the overrides that the first request of a type lists. Returns true if there are any.</summary>
+    public bool NoteInherited(DeltaRequest request)
+    {
+        ILookup<string?, string> tagged = request.InitialVersions.Where(static each => XdsResource.TagIn(each.Value) is not null)
+            .ToLookup(static each => XdsResource.TagIn(each.Value), static each => each.Key);
+        return tagged.Count > 0 && XdsTypes.Of(request.TypeUrl) is { } type && (_inherited ??= []).TryAdd(type, tagged);
+    }
+
+    /// <summary>Returns the name under which Envoy has what an override replaces.</summary>
+    private string NameAtWork(OverrideName wanted, DeltaRequest? next)
+    {
+        (XdsType type, string generated, _) = wanted;
+        Names? last = _all.Find(each => each.Type == type && each.Generated == generated);
+        if (last is not null && IsAccepted(type, Held(type, last.Own, next)))
+            return last.Own;
+        string?[] earlier = [last?.Before, last?.Own, .. _inherited?.GetValueOrDefault(type)?[XdsResource.TagOf(generated)] ?? []];
+        return Array.Find(earlier, name => name is not null && Held(type, name, next) is not null) ?? generated;
+    }
+
+    private string? Held(XdsType type, string name, DeltaRequest? next) =>
+        (next?.TypeUrl == type.Url() ? next.InitialVersions.GetValueOrDefault(name) : null) ?? client.Held(type, name);
+
+    /// <summary>Changes between the trial and the final configuration if it is time. Returns true if it has.</summary>
+    private bool Turn(DeltaRequest? next)
     {
         if (_state is not { } state)
             return false;
-        string? Held(XdsType type, string name) =>
-            (next?.TypeUrl == type.Url() ? next.InitialVersions.GetValueOrDefault(name) : null) ?? client.Held(type, name);
-        bool IsUnproven(Names names) => !IsAccepted(names.Type, Held(names.Type, names.Own))
-            && Held(names.Type, names.Before) is { } version
+        bool IsUnproven(Names names) => !IsAccepted(names.Type, Held(names.Type, names.Own, next))
+            && Held(names.Type, names.Before, next) is { } version
             && !state.Trial.Resources.Any(each => each.Type == names.Type && each.Name == names.Before && each.Version == version);
         state.IsRefused |= state.IsProven && client.Status().Any(status =>
             state.Tried.Exists(each => each.Type == status.Type && status.Absent.Contains(each.Own)));

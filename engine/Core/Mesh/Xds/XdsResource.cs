@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using System.Text;
 
 namespace Praetor.Core.Mesh.Xds;
 
@@ -13,6 +14,9 @@ public sealed class XdsResource
 
     /// <summary>Follows the rules in a version. It tells that version from a plain hash, as Consul and older releases make them.</summary>
     private const string RulesMark = "00000000";
+
+    /// <summary>Of the tag that ends the version of an override: <see cref="RulesMark"/>, and a hash of a name.</summary>
+    private const int TagLength = 24;
 
     /// <summary>The shared resource behind a marked one. Others find it only while something refers to it.</summary>
     private XdsResource? _unmarked;
@@ -59,14 +63,14 @@ public sealed class XdsResource
         init
         {
             field = value;
-            if (Type == XdsType.Route && value != 0)
+            if (Type == XdsType.Listener || value != 0)
                 Version = $"{value:x8}{RulesMark}{Version[(RulesLength + RulesMark.Length)..]}";
         }
     }
 
     /// <summary>
-    /// SHA-256 of the bytes, in lower-case hex. Routes begin it with their rules, so that a later stream can tell these. Routes that
-    /// stand in for others may have the version of those. A mark precedes all that.
+    /// SHA-256 of the bytes, in lower-case hex. Listeners and routes begin it with their rules, so that a later stream can tell these.
+    /// Routes that stand in for others may have the version of those. A mark precedes all that, and an override ends it with a tag.
     /// </summary>
     public string Version
     {
@@ -104,7 +108,24 @@ public sealed class XdsResource
         return marked;
     }
 
-    /// <summary>True for a version that this class has given to routes with rules.</summary>
+    /// <summary>Returns the same override with the tag of the resource that it replaces. A later stream finds it by that.</summary>
+    public XdsResource Replacing(string generated)
+    {
+        var tagged = (XdsResource)MemberwiseClone();
+        tagged._version = Version[..^TagLength] + TagOf(generated);
+        tagged.Wrapped = null;
+        return tagged;
+    }
+
+    /// <summary>Returns the tag for the overrides of a resource.</summary>
+    public static string TagOf(string generated) =>
+        (RulesMark + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(generated))))[..TagLength];
+
+    /// <summary>Returns the tag in the version of an override; null for any other version.</summary>
+    public static string? TagIn(string version) =>
+        version.Length >= PlainLength && version.AsSpan(^TagLength).StartsWith(RulesMark) ? version[^TagLength..] : null;
+
+    /// <summary>True for a version that this class has given to a listener, or to routes with rules.</summary>
     public static bool TellsRules(string? version) => version?.Length > RulesLength && version.AsSpan(RulesLength).StartsWith(RulesMark);
 
     /// <summary>True if a version of routes, perhaps from an older release, is of the same bytes as these.</summary>

@@ -100,7 +100,7 @@ public abstract class XdsStream
             (_responses ??= []).Add(_routes.Early(routes, ref _nonces));
         foreach (TrackedResource entry in _listeners.MaySendEarly ? _listeners.Ledger.Entries.ToArray() : [])
         {
-            if (entry.Wanted is { } listener ? listener.Rules != 0 : entry.IsMarked || HadIntentionsBeforeMarks(entry.Name))
+            if (entry.Wanted is { } listener ? listener.Rules != 0 : entry.IsMarked || HadIntentionsBeforeMarks(entry))
                 CloseEarly(entry);
         }
 
@@ -181,16 +181,18 @@ public abstract class XdsStream
         return [.. resources.Select(Kept).OfType<XdsResource>()];
     }
 
-    /// <summary>
-    /// Judges a listener of 0.5.0 or Consul by its name. Terminating and mesh gateways have the same, but with 0.5.0 the first also lists
-    /// the leaves of other services.
-    /// </summary>
-    private bool HadIntentionsBeforeMarks(string listener) => listener.Split(':')[0] switch
+    /// <summary>Judges a listener of 0.5.0 or Consul by its name. Only clusters tell a mesh gateway from a terminating one.</summary>
+    private bool HadIntentionsBeforeMarks(TrackedResource listener) => listener.Name.Split(':')[0] switch
     {
+        _ when XdsResource.TellsRules(listener.Held) => false,
         "public_listener" => true,
-        "default" => _secrets.Ledger.Entries.Any(static secret => secret.Name.StartsWith("leaf/", StringComparison.Ordinal)),
+        "default" => !_clusters.Ledger.Entries.Any(static cluster => IsOfMeshGateway(cluster.Name)),
         _ => false,
     };
+
+    /// <summary>True for a cluster to another datacenter, to a peer or to the servers, and for that of an exported service.</summary>
+    private static bool IsOfMeshGateway(string cluster) => cluster.StartsWith("exported~", StringComparison.Ordinal)
+        || cluster.Split('.') is [_, "internal", _, "consul"] or [.., "external" or "peering", _, "consul"];
 
     private bool Put(IReadOnlyList<XdsResource> resources)
     {

@@ -32,20 +32,25 @@ public sealed class OverrideTrialTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh
         await envoy.UntilAsync(() => envoy.Names(type) is ["own"]);
     }
 
-    [Fact]
-    public async Task A_listener_from_an_earlier_stream_stays_too()
+    [Theory]
+    [InlineData(XdsType.Listener, "")]
+    [InlineData(XdsType.Listener, "earlier")]
+    [InlineData(XdsType.Cluster, "earlier")]
+    public async Task What_works_from_an_earlier_stream_stays_too(XdsType type, string earlier)
     {
         MeshedProxy web = await mesh.ProxyAsync(Place.Catalog);
-        await web.RegisterAsync();
+        await web.RegisterAsync(earlier.Length > 0 ? Override(type, earlier, "sound") : "'LocalServicePort':8080");
         ScriptedEnvoy first = await web.StartAsync();
         await first.DisposeAsync();
-        await web.RegisterAsync(Override(XdsType.Listener, "own", "faulty"));
+        await web.RegisterAsync(Override(type, "own", "faulty"));
 
         await using var envoy = new ScriptedEnvoy(GrpcCall.At(web.Agent), web.Id, web.Token, web.Node) { Held = first.Held };
         envoy.Refuse = RefuseFaulty;
         await envoy.UntilAsync(() => Refusals(envoy) > 0);
 
-        Assert.DoesNotContain(envoy.Responses, static each => each.TypeUrl == XdsType.Listener.Url() && each.RemovedResources.Count > 0);
+        DeltaDiscoveryResponse[] sent = [.. envoy.Responses.Where(each => each.TypeUrl == type.Url())];
+        Assert.Empty(sent.SelectMany(static each => each.RemovedResources));
+        Assert.Equal(first.Names(type), sent.SelectMany(static each => each.Resources).Select(static each => each.Name).Distinct());
     }
 
     [Fact]

@@ -48,6 +48,8 @@ internal sealed class ModelFeed : IConfiguredStream
     {
         if (_faults.HasFlag(Faults.ClosesByName))
             request = request with { InitialVersions = request.InitialVersions.ToDictionary(static each => each.Key, MarkedByName) };
+        if (_faults.HasFlag(Faults.OverridesWithoutTags))
+            request = request with { InitialVersions = request.InitialVersions.ToDictionary(static each => each.Key, WithoutTag) };
         if (request.InitialVersions.Count > 0)
             _trial.Review(request);
         _write(_stream.Receive(request));
@@ -67,6 +69,9 @@ internal sealed class ModelFeed : IConfiguredStream
 
     private static string MarkedByName(KeyValuePair<string, string> held) =>
         held.Key.StartsWith("default:", StringComparison.Ordinal) ? $"named/{held.Value}" : held.Value;
+
+    private static string WithoutTag(KeyValuePair<string, string> held) =>
+        XdsResource.TagIn(held.Value) is { } tag ? held.Value[..^tag.Length] + new string('f', tag.Length) : held.Value;
 
     private void Build(MeshSettings settings)
     {

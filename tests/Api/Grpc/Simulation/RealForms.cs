@@ -83,8 +83,12 @@ public enum Faults
     /// <summary>Each inherited listener of the name default counts as one with intentions.</summary>
     ClosesByName = 1 << 18,
 
+    /// <summary>A new stream cannot tell what an override of an earlier one replaces.</summary>
+    OverridesWithoutTags = 1 << 19,
+
     /// <summary>Those that change no resource.</summary>
-    OfTheFeed = ListenersFirst | NoKeepAlive | BrokenPatchStops | BrokenGuardCloses | OpensOnlyWithServers | ClosesByName,
+    OfTheFeed = ListenersFirst | NoKeepAlive | BrokenPatchStops | BrokenGuardCloses | OpensOnlyWithServers | ClosesByName
+        | OverridesWithoutTags,
 
     /// <summary>The forms of release f3b66dab.</summary>
     Release030 = RulesNotInRoutes | EndpointsTimeOut | EndpointsWithoutTarget | WatchedFolder | UnknownPortsAnswer,

@@ -32,9 +32,6 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     private readonly Dictionary<int, Chain> _pooled = [];
     private int _atRest;
 
-    /// <summary>This stream has begun while the cluster of blue had a name of the user's, under which it cannot try another.</summary>
-    private bool _hasUnknownOverride;
-
     /// <summary>The calls that had a listener at the last rest.</summary>
     private HashSet<int> _taken = [];
 
@@ -79,11 +76,7 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
         }
     }
 
-    public void NoteNewStream()
-    {
-        _inherited.UnionWith(Listeners.Concat(proxy.Warming));
-        _hasUnknownOverride |= proxy.Newest(XdsType.Cluster, "mine") is not null || proxy.Newest(XdsType.Cluster, Probes.Blue) is null;
-    }
+    public void NoteNewStream() => _inherited.UnionWith(Listeners.Concat(proxy.Warming));
 
     /// <summary>Nothing is on its way, and nothing warms.</summary>
     public void NoteRest()
@@ -93,7 +86,6 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
         _taken = [.. Enumerable.Range(0, _probes.All.Length)
             .Where(at => _history[^1].Verdicts[at].Listener?.IsBad == false || HasListener(at))];
         Judge(isQuiet: true, isAtRest: true);
-        _hasUnknownOverride &= _history[^1].Settings.Overrides >= 2;
         foreach (ModelParent listener in Listeners.Where(IsNewest))
         {
             _inherited.Remove(listener);
@@ -271,7 +263,6 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
             ['!', 'm', ..] when IsApiGateway && _inherited.Contains(listener)
                 && since.Any(static each => each.Settings.HasBadLog && each.Settings.GatewayTokens().Length > 0) =>
                 "new listener of a gateway before its new cluster",
-            "!missing cluster blue" when _hasUnknownOverride => "refused override whose predecessor a new stream does not know",
             ['!', 'n', ..] when proxy.Active.Values.Any(static each => each is { IsExcused: true, Endpoints: null }) =>
                 "endpoints that a new stream does not know",
             _ => null,

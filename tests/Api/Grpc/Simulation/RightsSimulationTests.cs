@@ -78,6 +78,7 @@ public sealed class RightsSimulationTests
     [InlineData(Faults.BrokenGuardCloses, 0, "(?s)lost call.*Script = Plugin")]
     [InlineData(Faults.BrokenGuardCloses, 0, "(?s)lost call.*Script = Authorizer")]
     [InlineData(Faults.TrialSearchesBytes, 0, "lost call.*missing cluster blue")]
+    [InlineData(Faults.OverridesWithoutTags, 0, "lost call.*missing cluster blue")]
     [InlineData(Faults.OpensOnlyWithServers, 0, "lost call")]
     [InlineData(Faults.ClosesByName, 1, "(?s)lost call without a listener.*mesh-gateway")]
     public void Every_fault_is_found(Faults fault, int first, string violation) =>

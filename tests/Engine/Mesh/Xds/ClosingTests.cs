@@ -8,16 +8,27 @@ public sealed class ClosingTests
     private static readonly string s_plain = new('a', 64), s_marked = $"0123456789abcdef.0123456789abcdef.sdb/{s_plain}";
 
     [Theory]
-    [InlineData("default:10.0.0.1:8443", "", false)]
-    [InlineData("default:10.0.0.1:8443", "mesh-gateway", false)]
-    [InlineData("default:10.0.0.1:8443", "leaf/db", true)]
-    [InlineData("public_listener:10.0.0.1:21000", "leaf", true)]
-    [InlineData("db:127.0.0.1:9191", "leaf", false)]
-    public void A_listener_without_a_mark_is_closed_only_if_it_is_known_to_have_intentions(string listener, string secret, bool isClosed)
+    [InlineData("default:10.0.0.1:8443", "db.default.dc1.internal.td.consul", true)]
+    [InlineData("default:10.0.0.1:8443", "v1.external.default.dc1.internal.td.consul", true)]
+    [InlineData("default:10.0.0.1:8443", "dc2.internal.td.consul", false)]
+    [InlineData("default:10.0.0.1:8443", "db.default.default.other.external.td.consul", false)]
+    [InlineData("default:10.0.0.1:8443", "server.dc1.peering.td.consul", false)]
+    [InlineData("default:10.0.0.1:8443", "exported~db.default.dc1.internal.td.consul", false)]
+    [InlineData("public_listener:10.0.0.1:21000", "local_app", true)]
+    [InlineData("db:127.0.0.1:9191", "local_app", false)]
+    public void An_older_listener_is_closed_only_if_it_may_have_intentions(string listener, string cluster, bool isClosed)
     {
-        DeltaStream stream = Listing((XdsType.Listener, listener, s_plain), (XdsType.Secret, secret, s_plain));
+        DeltaStream stream = Listing((XdsType.Cluster, cluster, s_plain), (XdsType.Listener, listener, s_plain));
 
         Assert.Equal(isClosed ? [listener] : [], stream.CloseGuarded(Closed).Responses.SelectMany(static each => each.Removed));
+    }
+
+    [Fact]
+    public void A_listener_whose_version_tells_of_no_intentions_stays_under_any_name()
+    {
+        var listener = new XdsResource(XdsType.Listener, "default:10.0.0.1:8443", "open"u8.ToArray()) { Rules = 0 };
+
+        Assert.Empty(Listing((listener.Type, listener.Name, listener.Version)).CloseGuarded(Closed).Responses);
     }
 
     [Fact]
@@ -35,12 +46,12 @@ public sealed class ClosingTests
     private static DeltaStream Listing(params (XdsType Type, string Name, string Version)[] held)
     {
         var stream = new DeltaStream();
-        foreach ((XdsType type, string name, string version) in held.Where(static each => each.Name.Length > 0))
+        foreach ((XdsType type, string name, string version) in held)
         {
             stream.Receive(new DeltaRequest(type.Url())
             {
                 Node = XdsScript.Envoy,
-                Subscribe = type == XdsType.Listener ? [] : [name],
+                Subscribe = type == XdsType.Route ? [name] : [],
                 InitialVersions = new Dictionary<string, string> { [name] = version },
             });
         }
