@@ -17,6 +17,7 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
 {
     private readonly ClusterDirectory _directory = new(io.PathOf(shown));
     private readonly ClusterApi _api = new(null, settings, io.Time, cancellation);
+    private readonly TokenFates _fates = new(new ClusterDirectory(io.PathOf(shown)));
     private readonly HashSet<string> _taken = [];
     private List<LiveToken> _live = [];
     private List<ListedMember> _members = [];
@@ -42,7 +43,11 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
             throw new IOException($"{shown} has none of this cluster's servers, and may hold the only keys of another. Choose a new -dir.");
 
         report.Step("Read servers, tokens, gossip key and CA from the cluster");
-        new Journal(_directory, _api).Clear();
+        var rights = new KeptRights(_directory, _api, io.Time);
+        var journal = new Journal(_directory, _api);
+        await _fates.ReviewAsync(_api, rights, journal);
+        _fates.Save();
+        journal.Clear();
         // A restore can bring back what this copy knew.
         _directory.Retire(_directory.Tokens.Select(static token => token.Secret).Except(_live.Select(static token => token.Secret)));
         if (settings is { ClientCertificate: [_, ..] certificate, ClientKey: [_, ..] clientKey })
@@ -55,7 +60,7 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
         TakeServers(servers);
         TakeSecrets(key);
         IEnumerable<string> used = _members.SelectMany(static member => member.Secrets.AllTokens);
-        await new KeptRights(_directory, _api, io.Time).KeepAsync(used, last.Number);
+        await rights.KeepAsync(used, last.Number);
         _directory.EditTrusted(_ => Pem.Write(authorities.Where(each => _members.Exists(member => member.Secrets.Uses(each)))));
         string scheme = settings.UseTls && !settings.Address.Contains('/') ? "https://" : "";
         if (!_live.Exists(static token => token.IsOfInit(NewCluster.ClientsToken)) || _directory.IsAdopted)
@@ -146,9 +151,14 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
     private void TakeSecrets(string key)
     {
         List<ListedMember> clients = _members.FindAll(static member => !member.IsServer);
+        // After a restore, a revoked token may be the only one that works. Then init -sync gives it a successor.
+        string management = Candidate("management", _api.Token) ?? _api.Token;
+        if (_directory.Retired.Contains(management))
+            _fates.NoteRevoked(management);
+        _taken.Add(management);
         Dictionary<string, string> named = new()
         {
-            ["management"] = Choose("management", _api.Token),
+            ["management"] = management,
             ["metrics"] = Choose("metrics", null),
             ["dns"] = Choose("dns", SharedBy(_members, AgentTokens.Dns)),
             [NewCluster.ClientsToken] = Choose(NewCluster.ClientsToken, SharedBy(clients, AgentTokens.Agent)),
@@ -171,7 +181,7 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
         // What an abandoned rotation has left behind.
         _directory.Retire(_live.Where(token => named.Keys.Any(token.IsOfInit)).Select(static token => token.Secret)
             .Except(named.Values).Except([_api.Token]));
-        Write(_directory.PathOf(RetiredTokens), string.Join('\n', _directory.Retired.Except(named.Values)) + "\n");
+        Write(_directory.PathOf(RetiredTokens), string.Join('\n', _directory.Retired.Except([management])) + "\n");
         List<InitialToken> tokens = [.. named.Keys.Select(name => new InitialToken(name, named[name], null))];
         _directory.Edit((agent, text) => AgentFile.Set(AgentFile.WithSecrets(text, tokens), new Dictionary<string, string>
         {
@@ -183,9 +193,30 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
         Write(_directory.PathOf(MetricsToken), named["metrics"] + "\n");
     }
 
-    /// <summary>The newest token that init has made with a name; else the one in use; else one that does not exist yet.</summary>
-    private string Choose(string name, string? used) =>
-        (_live.Find(token => token.IsOfInit(name))?.Secret ?? used) is { } secret && _taken.Add(secret) ? secret : NewCluster.NewSecret();
+    /// <summary>A token that exists, if there is a fit one; else one that does not exist yet.</summary>
+    private string Choose(string name, string? used)
+    {
+        if (Candidate(name, used) is { } secret && _taken.Add(secret))
+            return secret;
+        string made = NewCluster.NewSecret();
+        _fates.NoteMadeUp(made);
+        return made;
+    }
+
+    /// <summary>
+    /// Of the tokens that init has made with a name, the newest that members use, or else the newest. Otherwise the one in use, or its
+    /// successor. Never one that this copy knows to be revoked.
+    /// </summary>
+    private string? Candidate(string name, string? used)
+    {
+        HashSet<string> retired = [.. _directory.Retired];
+        bool IsFit(string? secret) =>
+            _live.Exists(token => token.Secret == secret) && !retired.Contains(secret!) && !_fates.IsRevoked(secret!);
+        bool IsHeld(LiveToken token) => _members.Exists(member => member.Secrets.Details.Contains(token.Mark, StringComparison.Ordinal));
+        string? successor = used is null ? null : _directory.NewestSuccessors().GetValueOrDefault(used);
+        return _live.Where(token => token.IsOfInit(name)).OrderByDescending(IsHeld).Select(static token => token.Secret)
+            .Concat([used, successor]).FirstOrDefault(IsFit);
+    }
 
     private LiveToken? UsedBy(ListedMember member, string name) =>
         member.Secrets.Tokens.TryGetValue(name, out string? mark)

@@ -31,6 +31,8 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
 
     public KeptRights Rights { get; } = new(folder, api, io.Time);
 
+    public TokenFates Fates { get; } = new(folder);
+
     public OtherDatacenters Others => field ??= new(this);
 
     /// <summary>The topics of the doctor that judge the result.</summary>
@@ -95,6 +97,7 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
             }
 
             await Journal.CheckAsync(io.ProgramName);
+            await Fates.ReviewAsync(api, Rights, Journal);
             return await api.MembersAsync();
         }
 

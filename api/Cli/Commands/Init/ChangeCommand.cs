@@ -56,11 +56,12 @@ internal abstract class ChangeCommand : FolderCommand
                 IsRemembered = id.Length > 0 || folder is OutFolder,
             };
             report.Remedy = folder is OutFolder ? $"Give them their files from {shown}/{OutFolder.Hosts} before they start."
-                : folder is ClusterDirectory { IsAdopted: true } ? $"When they can be reached, run: {io.ProgramName} init -sync -also=NAME"
-                : $"Copy their folders from the directory {shown} to {Installed} again, for the user consul.";
+                : $"When they can be reached, run: {io.ProgramName} init -sync -also=NAME";
             try
             {
                 await plan(change);
+                if (!IsDryRun(call))
+                    change.Fates.Save();
                 return await change.RunAsync(IsDryRun(call));
             }
             catch (WaitingException waiting)

@@ -24,6 +24,7 @@ internal static class ClientTokens
         if (!known.IsSupersetOf(nodes))
             change.Notes.Add($"Not members yet: {string.Join(", ", nodes.Except(known))}");
         change.NeedReports(members.Where(member => nodes.Contains(member.Name)));
+        await FolderProof.NeedForHostsAsync(change, members, nodes);
         Dictionary<string, string> secrets = [];
         change.Add($"Make files, token and policy for {string.Join(", ", nodes)}", async () =>
         {

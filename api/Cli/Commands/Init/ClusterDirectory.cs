@@ -44,8 +44,7 @@ internal sealed class ClusterDirectory(string path) : WorkFolder(path)
     /// <summary>Former servers whose names no server has taken.</summary>
     public List<KnownAgent> Removed => [.. AgentsIn(ClusterFiles.Removed).ExceptBy(Servers.Select(NodeOf), NodeOf)];
 
-    /// <summary>All tokens that the cluster should have.</summary>
-    public List<InitialToken> Tokens =>
+    public override List<InitialToken> Tokens =>
     [
         .. Agents.Select(static agent => agent.Token).Concat(Servers.SelectMany(static server => AgentFile.Tokens(TextIn(server.Folder))))
             .DistinctBy(static token => token.Name),
@@ -72,6 +71,12 @@ internal sealed class ClusterDirectory(string path) : WorkFolder(path)
     {
         foreach (KnownAgent? agent in (KnownAgent?[])[null, .. Agents])
             EditFile(FileIn(agent?.Folder ?? PathOf(Clients)), text => edit(agent, text));
+    }
+
+    public override void Replace(Dictionary<string, string> successors)
+    {
+        Edit((_, text) => AgentFile.Swap(text, successors));
+        base.Replace(successors);
     }
 
     /// <summary>Edits the CAs that all agents trust.</summary>

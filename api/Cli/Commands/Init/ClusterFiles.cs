@@ -30,6 +30,9 @@ internal static class ClusterFiles
     /// <summary>The file of <see cref="KeptRights"/>.</summary>
     public const string Rights = "rights.json";
 
+    /// <summary>The file of <see cref="TokenFates"/>. Each line has the mark of a token, and its fate.</summary>
+    public const string Fates = "token-fates";
+
     /// <summary>Has HOST.pem with the certificate and key of a server, where the operator's own CA has issued them.</summary>
     public const string OwnCertificates = "certificates";
 

@@ -18,8 +18,11 @@ internal sealed record LiveToken(string Secret, string Accessor, string Descript
     /// <summary>The nodes of its node identities.</summary>
     public required string[] Nodes { get; init; }
 
+    /// <summary>True if init or a rotation has made it.</summary>
+    public bool IsOfCommand => Accessor == KeptTokens.AccessorOf(Secret);
+
     /// <summary>True if init has made it with this name, or a rotation as the successor of such a token.</summary>
-    public bool IsOfInit(string name) => Description == name && Accessor == KeptTokens.AccessorOf(Secret);
+    public bool IsOfInit(string name) => Description == name && IsOfCommand;
 }
 
 /// <summary>Lists, creates and deletes the tokens of a cluster. Each call can be repeated.</summary>
@@ -30,21 +33,12 @@ internal static class ClusterTokens
     {
         if (await api.SendAsync(HttpMethod.Get, ClusterApi.In(datacenter, "/v1/acl/tokens")) is not { Status: not 401 } answer)
             return [];
-        using JsonDocument json = JsonDocument.Parse(ClusterApi.Checked(answer).Body);
-        List<LiveToken> tokens = [];
-        foreach (JsonElement each in json.RootElement.Elements())
-        {
-            tokens.Add(new(each.Text("SecretID"), each.Text("AccessorID"), each.Text("Description"), each.Number("CreateIndex"))
-            {
-                IsManagement = each.Field("Policies").Elements().Any(static policy => policy.Text("ID") == AclBuiltIn.GlobalManagement.Id),
-                Nodes = [.. each.Field("NodeIdentities").Elements().Select(static identity => identity.Text("NodeName"))],
-            });
-        }
-
-        return tokens.Exists(static token => token.Secret == "<hidden>")
-            ? throw new IOException("This token cannot read the secrets of others. Use a management token.")
-            : tokens;
+        return TokensIn(answer) ?? throw new IOException("This token cannot read the secrets of others. Use a management token.");
     }
+
+    /// <summary>Returns all tokens; null if the caller cannot read their secrets.</summary>
+    public static async Task<List<LiveToken>?> ReadableTokensAsync(this ClusterApi api) =>
+        await api.SendAsync(HttpMethod.Get, "/v1/acl/tokens") is { Error: null } answer ? TokensIn(answer) : null;
 
     public static Task<JsonObject?> TokenAsync(this ClusterApi api, string secret) => api.FindAsync("/v1/acl/token/self", secret);
 
@@ -79,13 +73,32 @@ internal static class ClusterTokens
             await api.WriteAsync(HttpMethod.Delete, $"/v1/acl/policy/{policy["ID"]}");
     }
 
-    /// <summary>Deletes tokens, and checks that the cluster no longer has them.</summary>
-    public static async Task DeleteAsync(this ClusterApi api, IEnumerable<string> secrets)
+    /// <summary>Deletes tokens, and checks that the cluster no longer has them. Returns those that it had.</summary>
+    public static async Task<List<LiveToken>> DeleteAsync(this ClusterApi api, IEnumerable<string> secrets)
     {
         HashSet<string> gone = [.. secrets];
-        foreach (LiveToken token in (await api.TokensAsync()).Where(token => gone.Contains(token.Secret)))
+        List<LiveToken> found = (await api.TokensAsync()).FindAll(token => gone.Contains(token.Secret));
+        foreach (LiveToken token in found)
             await api.WriteAsync(HttpMethod.Delete, $"/v1/acl/token/{token.Accessor}");
         if ((await api.TokensAsync()).Find(token => gone.Contains(token.Secret)) is { } left)
             throw new IOException($"The token with the accessor {left.Accessor} was deleted, and exists again.");
+        return found;
+    }
+
+    /// <summary>Null if their secrets are hidden.</summary>
+    private static List<LiveToken>? TokensIn(ApiAnswer answer)
+    {
+        using JsonDocument json = JsonDocument.Parse(ClusterApi.Checked(answer).Body);
+        List<LiveToken> tokens = [];
+        foreach (JsonElement each in json.RootElement.Elements())
+        {
+            tokens.Add(new(each.Text("SecretID"), each.Text("AccessorID"), each.Text("Description"), each.Number("CreateIndex"))
+            {
+                IsManagement = each.Field("Policies").Elements().Any(static policy => policy.Text("ID") == AclBuiltIn.GlobalManagement.Id),
+                Nodes = [.. each.Field("NodeIdentities").Elements().Select(static identity => identity.Text("NodeName"))],
+            });
+        }
+
+        return tokens.Exists(static token => token.Secret == "<hidden>") ? null : tokens;
     }
 }

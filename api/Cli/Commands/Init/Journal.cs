@@ -64,13 +64,15 @@ internal sealed class Journal(WorkFolder folder, ClusterApi api)
     /// <summary>The number of the change that runs from this folder, or else of its last one.</summary>
     public long Current => (Last ?? 0) + (Command.Length > 0 ? 1 : 0);
 
-    /// <summary>After a restore, returns the number of the last change that the snapshot has whole. Null if it has this folder's.</summary>
-    public async Task<long?> RestoredToAsync()
+    /// <summary>Returns the number of the last change that the cluster has whole.</summary>
+    public async Task<long> LastWholeAsync()
     {
         ChangeEntry entry = (await ReadAsync(api)).Entry;
-        long whole = entry.Number - (entry.Command.Length > 0 ? 1 : 0);
-        return whole < Last ? whole : null;
+        return entry.Number - (entry.Command.Length > 0 ? 1 : 0);
     }
+
+    /// <summary>True if the cluster lacks this folder's last change.</summary>
+    public async Task<bool> IsRestoredAsync() => await LastWholeAsync() < Last;
 
     /// <summary>Tells the cluster that it has this folder's last change again.</summary>
     public async Task CatchUpAsync() => await PutAsync(api, $"?cas={(await ReadAsync(api)).Index}", $"{Last}");

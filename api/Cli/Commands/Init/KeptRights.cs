@@ -29,14 +29,14 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api, TimeProvider
     /// <summary>The secrets of the kept tokens that no change has replaced, and that have not expired.</summary>
     public List<string> Secrets => [.. Values(Tokens).Where(token => !HasExpired(token)).Select(SecretOf).Except(folder.Retired)];
 
-    /// <summary>Adds the live tokens with some marks, renews the rights of all live ones, and forgets the replaced ones.</summary>
+    /// <summary>Adds the folder's own tokens and those with some marks, renews their rights, and forgets replaced ones.</summary>
     /// <param name="marks">Marks of tokens.</param>
     /// <param name="number">The number of the current change.</param>
     public async Task KeepAsync(IEnumerable<string> marks, long number)
     {
         if (await api.SendAsync(HttpMethod.Get, "/v1/acl/tokens") is not { Status: not 401 } listed)
             return;
-        HashSet<string> wanted = [.. marks, .. Secrets.Select(UsedSecrets.MarkOf)];
+        HashSet<string> wanted = [.. marks, .. Secrets.Concat(folder.OwnSecrets).Select(UsedSecrets.MarkOf)];
         foreach (JsonNode? token in JsonNode.Parse(ClusterApi.Checked(listed).Body)!.AsArray())
         {
             // Only a login can make the token of an auth method.
@@ -54,15 +54,25 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api, TimeProvider
 
         await KeepLinkedAsync(Roles, "role", [.. Values(Tokens)]);
         await KeepLinkedAsync(Policies, "policy", [.. Values(Tokens), .. Values(Roles)]);
-        ClusterFiles.Write(folder.PathOf(ClusterFiles.Rights), Stored.ToJsonString() + "\n");
+        Save();
     }
 
-    /// <summary>Creates the missing tokens that were first kept after a change. An older one that is missing has been revoked.</summary>
-    public async Task CreateAgainAsync(long restoredTo)
+    /// <summary>The number of the change since which the cluster should have a kept token; null for another.</summary>
+    public long? SinceOf(string secret) => (long?)Of(Since)[secret];
+
+    /// <summary>The index of the last known change of a kept token; null for another.</summary>
+    public long? IndexOf(string secret) => (long?)Of(Tokens)[secret]?["ModifyIndex"];
+
+    public string AccessorOf(string secret) => $"{Of(Tokens)[secret]?["AccessorID"]}";
+
+    /// <summary>Creates a kept token with its secret, accessor and rights.</summary>
+    /// <param name="secret">Of the token.</param>
+    /// <param name="number">The number of the current change. An older snapshot may lack the token without a revocation.</param>
+    public async Task CreateAgainAsync(string secret, long number)
     {
-        HashSet<string> live = [.. (await api.TokensAsync()).Select(static token => token.Secret)];
-        foreach (string secret in Secrets.Where(secret => !live.Contains(secret) && (long?)Of(Since)[secret] > restoredTo))
-            await api.WriteAsync(HttpMethod.Put, "/v1/acl/token", await FieldsAsync(secret));
+        await api.WriteAsync(HttpMethod.Put, "/v1/acl/token", await FieldsAsync(secret));
+        Of(Since)[secret] = number;
+        Save();
     }
 
     /// <summary>Returns the fields of a kept token, after it has created the missing policies and roles; null for another.</summary>
@@ -95,6 +105,8 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api, TimeProvider
     }
 
     private static string PathOf(string noun, string name) => $"/v1/acl/{noun}/name/{Uri.EscapeDataString(name)}";
+
+    private void Save() => ClusterFiles.Write(folder.PathOf(ClusterFiles.Rights), Stored.ToJsonString() + "\n");
 
     private bool HasExpired(JsonObject token) => (DateTimeOffset?)token["ExpirationTime"] <= time.GetUtcNow();
 

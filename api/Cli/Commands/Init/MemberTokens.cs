@@ -85,11 +85,12 @@ internal sealed class MemberTokens(Change change, Dictionary<string, string> suc
     {
         string? Valid(string? secret) => secret is not null && successors.GetValueOrDefault(secret, secret) is var next
             && _live.ContainsKey(UsedSecrets.MarkOf(next)) && !_retired.Contains(next) ? next : null;
+        string? Offered(string? secret) => Valid(secret) is { } valid && !change.Fates.IsRevoked(valid) ? valid : null;
         string? named = _live.GetValueOrDefault(mark) ?? _replaced.GetValueOrDefault(mark);
         // Only who holds a token gets its successor.
         return Valid(named is not null && successors.ContainsKey(named) && !member.Secrets.Holds(member.Node, named) ? null : named)
-            ?? Valid(change.Folder.TokenOf(member, name))
-            ?? Valid(name == UsedSecrets.InitialManagement ? null : EarlierSuccessor(member, mark))
+            ?? Offered(change.Folder.TokenOf(member, name))
+            ?? Offered(name == UsedSecrets.InitialManagement ? null : EarlierSuccessor(member, mark))
             ?? (name == UsedSecrets.InitialManagement && ClearsInitialManagement ? "" : null);
     }
 

@@ -18,26 +18,26 @@ internal static class Repairs
         Prepare(change);
         change.Add("Check that all members use valid secrets", async () =>
         {
-            long? restoredTo = await change.Journal.RestoredToAsync();
-            if (restoredTo is { } number)
-            {
+            (await FolderProof.OfAsync(change, await change.EverywhereAsync())).NeedCurrent();
+            var repair = new TokenRepair(change);
+            bool isRestored = await change.Journal.IsRestoredAsync();
+            if (isRestored)
                 change.Report.Line("    A snapshot was restored: the members' tokens are created again, and the replaced ones deleted.");
-                await change.Rights.CreateAgainAsync(number);
-                if (change.Folder.Retired.Contains(change.Api.Token) && change.Rights.Secrets.Contains(change.Folder.Read(ManagementToken)))
-                    change.Api.Token = change.Folder.Read(ManagementToken);
-            }
-
+            await repair.CreateLostAsync();
+            if (change.Folder.Retired.Contains(change.Api.Token) && change.Rights.Secrets.Contains(change.Folder.Read(ManagementToken)))
+                change.Api.Token = change.Folder.Read(ManagementToken);
             await OfCertificatesAsync(change);
             await new MemberTokens(change, []).SpreadAsync();
             // While a member lacks its token, the replaced one may be the only record of its rights.
-            if (restoredTo is not null && change.Report.Broken.Count == 0)
+            if (isRestored && change.Report.Broken.Count == 0)
             {
-                await change.Api.DeleteAsync(change.Folder.Retired);
+                await repair.DeleteRetiredAsync();
                 await change.Journal.CatchUpAsync();
             }
 
             await OfGossipKeyAsync(change);
             await AfterTokensAsync(change);
+            await repair.NameRevokedAsync();
         });
         change.Notes.Add("This has been done before, and no secret was replaced now. To do it again, give a new -id.");
     }
@@ -54,8 +54,7 @@ internal static class Repairs
     {
         List<ListedMember> members = await change.EverywhereAsync();
         TokenHolders.ReportLost(change, members);
-        IEnumerable<string> own = new[] { ManagementToken, MetricsToken }.Select(file => UsedSecrets.MarkOf(change.Folder.Read(file)));
-        await change.Rights.KeepAsync(members.SelectMany(static member => member.Secrets.AllTokens).Concat(own), change.Journal.Current);
+        await change.Rights.KeepAsync(members.SelectMany(static member => member.Secrets.AllTokens), change.Journal.Current);
     }
 
     /// <summary>The keyring decides, because it is what a new member needs.</summary>

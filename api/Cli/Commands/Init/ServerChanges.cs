@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -25,6 +24,7 @@ internal static class ServerChanges
         List<NewServer> added = await ReadAsync(change, hosts.Split(','), change.Directory.Servers);
         List<ListedMember> members = await change.ConnectAsync();
         await NeedKnownVotersAsync(change, added);
+        await FolderProof.NeedForHostsAsync(change, members, added.Select(static server => server.Node));
         added.ForEach(server => AddFolder(change, server, members));
         AddUpdates(change);
     }
@@ -44,6 +44,7 @@ internal static class ServerChanges
         if (host is null || old.Is(host))
         {
             NeedPresent(change, old);
+            await FolderProof.NeedForHostsAsync(change, members, [old.Node]);
             string keyPair = change.Directory.KeyPairOf(NewServer.Of(old), change.Io.Time);
             if (!isAlive)
                 change.Add($"Remove the lost {old.Node} from Raft and gossip", () => ForgetAsync(change, old.Node));
@@ -58,6 +59,7 @@ internal static class ServerChanges
         if (added[0].Node == old.Node)
             throw new IOException($"{host} would be the node {old.Node}, too. Use -replace-server {old.Node}, and then -readdress-server.");
         await NeedKnownVotersAsync(change, added);
+        await FolderProof.NeedForHostsAsync(change, members, [added[0].Node]);
         await AddRemovalAsync(change, old);
         AddFolder(change, added[0], members);
         AddUpdates(change);
@@ -114,27 +116,28 @@ internal static class ServerChanges
         if (change.Also.FirstOrDefault(name => !members.Exists(member => member.Name == name)) is { } unknown)
             throw new IOException($"{unknown} is no member. Set its host up as a new one.");
         Repairs.Prepare(change);
+        (await FolderProof.OfAsync(change, await change.EverywhereAsync())).NeedCurrent();
         // The beginning of this change hides the restore.
-        string restored = FormattableString.Invariant($"{await change.Journal.RestoredToAsync()}");
+        string restored = await change.Journal.IsRestoredAsync() ? "yes" : "";
         change.Add("Create the tokens that the cluster lacks, and delete retired ones", async () =>
         {
-            bool isRestored = long.TryParse(change.Journal.Kept("restored", () => restored), CultureInfo.InvariantCulture, out long number);
-            if (isRestored)
-                await change.Rights.CreateAgainAsync(number);
-            foreach (InitialToken token in change.Directory.Tokens)
-                await change.Api.CreateAsync(token);
+            bool isRestored = change.Journal.Kept("restored", () => restored).Length > 0;
+            var repair = new TokenRepair(change);
+            await repair.CreateLostAsync();
+            Dictionary<string, string> successors = await repair.ReplaceRevokedAsync();
             change.Api.Token = change.Directory.Token("management").Secret;
             // An agent that refuses its files of TLS takes nothing else.
             await Repairs.OfCertificatesAsync(change);
             if (change.Report.Broken.Count > 0)
                 return;
-            await new MemberTokens(change, []).SpreadAsync();
+            await new MemberTokens(change, successors).SpreadAsync();
             // A retired token that lives without a restore is that of an abandoned rotation.
             if (!isRestored)
                 await TokenHolders.RefuseAsync(change, [], mayEditFiles: false);
-            await change.Api.DeleteAsync(change.Directory.Retired);
+            await repair.DeleteRetiredAsync();
             await Repairs.OfGossipKeyAsync(change);
             await Repairs.AfterTokensAsync(change);
+            await repair.NameRevokedAsync();
         });
         AddUpdates(change);
     }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Runtime.Acl;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
@@ -11,6 +12,12 @@ internal abstract class WorkFolder(string path)
 {
     /// <summary>Secrets of deleted tokens, which a restore can bring back.</summary>
     public string[] Retired => Lines(RetiredTokens);
+
+    /// <summary>The named tokens that the cluster should have. Only a directory has any.</summary>
+    public virtual List<InitialToken> Tokens => [];
+
+    /// <summary>The secrets that the cluster should have, whether or not a member uses them.</summary>
+    public IEnumerable<string> OwnSecrets => Tokens.Select(static token => token.Secret).Append(Read(ManagementToken));
 
     /// <summary>The CAs that callers trust. The first is that of <see cref="AuthorityKey"/>.</summary>
     public List<X509Certificate2> Authorities => Pem.Read(Read(Authority));
@@ -28,8 +35,19 @@ internal abstract class WorkFolder(string path)
 
     public void Retire(IEnumerable<string> secrets) => AddLines(RetiredTokens, secrets);
 
-    public void NoteSuccessors(Dictionary<string, string> successors) =>
+    /// <summary>Puts new tokens in the place of old ones, and retires those.</summary>
+    /// <param name="successors">New secrets, by the old ones.</param>
+    public virtual void Replace(Dictionary<string, string> successors)
+    {
+        foreach (string file in (string[])[ManagementToken, MetricsToken])
+        {
+            if (successors.TryGetValue(Read(file), out string? next))
+                Write(PathOf(file), next + "\n");
+        }
+
         AddLines(Successors, successors.Select(static pair => $"{pair.Key} {pair.Value}"));
+        Retire(successors.Keys);
+    }
 
     /// <summary>Returns the newest successor of each token that a rotation has replaced.</summary>
     public Dictionary<string, string> NewestSuccessors()

@@ -65,7 +65,7 @@ internal sealed class InitCluster(string gossip) : IAsyncDisposable
     {
         (int code, string printed) = await RunAsync([.. command.Split(' '), $"-ssh={Ssh}"]);
         Assert.True(code == 0, printed);
-        Assert.DoesNotMatch("[0-9a-f]{8}-[0-9a-f]{4}|[A-Za-z0-9+/]{43}=", printed);
+        Assert.DoesNotMatch("(?<!accessor )[0-9a-f]{8}-[0-9a-f]{4}|[A-Za-z0-9+/]{43}=", printed);
         return printed;
     }
 

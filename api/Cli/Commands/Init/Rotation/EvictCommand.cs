@@ -74,6 +74,7 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
             change.Journal.Kept("stolen", () => $"{string.Join(',', stolen)},");
             change.Journal.Kept("services", () => string.Join(", ", listed.Field("Services").Members()
                 .Select(static service => service.Value.Text("Service")).Except(["consul"])));
+            change.Fates.NoteStolen(stolen.Union(used.AllTokens), node);
             await DeleteTokensAsync(change, agent, stolen);
         });
         if (isServer)

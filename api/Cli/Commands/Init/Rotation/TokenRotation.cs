@@ -41,19 +41,12 @@ internal sealed class TokenRotation(Change change, bool isForAll)
         var members = new MemberTokens(change, _successors) { ClearsInitialManagement = isForAll };
         change.Add("Write the tokens into all files, and wait until the members use them", () =>
         {
-            foreach (string file in (string[])[ManagementToken, MetricsToken])
-            {
-                string used = file == ManagementToken && _directory is null ? change.Api.Token : change.Folder.Read(file);
-                if (_successors.TryGetValue(used, out string? next))
-                    Write(change.Folder.PathOf(file), next + "\n");
-            }
-
+            if (_directory is null && _successors.TryGetValue(change.Api.Token, out string? own))
+                Write(change.Folder.PathOf(ManagementToken), own + "\n");
             change.Api.Token = _successors.GetValueOrDefault(change.Api.Token, change.Api.Token);
             if (_directory is null && change.Api.Token == change.Folder.Read(ManagementToken))
                 change.Notes.Add($"Your own token is replaced by {change.Shown}/{ManagementToken}.");
-            _directory?.Edit((_, text) => AgentFile.Swap(text, _successors));
-            change.Folder.NoteSuccessors(_successors);
-            change.Folder.Retire(_successors.Keys);
+            change.Folder.Replace(_successors);
             return members.SpreadAsync();
         });
         change.Add("Delete the old tokens", async () =>
@@ -98,13 +91,16 @@ internal sealed class TokenRotation(Change change, bool isForAll)
             used.UnionWith((await change.EverywhereAsync()).SelectMany(static member => member.Secrets.AllTokens).Intersect(Stolen));
         // The directory of init names the token for DNS, but an adopted cluster may use the default token for that.
         HashSet<string> ofDns = _directory is { IsAdopted: true } ? [.. members.Select(DnsMarkOf)] : [];
+        // A member would get one of these in place of its dead token.
+        HashSet<string> unproven = (await FolderProof.OfAsync(change, members)).Unproven;
         Dictionary<string, string> lines = [];
         foreach (InitialToken token in _directory?.Tokens ?? [])
         {
             // The members may use another generation than the directory has.
             List<string> generations = [token.Secret, .. live.Where(each => each.IsOfInit(token.Name)).Select(static each => each.Secret)];
             bool isStolen = generations.Exists(secret => Stolen?.Contains(UsedSecrets.MarkOf(secret)) == true);
-            if (!IsOfEvicted(token) && (isForAll || isStolen || token.Name is NewCluster.ClientsToken or "dns"))
+            bool isShared = token.Name is NewCluster.ClientsToken or "dns";
+            if (!IsOfEvicted(token) && (isForAll || isStolen || isShared || unproven.Contains(token.Secret)))
                 Replace(generations, token.Name);
         }
 
@@ -113,7 +109,8 @@ internal sealed class TokenRotation(Change change, bool isForAll)
         {
             bool isOwn = token.Secret == change.Api.Token, isStolen = Stolen?.Contains(token.Mark) == true;
             bool isOfDns = Stolen is null && ofDns.Contains(token.Mark);
-            bool isDue = used.Contains(token.Mark) ? takesAll || isStolen || isOfDns || retired.Contains(token.Secret)
+            bool isDoubtful = retired.Contains(token.Secret) || unproven.Contains(token.Secret);
+            bool isDue = used.Contains(token.Mark) ? takesAll || isStolen || isOfDns || isDoubtful
                 : isOwn && (isStolen || (takesAll && isForAll));
             if (!isDue)
                 continue;
