@@ -204,8 +204,8 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
     }
 
     /// <summary>
-    /// Of the tokens that init has made with a name, the newest that members use, or else the newest. Otherwise the one in use, or its
-    /// successor. Never one that this copy knows to be revoked.
+    /// Of the tokens that commands have made for a name, the newest that members use, or else the newest. Otherwise the one in use, or
+    /// its successor. Never one that this copy knows to be revoked.
     /// </summary>
     private string? Candidate(string name, string? used)
     {
@@ -214,7 +214,8 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
             _live.Exists(token => token.Secret == secret) && !retired.Contains(secret!) && !_fates.IsRevoked(secret!);
         bool IsHeld(LiveToken token) => _members.Exists(member => member.Secrets.Details.Contains(token.Mark, StringComparison.Ordinal));
         string? successor = used is null ? null : _directory.NewestSuccessors().GetValueOrDefault(used);
-        return _live.Where(token => token.IsOfInit(name)).OrderByDescending(IsHeld).Select(static token => token.Secret)
+        bool IsMade(LiveToken token) => token.IsOfInit(name) || (token.Secret == used && token.IsOfCommand && IsHeld(token));
+        return _live.Where(IsMade).OrderByDescending(IsHeld).Select(static token => token.Secret)
             .Concat([used, successor]).FirstOrDefault(IsFit);
     }
 

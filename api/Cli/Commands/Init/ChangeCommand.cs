@@ -55,8 +55,7 @@ internal abstract class ChangeCommand : FolderCommand
                 Timeout = _timeout.IsSet(call.Flags) ? _timeout.Get(call.Flags) : null,
                 IsRemembered = id.Length > 0 || folder is OutFolder,
             };
-            report.Remedy = folder is OutFolder ? $"Give them their files from {shown}/{OutFolder.Hosts} before they start."
-                : $"When they can be reached, run: {io.ProgramName} init -sync -also=NAME";
+            report.Remedy = RemedyOf(change);
             try
             {
                 await plan(change);
@@ -73,6 +72,15 @@ internal abstract class ChangeCommand : FolderCommand
                 return report.Fail(failure.Message + "\nTo go on, run the same command again.");
             }
         });
+
+    /// <summary>Returns what to do about members that the change does not reach.</summary>
+    private static string RemedyOf(Change change) => change switch
+    {
+        { Folder: OutFolder } => $"Give them their files from {change.Shown}/{OutFolder.Hosts} before they start.",
+        { Remote: null, Directory.IsAdopted: false } =>
+            $"Copy their folders from the directory {change.Shown} to {Installed} again, for the user consul.",
+        _ => $"When they can be reached, run: {change.Io.ProgramName} init -sync -also=NAME",
+    };
 
     private WorkFolder Open(CliCall call)
     {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Praetor.Api.Cli.Commands.Init;
+using Praetor.Api.Hosting.Gossip;
 
 namespace Praetor.Tests.Cli.Init;
 
@@ -67,6 +68,45 @@ public sealed class RestoreTests
         await cluster.DistributeAsync("rotate", "tokens");
 
         Assert.Equal((true, false), (await cluster.AcceptsAsync(TokenOf(cluster)), await cluster.AcceptsAsync(own)));
+    }
+
+    [Fact]
+    public async Task A_repeat_creates_no_token_that_its_member_has_given_up()
+    {
+        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync();
+        string own = NewCluster.NewSecret();
+        await RotateAndRestoreAsync(cluster, async () =>
+        {
+            await cluster.CreateTokenAsync(own);
+            await cluster.RegisterAsync(cluster.Client, own);
+        });
+        await cluster.SendAsync("PUT", "agent/service/deregister/web", to: cluster.Client);
+        await cluster.UntilAsync("agent/members", members => !members.Contains(UsedSecrets.MarkOf(own), StringComparison.Ordinal));
+
+        (int code, string printed) = await cluster.DistributeAsync("rotate", "tokens");
+
+        Assert.True(code == 0, printed);
+        Assert.Equal((true, false), (await cluster.AcceptsAsync(TokenOf(cluster)), await cluster.AcceptsAsync(own)));
+    }
+
+    [Fact]
+    public async Task A_folder_as_old_as_the_snapshot_hands_out_no_token_that_the_members_have_replaced()
+    {
+        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync();
+        await cluster.DistributeAsync("rotate", "tokens");
+        string replaced = TokenOf(cluster);
+        await cluster.RunAsync("snapshot", "save", cluster.PathOf("old.snap"));
+        Directory.Move(cluster.PathOf("out"), cluster.PathOf("first"));
+        await cluster.DistributeAsync("rotate", "tokens");
+        Directory.Delete(cluster.PathOf("out"), recursive: true);
+        Directory.Move(cluster.PathOf("first"), cluster.PathOf("out"));
+        await cluster.RunAsync("snapshot", "restore", cluster.PathOf("old.snap"));
+
+        (int code, string printed) = await cluster.DistributeAsync("rotate", "tokens");
+
+        Assert.Equal((1, true), (code, printed.Contains("may be outdated", StringComparison.Ordinal)));
+        Assert.Equal(0, (await cluster.DistributeAsync("rotate", "tokens", "-id=next")).Code);
+        Assert.Equal((true, false), (await cluster.AcceptsAsync(TokenOf(cluster)), await cluster.AcceptsAsync(replaced)));
     }
 
     [Fact]
