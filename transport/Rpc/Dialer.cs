@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
@@ -31,6 +32,9 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
     /// <summary>Leads to the servers of other datacenters. Null: they are dialed directly.</summary>
     public IGatewayRoutes? Gateways { get; set; }
 
+    /// <inheritdoc cref="RpcClient.OnDialed"/>
+    public Action<RequestFailure?>? OnDialed { get; set; }
+
     /// <summary>Connects within <paramref name="timeout"/>. A direct connection is read on <paramref name="loop"/>, if given.</summary>
     /// <exception cref="ServerCallException">The server cannot be reached; nothing has run.</exception>
     public Task<DialedConnection> DialAsync(
@@ -52,8 +56,10 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
             IPEndPoint endPoint = await ResolveAsync(to.Address, options.LookUp, either.Token).ConfigureAwait(false);
             Stream plain = await ConnectAsync(endPoint, source, either.Token, options.UnacknowledgedTimeoutOf(lane), loop)
                 .ConfigureAwait(false);
-            using (either.Token.Register(plain.Dispose))
-                return await GreetAsync(plain, to, serverName, lane, either.Token).ConfigureAwait(false);
+            using CancellationTokenRegistration ending = either.Token.Register(plain.Dispose);
+            DialedConnection dialed = await GreetAsync(plain, to, serverName, lane, either.Token).ConfigureAwait(false);
+            OnDialed?.Invoke(null);
+            return dialed;
         }
         catch (Exception) when (either.IsCancellationRequested)
         {
@@ -62,6 +68,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
         }
         catch (Exception cause) when (cause is SocketException or IOException or AuthenticationException or InvalidDataException or FormatException)
         {
+            OnDialed?.Invoke(RequestFailure.OfWire(cause.Message));
             throw Failed(to, cause.Message, cause);
         }
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
@@ -47,6 +48,13 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
 
     /// <summary>Called with the server's id when a connection for calls breaks or cannot be established. Must not block.</summary>
     public Action<string>? CallsLost { get; set; }
+
+    /// <summary>Called with null for each connection that a server accepts, and with the failure of one that fails. Must not block.</summary>
+    public Action<RequestFailure?>? OnDialed
+    {
+        get => _dialer.OnDialed;
+        set => _dialer.OnDialed = value;
+    }
 
     /// <summary>Connects to other datacenters only through mesh gateways. Call it before the first call.</summary>
     public void UseGateways(IGatewayRoutes routes) => _dialer.Gateways = routes;

@@ -36,6 +36,12 @@ public sealed class RpcServer(
     /// <summary>Called for each accepted connection. Optional. Set it before the start.</summary>
     public Action? OnAccepted { get; init; }
 
+    /// <summary>Called for each client agent that does not get its connection. Must not block or throw. Optional.</summary>
+    public Action<RefusedCaller>? OnRefused { get; init; }
+
+    /// <summary>The hellos of the client agents that are connected now, one for each connection. Newcomers do not count.</summary>
+    public IEnumerable<Hello> Clients => _connections.Select(static each => each.Key.Client).OfType<Hello>();
+
     /// <summary>Number of open connections.</summary>
     public int ConnectionCount => _connections.Count;
 
@@ -68,6 +74,7 @@ public sealed class RpcServer(
             if (Drops.CountToTell(RpcDrop.TooManyConnections, out string more))
                 RpcLog.Refused(log, socket.Client, "too many connections from this address" + more);
             socket.Abort();
+            OnRefused?.Invoke(new RefusedCaller(source, "", RefusalCause.TooManyConnections));
             return;
         }
 
@@ -86,6 +93,8 @@ public sealed class RpcServer(
         Limit.Leave(source);
         _connections.TryRemove(connection, out _);
         ended.SetResult();
+        if (connection.Refused is { } refused)
+            OnRefused?.Invoke(refused);
     }
 
     private void Sweep()

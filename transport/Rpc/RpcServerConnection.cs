@@ -28,6 +28,12 @@ internal sealed class RpcServerConnection(
     private bool _isClosed;
     private volatile bool _isUnread;
 
+    /// <summary>The hello of an accepted client agent; null for other callers.</summary>
+    public Hello? Client => _accepted?.Hello is { IsServer: false, IsNewcomer: false } hello ? hello : null;
+
+    /// <summary>Set when the connection has ended, if its caller seems to be a client agent and was not accepted.</summary>
+    public RefusedCaller? Refused { get; private set; }
+
     /// <summary>Serves until either side closes. Never throws.</summary>
     public async Task ServeAsync()
     {
@@ -56,6 +62,10 @@ internal sealed class RpcServerConnection(
 #pragma warning restore CA1031
         {
             RpcLog.CallFailed(log, _accepted?.Hello.NodeId ?? "", 0, fault);
+        }
+        finally
+        {
+            Refused = handshake.RefusedAt(socket.Client?.Address ?? IPAddress.None);
         }
     }
 
@@ -125,6 +135,8 @@ internal sealed class RpcServerConnection(
             Report(refused.Drop, refused.Message);
             byte[] refusal = FrameHeader.Frame(FrameType.Refused, 0, FrameInput.BodyOf(refused.ForCaller ?? refused.Message));
             await (handshake.Output ?? Stream.Null).WriteAsync(refusal).ConfigureAwait(false);
+            await socket.EndSendingAsync().ConfigureAwait(false);
+            await handshake.ReadNameAsync().ConfigureAwait(false);
             await socket.LingerAsync(time).ConfigureAwait(false);
             return null;
         }

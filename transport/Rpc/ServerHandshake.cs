@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using Praetor.Core;
@@ -37,6 +38,16 @@ internal sealed class ServerHandshake(NodeStream plain, NodeIdentity identity, T
     private CallerRole _proven = CallerRole.Newcomer;
     private SslStream? _secured;
 
+    // What is known of a caller that is not accepted.
+    private Hello? _hello;
+    private RefusalCause _cause = RefusalCause.Hello;
+    private bool _hasBegunTls;
+    private bool _hasPreface;
+    private bool _isAccepted;
+
+    // The stream with the hello of a caller that was refused before it.
+    private Stream? _unread;
+
     /// <summary>The stream on which the caller can be told of a refusal; null while there is none.</summary>
     public Stream? Output { get; private set; }
 
@@ -47,20 +58,42 @@ internal sealed class ServerHandshake(NodeStream plain, NodeIdentity identity, T
         if (await plain.PeekAsync().ConfigureAwait(false) == TlsHandshake)
             await SecureAsync().ConfigureAwait(false);
         else if (tls is { Settings.VerifyIncoming: true })
-            throw new RpcDropException(RpcDrop.Plaintext);
+            throw RefuseBeforeHello(plain, RefusalCause.NoCertificate, new RpcDropException(RpcDrop.Plaintext));
         else
             (_proven, Output) = (CallerRole.Server, plain);
-        byte[] next = new byte[1];
-        for (int at = 0; at < Hello.Preface.Length; at++)
-        {
-            await Output!.ReadExactlyAsync(next).ConfigureAwait(false);
-            if (next[0] != Hello.Preface[at])
-                throw new RpcDropException(RpcDrop.NotThisProtocol, "this port speaks Praetor's server protocol");
-        }
+        FrameInput input = await ReadPrefaceAsync(Output!).ConfigureAwait(false);
+        _hello = await ReadHelloAsync(input).ConfigureAwait(false);
+        var accepted = new AcceptedConnection(_hello, Judge(_hello), input, Output!);
+        _isAccepted = true;
+        return accepted;
+    }
 
-        var input = new FrameInput(Output!);
-        Hello hello = await ReadHelloAsync(input).ConfigureAwait(false);
-        return new AcceptedConnection(hello, Judge(hello), input, Output!);
+    /// <summary>Reads the hello of a caller that was refused before it, for <see cref="RefusedAt"/>. An agent has sent it unasked.</summary>
+    public async Task ReadNameAsync()
+    {
+        try
+        {
+            if (_unread is not null)
+                _hello = await ReadHelloAsync(await ReadPrefaceAsync(_unread).ConfigureAwait(false)).ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            // It stays without a name.
+        }
+    }
+
+    /// <summary>Describes a caller that was not accepted. Null if nothing shows an agent, as with a port scan or a health check.</summary>
+    public RefusedCaller? RefusedAt(IPAddress source)
+    {
+        if (_isAccepted)
+            return null;
+        if (_hello is not null)
+            return _hello is { IsServer: false, NodeName.Length: > 0 } ? new(source, _hello.NodeName, _cause) : null;
+        if (_hasPreface)
+            return new(source, "", RefusalCause.Hello);
+        // Without a certificate here, the name that the caller asks for is never read.
+        bool wantsServer = _secured?.TargetHostName.StartsWith("server.", StringComparison.Ordinal) ?? _hasBegunTls;
+        return wantsServer ? new(source, "", RefusalCause.Handshake) : null;
     }
 
     public void Dispose()
@@ -69,8 +102,23 @@ internal sealed class ServerHandshake(NodeStream plain, NodeIdentity identity, T
         _secured?.Dispose();
     }
 
+    private static RefusalCause CauseOf(CertificateFault fault) => fault.Alert switch
+    {
+        TlsAlert.HandshakeFailure => RefusalCause.NoCertificate,
+        TlsAlert.CertificateExpired => RefusalCause.CertificateDates,
+        _ => RefusalCause.UntrustedCertificate,
+    };
+
+    private RpcDropException RefuseBeforeHello(Stream input, RefusalCause cause, RpcDropException refusal)
+    {
+        _unread = input;
+        _cause = cause;
+        return refusal;
+    }
+
     private async Task SecureAsync()
     {
+        _hasBegunTls = true;
         if (tls is not { HasCertificate: true })
             throw new RpcDropException(RpcDrop.TlsFailed, "no certificate is configured here");
         _secured = new SslStream(plain);
@@ -86,7 +134,24 @@ internal sealed class ServerHandshake(NodeStream plain, NodeIdentity identity, T
 
         Output = _secured;
         if (fault is not null)
-            throw new RpcDropException(RpcDrop.TlsFailed, fault.Text) { ForCaller = $"{CertificateFault.CallerRefused}: {fault.Text}" };
+        {
+            throw RefuseBeforeHello(_secured, CauseOf(fault),
+                new RpcDropException(RpcDrop.TlsFailed, fault.Text) { ForCaller = $"{CertificateFault.CallerRefused}: {fault.Text}" });
+        }
+    }
+
+    private async Task<FrameInput> ReadPrefaceAsync(Stream input)
+    {
+        byte[] next = new byte[1];
+        for (int at = 0; at < Hello.Preface.Length; at++)
+        {
+            await input.ReadExactlyAsync(next).ConfigureAwait(false);
+            if (next[0] != Hello.Preface[at])
+                throw new RpcDropException(RpcDrop.NotThisProtocol, "this port speaks Praetor's server protocol");
+        }
+
+        _hasPreface = true;
+        return new FrameInput(input);
     }
 
     private static async Task<Hello> ReadHelloAsync(FrameInput input)
@@ -120,7 +185,11 @@ internal sealed class ServerHandshake(NodeStream plain, NodeIdentity identity, T
         if (hello.IsNewcomer)
             return notServer;
         if (_proven == CallerRole.Newcomer)
+        {
+            _cause = RefusalCause.NoCertificate;
             throw new RpcDropException(RpcDrop.TlsFailed, "the caller has no certificate");
+        }
+
         if (hello.WantedDatacenter != identity.Datacenter)
             throw new RpcDropException(RpcDrop.WrongDatacenter,
                 $"wrong datacenter: this server is in {Quoted(identity.Datacenter)}, the caller wants {Quoted(hello.WantedDatacenter)}");

@@ -1,13 +1,17 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
+using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Hosting.Move;
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Gossip;
+using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Enrollment;
-using Praetor.Runtime.Routing;
+using Praetor.Transport.Rpc;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Hosting.Enrollment;
@@ -23,7 +27,7 @@ internal sealed class ClientEnrollment : IEnrolledAgent
     private readonly EnrollmentCalls _calls;
     private readonly ILogger _log;
     private volatile Credentials? _credentials;
-    private ServerDirectory? _servers;
+    private GossipPools? _pools;
 
     private ClientEnrollment(AgentContext context, AgentCertificates certificates)
     {
@@ -37,7 +41,18 @@ internal sealed class ClientEnrollment : IEnrolledAgent
 
     public AgentCertificate Certificate => _credentials!.Certificate;
 
+    public string TrustDomain
+    {
+        get
+        {
+            using var leaf = X509Certificate2.CreateFromPem(Certificate.Chain);
+            return SpiffeId.TryParse(MeshCertificates.UriOf(leaf) ?? "", out SpiffeId? identity, out _) ? identity.TrustDomain : "";
+        }
+    }
+
     public string Token => _context.Tokens.OfAgent;
+
+    public int CountMembers() => _pools?.LanMembers.Count ?? 0;
 
     /// <summary>Completes when the agent has a certificate, and the context has the settings from the servers. Null if the agent does not enroll.</summary>
     /// <exception cref="AgentStartException">The settings from the servers do not fit the local ones.</exception>
@@ -52,7 +67,7 @@ internal sealed class ClientEnrollment : IEnrolledAgent
             return enrollment;
         // The first retry follows at once. The servers of a move start when the operator says so, who then waits for this host.
         Backoff backoff = context.Setup.Move is null ? s_backoff : s_backoff with { Longest = TimeSpan.FromSeconds(4) };
-        for (int retries = 0; !await enrollment.TryEnrollAsync(cancellation).ConfigureAwait(false); retries++)
+        for (int retries = 0; !await enrollment.TryEnrollAsync(EnrollmentTerms.Any, cancellation).ConfigureAwait(false); retries++)
         {
             // In a move, Consul serves meanwhile.
             if (context.Setup.Move is not { IsSwitched: false })
@@ -73,9 +88,10 @@ internal sealed class ClientEnrollment : IEnrolledAgent
     /// <summary>Keeps the certificate valid from now on.</summary>
     public void StartRenewal(IDatacenter datacenter)
     {
-        _servers = datacenter.Pools.Servers;
+        _pools = datacenter.Pools;
         int seed = RandomNumberGenerator.GetInt32(int.MaxValue);
         var renewal = new AgentRenewal(this, datacenter.AskAsync, _context.Time, seed, _log) { Topics = datacenter.Topics };
+        (datacenter.Calls as RpcClient)?.OnDialed = renewal.Refusals.Note;
         _context.Duties.Loop("agent certificate", renewal.RunAsync);
     }
 
@@ -85,19 +101,20 @@ internal sealed class ClientEnrollment : IEnrolledAgent
             Keep(_credentials! with { Certificate = certificate });
     }
 
-    public async Task<bool> TryEnrollAsync(CancellationToken cancellation)
+    public async Task<bool> TryEnrollAsync(EnrollmentTerms terms, CancellationToken cancellation)
     {
         Credentials received;
         try
         {
             IEnumerable<string> known = _context.Setup.Move is { } move
                 ? await ServerFinder.FindAsync(move, _context, cancellation).ConfigureAwait(false)
-                : _servers?.All.Select(static server => server.Address) ?? [];
-            received = await _calls.AskAsync(known, cancellation).ConfigureAwait(false);
+                : KnownServers();
+            received = await _calls.AskAsync(known, terms, cancellation).ConfigureAwait(false);
         }
         catch (IOException failure)
         {
-            EnrollmentLog.Failed(_log, failure.Message);
+            if (!terms.IsRepeat)
+                EnrollmentLog.Failed(_log, failure.Message);
             _context.Setup.Move?.Note("it has no certificate from Praetor's servers, which `praetor move start` forms", failure);
             return false;
         }
@@ -106,6 +123,10 @@ internal sealed class ClientEnrollment : IEnrolledAgent
             Keep(received);
         return true;
     }
+
+    /// <summary>The live ones first, in a random order, so that the agents do not all ask the same one.</summary>
+    private IEnumerable<string> KnownServers() => (_pools?.Servers.All ?? []).Shuffle()
+        .OrderBy(static server => server.Status == MemberStatus.Alive ? 0 : 1).Select(static server => server.Address);
 
     /// <summary>Also accepts an expired certificate: the agent can run its checks until the renewal gets another.</summary>
     private bool TryRestore()

@@ -19,23 +19,29 @@ namespace Praetor.Api.Hosting.Enrollment;
 /// <summary>Finds the servers and asks one after another for a certificate, as a caller without one (datacenters 7).</summary>
 internal sealed class EnrollmentCalls(AgentContext context, TlsContext tls, AgentNames names, ILogger log)
 {
+    private const string UnknownMesh =
+        "the server does not have the state of this agent's cluster; it is accepted after a restore, or after ten minutes";
+
     private readonly EnrollmentSettings _settings = context.Config.Enrollment;
+    private List<string> _configured = [];
 
     /// <summary>
     /// Returns the first answer whose certificate is valid now. If those of two servers are not, this host's clock is the wrong one, and
     /// the second counts.
     /// </summary>
     /// <param name="known">Addresses of the servers that gossip knows.</param>
+    /// <param name="terms">Say which of them count.</param>
     /// <param name="cancellation">Cancels the calls.</param>
     /// <exception cref="IOException">There is none.</exception>
-    public async Task<Credentials> AskAsync(IEnumerable<string> known, CancellationToken cancellation)
+    public async Task<Credentials> AskAsync(IEnumerable<string> known, EnrollmentTerms terms, CancellationToken cancellation)
     {
         var request = new EnrollmentRequest(names.Datacenter, names.Node, _settings.AutoConfig ? IntroToken() : context.Tokens.OfAgent);
         // An intro token only goes to the configured addresses.
         string[] servers = [.. _settings.AutoConfig ? [] : known];
         // Consul has the configured port until the switch.
-        if (context.Setup.Move is not { IsSwitched: false })
-            servers = [.. servers, .. await ConfiguredAsync(cancellation).ConfigureAwait(false)];
+        if (context.Setup.Move is not { IsSwitched: false } && !terms.IsRepeat)
+            _configured = await ConfiguredAsync(cancellation).ConfigureAwait(false);
+        servers = [.. servers, .. _configured];
         if (servers.Length == 0)
             throw new IOException($"no {(_settings.AutoConfig ? "auto-config" : "auto-encrypt")} server addresses available for use");
         var newcomer = new NodeIdentity(context.Config.NodeId, names.Node, Datacenter: "", IsServer: false);
@@ -48,7 +54,14 @@ internal sealed class EnrollmentCalls(AgentContext context, TlsContext tls, Agen
             {
                 try
                 {
-                    (string key, byte[] csr) = names.NewRequest((await CallAsync(client, server, request, cancellation).ConfigureAwait(false)).TrustDomain);
+                    EnrollmentAnswer first = await CallAsync(client, server, request, cancellation).ConfigureAwait(false);
+                    if (!terms.Accepts(first))
+                    {
+                        Log(server, UnknownMesh);
+                        continue;
+                    }
+
+                    (string key, byte[] csr) = names.NewRequest(first.TrustDomain);
                     EnrollmentAnswer answer =
                         await CallAsync(client, server, request with { Csr = csr }, cancellation).ConfigureAwait(false);
                     var received = Credentials.Of(answer, key);
@@ -58,7 +71,7 @@ internal sealed class EnrollmentCalls(AgentContext context, TlsContext tls, Agen
                 }
                 catch (Exception failure) when (failure is ServerCallException or ServerErrorException or InvalidDataException or CryptographicException or ArgumentException)
                 {
-                    EnrollmentLog.CallFailed(log, _settings.AutoConfig ? "AutoConfig.InitialConfiguration" : "AutoEncrypt.Sign", server, failure.Message);
+                    Log(server, failure.Message);
                     if (CertificateFault.Behind(failure) is { Alert: TlsAlert.CertificateExpired })
                         await ReportClockAsync(newcomer, server, cancellation).ConfigureAwait(false);
                 }
@@ -68,6 +81,12 @@ internal sealed class EnrollmentCalls(AgentContext context, TlsContext tls, Agen
         return misdated ?? throw new IOException(_settings.AutoConfig
             ? "No server successfully responded to the auto-config request"
             : "No servers successfully responded to the auto-encrypt request");
+
+        void Log(string server, string error)
+        {
+            if (!terms.IsRepeat)
+                EnrollmentLog.CallFailed(log, _settings.AutoConfig ? "AutoConfig.InitialConfiguration" : "AutoEncrypt.Sign", server, error);
+        }
     }
 
     /// <summary>The agent is no member yet and has no API, so the doctor has no other way to learn of it. Only its name is sent.</summary>

@@ -4,10 +4,13 @@ using Praetor.Api.AuthMethods;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
+using Praetor.Api.Hosting.Doctor;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
+using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Ports;
+using Praetor.Core.State.Restore;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Cluster;
@@ -20,7 +23,8 @@ using Caller = Praetor.Core.Acl.Caller;
 namespace Praetor.Api.Hosting.Enrollment;
 
 /// <summary>The server's side of auto_encrypt and auto_config (datacenters 7). Its callers have proven nothing yet. Thread-safe.</summary>
-internal sealed class ServerEnrollment(AgentContext context, TlsContext tls, IDatacenter datacenter, AgentSigning signing)
+internal sealed class ServerEnrollment(
+    AgentContext context, TlsContext tls, IDatacenter datacenter, AgentSigning signing, ClientRefusals refusals)
 {
     /// <summary>Requests that run at the same time. More are refused, so that strangers cannot fill the thread pool.</summary>
     private const int MaxRunning = 128;
@@ -49,8 +53,14 @@ internal sealed class ServerEnrollment(AgentContext context, TlsContext tls, IDa
                 throw new OverloadedException();
             // Signatures take too long for the reading loop of the connection.
             await Task.Yield();
-            EnrollmentAnswer answer = await method(EnrollmentRequest.Decode(bytes.Span), cancellation).ConfigureAwait(false);
-            return (answer with { Authorities = tls.Authorities.ExportCertificatePems(), VerifyServerHostname = tls.Settings.VerifyServerHostname }).Encode();
+            var request = EnrollmentRequest.Decode(bytes.Span);
+            EnrollmentAnswer answer = await NoteIfRefusedAsync(request, method(request, cancellation)).ConfigureAwait(false);
+            return (answer with
+            {
+                Authorities = tls.Authorities.ExportCertificatePems(),
+                VerifyServerHostname = tls.Settings.VerifyServerHostname,
+                MayAwaitRestore = request.Csr.IsEmpty && MayAwaitRestore(),
+            }).Encode();
         }
         catch (Exception refused) when (refused is PermissionDeniedException or SigningRefusedException or IOException or ServerStoppedException || FailedWrite.CanRetry(refused))
         {
@@ -61,6 +71,23 @@ internal sealed class ServerEnrollment(AgentContext context, TlsContext tls, IDa
             Interlocked.Decrement(ref _running);
         }
     }
+
+    private async Task<EnrollmentAnswer> NoteIfRefusedAsync(EnrollmentRequest request, Task<EnrollmentAnswer> answer)
+    {
+        try
+        {
+            return await answer.ConfigureAwait(false);
+        }
+        catch (Exception refused) when (refused is PermissionDeniedException or ServerErrorException)
+        {
+            refusals.Note(request.Node, RefusalCause.Enrollment);
+            throw;
+        }
+    }
+
+    /// <summary>With <c>cluster_id</c>, empty servers have the trust domain of the cluster that they replace.</summary>
+    private bool MayAwaitRestore() => AuthoritySettings.ClusterIdOf(context.Config.Mesh.CaSettings) is { Length: > 0 }
+        && UnusedState.Is(datacenter.Server!.Root, context.Config.Mesh.Entries.Count);
 
     private async Task<EnrollmentAnswer> EncryptAsync(EnrollmentRequest request, CancellationToken cancellation)
     {
@@ -73,7 +100,7 @@ internal sealed class ServerEnrollment(AgentContext context, TlsContext tls, IDa
             Caller caller = await datacenter.Callers.CallerAsync(request.Secret, cancellation).ConfigureAwait(false);
             return await signing.SignAsync(request, caller, cancellation).ConfigureAwait(false);
         }
-        catch (PermissionDeniedException)
+        catch (PermissionDeniedException) when (!refusals.IsLiveClient(request.Node))
         {
             context.StoppedByToken.Note(request.Node);
             throw;

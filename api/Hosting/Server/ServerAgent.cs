@@ -58,6 +58,7 @@ internal sealed class ServerAgent : IDatacenter
     private ForwardedHttp? _own;
     private OwnAnswers? _answers;
     private Peerings? _peerings;
+    private Func<ClientContacts> _clients = static () => ClientContacts.None;
 
     private ServerAgent(AgentContext context, ServerRuntime server, ServerTokens tokens, ServerDirectory directory, IRpcClient calls, ServerRpcHandler callee, GossipPools pools)
     {
@@ -136,7 +137,10 @@ internal sealed class ServerAgent : IDatacenter
         var callee = new ServerRpcHandler(server, tokens.InState, tokens.Callers, context.Meter) { Syncs = syncs, Commits = commits, AskPrimary = context.Config.IsPrimary ? null : tokens.AskPrimaryAsync };
         if (context.Config.Enrollment is { AllowsAutoEncrypt: true } or { AllowsAutoConfig: true })
             certificates.Rpc.AgentAuthority = () => server.Authority;
-        var port = new ServerPort(context, identity, callee, certificates);
+        // A server that starts refuses all certificates of the mesh until it has applied its log.
+        var refusals = new ClientRefusals(() => server.HasHadLeader && pools is not null ? pools.LanMembers : [], context.Time);
+        var port = new ServerPort(context, identity, callee, certificates, refusals);
+        List<ServerPort> ports = [port];
         pools = GossipPools.OfServer(context, server.ClusterId);
         pools.Verified = new VerifiedServers(server, context.Config.NodeName, () => pools.Lan.Loop.Servers,
             () => certificates.Rpc.Settings.IsOutgoing, calls, context.Time, context.LogOf("agent.server"), context.Stopping);
@@ -144,7 +148,9 @@ internal sealed class ServerAgent : IDatacenter
         KeyChangeCalls.SetUp(context, pools, certificates.Rpc, calls, callee);
         var agent = new ServerAgent(context, server, tokens, directory, calls, callee, pools);
         calls.CallsLost = agent._callCheck.OnCallsLost;
-        new ServerEnrollment(context, certificates.Rpc, agent, new AgentSigning(server, agent._duties.Authority.Issuer, context.Time)).Serve(callee);
+        agent._clients = () => new ClientContacts([.. ports.SelectMany(static each => each.Clients).Distinct()], refusals.Lasting());
+        var signing = new AgentSigning(server, agent._duties.Authority.Issuer, context.Time);
+        new ServerEnrollment(context, certificates.Rpc, agent, signing, refusals).Serve(callee);
         agent._bind = () =>
         {
             port.Listen(context.Config.Ports.Server);
@@ -156,7 +162,8 @@ internal sealed class ServerAgent : IDatacenter
         };
         if (context.Setup.Move is { } move)
         {
-            var extra = new ServerPort(context, identity, callee, certificates);
+            var extra = new ServerPort(context, identity, callee, certificates, refusals);
+            ports.Add(extra);
             ServerMove.Listen(context, move, extra);
         }
 
@@ -249,6 +256,7 @@ internal sealed class ServerAgent : IDatacenter
         var reporter = new ServerReporter(_server, _tokens.Callers, _callee.Syncs, () => _duties.Backups.Status, own, _context.Time)
         {
             Comparison = _duties.Comparison,
+            Clients = _clients,
             Symptoms = rights => new OwnSymptoms(_context, this) { HasCopiedTokens = _federation.HasCopiedTokens }
                 .OfServerAsync(_server, _callCheck.Fault, tls, rights),
         };

@@ -29,6 +29,9 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
     /// <summary>Returns the faults that the server sees, as far as some rights may know them.</summary>
     public required Func<Authorizer, Task<List<Symptom>>> Symptoms { get; init; }
 
+    /// <summary>Returns the client agents that it serves, and those that it refuses.</summary>
+    public required Func<ClientContacts> Clients { get; init; }
+
     /// <summary>Compares its state with that of the others.</summary>
     public required StateComparison Comparison { get; init; }
 
@@ -60,6 +63,7 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
             Refusal = verdict.Denial?.Message ?? "",
             Facts = verdict.IsAdmitted ? FactsFor(verdict.Caller!.Authorizer) with { Symptoms = symptoms, Holdup = holdup } : null,
             Standing = verdict.IsAdmitted ? Comparison.Standing : null,
+            Clients = verdict.IsAdmitted ? Clients() : ClientContacts.None,
             MinQuorum = verdict.IsAdmitted ? (int)Math.Min(server.Root.Autopilot?.MinQuorum ?? 0, int.MaxValue) : 0,
         }.Encode();
     }

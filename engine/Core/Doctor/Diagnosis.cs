@@ -12,6 +12,7 @@ public static class Diagnosis
         var quorum = new Quorum(agents);
         quorum.Check(found);
         MemberChecks.Check(agents, quorum, found);
+        RefusedClientCheck.Check(agents, found);
         SickServers.Check(agents, found);
         StateCheck.Check(agents, found);
         MemoryChecks.Check(agents, found);

@@ -35,6 +35,9 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
     /// <summary>How its state relates to the others. Null for an older release, and unless it has accepted the token.</summary>
     [Field(FieldStyle.Unstored)] public Standing? Standing { get; init; }
 
+    /// <summary>Its client agents. None for an older release, and unless it has accepted the token.</summary>
+    [Field(FieldStyle.Unstored)] public ClientContacts Clients { get; init; } = ClientContacts.None;
+
     /// <summary>Encodes it for another agent.</summary>
     public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
@@ -53,6 +56,7 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
         writer.Bytes(Standing?.Encode() ?? []);
         writer.Byte((byte)(Facts?.LargestAccount ?? default));
         writer.Int(Facts?.LargestAccountBytes ?? 0);
+        Clients.Write(writer);
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -76,7 +80,8 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
         ReadOnlySpan<byte> standing = reader.AtEnd ? [] : reader.Bytes();
         if (!reader.AtEnd)
             facts = facts with { LargestAccount = (AccountKind)reader.Byte(), LargestAccountBytes = reader.Int() };
-        return report with { Facts = facts, Standing = standing.IsEmpty ? null : Standing.Decode(standing) };
+        ClientContacts clients = reader.AtEnd ? ClientContacts.None : ClientContacts.Read(ref reader);
+        return report with { Facts = facts, Standing = standing.IsEmpty ? null : Standing.Decode(standing), Clients = clients };
     }
 
     private static Symptom ReadSymptom(ref FieldReader reader) => new((SymptomKind)reader.Byte(), reader.Text(), reader.Text());

@@ -37,7 +37,7 @@ public static partial class EnrollmentLog
     [LoggerMessage(EventId = 7407, Level = LogLevel.Information, Message = "auto_config has configured a client agent: node={Node}")]
     public static partial void Configured(ILogger log, string node);
 
-    /// <summary>The servers have lost the authority that issued the certificate.</summary>
+    /// <summary>The servers keep refusing the certificate.</summary>
     [LoggerMessage(EventId = 7408, Level = LogLevel.Warning, Message = "the servers refuse this agent's certificate, asking for a new one")]
     public static partial void Refused(ILogger log);
 

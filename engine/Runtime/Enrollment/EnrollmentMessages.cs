@@ -27,9 +27,11 @@ public sealed partial record EnrollmentRequest(
 /// <param name="VerifyServerHostname">The server's verify_server_hostname.</param>
 /// <param name="Settings">auto_config: keys of the configuration as a JSON object. Secret.</param>
 /// <param name="Token">auto_config: the agent token; empty while access control is off. Secret.</param>
+/// <param name="MayAwaitRestore">The state is unused and its trust domain is from the configuration, so that proves no restore.</param>
 public sealed partial record EnrollmentAnswer(
     [Field(1)] string TrustDomain, [Field(2)] string Chain = "", [Field(3)] string Authorities = "",
-    [Field(4)] bool VerifyServerHostname = false, [Field(5)] string Settings = "{}", [Field(6)] string Token = "")
+    [Field(4)] bool VerifyServerHostname = false, [Field(5)] string Settings = "{}", [Field(6)] string Token = "",
+    [Field(7, FieldStyle.Appended)] bool MayAwaitRestore = false)
 {
     /// <summary>Encodes the answer.</summary>
     [Mapping]

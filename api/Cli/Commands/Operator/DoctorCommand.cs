@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Doctor;
@@ -10,6 +11,8 @@ namespace Praetor.Api.Cli.Commands.Operator;
 /// <summary>doctor: prints the agent's findings. Its exit codes are those of Nagios plugins.</summary>
 internal sealed class DoctorCommand : ClientCommand
 {
+    private const string PassToken = "Pass a token with operator:read in -token or CONSUL_HTTP_TOKEN.";
+
     /// <summary>An agent answers within 5 s. Monitoring must not hang on one that is frozen.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
 
@@ -54,7 +57,7 @@ internal sealed class DoctorCommand : ClientCommand
         ApiAnswer answer = await AskAsync(client, cancellation).ConfigureAwait(false);
         using JsonDocument? json = answer.ReadJson(out _);
         if (json?.RootElement.Field("Findings") is not { ValueKind: JsonValueKind.Array } all)
-            throw new CliFailure($"Error examining the cluster: {answer.Error ?? "the answer has no findings"}\n{WayOut(answer.Status)}");
+            throw new CliFailure($"Error examining the cluster: {answer.Error ?? "the answer has no findings"}\n{WayOut(answer)}");
 
         JsonElement[] shown = Wanted(all), notes = Wanted(json.RootElement.Field("Notes"));
         int critical = shown.Count(static finding => finding.Text("Severity") == "critical");
@@ -87,9 +90,12 @@ internal sealed class DoctorCommand : ClientCommand
         }
     }
 
-    private static string WayOut(int status) => status switch
+    private static string WayOut(ApiAnswer answer) => answer.Status switch
     {
-        403 => "Pass a token with operator:read in -token or CONSUL_HTTP_TOKEN.",
+        403 when RequestFailure.OfWire(answer.Error ?? "").Kind == FailureKind.UnknownToken =>
+            $"{PassToken} After a restore, a token that is newer than the snapshot is missing: "
+            + "`praetor init -sync` brings those of `init` back (runbooks/restore.md).",
+        403 => PassToken,
         404 => "This agent's release has no doctor. Ask an upgraded agent with -http-addr.",
         0 => "Check that the agent runs, and for HTTPS the address and -ca-file. Or ask another agent with -http-addr.",
         _ => "Check the address and the flags, or ask another agent with -http-addr.",
