@@ -35,6 +35,11 @@ public class FrozenEnumTests
         Values<Core.Doctor.SymptomKind>());
 
     [Fact]
+    public void Causes_of_refusals_keep_their_values() => Assert.StartsWith(
+        "Handshake=0 UntrustedCertificate=1 CertificateDates=2 NoCertificate=3 Hello=4 TooManyConnections=5 Enrollment=6",
+        Values<RefusalCause>());
+
+    [Fact]
     public void Command_kinds_keep_their_values() => Assert.Equal(
         "KvSet=1 KvDelete=2 KvDeleteTree=3 KvReapTombstones=4 KvAcquire=5 KvRelease=6 KvPurge=7 CatalogRegister=16"
         + " CatalogDeregister=17 VirtualIpsSet=18 VirtualRangesSet=19"

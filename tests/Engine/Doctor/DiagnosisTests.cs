@@ -2,6 +2,7 @@ using Praetor.Core.Comparison;
 using Praetor.Core.Consensus;
 using Praetor.Core.Doctor;
 using Praetor.Core.Memory;
+using Praetor.Core.Ports;
 using Praetor.Core.State.Acl;
 
 namespace Praetor.Tests.Doctor;
@@ -167,6 +168,17 @@ public sealed class DiagnosisTests
         ["a failed agent has missed a rotation"] =
             (agent => Facts("s1", s_well with { Symptoms = [new(SymptomKind.MissedRotation, "c2")] })(
             Only("c2", static failed => failed with { HasFailed = true })(agent)!), "warning members c2: missed a rotation"),
+        ["one follower refuses a client"] = (Refusing("s4", RefusalCause.UntrustedCertificate),
+            "critical certificates c2: 1 client agent is alive in gossip, but cut off from the servers: the servers do not trust"),
+        ["another server has accepted it"] = (agent => Refusing("s4", RefusalCause.Handshake)(
+            Contacts("s2", new([ClientContacts.MarkOf("c2", "c2")], []))(agent)!), ""),
+        ["its enrollment is refused, too"] = (agent => Refusing("s4", RefusalCause.UntrustedCertificate)(
+            Refusing("s2", RefusalCause.Enrollment)(agent)!), "critical certificates c2: the request for a new certificate is refused"),
+        ["it has failed since"] = (agent => Refusing("s4", RefusalCause.Hello)(
+            Only("c2", static failed => failed with { HasFailed = true })(agent)!), "warning members c2: 1 agent has failed"),
+        ["the name of a refused client may not be read"] = (agent => Refusing("s4", RefusalCause.Hello)(
+            Only("c2", static hidden => hidden with { IsHidden = true })(agent)!), "critical certificates : 1 client agent is"),
+        ["a later release has more causes"] = (Refusing("s4", (RefusalCause)200), "critical certificates c2: refuse the connection"),
         ["a restore is due"] = (Facts("s1", s_well with { Unrestored = "a.snap" }), "critical backups s1: a.snap"),
         ["a move is left to finish"] = (Reporting(report => OverTheWire(report with { AwaitsFinish = true })),
             "warning move : is not finished"),
@@ -233,6 +245,7 @@ public sealed class DiagnosisTests
         report = report with { MinQuorum = 5, Facts = report.Facts! with { Symptoms = [new(SymptomKind.DeadToken, "c1", "dns")] } };
         report = report with { Facts = report.Facts with { PauseMs = 7, ElectionTimeoutMs = 600, Holdup = new(1, 2, 3, true) } };
         report = report with { Facts = report.Facts with { LargestAccount = AccountKind.Views, LargestAccountBytes = 9 } };
+        report = report with { Clients = new([long.MinValue, 4], [new(-5, RefusalCause.Hello)]) };
 
         Assert.Equivalent(report, ServerReport.Decode([.. report.Encode(), 1, 2, 3]), strict: true);
     }
@@ -275,6 +288,12 @@ public sealed class DiagnosisTests
 
     private static Func<SeenAgent, SeenAgent?> Damaged(string names, DiskDamage damage) =>
         Only(names, Reporting(report => OverTheWire(report with { Damage = damage })));
+
+    private static Func<SeenAgent, SeenAgent?> Contacts(string server, ClientContacts clients) =>
+        Only(server, Reporting(report => OverTheWire(report with { Clients = clients })));
+
+    private static Func<SeenAgent, SeenAgent?> Refusing(string server, RefusalCause cause) =>
+        Contacts(server, new([], [new(ClientContacts.MarkOf("c2", "c2"), cause)]));
 
     private static ServerReport OverTheWire(ServerReport report) => ServerReport.Decode((report with { Facts = s_well }).Encode());
 
