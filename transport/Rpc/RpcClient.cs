@@ -49,7 +49,7 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     /// <summary>Called with the server's id when a connection for calls breaks or cannot be established. Must not block.</summary>
     public Action<string>? CallsLost { get; set; }
 
-    /// <summary>Called with null for each connection that a server accepts, and with the failure of one that fails. Must not block.</summary>
+    /// <summary>Called with null for each connection that a server accepts, and otherwise with the failure. Must not block.</summary>
     public Action<RequestFailure?>? OnDialed
     {
         get => _dialer.OnDialed;

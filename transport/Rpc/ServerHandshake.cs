@@ -68,7 +68,7 @@ internal sealed class ServerHandshake(NodeStream plain, NodeIdentity identity, T
         return accepted;
     }
 
-    /// <summary>Reads the hello of a caller that was refused before it, for <see cref="RefusedAt"/>. An agent has sent it unasked.</summary>
+    /// <summary>Reads the hello of a caller that was refused before it, for <see cref="RefusedAt"/>. Agents send it unasked.</summary>
     public async Task ReadNameAsync()
     {
         try

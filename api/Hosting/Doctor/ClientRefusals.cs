@@ -9,9 +9,10 @@ namespace Praetor.Api.Hosting.Doctor;
 /// <summary>
 /// The client agents that this server keeps refusing. Strangers cause refusals, too, so it only keeps those of live members. Thread-safe.
 /// </summary>
-/// <param name="members">The LAN pool, or none while refusals tell nothing. It stays the same object until a member changes.</param>
+/// <param name="members">The LAN pool. It stays the same object until a member changes.</param>
+/// <param name="hasState">False while the server starts. It refuses all certificates of the mesh then, which alone tells nothing.</param>
 /// <param name="time">Clock.</param>
-internal sealed class ClientRefusals(Func<IReadOnlyList<Member>> members, TimeProvider time)
+internal sealed class ClientRefusals(Func<IReadOnlyList<Member>> members, Func<bool> hasState, TimeProvider time)
 {
     /// <summary>A refused agent calls again within 4 s, but not always the same server.</summary>
     private static readonly TimeSpan s_kept = TimeSpan.FromSeconds(20);
@@ -71,7 +72,7 @@ internal sealed class ClientRefusals(Func<IReadOnlyList<Member>> members, TimePr
             FollowMembers();
             foreach (((string node, RefusalCause cause), Streak streak) in _streaks)
             {
-                if (!HasEnded(streak) && time.GetElapsedTime(streak.First, streak.Last) >= s_lasting)
+                if (streak.HadState && !HasEnded(streak) && time.GetElapsedTime(streak.First, streak.Last) >= s_lasting)
                     lasting.Add((_byName[node], cause));
             }
         }
@@ -85,7 +86,7 @@ internal sealed class ClientRefusals(Func<IReadOnlyList<Member>> members, TimePr
     {
         long now = time.GetTimestamp();
         bool goesOn = _streaks.TryGetValue((node, cause), out Streak streak) && !HasEnded(streak);
-        _streaks[(node, cause)] = new Streak(goesOn ? streak.First : now, now);
+        _streaks[(node, cause)] = new Streak(goesOn ? streak.First : now, now, hasState());
     }
 
     private void FollowMembers()
@@ -109,5 +110,6 @@ internal sealed class ClientRefusals(Func<IReadOnlyList<Member>> members, TimePr
         }
     }
 
-    private readonly record struct Streak(long First, long Last);
+    /// <summary>The first and the last refusal, and whether the server had its state at the last.</summary>
+    private readonly record struct Streak(long First, long Last, bool HadState);
 }

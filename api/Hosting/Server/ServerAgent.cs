@@ -137,8 +137,7 @@ internal sealed class ServerAgent : IDatacenter
         var callee = new ServerRpcHandler(server, tokens.InState, tokens.Callers, context.Meter) { Syncs = syncs, Commits = commits, AskPrimary = context.Config.IsPrimary ? null : tokens.AskPrimaryAsync };
         if (context.Config.Enrollment is { AllowsAutoEncrypt: true } or { AllowsAutoConfig: true })
             certificates.Rpc.AgentAuthority = () => server.Authority;
-        // A server that starts refuses all certificates of the mesh until it has applied its log.
-        var refusals = new ClientRefusals(() => server.HasHadLeader && pools is not null ? pools.LanMembers : [], context.Time);
+        var refusals = new ClientRefusals(() => pools?.LanMembers ?? [], () => server.HasHadLeader, context.Time);
         var port = new ServerPort(context, identity, callee, certificates, refusals);
         List<ServerPort> ports = [port];
         pools = GossipPools.OfServer(context, server.ClusterId);

@@ -11,7 +11,7 @@ namespace Praetor.Core.Doctor;
 /// <param name="Cause">Why. A later release may send an unknown one.</param>
 public readonly record struct RefusedClient(long Mark, RefusalCause Cause);
 
-/// <summary>The client agents as one server's port sees them. Marks stand for them, because their names need node:read. Immutable.</summary>
+/// <summary>The client agents as one server sees them. Marks stand for them, because their names need node:read. Immutable.</summary>
 /// <param name="Connected">Those that have an accepted connection.</param>
 /// <param name="Refused">Those that it keeps refusing, once for each cause.</param>
 public sealed record ClientContacts(IReadOnlyList<long> Connected, IReadOnlyList<RefusedClient> Refused)

@@ -13,10 +13,11 @@ public sealed class ClientRefusalsTests
 {
     private readonly ManualTime _time = new();
     private readonly ClientRefusals _refusals;
+    private bool _hasState = true;
     private Member[] _members =
         [Client("c1", "10.0.0.1"), Client("c2", "10.0.0.1"), Client("c3", "10.0.0.3"), Client("s1", "10.0.0.4", role: "consul")];
 
-    public ClientRefusalsTests() => _refusals = new ClientRefusals(() => _members, _time);
+    public ClientRefusalsTests() => _refusals = new ClientRefusals(() => _members, () => _hasState, _time);
 
     [Theory]
     [InlineData(1, 0, 5, false)]
@@ -47,6 +48,19 @@ public sealed class ClientRefusalsTests
         RefuseTwice(new RefusedCaller(IPAddress.Parse(source), name, RefusalCause.Handshake));
 
         Assert.Equal(expected, Named());
+    }
+
+    [Fact]
+    public void The_refusals_of_a_server_that_starts_count_only_if_they_go_on()
+    {
+        _hasState = false;
+        RefuseTwice(new RefusedCaller(IPAddress.None, "c1", RefusalCause.UntrustedCertificate));
+        RefuseTwice(new RefusedCaller(IPAddress.None, "c2", RefusalCause.UntrustedCertificate));
+
+        _hasState = true;
+        _refusals.Note("c2", RefusalCause.UntrustedCertificate);
+
+        Assert.Equal("c2", Named());
     }
 
     [Fact]

@@ -97,7 +97,11 @@ public sealed class RefusedCallerTests : IDisposable
     [InlineData("ca client outgoing", null)]
     public async Task The_caller_learns_whether_its_certificate_is_refused(string ofClient, FailureKind? expected)
     {
-        var tls = new RpcPairOptions { ServerTls = _files.ContextOf("ca server incoming", "s"), ClientTls = _files.ContextOf(ofClient, "c") };
+        var tls = new RpcPairOptions
+        {
+            ServerTls = _files.ContextOf("ca server incoming", "s"),
+            ClientTls = _files.ContextOf(ofClient, "c"),
+        };
         await using RpcPair pair = await RpcPair.StartAsync(tls);
         List<FailureKind?> dialed = [];
         pair.Client.OnDialed = failure => dialed.Add(failure?.Kind);

@@ -42,7 +42,8 @@ internal sealed class CallVerdict
         foreach (CallPart part in explained.Parts.Select(each => example.IsUnnamed ? ForAnyRequest(callers, each) : each))
         {
             Harm harm = part.Percent == 0 ? Harm.None
-                : Worse(Worse(atSource, AtCaller(callers, part, example)), Worse(AtGateways(explained, part), AtEnd(part)));
+                : Worse(Worse(atSource, AtAllCallers(explained, part, AtCaller(callers, part, example))),
+                    Worse(AtGateways(explained, part), AtEnd(part)));
             parts.Add(harm == Harm.Outage ? part with { Arrives = false } : part);
             bool isOpen = harm != Harm.Outage && (part is { Arrives: true } or { HasWay: true, IsUndecided: true }
                 || (part.Percent > 0 && explained.CanCall && NoteOutdated(LagsAtEnd(part), "intentions")));
@@ -182,6 +183,15 @@ internal sealed class CallVerdict
         if (part is { IsAllowed: true } && example is not { IsUnnamed: true, Entry: null })
             found = found.ConvertAll(static each => each.Fault.Cause == TroubleCause.Intention ? each with { Harm = Harm.Partial } : each);
         return Worse(Keep(found), AtNamedPorts(callers, part));
+    }
+
+    /// <summary>Callers that report do not speak for a silent one: it may still pass a deny, at a proxy that lacks it.</summary>
+    private Harm AtAllCallers(CallExplanation explained, CallPart part, Harm reported)
+    {
+        bool MayCallUnseen(ServiceRecord proxy) => _reports.LifeOf(proxy) is Life.Listens or Life.Unknown or Life.Refused;
+        return reported == Harm.Outage && part.IsAllowed == false && explained.Proxies.Any(MayCallUnseen) && LagsAtEnd(part).Count > 0
+            ? Harm.Partial
+            : reported;
     }
 
     /// <summary>The calls to a named port are all calls only if the caller has no other way to the target.</summary>

@@ -58,6 +58,21 @@ public sealed class ReceiptTests
         Assert.Matches("node-db-2/db-2 .*sends no report", _mesh.Explain().Obstacles);
     }
 
+    [Theory]
+    [InlineData(CheckStatus.Passing, "^unknown .*outdated")]
+    [InlineData(CheckStatus.Critical, "^failing")]
+    public void Failed_calls_of_one_caller_prove_no_deny_while_another_may_reach_a_silent_proxy(string otherCaller, string verdict)
+    {
+        _mesh.State.RegisterSidecar("web", 3, proxy: new() { Upstreams = [new() { DestinationName = "db", LocalBindPort = 9 }] });
+        _mesh.CheckPort("web-3", otherCaller);
+        _mesh.Intend("deny");
+
+        _mesh.Report(Web, "'Upstreams':[{'Name':'db.default.dc1','Service':'db','Protocol':'tcp','CallsPerSecond':2,"
+            + "'FailuresPerSecond':2,'Failing':'all','Cause':'connection'}]");
+
+        Assert.Matches(verdict, _mesh.Explain().Verdict);
+    }
+
     [Fact]
     public void Calls_that_work_speak_for_a_silent_proxy()
     {
