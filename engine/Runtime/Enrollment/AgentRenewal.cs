@@ -108,7 +108,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
 
     private async Task<DatacenterAnswer<AgentCertificate>> SignAsync(Reenrollment enrollment, CancellationToken cancellation)
     {
-        if (enrollment.UntilExpiry <= TimeSpan.Zero)
+        if (enrollment.UntilExpiry(time.GetUtcNow()) <= TimeSpan.Zero)
             return new(s_leftToEnrollment);
         await _firstRoots.Task.WaitAsync(cancellation).ConfigureAwait(false);
         (string key, byte[] csr) = agent.Names.NewRequest(_roots!.TrustDomain);

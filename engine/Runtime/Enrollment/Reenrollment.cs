@@ -51,7 +51,7 @@ internal sealed class Reenrollment(IEnrolledAgent agent, OwnRefusals refusals, T
     private long? _loggedAt;
 
     /// <summary>The time until the certificate can no longer be renewed.</summary>
-    public TimeSpan UntilExpiry => agent.Certificate.ValidBefore + s_afterExpiry - time.GetUtcNow();
+    public TimeSpan UntilExpiry(DateTimeOffset now) => agent.Certificate.ValidBefore + s_afterExpiry - now;
 
     /// <summary>Takes the trust domain of servers that have accepted this agent. Any thread may call it.</summary>
     public void NoteMesh(string trustDomain)
@@ -101,8 +101,11 @@ internal sealed class Reenrollment(IEnrolledAgent agent, OwnRefusals refusals, T
     {
         double share = 0.5 + (random.NextDouble() / 2);
         var pace = new LoopPace(time, cancellation);
-        while (await pace.NextRoundAsync().ConfigureAwait(false) && UntilExpiry is var left && left > TimeSpan.Zero)
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
+            TimeSpan left = UntilExpiry(time.GetUtcNow());
+            if (left <= TimeSpan.Zero)
+                break;
             Task refusal = refusals.NextRefusal;
             await refusal.WithinAsync(left < RenewalTimes.LongestWait ? left : RenewalTimes.LongestWait, time, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
