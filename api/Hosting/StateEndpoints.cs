@@ -77,5 +77,6 @@ internal static class StateEndpoints
     }
 
     private static KeyringPool KeyringOf(GossipService pool, string ownId) => new(pool.Loop.Kind == PoolKind.Wan,
-        (action, key, request) => KeyRingOperation.RunAsync(pool.Loop, action, key, ownId, request.Caller.AccessorId, request.Aborted));
+        (action, key, isSkipped, request) =>
+            KeyRingOperation.RunAsync(pool.Loop, action, key, isSkipped, ownId, request.Caller.AccessorId, request.Aborted));
 }

@@ -13,8 +13,8 @@ namespace Praetor.Api.Http.Operator;
 
 /// <summary>A pool whose keys are looked after: its name in errors, and how to run an operation on it.</summary>
 /// <param name="IsWan">The WAN pool.</param>
-/// <param name="RunAsync">Runs an operation on all members.</param>
-public sealed record KeyringPool(bool IsWan, Func<KeyRingAction, byte[], ApiRequest, Task<KeyRingReport>> RunAsync);
+/// <param name="RunAsync">Runs an operation on all members but those with some names.</param>
+public sealed record KeyringPool(bool IsWan, Func<KeyRingAction, byte[], Func<string, bool>, ApiRequest, Task<KeyRingReport>> RunAsync);
 
 /// <summary>Keys of the gossip pools: <c>/v1/operator/keyring</c> (http-core 10.1). Thread-safe.</summary>
 /// <param name="pools">The pools of the server that is asked, the WAN one first.</param>
@@ -27,8 +27,8 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
     /// <summary>Time for another datacenter to ask all its members.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
 
-    /// <summary>The LAN pool alone, for servers of other datacenters.</summary>
-    private const string OfOneDatacenter = "/v1/internal/keyring";
+    /// <summary>For servers of other datacenters, and for rotations. It lists the members that have failed, with status 200.</summary>
+    private const string OfParts = "/v1/internal/keyring";
 
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
@@ -37,8 +37,9 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
         // POST /v1/operator/keyring: Installs a gossip key on all members.
         // PUT /v1/operator/keyring: Makes an installed gossip key the one that encrypts.
         // DELETE /v1/operator/keyring: Removes a gossip key from all members.
-        // GET,POST,PUT,DELETE /v1/internal/keyring: Runs a keyring operation on this LAN pool alone, for another datacenter.
-        foreach ((string path, ApiHandler handler) in new[] { ("/v1/operator/keyring", (ApiHandler)AnswerAsync), (OfOneDatacenter, AnswerPartAsync) })
+        // GET,POST,PUT,DELETE /v1/internal/keyring: Runs a keyring operation on this LAN pool or on all pools, and lists who has failed.
+        foreach ((string path, ApiHandler handler) in
+            new[] { ("/v1/operator/keyring", (ApiHandler)AnswerAsync), (OfParts, AnswerPartAsync) })
         {
             routes.Map("GET", path, handler, RouteRules.None.Needing(AclResource.Keyring, AclLevel.Read));
             routes.Map("POST,PUT,DELETE", path, handler, RouteRules.None.Needing(AclResource.Keyring, AclLevel.Write));
@@ -55,9 +56,7 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
 
         if (await ReadKeyAsync(request).ConfigureAwait(false) is not { } key)
             return;
-        List<KeyringPart> parts = await RunAsync([.. pools.Where(pool => !localOnly || !pool.IsWan)], request, key).ConfigureAwait(false);
-        if (!localOnly)
-            parts.AddRange(await RunElsewhereAsync(request, key).ConfigureAwait(false));
+        List<KeyringPart> parts = await RunAsync(request, key, isGlobal: !localOnly, skipped: []).ConfigureAwait(false);
         if (ErrorOf(parts) is { } failure)
             await request.RespondErrorAsync(500, failure).ConfigureAwait(false);
         else if (request.Method == "GET")
@@ -70,21 +69,31 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
     {
         if (await ReadKeyAsync(request).ConfigureAwait(false) is not { } key)
             return;
-        List<KeyringPart> parts = await RunAsync([.. pools.Where(static pool => !pool.IsWan)], request, key).ConfigureAwait(false);
+        HashSet<string> skipped = [.. request.Query.All("skip")];
+        List<KeyringPart> parts = await RunAsync(request, key, request.Query.Has("global"), skipped).ConfigureAwait(false);
         await request.RespondJsonAsync(json => Write(json, parts)).ConfigureAwait(false);
     }
 
-    private async Task<List<KeyringPart>> RunAsync(IReadOnlyList<KeyringPool> asked, ApiRequest request, byte[] key)
+    /// <summary>Runs the operation on this LAN pool, or on all pools. The skipped members are named NODE.DC or *.DC.</summary>
+    private async Task<List<KeyringPart>> RunAsync(ApiRequest request, byte[] key, bool isGlobal, HashSet<string> skipped)
     {
+        bool IsSkippedInWan(string name) => skipped.Contains(name) || skipped.Contains($"*.{name[(name.LastIndexOf('.') + 1)..]}");
+        bool IsSkippedInLan(string name) => IsSkippedInWan($"{name}.{datacenter}");
         KeyRingAction action = request.Method switch { "GET" => KeyRingAction.List, "POST" => KeyRingAction.Install, "PUT" => KeyRingAction.Use, _ => KeyRingAction.Remove };
         var parts = new List<KeyringPart>();
-        foreach (KeyringPool pool in asked)
-            parts.Add(new KeyringPart(datacenter, pool.IsWan, await pool.RunAsync(action, key, request).ConfigureAwait(false)));
+        foreach (KeyringPool pool in pools.Where(pool => isGlobal || !pool.IsWan))
+        {
+            Func<string, bool> isSkipped = pool.IsWan ? IsSkippedInWan : IsSkippedInLan;
+            parts.Add(new KeyringPart(datacenter, pool.IsWan, await pool.RunAsync(action, key, isSkipped, request).ConfigureAwait(false)));
+        }
+
+        if (isGlobal)
+            parts.AddRange(await RunElsewhereAsync(request, key, skipped).ConfigureAwait(false));
         return parts;
     }
 
     /// <summary>Runs the operation on the LAN pools of all other datacenters. One that does not answer is reported as an error.</summary>
-    private static async Task<IEnumerable<KeyringPart>> RunElsewhereAsync(ApiRequest request, byte[] key)
+    private static async Task<IEnumerable<KeyringPart>> RunElsewhereAsync(ApiRequest request, byte[] key, HashSet<string> skipped)
     {
         byte[] body = request.Method == "GET" ? [] : CompactJson.BytesOf(json =>
         {
@@ -92,7 +101,9 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
             json.Member("Key"u8, Convert.ToBase64String(key));
             json.EndObject();
         });
-        string[] others = [.. request.Services.Federation?.ByDistance().Skip(1) ?? []];
+        string[] others = [.. request.Services.Federation?.ByDistance().Skip(1).Where(other => !skipped.Contains($"*.{other}")) ?? []];
+        string query = string.Join('&', skipped.Select(static name => $"skip={Uri.EscapeDataString(name)}"));
+        string target = query.Length == 0 ? OfParts : $"{OfParts}?{query}";
         return (await Task.WhenAll(others.Select(AskAsync)).ConfigureAwait(false)).SelectMany(static parts => parts);
 
         async Task<IReadOnlyList<KeyringPart>> AskAsync(string other)
@@ -101,7 +112,8 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
             using var timer = request.Services.Time.Deadline(s_patience);
             try
             {
-                DatacenterAnswer answer = await request.Services.Datacenters!.AskAsync(request, other, request.Method, OfOneDatacenter, body, timer.Token).ConfigureAwait(false);
+                DatacenterAnswer answer = await request.Services.Datacenters!
+                    .AskAsync(request, other, request.Method, target, body, timer.Token).ConfigureAwait(false);
                 if (answer.Status == 200)
                     return KeyringPart.Read(answer.Body);
                 error = answer.Text;

@@ -10,6 +10,9 @@ namespace Praetor.Api.Http.Operator;
 /// <param name="Report">What its members answered.</param>
 internal sealed record KeyringPart(string Datacenter, bool IsWan, KeyRingReport Report)
 {
+    /// <summary>Stands for a member's name in the messages of a pool that could not be asked.</summary>
+    private const string AllMembers = "*";
+
     private static readonly SortedDictionary<string, int> s_none = [];
 
     /// <summary>The report of a pool that could not be asked.</summary>
@@ -30,6 +33,8 @@ internal sealed record KeyringPart(string Datacenter, bool IsWan, KeyRingReport 
         json.Member("NumNodes"u8, Report.Members);
         if (Report.Messages.Count > 0)
             Map(json, "Messages"u8, Report.Messages, static (json, text) => json.String(text));
+        else if (Error is { } error)
+            Map(json, "Messages"u8, new Dictionary<string, string> { [AllMembers] = error }, static (json, text) => json.String(text));
         json.EndObject();
     }
 

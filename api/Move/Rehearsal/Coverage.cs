@@ -15,7 +15,7 @@ internal sealed class Coverage(RouteTable routes)
         + " from-datacenter global hash header history id in index keep-keys key keys kind leader limit listen local local-only logjson"
         + " loglevel max_stale merge-central-config method metrics-port name near node node-meta note ns once partition passing"
         + " passingonly path peer peer-domains pem policy prefix pretty prune purge q raw reason recurse relay-factor release replace"
-        + " replace-existing-checks role sameness-group segment separator seperator service service-addr servicename sg since source"
+        + " replace-existing-checks role sameness-group segment separator seperator service service-addr servicename sg since skip source"
         + " source-type stale state subject tag token topic ttl type upstreams wait wan ";
 
     private static readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> s_parameters =

@@ -19,12 +19,13 @@ public sealed record KeyRingReport(int Members, IReadOnlyDictionary<string, int>
 /// <summary>A key ring operation on all alive members of a pool, including this one (gossip-raft 3.4).</summary>
 public static class KeyRingOperation
 {
-    /// <summary>Sends the operation to all members at once and waits for all answers. The caller has checked the token.</summary>
-    public static async Task<KeyRingReport> RunAsync(
-        GossipLoop pool, KeyRingAction action, ReadOnlyMemory<byte> key, string serverId, string accessorId, CancellationToken cancellation)
+    /// <summary>Sends the operation to all members that are not skipped, and waits for them. The caller has checked the token.</summary>
+    public static async Task<KeyRingReport> RunAsync(GossipLoop pool, KeyRingAction action, ReadOnlyMemory<byte> key,
+        Func<string, bool> isSkipped, string serverId, string accessorId, CancellationToken cancellation)
     {
         byte[] request = KeyRingExchange.Request(action, key, serverId);
-        Member[] members = [.. pool.Members.Where(static member => member.Status is MemberStatus.Alive or MemberStatus.Leaving)];
+        Member[] members =
+            [.. pool.Members.Where(member => member.Status is MemberStatus.Alive or MemberStatus.Leaving && !isSkipped(member.Name))];
         var report = new Answers();
         pool.KeyExchange.SetRunning(request, true);
         try

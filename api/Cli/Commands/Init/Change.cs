@@ -4,12 +4,14 @@ using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
 
+internal sealed record ChangeStep(string Text, Func<Task> Run);
+
 /// <summary>The steps of one command. After an interruption all run again, so each must be safe to repeat after the later ones.</summary>
 internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterApi api, CancellationToken cancellation)
 {
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(500);
 
-    private readonly List<Step> _steps = [];
+    private readonly List<ChangeStep> _steps = [];
     private bool _isConnected;
     private bool _isNumbered;
 
@@ -33,6 +35,10 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
 
     public OtherDatacenters Others => field ??= new(this);
 
+    public LeftOut LeftOut { get; } = new(folder);
+
+    public Keyrings Keyrings => field ??= new(this);
+
     /// <summary>The topics of the doctor that judge the result.</summary>
     public HashSet<string> Judged { get; } = [];
 
@@ -46,7 +52,7 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
 
     public required HashSet<string> Skipped { get; init; }
 
-    /// <summary>Members that are not alive, and get their files over ssh all the same.</summary>
+    /// <summary>Members that are not alive, and datacenters that were left out, which get their secrets all the same.</summary>
     public HashSet<string> Also { get; set; } = [];
 
     /// <summary>The node that gets no files at all; empty for none.</summary>
@@ -60,6 +66,9 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
 
     /// <summary>True if it only checks and mends what an earlier run has ended.</summary>
     public bool IsRepeat { get; set; }
+
+    /// <summary>True if it replaces secrets, and does not only hand out the present ones.</summary>
+    public bool IsRotation => !IsRepeat && !Command.StartsWith("init ", StringComparison.Ordinal);
 
     public bool WasDone => IsRemembered && Journal.Command.Length == 0 && folder.Lines(Done).Contains(Command);
 
@@ -131,6 +140,8 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
     /// <summary>Returns the exit code.</summary>
     public async Task<int> RunAsync(bool isDryRun)
     {
+        var catchUp = new CatchUp(this);
+        _steps.InsertRange(0, await catchUp.PlanAsync());
         if (isDryRun)
         {
             _steps.ForEach(step => Report.Step(step.Text));
@@ -142,19 +153,22 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
         _isNumbered = _isConnected && !IsRepeat;
         if (_isNumbered)
             await Journal.BeginAsync(Command, io.ProgramName, io.Time.GetUtcNow());
-        foreach (Step step in _steps)
+        foreach (ChangeStep step in _steps)
         {
+            await catchUp.NoteAsync();
             Report.Step(step.Text);
             await step.Run();
             if (_isNumbered)
                 await Journal.NeedOwnAsync();
         }
 
+        await catchUp.NoteAsync();
         if (_isNumbered && IsRemembered)
             folder.AddLines(Done, [Command]);
         if (_isNumbered)
             await Journal.EndAsync();
         _isNumbered = false;
+        catchUp.End();
         if (Judged.Count > 0 && Report.Broken.Count == 0)
             await Verdict.JudgeAsync(this, Judged);
         return Report.End(IsRepeat ? "unchanged" : "done");
@@ -184,6 +198,4 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
     }
 
     public bool IsAway(ListedMember member) => !member.IsAlive || Skipped.Contains(member.Name) || member.Name == Evicted;
-
-    private sealed record Step(string Text, Func<Task> Run);
 }

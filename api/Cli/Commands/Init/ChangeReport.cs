@@ -26,6 +26,9 @@ internal sealed class ChangeReport(CliIo io, bool isJson)
     /// <summary>What to do about them.</summary>
     public string Remedy { get; set; } = "";
 
+    /// <summary>Lines that tell how the missed datacenters catch up.</summary>
+    public List<string> Ways { get; } = [];
+
     /// <summary>Live members with a dead secret that the change could not replace, with the reason.</summary>
     public SortedDictionary<string, string> Broken { get; } = new(StringComparer.Ordinal);
 
@@ -53,7 +56,10 @@ internal sealed class ChangeReport(CliIo io, bool isJson)
         _hasEnded = true;
         Notes.ForEach(Line);
         if (Missed.Count > 0)
-            Line($"Not reached:{Lines(Missed)}\n{Remedy}");
+            Line($"Not reached:{Lines(Missed)}");
+        if (Missed.Count > OtherDatacenters.WholeIn(Missed.Keys).Count)
+            Line(Remedy);
+        Ways.ForEach(Line);
         if (Broken.Count > 0)
             return Fail($"These members still do not work:{Lines(Broken)}");
         if (Findings.Count > 0)
@@ -89,7 +95,7 @@ internal sealed class ChangeReport(CliIo io, bool isJson)
             ["Steps"] = Texts(_steps),
             ["Hosts"] = new JsonArray(hosts ?? []),
             ["NotReached"] = new JsonArray([.. Missed.Keys.Select(Miss)]),
-            [nameof(Notes)] = Texts(_hasEnded ? Notes : []),
+            [nameof(Notes)] = Texts(_hasEnded ? [.. Notes, .. Ways] : []),
             ["Error"] = error,
         };
         if (isJson)

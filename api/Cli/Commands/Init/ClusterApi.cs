@@ -28,6 +28,10 @@ internal sealed record ListedMember(string Name, string Address, bool IsAlive, U
     public int Port { get; init; }
 
     public string Datacenter { get; init; } = "";
+
+    /// <summary>Returns a server of another datacenter that cannot be asked.</summary>
+    public static ListedMember AwayServer(string datacenter, string node, string address) =>
+        new($"{node}.{datacenter}", address, IsAlive: false, new("", "")) { Node = node, Datacenter = datacenter, IsServer = true };
 }
 
 /// <summary>Asks the cluster. Failures are IOException.</summary>
@@ -159,14 +163,7 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
     {
         if (!await IsEncryptedAsync())
             return null;
-        (string? best, long most) = (null, 0);
-        foreach (JsonElement pool in (await GetAsync("/v1/operator/keyring?local-only=true")).Elements())
-        {
-            foreach (JsonMember key in pool.Field("PrimaryKeys").Members())
-                (best, most) = key.Value.GetInt64() > most ? (key.Name, key.Value.GetInt64()) : (best, most);
-        }
-
-        return best;
+        return KeyringAnswer.Of(Checked(await SendAsync(HttpMethod.Get, "/v1/operator/keyring?local-only=true"))).Pools[0].Primary;
     }
 
     /// <summary>Returns the keys of the LAN pools of a federation, by datacenter. None while one of them is silent.</summary>
@@ -186,7 +183,11 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
 
     public async Task<bool> IsEncryptedAsync() => (await GetAsync("/v1/agent/self")).At("Stats", "serf_lan").Text("encrypted") == "true";
 
-    public async Task<bool> IsFederatedAsync() => (await GetAsync("/v1/catalog/datacenters")).GetArrayLength() > 1;
+    public async Task<bool> IsFederatedAsync() => (await DatacentersAsync()).Count > 1;
+
+    /// <summary>Returns the datacenters with a server that has not left, also the asked one.</summary>
+    public async Task<List<string>> DatacentersAsync() =>
+        [.. (await GetAsync("/v1/catalog/datacenters")).Elements().Select(static name => $"{name}")];
 
     /// <summary>Returns null if a server, or else the given agent, knows one.</summary>
     public async Task<string?> AskForLeaderAsync(KnownAgent? server)

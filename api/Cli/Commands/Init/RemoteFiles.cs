@@ -32,6 +32,10 @@ internal sealed class RemoteFiles(string ssh, TimeProvider time)
             string[] lines = await RunAsync(command, $"echo {PlaceMark}$PWD\n{Reading("*.hcl *.json")}", cancellation);
             string place = Array.Find(lines, static line => line.StartsWith(PlaceMark, StringComparison.Ordinal)) ?? PlaceMark + Installed;
             var files = new HostFiles(FilesIn(lines), place[PlaceMark.Length..]);
+            // The address of a member that is away may have passed to another host.
+            if (member is { IsForeign: true, IsAlive: false } && files.Setting("datacenter") is [_, ..] found
+                && !found.Equals(member.Datacenter, StringComparison.OrdinalIgnoreCase))
+                return $"the host at {address} is in another datacenter";
             if (files.OfTls(edit) is [_, ..] paths)
                 files.Add(FilesIn(await RunAsync(command, Reading(string.Join(' ', paths.Select(Word))), cancellation)));
             string writes = string.Concat(files.Edited(edit).Select(file => WriteOf(file.Path, file.Text, files.Setting("data_dir"))));

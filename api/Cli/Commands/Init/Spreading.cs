@@ -62,11 +62,13 @@ internal sealed class Spreading(Change change, Func<ListedMember, HostEdit> edit
         List<ListedMember> members = _all.FindAll(member => member.Name != change.Evicted);
         await (Prepare?.Invoke([.. members]) ?? Task.CompletedTask);
         members.RemoveAll(member => isInUse?.Invoke(member) == true);
-        foreach (ListedMember away in members.Where(member => change.IsAway(member) && !member.HasLeft
-            && !change.Also.Contains(member.Name)))
+        foreach (ListedMember away in members.Where(member => change.IsAway(member) && !change.Also.Contains(member.Name)))
         {
-            string remedy = away.IsForeign && change.Folder is not OutFolder ? "; put the new secrets into its files by hand" : "";
-            change.Report.Missed[away.Name] = (away.IsAlive ? "skipped" : "failed") + remedy;
+            // One that has left may be stopped or gone for good, so only the rotation that it misses names it.
+            if (!away.HasLeft)
+                change.Report.Missed[away.Name] = away.IsAlive ? "skipped" : "failed";
+            else if (change.IsRotation && isInUse is not null)
+                change.Report.Missed[away.Name] = "left";
         }
 
         _behind = members.FindAll(member => !change.IsAway(member));

@@ -21,7 +21,7 @@ internal sealed class HandMadeCluster(bool detectsFailures, bool copiesTokens) :
 
     public string Shared { get; } = NewCluster.NewSecret();
 
-    /// <summary>The server and the client of dc1, and then those of dc2.</summary>
+    /// <summary>The server and the client of dc1, and then those of dc2 and dc3.</summary>
     public List<HostedAgent> Agents { get; } = [];
 
     public HostedAgent Server => Agents[0];
@@ -40,10 +40,10 @@ internal sealed class HandMadeCluster(bool detectsFailures, bool copiesTokens) :
         await cluster.Server.UntilAsync(async () => (await cluster.SendAsync("PUT", "acl/policy", policy)).Status == 200, "a leader");
         await cluster.CreateTokenAsync(cluster.Shared);
         await cluster.AddAsync("dc1", isServer: false);
-        if (datacenters > 1)
+        for (int number = 2; number <= datacenters; number++)
         {
-            await cluster.AddAsync("dc2", isServer: true);
-            await cluster.AddAsync("dc2", isServer: false);
+            await cluster.AddAsync($"dc{number}", isServer: true);
+            await cluster.AddAsync($"dc{number}", isServer: false);
         }
 
         foreach (string datacenter in Enumerable.Range(1, datacenters).Select(static number => $"dc{number}"))
@@ -118,6 +118,13 @@ internal sealed class HandMadeCluster(bool detectsFailures, bool copiesTokens) :
     {
         Agents.Remove(agent);
         await agent.DisposeAsync();
+    }
+
+    /// <summary>Starts an agent again, with its files and its data.</summary>
+    public async Task RestartAsync(HostedAgent agent)
+    {
+        await agent.DisposeAsync();
+        Agents[Agents.IndexOf(agent)] = await HostedAgent.StartAsync(agent.Name, agent.Address, agent.IsServer, [], PathOf(agent.Address));
     }
 
     public async ValueTask DisposeAsync()

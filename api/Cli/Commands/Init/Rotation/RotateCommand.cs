@@ -49,6 +49,8 @@ internal sealed class RotateCommand : ChangeCommand
                 return;
             }
 
+            if (_secret == "tokens")
+                await change.Others.NeedPrimaryAsync();
             change.NeedReports(members, writesTokens: _secret == "tokens", writesCertificates: _secret == "ca" && !hasOption);
             if (_secret == "tokens")
                 await new TokenRotation(change, isForAll: hasOption).AddAsync();
