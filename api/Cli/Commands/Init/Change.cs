@@ -53,7 +53,7 @@ internal sealed class Change(CliIo io, string shown, WorkFolder folder, ClusterA
     public required HashSet<string> Skipped { get; init; }
 
     /// <summary>Members that are not alive, and datacenters that were left out, which get their secrets all the same.</summary>
-    public HashSet<string> Also { get; set; } = [];
+    public HashSet<string> Also { get; init; } = [];
 
     /// <summary>The node that gets no files at all; empty for none.</summary>
     public string Evicted { get; set; } = "";

@@ -12,6 +12,7 @@ internal abstract class ChangeCommand : FolderCommand
     private readonly BoolFlag _dryRun;
     private readonly StringFlag _ssh;
     private readonly StringFlag _skip;
+    private readonly StringFlag _also;
     private readonly StringFlag? _id;
     private readonly DurationFlag _timeout;
 
@@ -22,6 +23,8 @@ internal abstract class ChangeCommand : FolderCommand
             + $"and %a the address. With -ssh=none, you copy the files while the command waits. The default is: {Ssh}", unset: Ssh));
         _skip = Declare(new StringFlag("skip", "Members that a change does not wait for, separated by commas. "
             + "NODE.DC is one of another datacenter, and *.DC all of them."));
+        _also = Declare(new StringFlag("also", $"With {(hasOut ? "the repeat of a change that has ended" : "-sync")}: members that are "
+            + "down, and get their files, too. Separated by commas. *.DC lets a datacenter catch up that a rotation has left out."));
         _id = !hasOut ? null
             : Declare(new StringFlag("id", "Names this change, such as 2027-q1. A finished change of that name is not made again."));
         _timeout = Declare(new DurationFlag("timeout", "How long a step waits for members. The default is 2m."
@@ -29,6 +32,8 @@ internal abstract class ChangeCommand : FolderCommand
     }
 
     protected bool IsDryRun(CliCall call) => _dryRun.Get(call.Flags);
+
+    protected bool HasAlso(CliCall call) => _also.IsSet(call.Flags);
 
     protected bool HasChangeFlags(CliCall call) =>
         _dryRun.IsSet(call.Flags) || _ssh.IsSet(call.Flags) || _skip.IsSet(call.Flags) || _timeout.IsSet(call.Flags);
@@ -52,6 +57,7 @@ internal abstract class ChangeCommand : FolderCommand
                 Report = report,
                 Remote = _ssh.Get(call.Flags) is not ("none" or "") and var ssh ? new RemoteFiles(ssh, io.Time) : null,
                 Skipped = [.. _skip.Get(call.Flags).Split(',', StringSplitOptions.TrimEntries)],
+                Also = [.. _also.Get(call.Flags).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)],
                 Timeout = _timeout.IsSet(call.Flags) ? _timeout.Get(call.Flags) : null,
                 IsRemembered = id.Length > 0 || folder is OutFolder,
             };

@@ -166,21 +166,6 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
         return KeyringAnswer.Of(Checked(await SendAsync(HttpMethod.Get, "/v1/operator/keyring?local-only=true"))).Pools[0].Primary;
     }
 
-    /// <summary>Returns the keys of the LAN pools of a federation, by datacenter. None while one of them is silent.</summary>
-    public async Task<ILookup<string, string>> KeyringsAsync(Action<string> onError)
-    {
-        string? error = null;
-        using JsonDocument? pools =
-            await IsFederatedAsync() ? (await SendAsync(HttpMethod.Get, "/v1/operator/keyring")).ReadJson(out error) : null;
-        if (error is not null)
-            onError(error);
-        return (from pool in pools?.RootElement.Elements() ?? []
-                where !pool.IsSet("WAN")
-                from key in pool.Field("Keys").Members()
-                select (Datacenter: pool.Text("Datacenter"), Key: key.Name))
-            .ToLookup(static each => each.Datacenter, static each => each.Key);
-    }
-
     public async Task<bool> IsEncryptedAsync() => (await GetAsync("/v1/agent/self")).At("Stats", "serf_lan").Text("encrypted") == "true";
 
     public async Task<bool> IsFederatedAsync() => (await DatacentersAsync()).Count > 1;

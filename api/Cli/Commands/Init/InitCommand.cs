@@ -20,7 +20,6 @@ internal sealed class InitCommand : ChangeCommand
     private readonly StringFlag _kubernetes;
     private readonly BoolFlag _besidePackage;
     private readonly BoolFlag _sync;
-    private readonly StringFlag _also;
     private readonly BoolFlag _adopt;
     private readonly List<ChangeFlag> _changes = [];
 
@@ -32,7 +31,6 @@ internal sealed class InitCommand : ChangeCommand
         _kubernetes = Declare(new StringFlag("kubernetes", "In place of -servers: writes the Secrets of the chart for NAMESPACE/RELEASE."));
         _besidePackage = Declare(new BoolFlag("beside-package", $"Writes {BesidePackage}, and not the package's {Configuration}."));
         _sync = Declare(new BoolFlag("sync", "Gives the cluster and its members the secrets and the servers of the directory."));
-        _also = Declare(new StringFlag("also", "With -sync: members that are down, and get their files, too. Separated by commas."));
         _adopt = Declare(new BoolFlag("adopt", "Builds or refreshes the directory from the running cluster at -http-addr."));
         Offer("add-server", "Servers to add, separated by commas.", ServerChanges.AddAsync);
         Offer("remove-server", "Server to remove. If it runs, it leaves first.", ServerChanges.RemoveAsync);
@@ -67,7 +65,7 @@ internal sealed class InitCommand : ChangeCommand
     {
         List<ChangeFlag> asked = _changes.FindAll(change => change.Flag.IsSet(call.Flags));
         int count = asked.Count + (_sync.Get(call.Flags) ? 1 : 0);
-        bool adopts = _adopt.Get(call.Flags), hasAlso = _also.IsSet(call.Flags), isPlain = count == 0 && !HasChangeFlags(call) && !hasAlso;
+        bool adopts = _adopt.Get(call.Flags), hasAlso = HasAlso(call), isPlain = count == 0 && !HasChangeFlags(call) && !hasAlso;
         bool isOfNew = _servers.IsSet(call.Flags) || _datacenter.IsSet(call.Flags) || _besidePackage.IsSet(call.Flags)
             || _kubernetes.IsSet(call.Flags);
         if (isPlain && !adopts && !HasClientFlags(call) && !HasFormat(call))
@@ -81,15 +79,11 @@ internal sealed class InitCommand : ChangeCommand
                 + "-also needs -sync, and -adopt stands alone."));
         }
 
-        return call.TooMany(0) is { } surplus ? Task.FromResult(call.Io.Fail(surplus))
-            : asked is [var (name, flag, plan)] && flag.Get(call.Flags) is var value
-                ? ChangeAsync(call, $"init -{name} {Word(value)}", change => plan(change, value), cancellation)
-                : ChangeAsync(call, "init -sync", change =>
-                {
-                    change.Also = [.. _also.Get(call.Flags)
-                        .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)];
-                    return ServerChanges.SyncAsync(change, IsDryRun(call));
-                }, cancellation);
+        if (call.TooMany(0) is { } surplus)
+            return Task.FromResult(call.Io.Fail(surplus));
+        return asked is [var (name, flag, plan)] && flag.Get(call.Flags) is var value
+            ? ChangeAsync(call, $"init -{name} {Word(value)}", change => plan(change, value), cancellation)
+            : ChangeAsync(call, "init -sync", change => ServerChanges.SyncAsync(change, IsDryRun(call)), cancellation);
     }
 
     private async Task<int> CreateAsync(CliCall call, CancellationToken cancellation)

@@ -61,24 +61,9 @@ internal static class Repairs
     /// <summary>The keyring decides, because it is what a new member needs.</summary>
     public static async Task OfGossipKeyAsync(Change change)
     {
-        string? key = null;
-        // No keyring is listed while a member that has just stopped counts as alive.
-        await change.UntilAsync(async () =>
-        {
-            try
-            {
-                key = await change.Api.GossipKeyAsync();
-                return null;
-            }
-            catch (IOException unlisted)
-            {
-                return unlisted.Message;
-            }
-        });
-        if (key is null)
+        if (await change.Keyrings.CurrentAsync() is not { } key)
             return;
-        ILookup<string, string> keyrings = await change.Api.KeyringsAsync(
-            onError: error => change.Notes.Add($"The gossip keys in other datacenters' files were not checked: {CliOutput.Plain(error)}"));
+        ILookup<string, string> keyrings = await change.Keyrings.ByDatacenterAsync();
         // Another datacenter may have keys of its own.
         bool HasOwnKey(ListedMember member) => member.IsForeign
             && (!keyrings[member.Datacenter].Contains(key) || keyrings[member.Datacenter].Any(member.Secrets.Uses));

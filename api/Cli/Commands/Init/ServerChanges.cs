@@ -110,9 +110,6 @@ internal static class ServerChanges
             await Repairs.OfServersAsync(change);
         await change.ConnectAsync(takesRetired: true);
         await NeedKnownVotersAsync(change, []);
-        List<ListedMember> members = await change.Api.MembersAsync(withLeft: true);
-        if (change.Also.FirstOrDefault(name => !members.Exists(member => member.Name == name)) is { } unknown)
-            throw new IOException($"{unknown} is no member. Set its host up as a new one.");
         Repairs.Prepare(change);
         // The beginning of this change hides the restore.
         string restored = FormattableString.Invariant($"{await change.Journal.RestoredToAsync()}");
@@ -172,8 +169,11 @@ internal static class ServerChanges
             bool isOfInit = !directory.IsAdopted || (await api.TokensAsync()).Exists(static each => each.IsOfInit(NewCluster.ClientsToken));
             if (isOfInit && await api.PolicyAsync(NewCluster.ClientsToken) is { } policy)
             {
-                policy["Rules"] = AgentFile.Protecting((string?)policy["Rules"] ?? "", directory.Servers, directory.Removed);
-                await api.WriteAsync(HttpMethod.Put, $"/v1/acl/policy/{policy["ID"]}", policy);
+                string rules = (string?)policy["Rules"] ?? "";
+                policy["Rules"] = AgentFile.Protecting(rules, directory.Servers, directory.Removed);
+                // Only the primary datacenter can write it, and that may be away.
+                if ((string?)policy["Rules"] != rules)
+                    await api.WriteAsync(HttpMethod.Put, $"/v1/acl/policy/{policy["ID"]}", policy);
             }
 
             JsonObject settings = await api.FindAsync(Autopilot) ?? throw new IOException("The management token has been deleted.");

@@ -35,6 +35,7 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
             return;
         }
 
+        await change.Others.NeedPrimaryAsync();
         change.Others.MayBeSilent = true;
         // It gets no files even if it returns.
         string node = change.Evicted = member?.Name ?? agent?.Node ?? name;

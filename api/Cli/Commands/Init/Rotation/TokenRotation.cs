@@ -63,8 +63,6 @@ internal sealed class TokenRotation(Change change, bool isForAll)
             await DeleteAsync();
             await members.SpreadAsync();
             await Repairs.AfterTokensAsync(change);
-            foreach (string silent in change.Others.Silent)
-                change.Report.Broken[OtherDatacenters.AllOf(silent)] = "unless it has tokens of its own, give its agents the successors";
         });
         if (isForAll && _directory is not null)
             change.Notes.Add($"Give Prometheus the new {change.Shown}/{MetricsToken}.");
