@@ -28,6 +28,10 @@ internal sealed record ListedMember(string Name, string Address, bool IsAlive, U
     public int Port { get; init; }
 
     public string Datacenter { get; init; } = "";
+
+    /// <summary>Returns a server of another datacenter that cannot be asked.</summary>
+    public static ListedMember AwayServer(string datacenter, string node, string address) =>
+        new($"{node}.{datacenter}", address, IsAlive: false, new("", "")) { Node = node, Datacenter = datacenter, IsServer = true };
 }
 
 /// <summary>Asks the cluster. Failures are IOException.</summary>
@@ -159,34 +163,16 @@ internal sealed class ClusterApi(WorkFolder? folder, ClientSettings? given, Time
     {
         if (!await IsEncryptedAsync())
             return null;
-        (string? best, long most) = (null, 0);
-        foreach (JsonElement pool in (await GetAsync("/v1/operator/keyring?local-only=true")).Elements())
-        {
-            foreach (JsonMember key in pool.Field("PrimaryKeys").Members())
-                (best, most) = key.Value.GetInt64() > most ? (key.Name, key.Value.GetInt64()) : (best, most);
-        }
-
-        return best;
-    }
-
-    /// <summary>Returns the keys of the LAN pools of a federation, by datacenter. None while one of them is silent.</summary>
-    public async Task<ILookup<string, string>> KeyringsAsync(Action<string> onError)
-    {
-        string? error = null;
-        using JsonDocument? pools =
-            await IsFederatedAsync() ? (await SendAsync(HttpMethod.Get, "/v1/operator/keyring")).ReadJson(out error) : null;
-        if (error is not null)
-            onError(error);
-        return (from pool in pools?.RootElement.Elements() ?? []
-                where !pool.IsSet("WAN")
-                from key in pool.Field("Keys").Members()
-                select (Datacenter: pool.Text("Datacenter"), Key: key.Name))
-            .ToLookup(static each => each.Datacenter, static each => each.Key);
+        return KeyringAnswer.Of(Checked(await SendAsync(HttpMethod.Get, "/v1/operator/keyring?local-only=true"))).Pools[0].Primary;
     }
 
     public async Task<bool> IsEncryptedAsync() => (await GetAsync("/v1/agent/self")).At("Stats", "serf_lan").Text("encrypted") == "true";
 
-    public async Task<bool> IsFederatedAsync() => (await GetAsync("/v1/catalog/datacenters")).GetArrayLength() > 1;
+    public async Task<bool> IsFederatedAsync() => (await DatacentersAsync()).Count > 1;
+
+    /// <summary>Returns the datacenters with a server that has not left, also the asked one.</summary>
+    public async Task<List<string>> DatacentersAsync() =>
+        [.. (await GetAsync("/v1/catalog/datacenters")).Elements().Select(static name => $"{name}")];
 
     /// <summary>Returns null if a server, or else the given agent, knows one.</summary>
     public async Task<string?> AskForLeaderAsync(KnownAgent? server)
