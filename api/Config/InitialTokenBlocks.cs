@@ -30,10 +30,8 @@ internal static class InitialTokenBlocks
             return tokens;
         if (tokens.Count(static token => token.Rules is null) != 1)
             keys.Report($"{Key}: exactly one token must have management = true");
-        string primary = keys.Text("primary_datacenter");
-        bool isPrimary = primary.Length == 0
-            || primary.Equals(keys.Text("datacenter", AgentConfig.DefaultDatacenter), StringComparison.OrdinalIgnoreCase);
-        if (!keys.Flag("server") || !keys.Flag("acl.enabled") || !isPrimary)
+        // The servers of a secondary get no warning, because the directory of init needs these blocks in their files.
+        if (!keys.Flag("server") || !keys.Flag("acl.enabled"))
             keys.Warnings.NoEffect(Key,
                 $"{Key} has no effect: only servers of the primary datacenter with acl.enabled create these tokens");
         return tokens;

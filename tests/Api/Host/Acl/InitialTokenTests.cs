@@ -157,6 +157,12 @@ public sealed class InitialTokenTests : IDisposable
         ConfigHarness.Warnings($$"""{"acl": {"initial_tokens": [{"name":"m","secret":"{{Secret}}","management":true}]} }"""),
         StringComparison.Ordinal);
 
+    [Fact]
+    public void A_server_of_a_secondary_has_them_without_a_warning() => Assert.DoesNotContain("initial_tokens", ConfigHarness.Warnings($$"""
+        {"server": true, "datacenter": "dc2", "primary_datacenter": "dc1",
+         "acl": {"enabled": true, "initial_tokens": [{"name":"m","secret":"{{Secret}}","management":true}]} }
+        """), StringComparison.Ordinal);
+
     private async Task InitAsync() =>
         Assert.Equal(0, await new TestConsole { Directory = _directory.Path }.RunAsync("init", $"-servers={ServerAddress}"));
 
