@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Machines for the guides that need several, and a reader who types those pages. Each has its own network, host name, /etc/consul.d and
-# /opt/consul. Functions stand in for ssh and systemd.
+# /opt/consul. Functions stand in for ssh, sudo and systemd.
 # shellcheck disable=SC2029,SC2032,SC2033  # ssh is a function here, and its shell knows the other functions
 api=$(realpath "$(dirname "$0")/../../api")
 unit=$api/Packaging/consul.service
@@ -47,7 +47,10 @@ systemctl() {
     *) return 1 ;;
   esac
 }
-export -f ssh scp systemctl
+
+# The reader is root already.
+sudo() { "$@"; }
+export -f ssh scp systemctl sudo
 unset -f praetor
 
 # What the package installs. Overlays keep it inside the namespaces of this script.
@@ -69,7 +72,7 @@ install_package() {
   done
   mkdir -p /etc/consul.d /opt/consul /etc/dnsmasq.d
   printf '%s\n' '127.0.0.1 localhost' '10.0.0.1 s1' '10.0.0.2 s2' '10.0.0.3 s3' '10.0.0.4 s4' '10.0.0.5 s5' '10.0.0.6 s6' \
-    '10.0.0.11 c1' '10.0.0.12 c2' '10.0.0.21 t1' '10.0.0.22 d1' '10.0.0.100 store' >hosts
+    '10.0.0.11 c1' '10.0.0.12 c2' '10.0.0.21 t1' '10.0.0.22 t2' '10.0.0.23 t3' '10.0.0.31 d1' '10.0.0.100 store' >hosts
   mount --bind hosts /etc/hosts
   echo 'nameserver 127.0.0.1' >resolv.conf
   cp --remove-destination resolv.conf /etc/ || mount --bind resolv.conf /etc/resolv.conf
@@ -83,7 +86,7 @@ empty_machine() {
   install -d -o consul -g consul -m 750 "$1/etc/consul.d" "$1/opt/consul"
   find "$1/etc/consul.d" "$1/opt/consul" -mindepth 1 -delete
   cp "$api/Packaging/consul.d/consul.hcl" "$1/etc/consul.d"
-  [[ $1 == c* ]] || echo 'snapshot_agent { snapshot { interval = "5s" } }' >"$1/etc/consul.d/often.hcl"
+  [[ $1 == [cd]* ]] || echo 'snapshot_agent { snapshot { interval = "5s" } }' >"$1/etc/consul.d/often.hcl"
 }
 
 add_machine() {
@@ -110,6 +113,9 @@ add_machines() {
 is_read() {
   case $1 in
     'praetor members' | 'praetor doctor'* | 'praetor catalog '* | *list-peers | 'ssh c2 curl '* | 'ssh c1 dig '*) ;;
+    'praetor members -wan' | 'praetor acl token list '* | 'ssh d1 curl '*) ;;
+    # Not a read, but the page says to repeat it.
+    'praetor rotate mesh-ca -keep-active '*) ;;
     *) return 1 ;;
   esac
 }

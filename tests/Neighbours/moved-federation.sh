@@ -26,7 +26,7 @@ says() { grep -F "$1" <<<"$("${@:2}")"; }
 both_work() {
   eventually resolves c1 api.service.consul
   eventually resolves d1 api.service.dc1.consul
-  eventually is 10.0.0.22 ssh c1 dig +short @127.0.0.1 -p 8600 d1.node.dc2.consul
+  eventually is 10.0.0.31 ssh c1 dig +short @127.0.0.1 -p 8600 d1.node.dc2.consul
   eventually at d1 PUT 'kv/from-afar?dc=dc1' x
   eventually far_doctor
 }

@@ -185,6 +185,7 @@ port_53() { follow runbooks/port-53 Symptom dnsmasq Check; }
 stays_out() {
   local host
   for host in "${servers[@]}" c1; do ssh "$host" nft delete table inet stolen; done
+  nft delete table inet stolen
   fails at c2 PUT agent/join/10.0.0.1
   secret=$(sed -n 's/^ *agent = "\(.*\)"/\1/p' c2/etc/consul.d/*.hcl) fails at s1 GET acl/token/self
 }
