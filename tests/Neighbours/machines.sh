@@ -113,7 +113,7 @@ add_machines() {
 is_read() {
   case $1 in
     'praetor members' | 'praetor doctor'* | 'praetor catalog '* | *list-peers | 'ssh c2 curl '* | 'ssh c1 dig '*) ;;
-    'praetor members -wan' | 'praetor acl token list '* | 'ssh d1 curl '*) ;;
+    'praetor members -'* | 'praetor acl token list '* | 'ssh d1 curl '*) ;;
     # Not a read, but the page says to repeat it.
     'praetor rotate mesh-ca -keep-active '*) ;;
     *) return 1 ;;
