@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Hosting.Doctor;
+using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Mesh;
 using Praetor.Core.Background;
@@ -85,7 +86,10 @@ internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
     public Func<IEnumerable<string>> DeadRecursors { get; set; } = static () => [];
 
     /// <summary>The reports of proxies, which a leader keeps.</summary>
-    public LiveProxyEndpoints LiveProxies => field ??= new(Config.DefaultIntention);
+    public LiveProxyEndpoints LiveProxies => field ??= new(Config.DefaultIntention) { MarkOf = UsedSecrets.MarkIfRandom };
+
+    /// <summary>The proxies of other processes that ask this agent. Ask for it first during the start.</summary>
+    public Askers Askers => field ??= new(Time, Config.Acl.Enabled);
 
     /// <summary>The watches of the configuration.</summary>
     public ConfiguredWatches? Watches { get; set; }

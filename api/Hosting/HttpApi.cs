@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Praetor.Api.Config;
 using Praetor.Api.Grpc.Patches;
+using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Agent;
@@ -75,9 +76,10 @@ internal sealed class HttpApi
         ApiServices services = datacenter.ServeState(routes, state, OptionsOf(config) with { Reloaded = () => context.Current });
         services.Audit = OpenAudit(context);
         OpenApi.Map(routes);
-        var server = new HttpServer(services, routes);
+        RouteTable served = AskerRoutes.Of(routes, context.Askers);
+        var server = new HttpServer(services, served);
         Listen(context, server, listeners.Http, listeners.Https, certificates.Https);
-        return new HttpApi(context, server, services, routes);
+        return new HttpApi(context, server, services, served);
     }
 
     /// <summary>Binds plain addresses and those with TLS, and starts to answer.</summary>

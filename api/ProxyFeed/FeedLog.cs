@@ -42,4 +42,8 @@ internal static partial class FeedLog
     [LoggerMessage(9306, LogLevel.Warning, "the key of proxies' marks cannot be kept, so after a restart no deny reaches a proxy "
         + "whose token has ended: file={File} error={Error}")]
     public static partial void KeyNotKept(ILogger log, string file, string error);
+
+    [LoggerMessage(9307, LogLevel.Warning, "the holders of tokens cannot be kept, so after a restart a rotation may miss a proxy "
+        + "that has not connected again: file={File} error={Error}")]
+    public static partial void HoldersNotKept(ILogger log, string file, string error);
 }

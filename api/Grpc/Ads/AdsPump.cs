@@ -26,11 +26,15 @@ internal sealed class AdsPump(
     private static readonly TimeSpan s_listingLimit = TimeSpan.FromSeconds(2);
 
     private IAdsFeed? _feed;
+    private IDisposable? _noted;
     private long _anonymousBytes;
     private volatile bool _isCheckDue;
 
     /// <summary>Makes the silent stream of a running Envoy whose token is refused. Optional.</summary>
     public Func<AdsClient, RefusedEnvoy>? Refused { get; init; }
+
+    /// <summary>Sees a stream once it has named itself, with true for an Envoy. The result is disposed at its end. Optional.</summary>
+    public Func<AdsClient, bool, IDisposable?>? Note { get; init; }
 
     /// <summary>Completes when the client has ended the call.</summary>
     /// <exception cref="RpcException">The call ends with a status (dataplane 2.4).</exception>
@@ -55,6 +59,7 @@ internal sealed class AdsPump(
         }
         finally
         {
+            _noted?.Dispose();
             anonymous.Resize(ref _anonymousBytes, 0);
             if (_feed is not null)
                 await _feed.DisposeAsync().ConfigureAwait(false);
@@ -84,6 +89,7 @@ internal sealed class AdsPump(
         {
             if (await FirstRequestAsync(time).ConfigureAwait(false) is not { } listing || !MayHold(client, listing))
                 throw;
+            NoteStream(client);
             await HoldAsync(client, listing, time, ending.Token).ConfigureAwait(false);
             return;
         }
@@ -97,6 +103,8 @@ internal sealed class AdsPump(
         await Task.WhenAll(reading, updating).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first.ConfigureAwait(false);
     }
+
+    private void NoteStream(AdsClient client) => _noted ??= wire.Node is null ? null : Note?.Invoke(client, wire is DeltaWire);
 
     private void OnCheckDue(AdsClient client)
     {
@@ -112,6 +120,8 @@ internal sealed class AdsPump(
             await turn.WaitAsync(ending).ConfigureAwait(false);
             bool isFirst = _feed is null;
             XdsRequest request = wire.Request();
+            if (isFirst)
+                NoteStream(client);
             try
             {
                 if (Receive(client, request))

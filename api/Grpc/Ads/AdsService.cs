@@ -33,6 +33,9 @@ internal sealed class AdsService : AggregatedDiscoveryService.AggregatedDiscover
     /// <summary>Makes the feed of a client of the state-of-the-world method.</summary>
     public required Func<AdsClient, IAdsFeed> WorldFeeds { get; init; }
 
+    /// <inheritdoc cref="AdsPump.Note"/>
+    public Func<AdsClient, bool, IDisposable?>? Note { get; init; }
+
     /// <summary>Bounds the streams that need no token.</summary>
     public AnonymousStreams Anonymous { get; init; } = new();
 
@@ -55,7 +58,11 @@ internal sealed class AdsService : AggregatedDiscoveryService.AggregatedDiscover
         Interlocked.Add(ref _streamsWithoutToken, withoutToken);
         try
         {
-            var pump = new AdsPump(wire, feeds, context, _callers, Anonymous, _log) { Refused = wire is DeltaWire ? Refused : null };
+            var pump = new AdsPump(wire, feeds, context, _callers, Anonymous, _log)
+            {
+                Refused = wire is DeltaWire ? Refused : null,
+                Note = Note,
+            };
             await pump.RunAsync(_time).ConfigureAwait(false);
         }
         finally

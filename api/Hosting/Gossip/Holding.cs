@@ -16,6 +16,12 @@ internal enum Holder : byte
 
     /// <summary>A service or check that was registered through the API.</summary>
     Api = (byte)'a',
+
+    /// <summary>An Envoy, or a built-in proxy in a process of its own. Release 0.5.0 reads it as <see cref="Api"/>.</summary>
+    Proxy = (byte)'p',
+
+    /// <summary>A gRPC client that follows xDS without a proxy.</summary>
+    Grpc = (byte)'g',
 }
 
 /// <summary>An entry of the tag <see cref="UsedSecrets.HoldingsTag"/>.</summary>
@@ -29,6 +35,9 @@ internal sealed record Holding(Holder Holder, string Mark)
     /// <summary>True if the token is in a file that a reload reads.</summary>
     public bool IsReloaded => Holder is Holder.File or Holder.Watch;
 
+    /// <summary>True for a program that only asks the agent. Whoever knows a token can be one, also from a stolen host.</summary>
+    public bool IsAsker => Holder is Holder.Proxy or Holder.Grpc;
+
     /// <summary>The holder, for people.</summary>
     public string Name => Holder switch
     {
@@ -36,6 +45,8 @@ internal sealed record Holding(Holder Holder, string Mark)
         Holder.File => "a service or check of its files",
         Holder.Watch => "a watch",
         Holder.Sync => "kubernetes.sync.token",
+        Holder.Proxy => "a proxy",
+        Holder.Grpc => "a gRPC client of xDS",
         _ => "a service or check from the API",
     };
 

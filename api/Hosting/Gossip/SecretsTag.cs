@@ -44,7 +44,7 @@ internal static class SecretsTag
             : config.Server ? config.Acl.Tokens.GetValueOrDefault(name, "") : "")];
         static string If(bool holds, char trait) => holds ? $"{trait}" : "";
         return string.Concat(tokens.Select(token => IsRandom(token) ? $"{ClaimOf(context.Config.NodeName, token)}," : ","))
-            + If(context.Config.Acl.Enabled, ReportsHoldings)
+            + If(context.Config.Acl.Enabled, ReportsHoldings) + If(context.Config.Acl.Enabled, ReportsAskers)
             + If(tls.IsOutgoing, VerifiesServers) + If(tls.CertFile != tls.KeyFile, HasKeyFile) + If(certificates.AreRefused, RefusesFiles)
             + (context.Config.Acl.EnableTokenPersistence ? If(own.HasChanges || config.Acl.PrefersConfiguredTokens, HasPersistedToken)
                 : If(own.HasChanges, HasUnsavedToken))

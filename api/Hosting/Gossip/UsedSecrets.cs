@@ -42,6 +42,9 @@ internal sealed record UsedSecrets(string Marks, string Details)
     /// <summary>It reports its <see cref="Holdings"/>, which release 0.4.0 does not.</summary>
     public const char ReportsHoldings = 'h';
 
+    /// <summary>Its <see cref="Askers"/> are among them, which they are not in release 0.5.0.</summary>
+    public const char ReportsAskers = 'a';
+
     private const int MarkLength = 10;
 
     /// <summary>The keys of <c>acl.tokens</c> that name tokens of the cluster. Wire format.</summary>
@@ -55,13 +58,22 @@ internal sealed record UsedSecrets(string Marks, string Details)
 
     public IEnumerable<Holding> Holdings => Holding.In(Held);
 
-    /// <summary>Its holdings of tokens of the cluster.</summary>
-    public IEnumerable<Holding> ClusterHoldings => Holdings.Where(static each => each.Holder != Holder.Recovery);
+    /// <summary>Its holdings of tokens of the cluster, with those of its <see cref="Askers"/>.</summary>
+    public IEnumerable<Holding> AllHoldings => Holdings.Where(static each => each.Holder != Holder.Recovery);
 
-    /// <summary>The marks of all tokens of the cluster that it reports.</summary>
+    /// <summary>Those that the agent has itself.</summary>
+    public IEnumerable<Holding> ClusterHoldings => AllHoldings.Where(static each => !each.IsAsker);
+
+    /// <summary>Those of programs that only ask it.</summary>
+    public IEnumerable<Holding> Askers => Holdings.Where(static each => each.IsAsker);
+
+    /// <summary>The marks of the tokens of the cluster that it has itself. An asker is no reason to keep or create a token.</summary>
     public IEnumerable<string> AllTokens => Tokens.Values.Concat(ClusterHoldings.Select(static each => each.Mark));
 
-    public bool MayHoldMore => !Has(ReportsHoldings) || Held.EndsWith(Holding.More, StringComparison.Ordinal);
+    /// <summary>The same with those of its askers: all that a deletion would hit.</summary>
+    public IEnumerable<string> HeldTokens => Tokens.Values.Concat(AllHoldings.Select(static each => each.Mark));
+
+    public bool MayHoldMore => !Has(ReportsAskers) || Held.EndsWith(Holding.More, StringComparison.Ordinal);
 
     /// <summary>The marks of its tokens, by name.</summary>
     public Dictionary<string, string> Tokens =>
@@ -81,6 +93,11 @@ internal sealed record UsedSecrets(string Marks, string Details)
 
     /// <summary>Only such a token gets a mark. Another could be guessed from its hash.</summary>
     public static bool IsRandom(string token) => Guid.TryParse(token, out _);
+
+    /// <summary>Empty for a token that gets none.</summary>
+    public static string MarkIfRandom(string token) => IsRandom(token) ? MarkOf(token) : "";
+
+    public static bool IsMark(string text) => text.Length == MarkLength && text.All(char.IsAsciiHexDigitLower);
 
     public static string MarkOf(string secret) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(secret)), 0, MarkLength / 2);

@@ -3,6 +3,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Protos.Discovery;
 using Praetor.Api.Grpc.Proxyless;
+using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Gossip;
 using Praetor.Core.Mesh.Xds;
@@ -84,6 +85,8 @@ internal sealed class XdsServing : IAsyncDisposable
             DeltaFeeds = client => new EnvoyFeed(client, envoys),
             Refused = client => new RefusedEnvoy(client, envoys),
             WorldFeeds = client => new ProxylessFeed(client, services),
+            Note = (client, isEnvoy) =>
+                context.Askers.Enter(isEnvoy ? Holder.Proxy : Holder.Grpc, client.NodeName, client.Node.Id, client.Token),
         });
     }
 

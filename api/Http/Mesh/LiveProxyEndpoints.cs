@@ -10,6 +10,7 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Core.State;
+using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
 using Praetor.Runtime.Cluster;
@@ -28,6 +29,9 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     private readonly ProxyReports _envoys = new(EnvoyReportRules.Lifetime);
     private readonly ProxyLives _lives = new();
 
+    /// <summary>Makes the short hash of a token that members show in their tags; empty for one that is no UUID.</summary>
+    public Func<string, string> MarkOf { get; init; } = static _ => "";
+
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
     {
@@ -45,6 +49,8 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
             RouteRules.State);
         // GET /v1/internal/mesh/pinned: Lists the Envoys whose bootstrap has a root of the mesh.
         routes.Map("GET", "/v1/internal/mesh/pinned", request => RequestForwarder.AtLeaderAsync(request, PinnedAsync), RouteRules.State);
+        // GET /v1/internal/mesh/holders: Lists the running proxies, each with a short hash of its token.
+        routes.Map("GET", "/v1/internal/mesh/holders", request => RequestForwarder.AtLeaderAsync(request, HoldersAsync), RouteRules.State);
         // GET /v1/internal/mesh/traffic/: Lists the rates of calls to a service and from it.
         routes.Map("GET", "/v1/internal/mesh/traffic/", request => RequestForwarder.AtLeaderAsync(request, TrafficAsync), RouteRules.State);
         // GET /v1/internal/mesh/calls: Lists the rates of all calls within the datacenter.
@@ -83,6 +89,13 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
             VisibleReports all = VisibleTo(server.Root, server.ReadyTerm, Authorizer.Everything, Moment.Of(request.Services.Time));
             new PinnedEnvoys(all).Write(json, request.Caller.Authorizer);
         }));
+    }
+
+    private ValueTask HoldersAsync(ApiRequest request)
+    {
+        request.Require(new AclRight(AclResource.Acl, AclLevel.Read));
+        return request.Services.Budgets.Scans.RunAsync(request, () =>
+            request.RespondJsonAsync(json => ProxyHolders.Write(json, VisibleTo(request), MarkOf)));
     }
 
     private ValueTask TrafficAsync(ApiRequest request)
@@ -149,9 +162,11 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         bool isOfAgent = RefusalReport.In(content) is not null;
         if (isOfAgent && _lives.SenderOf(proxy) is not null)
             return;
+        AclToken? token = isOfAgent ? null : root.Acl.FindToken(report.Sender);
         _lives.Note(root.Catalog, new ProxySender(proxy)
         {
-            AccessorId = isOfAgent ? null : root.Acl.FindToken(report.Sender)?.AccessorId,
+            AccessorId = token?.AccessorId,
+            Secret = token?.SecretId ?? "",
             IsInAgent = content.GetValueOrDefault("InAgent") is true,
             IsEnvoy = report.IsOfEnvoy,
             LogsIn = content.GetValueOrDefault("LogsIn") is true,

@@ -28,11 +28,22 @@ internal sealed record Route(string Path, string[] Methods, ApiHandler Handler, 
     /// <summary>True if all its requests write.</summary>
     public bool IsWrite => Methods is ["PUT" or "DELETE"];
 
+    /// <summary>Sees each request before its token is checked. The result is disposed when the request has ended. Optional.</summary>
+    public Func<ApiRequest, IDisposable?>? Note { get; init; }
+
     /// <summary>Answers a request when it is the turn of its client.</summary>
     public ValueTask AnswerAsync(ApiRequest request) => request.Services.Fairness is { } gate ? gate.AnswerAsync(request, this) : RunAsync(request);
 
     /// <summary>Resolves the token, applies the rules and runs the handler. A request for another datacenter is passed on before that.</summary>
-    public ValueTask RunAsync(ApiRequest request)
+    public ValueTask RunAsync(ApiRequest request) => Note is null ? CheckAndRunAsync(request) : RunNotedAsync(request, Note);
+
+    private async ValueTask RunNotedAsync(ApiRequest request, Func<ApiRequest, IDisposable?> note)
+    {
+        using IDisposable? noted = note(request);
+        await CheckAndRunAsync(request).ConfigureAwait(false);
+    }
+
+    private ValueTask CheckAndRunAsync(ApiRequest request)
     {
         request.Rules = Rules;
         if ((Rules.IsOfPrimary || (Rules.HasDatacenter && request.Query.Count > 0)) && request.Services.Datacenters is { } others && others.Find(request, Rules) is { } datacenter)

@@ -35,5 +35,35 @@ public sealed class HoldingsReportTests
     public void Files_with_too_many_tokens_are_cut_and_say_so() => Assert.Equal("f9,f0,f1,f2,f3,f4,+",
         _report.Next([.. Enumerable.Range(0, 10).Select(static each => new Holding(Holder.File, $"{each}"))], ["9"]));
 
+    [Fact]
+    public void A_proxy_with_the_token_of_the_agents_is_listed_among_many_other_tokens()
+    {
+        IEnumerable<Holding> files = Enumerable.Range(0, 10).Select(static each => new Holding(Holder.File, $"{each}"));
+
+        Assert.Equal("p99,f0,f1,f2,f3,f4,+", _report.Next([.. files, .. Enumerable.Range(10, 90).Select(Proxy)], ["99"]));
+    }
+
+    [Fact]
+    public void Proxies_with_the_tokens_of_their_registrations_leave_the_list_whole() => Assert.Equal("a0,a1,a2,a3,a4,a5",
+        _report.Next([.. Enumerable.Range(0, 6).Select(Api), .. Enumerable.Range(0, 6).Select(Proxy)], []));
+
+    [Fact]
+    public void Many_proxies_push_no_registration_out() =>
+        Assert.Equal("a99,+", _report.Next([Api(99), .. Enumerable.Range(0, 10).Select(Proxy)], []));
+
+    [Fact]
+    public void Thousands_of_proxies_that_come_and_go_stop_changing_the_tag()
+    {
+        string[] tags = [.. Enumerable.Range(0, 10_000).Select(each => _report.Next(each % 2 == 0 ? [Proxy(each)] : [], []))];
+
+        Assert.All(tags[(2 * HoldingsReport.MaxEntries)..], tag => Assert.Equal(Holding.More, tag));
+    }
+
+    [Fact]
+    public void A_token_without_a_mark_leaves_the_list_not_whole() =>
+        Assert.Equal("a1,+", _report.Next([Api(1), new(Holder.File, "")], []));
+
+    private static Holding Proxy(int number) => new(Holder.Proxy, $"{number}");
+
     private static Holding Api(int number) => new(Holder.Api, $"{number}");
 }

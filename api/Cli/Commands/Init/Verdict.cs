@@ -1,5 +1,7 @@
 using System.Text.Json;
+using Praetor.Api.Cli.Commands.Init.Rotation;
 using Praetor.Api.Client;
+using Praetor.Core.Doctor;
 
 namespace Praetor.Api.Cli.Commands.Init;
 
@@ -17,6 +19,9 @@ internal static class Verdict
         await change.LastComplaintAsync(async () =>
         {
             found = [.. await FindAsync(""), .. await change.Others.AskEachAsync(FindAsync)];
+            // The doctor lists refused proxies under the mesh, and cannot tell which of them have lost their token to a change.
+            if (topics.Contains(Topics.Tokens))
+                found.AddRange(await TokenHolders.LostProxiesAsync(change));
             return found.FirstOrDefault();
         }, change.Timeout < s_patience ? change.Timeout.Value : s_patience);
         change.Report.Findings.AddRange(found);
@@ -37,9 +42,10 @@ internal static class Verdict
     {
         string suffix = datacenter.Length > 0 ? $".{datacenter}" : "";
         List<string> nodes = [.. finding.Field("Nodes").Elements().Select(node => $"{node}{suffix}")];
+        string more = nodes.Count >= Thresholds.NamedNodes ? " and maybe more" : "";
         if (nodes.RemoveAll(node => change.Skipped.Contains(node) || node == change.Evicted) > 0 && nodes.Count == 0)
             return null;
-        string place = nodes.Count > 0 ? $"{string.Join(", ", nodes)}: " : datacenter.Length > 0 ? $"{datacenter}: " : "";
-        return $"{place}{finding.Text("Text")} {finding.Text("Remedy")}";
+        string place = nodes.Count > 0 ? string.Join(", ", nodes) + more : datacenter;
+        return $"{place}{(place.Length > 0 ? ": " : "")}{finding.Text("Text")} {finding.Text("Remedy")}";
     }
 }

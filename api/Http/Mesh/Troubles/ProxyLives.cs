@@ -43,6 +43,9 @@ internal sealed class ProxySender(ServiceRecord proxy)
     /// <summary>Null unless this datacenter's state had the token.</summary>
     public string? AccessorId { get; init; }
 
+    /// <summary>Of that token; empty without an <see cref="AccessorId"/>. Secret.</summary>
+    public string Secret { get; init; } = "";
+
     public bool IsInAgent { get; init; }
 
     public bool IsEnvoy { get; init; }

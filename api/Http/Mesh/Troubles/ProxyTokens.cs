@@ -52,6 +52,10 @@ internal sealed class ProxyTokens(VisibleReports reports, ProxyLives lives, Mome
         where RegistrationOf(sender) is { } proxy && reports.LifeOf(proxy) == Life.Reports
         select (sender, token.ExpirationTime!.Value);
 
+    /// <summary>Returns the proxies that report, or that run although their token is refused.</summary>
+    public IEnumerable<ProxySender> Running() => Senders.Where(sender => RegistrationOf(sender) is { } proxy
+        && (reports.LifeOf(proxy) == Life.Reports || Judge(proxy) is not null));
+
     private RefusedProxy? Judge(ServiceRecord proxy)
     {
         ProxySender? sender = lives.SenderOf(proxy);

@@ -134,6 +134,7 @@ public sealed class RouteRightsTests
         GET /v1/internal/mesh/explain|?source=named&destination=x||service:read named
         GET /v1/internal/mesh/live/{rest}|named||service:read named
         GET /v1/internal/mesh/pinned|||operator:read
+        GET /v1/internal/mesh/holders|||acl:read
         GET /v1/internal/mesh/traffic/{rest}|named||service:read named
         GET /v1/internal/mesh/calls|||200 []*
         GET /v1/internal/mesh/troubles|||200 {"Troubles":[],"More":0}*

@@ -36,6 +36,7 @@ public sealed partial class ConformanceTests
         POST /v1/discovery-chain/conf-web|{}|200|{"Chain":{"ServiceName":"conf-web"
         GET /v1/internal/mesh/explain?source=a&destination=b||200|{
         GET /v1/internal/mesh/live/none||200|[]
+        GET /v1/internal/mesh/holders||200|{"Proxies":[
         GET /v1/internal/mesh/pinned||200|{"Envoys":[]
         GET /v1/internal/mesh/traffic/none||200|[]
         GET /v1/internal/mesh/calls||200|[

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Client;
@@ -40,7 +41,7 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
         string node = change.Evicted = member?.Name ?? agent?.Node ?? name;
         JsonElement listed = await api.GetAsync($"/v1/catalog/node/{Uri.EscapeDataString(node)}");
         if (agent is null && member is null && listed.ValueKind == JsonValueKind.Null && change.Journal.Command.Length == 0)
-            throw new IOException($"There is no node {node}. If it has left, block its host, and run rotate tokens, then rotate gossip.");
+            throw new IOException(await MissingNode.ExplainAsync(change, node));
         string?[] addresses = [member?.Address, agent?.Address];
         if (members.Find(each => each.IsAlive && addresses.Contains(each.Address)) is { } alive)
         {
@@ -74,6 +75,8 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
             change.Journal.Kept("stolen", () => $"{string.Join(',', stolen)},");
             change.Journal.Kept("services", () => string.Join(", ", listed.Field("Services").Members()
                 .Select(static service => service.Value.Text("Service")).Except(["consul"])));
+            long newest = await StolenTokens.NewestAsync(api);
+            change.Journal.Kept("newest", () => newest.ToString(CultureInfo.InvariantCulture));
             await DeleteTokensAsync(change, agent, stolen);
         });
         if (isServer)
@@ -89,7 +92,8 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
                 await change.UntilAsync(() => LifeInWanAsync(api, node));
             await ServerChanges.ForgetAsync(change, node);
             await api.WriteAsync(HttpMethod.Put, "/v1/catalog/deregister", new JsonObject { ["Node"] = node });
-            change.Notes.InsertRange(0, await RemainingRisks.OfAsync(change, used, change.Journal.Find("services"), isServer));
+            long newest = long.Parse(change.Journal.Find("newest"), CultureInfo.InvariantCulture);
+            change.Notes.InsertRange(0, await RemainingRisks.OfAsync(change, used, change.Journal.Find("services"), isServer, newest));
         });
         if (!await GossipRotation.TryAddAsync(change))
             change.Notes.Add("Gossip is not encrypted, so only the firewall keeps it from joining.");

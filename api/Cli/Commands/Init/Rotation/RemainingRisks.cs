@@ -10,7 +10,8 @@ internal static class RemainingRisks
     /// <param name="used">What the host has reported.</param>
     /// <param name="services">The names of its services.</param>
     /// <param name="isServer">True for a server.</param>
-    public static async Task<List<string>> OfAsync(Change change, UsedSecrets used, string services, bool isServer)
+    /// <param name="newest">The index of the newest token from before the eviction.</param>
+    public static async Task<List<string>> OfAsync(Change change, UsedSecrets used, string services, bool isServer, long newest)
     {
         List<ListedMember> members = await change.EverywhereAsync();
         string? recovery = RecoveryRisk(used, members);
@@ -28,14 +29,9 @@ internal static class RemainingRisks
         if (!isServer && used.HasCertificateFile)
             lines.Add("  The certificate of its agent is valid until you run rotate ca.");
         lines.Add($"  The tokens of its programs work until you delete them. Its services: {(services.Length > 0 ? services : "none")}");
-        HashSet<string> held = [.. used.ClusterHoldings.Select(static holding => holding.Mark)];
-        foreach (LiveToken token in (await change.Api.TokensAsync()).Where(token => held.Contains(token.Mark)))
-        {
-            List<string> others = NamesOf(members.Where(member => member.Secrets.AllTokens.Contains(token.Mark)));
-            string shared = others.Count > 0 ? $" It is also held by {TokenHolders.Some(others)}." : "";
-            lines.Add($"    The token with the accessor {token.Accessor} works.{shared}");
-        }
-
+        StolenTokens stolen = await StolenTokens.OfAsync(change.Api, change.Io.ProgramName, members, newest);
+        string[] names = services.Split(", ", StringSplitOptions.RemoveEmptyEntries);
+        lines.AddRange(isServer ? stolen.OfServer(newest) : await stolen.OfClientAsync(used, names));
         lines.Add(isServer ? "  It can make mesh certificates until you run rotate mesh-ca."
             : "  Its mesh certificates are valid until they expire, by default for 72 hours. Only intentions can deny them.");
         return lines;
