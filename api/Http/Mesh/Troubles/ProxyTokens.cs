@@ -53,8 +53,17 @@ internal sealed class ProxyTokens(VisibleReports reports, ProxyLives lives, Mome
         select (sender, token.ExpirationTime!.Value);
 
     /// <summary>Returns the proxies that report, or that run although their token is refused.</summary>
-    public IEnumerable<ProxySender> Running() => Senders.Where(sender => RegistrationOf(sender) is { } proxy
-        && (reports.LifeOf(proxy) == Life.Reports || Judge(proxy) is not null));
+    public IEnumerable<ProxySender> Running() => Senders.Where(sender => RegistrationOf(sender) is { } proxy && Runs(proxy));
+
+    /// <summary>The last report of a built-in proxy outlasts it, so an overdue one counts only while the port is open.</summary>
+    private bool Runs(ServiceRecord proxy)
+    {
+        ProxyReport? report = reports.LastOf(proxy);
+        bool isHeard = report is not null && (report.IsOfEnvoy || now - report.Arrived < ProxyLives.Overdue);
+        if (isHeard && reports.IsRunning(report!))
+            return true;
+        return Judge(proxy) is not null && (isHeard || ProxyLives.Listens(reports.Root.Catalog, proxy));
+    }
 
     private RefusedProxy? Judge(ServiceRecord proxy)
     {

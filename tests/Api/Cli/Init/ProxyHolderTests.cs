@@ -42,16 +42,31 @@ public sealed class ProxyHolderTests
         Assert.Contains("c1: a proxy (web-proxy) has the token with the accessor", printed, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_rotation_goes_on_as_soon_as_the_proxy_has_another_token()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_rotation_goes_on_at_the_first_attempt_after_the_proxy_has_stopped(bool returnsWithAnotherToken)
     {
         await using HandMadeCluster cluster = await HandMadeCluster.StartAsync();
         await (await ProxyAsync(cluster, cluster.Client, cluster.Shared)).DisposeAsync();
-        await using RunningProxy proxy = await ProxyAsync(cluster, cluster.Client, await OwnTokenAsync(cluster));
+        await using RunningProxy? proxy =
+            returnsWithAnotherToken ? await ProxyAsync(cluster, cluster.Client, await OwnTokenAsync(cluster)) : null;
 
         (int code, string printed) = await cluster.DistributeAsync("rotate", "tokens");
 
         Assert.True(code == 0, printed);
+    }
+
+    [Fact]
+    public async Task A_proxy_that_is_not_yet_back_after_the_restart_of_its_agent_is_listed()
+    {
+        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync();
+        await (await ProxyAsync(cluster, cluster.Client, cluster.Shared)).DisposeAsync();
+
+        await RestartClientAsync(cluster, settings: "");
+
+        await cluster.Client.UntilAsync(async () => (await cluster.SendAsync("GET", "agent/self", to: cluster.Client)).Body
+            .Contains(EntryOf(cluster.Shared), StringComparison.Ordinal), "the holder");
     }
 
     [Theory]
@@ -60,6 +75,7 @@ public sealed class ProxyHolderTests
     public async Task A_proxy_that_follows_the_token_of_its_agent_does_not_stop_it(bool isInAgent)
     {
         await using HandMadeCluster cluster = await HandMadeCluster.StartAsync();
+        await RestartClientAsync(cluster, """connect { proxy = "built-in" drain_time = "0s" handover_time = "0s" }""");
         await RegisterAsync(cluster, cluster.Client, token: null, isInAgent);
         await using RunningProxy? proxy = isInAgent ? null : new RunningProxy(cluster.Client, "-proxy-id=web-proxy");
         await UntilReportedAsync(cluster, cluster.Shared);
@@ -98,6 +114,29 @@ public sealed class ProxyHolderTests
     }
 
     [Fact]
+    public async Task A_proxy_that_its_agent_cannot_list_and_that_loses_its_token_is_no_success()
+    {
+        await using HandMadeCluster cluster = await HandMadeCluster.StartAsync();
+        for (int i = 0; i <= HoldingsReport.MaxEntries; i++)
+        {
+            string own = await OwnTokenAsync(cluster);
+            await cluster.SendAsync("PUT", "agent/service/register", $$"""{"Name": "job{{i}}"}""", own, cluster.Client);
+        }
+
+        await cluster.UntilAsync("agent/members", static members => members.Contains(",+\"", StringComparison.Ordinal));
+        string admin = NewCluster.NewSecret();
+        await cluster.SendAsync("PUT", "acl/token", $$"""{"SecretID": "{{admin}}", "Policies": [{"Name": "global-management"}]}""");
+        await RegisterAsync(cluster, cluster.Client, await OwnTokenAsync(cluster), isInAgent: false);
+        await using var proxy = new RunningProxy(cluster.Client, $"-proxy-id=web-proxy -token={admin}");
+        await UntilReportedAsync(cluster, admin);
+
+        (int code, string printed) = await cluster.DistributeAsync("rotate", "tokens", "-all", $"-token={admin}");
+
+        Assert.Equal(1, code);
+        Assert.Contains("c1: a proxy (web-proxy) has lost its token", printed, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_eviction_names_a_proxy_and_takes_its_token_and_is_no_success()
     {
         await using HandMadeCluster cluster = await HandMadeCluster.StartAsync(detectsFailures: true);
@@ -112,6 +151,13 @@ public sealed class ProxyHolderTests
     }
 
     private static string EntryOf(string token) => new Holding(Holder.Proxy, UsedSecrets.MarkOf(token)).Entry;
+
+    private static async Task RestartClientAsync(HandMadeCluster cluster, string settings)
+    {
+        string address = cluster.Client.Address;
+        await cluster.LoseAsync(cluster.Client);
+        cluster.Agents.Add(await HostedAgent.StartAsync("c1", address, isServer: false, [settings], cluster.PathOf(address)));
+    }
 
     private static async Task<string> OwnTokenAsync(HandMadeCluster cluster)
     {

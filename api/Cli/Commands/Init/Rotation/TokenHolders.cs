@@ -31,12 +31,20 @@ internal static class TokenHolders
         List<LiveToken> deleted = await DeletedAsync(change, marks);
         List<ListedMember> members = [];
         List<Loser> losers = [];
-        await change.LastComplaintAsync(async () =>
+        async Task<string?> LookAsync()
         {
             members = await change.EverywhereAsync();
             losers = Losers(change, members, deleted, mayEditFiles);
-            return losers.Count > 0 && losers.TrueForAll(static each => each.Holding.IsAsker) ? "" : null;
-        }, change.Timeout < s_forAskers ? change.Timeout.Value : s_forAskers);
+            bool mayPass = losers.Count > 0 && losers.TrueForAll(static each => each.Holding.IsAsker);
+            return mayPass ? "    A proxy has an old token. Waiting a moment, in case it has just stopped." : null;
+        }
+
+        if (await LookAsync() is { } waiting)
+        {
+            change.Report.Line(waiting);
+            await change.LastComplaintAsync(LookAsync, change.Timeout < s_forAskers ? change.Timeout.Value : s_forAskers);
+        }
+
         if (losers.Count == 0)
             return;
         string ofAskers = losers.Exists(static each => each.Holding.IsAsker)
