@@ -19,7 +19,7 @@ internal sealed class Askers(TimeProvider time, bool isOn)
     public const int MaxRemembered = 16_384;
 
     /// <summary>A built-in proxy asks again within five seconds, and an Envoy that had a stream within one.</summary>
-    public static readonly TimeSpan Linger = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Linger = TimeSpan.FromSeconds(7);
 
     /// <summary>An Envoy that has found its agent down pauses for up to 30 seconds.</summary>
     public static readonly TimeSpan AfterStart = TimeSpan.FromSeconds(35);

@@ -31,8 +31,8 @@ public sealed class AskersTests
     }
 
     [Theory]
-    [InlineData(9, 1)]
-    [InlineData(10, 0)]
+    [InlineData(6, 1)]
+    [InlineData(7, 0)]
     public void A_proxy_counts_between_two_connections_and_no_longer(int seconds, int count)
     {
         Enter("web", Old).Dispose();

@@ -8,8 +8,8 @@ internal static class TokenHolders
     /// <summary>Enough to see the pattern in a large fleet.</summary>
     private const int MaxNamed = 10;
 
-    /// <summary>An agent goes on listing a proxy that has stopped, and gossip takes a moment.</summary>
-    private static readonly TimeSpan s_forAskers = Askers.Linger + TimeSpan.FromSeconds(3);
+    /// <summary>The last question of a proxy that has stopped waits for four more seconds. Then its agent lingers, and gossips.</summary>
+    private static readonly TimeSpan s_forAskers = Askers.Linger + TimeSpan.FromSeconds(8);
 
     /// <summary>Returns the first of some names, and counts the others.</summary>
     public static string Some(List<string> names) =>
