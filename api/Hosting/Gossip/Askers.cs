@@ -45,7 +45,7 @@ internal sealed class Askers(TimeProvider time, bool isOn)
     public void Expect(Asker asker)
     {
         lock (_gate)
-            CallsOf(asker).Wait(time.GetTimestamp(), AfterStart);
+            CallsOf(asker).Keep(time.GetTimestamp(), AfterStart);
     }
 
     /// <summary>Returns those that count, and forgets the others. One that is back with another token no longer has the old one.</summary>
@@ -74,7 +74,7 @@ internal sealed class Askers(TimeProvider time, bool isOn)
         {
             Calls calls = _all[asker];
             calls.Open--;
-            calls.Wait(time.GetTimestamp(), Linger);
+            calls.Keep(time.GetTimestamp(), Linger);
             if (calls.Open == 0 && _all.Count > MaxRemembered)
                 _all.Remove(asker);
         }
@@ -88,7 +88,7 @@ internal sealed class Askers(TimeProvider time, bool isOn)
 
         public TimeSpan Patience { get; private set; }
 
-        public void Wait(long from, TimeSpan patience)
+        public void Keep(long from, TimeSpan patience)
         {
             EndedAt = from;
             Patience = patience;
