@@ -36,7 +36,7 @@ public sealed class OutFolderTests
         string old = cluster.AtClient("agent");
         await cluster.Client.SendAsync("PUT", "/v1/agent/token/agent", $$"""{"Token": "{{old}}"}""",
             header: $"X-Consul-Token: {cluster.Files.Read(ClusterFiles.ManagementToken)}");
-        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains(",htp\"", StringComparison.Ordinal));
+        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains(",hatp\"", StringComparison.Ordinal));
 
         await cluster.DistributeAsync("rotate", "tokens");
 
@@ -50,7 +50,7 @@ public sealed class OutFolderTests
         await using InitCluster cluster = await InitCluster.StartAsync();
         await cluster.Client.SendAsync("PUT", "/v1/agent/token/agent", $$"""{"Token": "{{cluster.AtClient("agent")}}"}""",
             header: $"X-Consul-Token: {cluster.Files.Read(ClusterFiles.ManagementToken)}");
-        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains(",htp\"", StringComparison.Ordinal));
+        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains(",hatp\"", StringComparison.Ordinal));
         await cluster.DistributeAsync("rotate", "tokens");
         await cluster.Client.DisposeAsync();
 
