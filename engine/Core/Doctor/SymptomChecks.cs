@@ -83,7 +83,8 @@ internal static class SymptomChecks
             case SymptomKind.Undecryptable:
                 found.Warn(Topics.Encryption, node, $"Gossip from {symptom.Detail} cannot be decrypted: that host uses another key.",
                     $"If it belongs here, correct its encrypt, {DeleteKeyring}, and restart it. If the servers "
-                    + "were rebuilt with an old key, see runbooks/restore.md. Block an evicted host in the firewall.");
+                    + "were rebuilt with an old key, see runbooks/restore.md. If it is a server of a datacenter that has missed a "
+                    + "rotation, follow runbooks/rotate.md instead. Block an evicted host in the firewall.");
                 break;
             case SymptomKind.Redirected:
                 found.Add(true, Topics.Members, node, $"The catalog and DNS give a wrong address for this server: {symptom.Detail}.",

@@ -1,3 +1,4 @@
+using Praetor.Api.Cli.Commands.Init.Rotation;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Acl;
@@ -76,12 +77,17 @@ internal sealed class TokenRepair(Change change)
         // An adopted directory has never seen the predecessors that a restore brings back.
         bool IsPredecessor(LiveToken token) =>
             !held.Contains(token.Mark) && own.Exists(each => token.IsOfInit(each.Name) && token.Secret != each.Secret);
+        List<string> lines = [];
         foreach (LiveToken token in await change.Api.TokensAsync())
         {
             bool isReplaced = retired.Contains(token.Secret) || IsPredecessor(token);
             if ((change.Fates.RevocationOf(token.Secret) ?? (isReplaced ? "it has been replaced" : null)) is { } reason)
-                change.Notes.Add($"The token with the accessor {token.Accessor} works, although {reason}. Delete it.");
+                lines.Add($"The token with the accessor {token.Accessor} works, although {reason}. Delete it.");
         }
+
+        change.Notes.AddRange(lines.Take(StolenTokens.MaxListed));
+        if (lines.Count > StolenTokens.MaxListed)
+            change.Notes.Add($"There are {lines.Count - StolenTokens.MaxListed} more such tokens. Delete these, and run this again.");
     }
 
     private void Tell(string deed, string accessor, string rest = "") =>

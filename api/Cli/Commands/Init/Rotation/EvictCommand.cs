@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Client;
@@ -41,7 +42,7 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
         string node = change.Evicted = member?.Name ?? agent?.Node ?? name;
         JsonElement listed = await api.GetAsync($"/v1/catalog/node/{Uri.EscapeDataString(node)}");
         if (agent is null && member is null && listed.ValueKind == JsonValueKind.Null && change.Journal.Command.Length == 0)
-            throw new IOException($"There is no node {node}. If it has left, block its host, and run rotate tokens, then rotate gossip.");
+            throw new IOException(await MissingNode.ExplainAsync(change, node));
         string?[] addresses = [member?.Address, agent?.Address];
         if (members.Find(each => each.IsAlive && addresses.Contains(each.Address)) is { } alive)
         {
@@ -66,6 +67,7 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
                 || token.Secret == agent?.Token.Secret).Select(static token => token.Mark),
             .. directory is { IsAdopted: false } ? [] : Unreported(change, members, new(node, "", IsAlive: false, used)),
         ];
+        long newest = 0;
         change.Add($"Delete the tokens of the node {node}", async () =>
         {
             change.Journal.Kept("role", () => isServer ? "server" : "client");
@@ -75,7 +77,10 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
             change.Journal.Kept("stolen", () => $"{string.Join(',', stolen)},");
             change.Journal.Kept("services", () => string.Join(", ", listed.Field("Services").Members()
                 .Select(static service => service.Value.Text("Service")).Except(["consul"])));
-            change.Fates.NoteStolen(stolen.Union(used.AllTokens), node);
+            List<LiveToken> live = await api.TokensAsync();
+            newest = long.Parse(change.Journal.Kept("newest", () => $"{StolenTokens.NewestOf(live)}"), CultureInfo.InvariantCulture);
+            IEnumerable<string> known = isServer ? StolenTokens.UpTo(newest, live).Select(static token => token.Mark) : used.HeldTokens;
+            change.Fates.NoteStolen(stolen.Union(known), node);
             await DeleteTokensAsync(change, agent, stolen);
         });
         if (isServer)
@@ -88,20 +93,25 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
             if ((await api.TokensAsync()).Find(token => stolen.Contains(token.Mark)) is { } left)
                 throw new IOException($"{node} has the token with the accessor {left.Accessor}, which still works.");
             if (isServer && await api.IsFederatedAsync())
-                await change.UntilAsync(() => LifeInWanAsync(api, node));
+                await change.UntilAsync(() => LifeInWanAsync(change, node));
             await ServerChanges.ForgetAsync(change, node);
             await api.WriteAsync(HttpMethod.Put, "/v1/catalog/deregister", new JsonObject { ["Node"] = node });
-            change.Notes.InsertRange(0, await RemainingRisks.OfAsync(change, used, change.Journal.Find("services"), isServer));
+            change.Notes.InsertRange(0, await RemainingRisks.OfAsync(change, used, change.Journal.Find("services"), isServer, newest));
         });
         if (!await GossipRotation.TryAddAsync(change))
             change.Notes.Add("Gossip is not encrypted, so only the firewall keeps it from joining.");
     }
 
     /// <summary>Returns a complaint while the WAN pool counts a server as alive. That pool is slower, and also gets the new key.</summary>
-    private static async Task<string?> LifeInWanAsync(ClusterApi api, string node)
+    private static async Task<string?> LifeInWanAsync(Change change, string node)
     {
-        string name = $"{node}.{(await api.GetAsync("/v1/agent/self")).Field("Config").Text("Datacenter")}";
-        return ClusterApi.MembersIn(await api.GetAsync("/v1/agent/members?wan=1")).Exists(each => each.Name == name && each.IsAlive)
+        async Task<List<ListedMember>> ListAsync(string target) => ClusterApi.MembersIn(await change.Api.GetAsync(target));
+        List<ListedMember> pool = await ListAsync("/v1/agent/members?wan=1");
+        // A client agent is in no such pool, but it can ask the servers of other datacenters.
+        if (pool.Count == 0)
+            pool = await change.Others.AskEachAsync(datacenter => ListAsync($"{ClusterApi.In(datacenter, "/v1/internal/members")}&wan=1"));
+        string name = $"{node}.{await change.Others.OwnAsync()}";
+        return pool.Exists(each => each.Name == name && each.IsAlive)
             ? $"{node} is still alive in the WAN pool, and would receive the new gossip key. Block it for the servers of all datacenters. "
                 + "They notice that within three minutes."
             : null;

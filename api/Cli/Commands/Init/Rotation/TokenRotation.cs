@@ -156,7 +156,7 @@ internal sealed class TokenRotation(Change change, bool isForAll)
     private async Task DeleteAsync()
     {
         HashSet<string> pending = [.. await PendingAsync()];
-        pending.ExceptWith((await change.EverywhereAsync()).SelectMany(static member => member.Secrets.AllTokens));
+        pending.ExceptWith((await change.EverywhereAsync()).SelectMany(static member => member.Secrets.HeldTokens));
         pending.ExceptWith((_directory?.Tokens ?? []).Select(static token => token.Secret).Concat(_successors.Values)
             .Append(change.Api.Token).Select(UsedSecrets.MarkOf));
         List<LiveToken> unused = (await change.Api.TokensAsync()).FindAll(token => pending.Contains(token.Mark));
