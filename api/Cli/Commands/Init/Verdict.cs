@@ -11,10 +11,20 @@ internal static class Verdict
     /// <summary>Members report a reload within seconds.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
 
+    /// <summary>Refused clients spread their requests for a certificate, by the size of the datacenter.</summary>
+    private static readonly TimeSpan s_perMember = TimeSpan.FromMilliseconds(20), s_longest = TimeSpan.FromSeconds(75);
+
     /// <summary>Reports the critical findings and dead secrets of some topics, unless they pass or only name members left out.</summary>
     public static async Task JudgeAsync(Change change, IReadOnlyCollection<string> topics)
     {
         change.Others.MayBeSilent = true;
+        List<ListedMember> members = await change.EverywhereAsync();
+        // One that has got its files by -also is only mended by its restart.
+        List<string> served = [.. members.Where(change.IsAway).Select(static member => member.Name).Intersect(change.Also)];
+        if (served.Count > 0 && change.Folder is ClusterDirectory)
+            change.Notes.Add($"Now restart {TokenHolders.Some(served)}. After a missed gossip key, first delete serf/*.keyring there.");
+        HashSet<string> unjudged = [.. change.Skipped, change.Evicted, .. served];
+        TimeSpan patience = new[] { s_patience + (s_perMember * members.Count), s_longest, change.Timeout ?? s_longest }.Min();
         List<string> found = [];
         await change.LastComplaintAsync(async () =>
         {
@@ -23,14 +33,14 @@ internal static class Verdict
             if (topics.Contains(Topics.Tokens))
                 found.AddRange(await TokenHolders.LostProxiesAsync(change));
             return found.FirstOrDefault();
-        }, change.Timeout < s_patience ? change.Timeout.Value : s_patience);
+        }, patience);
         change.Report.Findings.AddRange(found);
 
         async Task<List<string>> FindAsync(string datacenter)
         {
             JsonElement answer = await change.Api.GetAsync(ClusterApi.In(datacenter, "/v1/operator/doctor"));
             IEnumerable<JsonElement> findings = answer.Field("Findings").Elements().Where(Counts);
-            return [.. findings.Select(finding => Describe(change, finding, datacenter)).OfType<string>()];
+            return [.. findings.Select(finding => Describe(finding, datacenter, unjudged)).OfType<string>()];
         }
 
         bool Counts(JsonElement finding) => topics.Contains(finding.Text("Topic"))
@@ -38,12 +48,12 @@ internal static class Verdict
     }
 
     /// <summary>Null if it only names members that are left out.</summary>
-    private static string? Describe(Change change, JsonElement finding, string datacenter)
+    private static string? Describe(JsonElement finding, string datacenter, HashSet<string> unjudged)
     {
         string suffix = datacenter.Length > 0 ? $".{datacenter}" : "";
         List<string> nodes = [.. finding.Field("Nodes").Elements().Select(node => $"{node}{suffix}")];
         string more = nodes.Count >= Thresholds.NamedNodes ? " and maybe more" : "";
-        if (nodes.RemoveAll(node => change.Skipped.Contains(node) || node == change.Evicted) > 0 && nodes.Count == 0)
+        if (nodes.RemoveAll(unjudged.Contains) > 0 && nodes.Count == 0)
             return null;
         string place = nodes.Count > 0 ? string.Join(", ", nodes) + more : datacenter;
         return $"{place}{(place.Length > 0 ? ": " : "")}{finding.Text("Text")} {finding.Text("Remedy")}";

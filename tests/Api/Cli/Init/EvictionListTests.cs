@@ -75,7 +75,7 @@ public sealed class EvictionListTests
             TimeProvider.System, TestContext.Current.CancellationToken);
         for (int i = 2; i < count; i++)
             await TokenAsync(cluster.Server, cluster.Management, $"web{i}");
-        long newest = await StolenTokens.NewestAsync(api);
+        long newest = StolenTokens.NewestOf(await api.TokensAsync());
         (string later, _) = await TokenAsync(cluster.Server, cluster.Management, "later");
 
         List<string> lines = (await StolenTokens.OfAsync(api, "praetor", [], newest)).OfServer(newest);

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Cli.Commands.Init;
+using Praetor.Tests.Host;
 
 namespace Praetor.Tests.Cli.Init;
 
@@ -46,6 +47,25 @@ public sealed class OutdatedFilesTests
         await cluster.ChangeAsync("rotate tokens -skip=c1");
 
         Assert.Contains("c1: no route", await cluster.RefusalAsync("init -sync", "echo no route"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_sync_for_a_server_that_runs_with_its_old_keyring_succeeds_and_tells_the_next_step()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync(detectsFailures: true);
+        await cluster.ChangeAsync($"init -add-server={cluster.Address(2)},{cluster.Address(3)}");
+        await cluster.StartAsync(2, $"servers/{cluster.Address(2)}");
+        HostedAgent third = await cluster.StartAsync(3, $"servers/{cluster.Address(3)}");
+        await cluster.UntilAsync("/v1/operator/raft/configuration", static peers => peers.Split("\"Voter\":true").Length == 4);
+        await third.DisposeAsync();
+        await cluster.UntilAsync("/v1/agent/members", static members => members.Contains("\"Status\":4", StringComparison.Ordinal));
+        await cluster.ChangeAsync("rotate gossip");
+        await cluster.StartAsync(3, $"servers/{cluster.Address(3)}");
+        await cluster.UntilFoundAsync("not in the keyring");
+
+        string printed = await cluster.ChangeAsync($"init -sync -also={cluster.Files.Servers[2].Node}");
+
+        Assert.Contains("delete serf/*.keyring", printed, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -44,6 +44,7 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
         if (agent is null && member is null && listed.ValueKind == JsonValueKind.Null && change.Journal.Command.Length == 0)
             throw new IOException(await MissingNode.ExplainAsync(change, node));
         string?[] addresses = [member?.Address, agent?.Address];
+        await AskedAgent.RefuseEvictedAsync(change, addresses);
         if (members.Find(each => each.IsAlive && addresses.Contains(each.Address)) is { } alive)
         {
             throw new IOException($"{alive.Name} is still alive, and would receive the new gossip key. Block {alive.Address} for all "
