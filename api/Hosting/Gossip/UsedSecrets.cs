@@ -59,10 +59,10 @@ internal sealed record UsedSecrets(string Marks, string Details)
     public IEnumerable<Holding> Holdings => Holding.In(Held);
 
     /// <summary>Its holdings of tokens of the cluster, with those of its <see cref="Askers"/>.</summary>
-    public IEnumerable<Holding> AllHoldings => Holdings.Where(static each => each.Holder != Holder.Recovery);
+    public IEnumerable<Holding> TokenHoldings => Holdings.Where(static each => each.Holder != Holder.Recovery);
 
     /// <summary>Those that the agent has itself.</summary>
-    public IEnumerable<Holding> ClusterHoldings => AllHoldings.Where(static each => !each.IsAsker);
+    public IEnumerable<Holding> ClusterHoldings => TokenHoldings.Where(static each => !each.IsAsker);
 
     /// <summary>Those of programs that only ask it.</summary>
     public IEnumerable<Holding> Askers => Holdings.Where(static each => each.IsAsker);
@@ -71,7 +71,7 @@ internal sealed record UsedSecrets(string Marks, string Details)
     public IEnumerable<string> AllTokens => Tokens.Values.Concat(ClusterHoldings.Select(static each => each.Mark));
 
     /// <summary>The same with those of its askers: all that a deletion would hit.</summary>
-    public IEnumerable<string> HeldTokens => Tokens.Values.Concat(AllHoldings.Select(static each => each.Mark));
+    public IEnumerable<string> HeldTokens => Tokens.Values.Concat(TokenHoldings.Select(static each => each.Mark));
 
     public bool MayHoldMore => !Has(ReportsAskers) || Held.EndsWith(Holding.More, StringComparison.Ordinal);
 

@@ -178,6 +178,7 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
             named[agent.Token.Name] = Choose(agent.Token.Name, member is null ? null : OwnOf(member)?.Secret);
         }
 
+        _fates.Save();
         // What an abandoned rotation has left behind.
         _directory.Retire(_live.Where(token => named.Keys.Any(token.IsOfInit)).Select(static token => token.Secret)
             .Except(named.Values).Except([_api.Token]));
@@ -230,9 +231,16 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
         ? own
         : null;
 
-    /// <summary>The token that most of the members use under a name, unless it has a node identity.</summary>
-    private string? SharedBy(List<ListedMember> members, string name) => members.Select(member => UsedBy(member, name)).OfType<LiveToken>()
-        .Where(static token => token.Nodes.Length == 0).GroupBy(static token => token.Secret).MaxBy(static users => users.Count())?.Key;
+    /// <summary>The token that most of the members use under a name, unless it is made for one node.</summary>
+    private string? SharedBy(List<ListedMember> members, string name)
+    {
+        IEnumerable<string> secrets =
+            from member in members
+            let token = UsedBy(member, name)
+            where token is { Nodes: [] } && !token.IsOfInit(NewCluster.AgentToken(member.Name, "").Name)
+            select token.Secret;
+        return secrets.GroupBy(static secret => secret).MaxBy(static users => users.Count())?.Key;
+    }
 
     private IEnumerable<string> Unknown()
     {

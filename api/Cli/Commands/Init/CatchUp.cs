@@ -24,8 +24,13 @@ internal sealed class CatchUp(Change change)
     private readonly Dictionary<string, string> _unserved = [];
 
     /// <summary>Returns why a rotation does not begin.</summary>
-    public static string RefusalOf(Change change, string datacenter) => CliOutput.Plain($"{datacenter} has missed an earlier rotation. "
-        + $"Leave it out again with -skip='{AllOf(datacenter)}', or first run: {CommandFor(change, datacenter)}");
+    public static string RefusalOf(Change change, string datacenter)
+    {
+        string skip = $"-skip='{AllOf(datacenter)}'";
+        string way = change.Journal.Command.Length > 0 ? $"Finish this change with {skip}."
+            : $"Leave it out again with {skip}, or first run: {CommandFor(change, datacenter)}";
+        return CliOutput.Plain($"{datacenter} has missed an earlier rotation. {way}");
+    }
 
     /// <summary>Checks the names of -also, and returns a step for each datacenter among them.</summary>
     public async Task<List<ChangeStep>> PlanAsync()
@@ -33,7 +38,7 @@ internal sealed class CatchUp(Change change)
         if (change.Also.Count == 0)
             return [];
         if (change.IsRotation)
-            throw new IOException("-also serves those that have missed a change. Add it to the repeat of a command that has ended.");
+            throw new IOException("-also serves those that have missed a change. Add it to init -sync, or to a repeat with -out.");
         if (WholeIn(change.Also.Intersect(change.Skipped)) is [var both, ..])
             throw new IOException($"{both} is named by -also and by -skip.");
         List<ListedMember> members = await change.EverywhereAsync();
@@ -116,7 +121,7 @@ internal sealed class CatchUp(Change change)
         ];
     }
 
-    /// <summary>The later steps give the tokens, as to any datacenter that answers.</summary>
+    /// <summary>Gives a datacenter the gossip key. The later steps give it the tokens, as to any that answers.</summary>
     private async Task ServeAsync(string datacenter)
     {
         List<ListedMember> members = (await change.Others.MembersAsync()).FindAll(member => member.Datacenter == datacenter);

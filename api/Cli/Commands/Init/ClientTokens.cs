@@ -24,7 +24,7 @@ internal static class ClientTokens
         if (!known.IsSupersetOf(nodes))
             change.Notes.Add($"Not members yet: {string.Join(", ", nodes.Except(known))}");
         change.NeedReports(members.Where(member => nodes.Contains(member.Name)));
-        await FolderProof.NeedForHostsAsync(change, members, nodes);
+        await FolderProof.NeedForClientsAsync(change, members, nodes);
         Dictionary<string, string> secrets = [];
         change.Add($"Make files, token and policy for {string.Join(", ", nodes)}", async () =>
         {
@@ -34,11 +34,9 @@ internal static class ClientTokens
                 directory.Add(directory.PathOf(Nodes, node), directory.PathOf(Clients), $"{text}\nnode_name = \"{node}\"\n", keyPair: null);
             }
 
-            foreach (KnownAgent agent in directory.Agents.Where(agent => nodes.Contains(agent.Node)))
-            {
-                secrets[agent.Node] = agent.Token.Secret;
-                await change.Api.CreateAsync(agent.Token);
-            }
+            List<KnownAgent> added = directory.Agents.FindAll(agent => nodes.Contains(agent.Node));
+            added.ForEach(agent => secrets[agent.Node] = agent.Token.Secret);
+            await new TokenRepair(change).CreateOwnAsync(added.ConvertAll(static agent => agent.Token));
         });
         change.Add("Wait until the running clients use their tokens", () => new Spreading(change,
             member => new HostEdit { Settings = { [AgentKey] = AgentFile.Quote(secrets[member.Name]) } },

@@ -75,7 +75,7 @@ internal sealed class Journal(WorkFolder folder, ClusterApi api)
     public async Task<bool> IsRestoredAsync() => await LastWholeAsync() < Last;
 
     /// <summary>Tells the cluster that it has this folder's last change again.</summary>
-    public async Task CatchUpAsync() => await PutAsync(api, $"?cas={(await ReadAsync(api)).Index}", $"{Last}");
+    public async Task PutNumberBackAsync() => await PutAsync(api, $"?cas={(await ReadAsync(api)).Index}", $"{Last}");
 
     public bool Owns(ChangeEntry entry) => entry.Owner.Length > 0 && entry.Owner == Find("owner");
 

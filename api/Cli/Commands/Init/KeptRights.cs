@@ -43,7 +43,8 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api, TimeProvider
             if (!wanted.Contains(UsedSecrets.MarkOf(SecretOf(token!))) || token!["AuthMethod"] is not null)
                 continue;
             Of(Tokens)[SecretOf(token)] = Essence(token.AsObject());
-            Of(Since)[SecretOf(token)] ??= number;
+            // An adoption after a restore takes the number back.
+            Of(Since)[SecretOf(token)] = Math.Min(SinceOf(SecretOf(token)) ?? number, number);
         }
 
         foreach (string retired in folder.Retired)
@@ -65,14 +66,12 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api, TimeProvider
 
     public string AccessorOf(string secret) => $"{Of(Tokens)[secret]?["AccessorID"]}";
 
-    /// <summary>Creates a kept token with its secret, accessor and rights.</summary>
-    /// <param name="secret">Of the token.</param>
-    /// <param name="number">The number of the current change. An older snapshot may lack the token without a revocation.</param>
-    public async Task CreateAgainAsync(string secret, long number)
+    /// <summary>Notes that some are created again in a change. An older snapshot may lack them without a revocation.</summary>
+    public void NoteCreation(List<string> secrets, long number)
     {
-        await api.WriteAsync(HttpMethod.Put, "/v1/acl/token", await FieldsAsync(secret));
-        Of(Since)[secret] = number;
-        Save();
+        secrets.ForEach(secret => Of(Since)[secret] = number);
+        if (secrets.Count > 0)
+            Save();
     }
 
     /// <summary>Returns the fields of a kept token, after it has created the missing policies and roles; null for another.</summary>

@@ -88,7 +88,7 @@ internal sealed class Keyrings(Change change)
     private static string[] OthersIn(KeyringAnswer answer, string key) =>
         [.. answer.Pools.SelectMany(static pool => pool.Keys).Except([key])];
 
-    /// <summary>While a member fails, a server of 0.5.0 lists only its LAN pool. Its answers show that the others have obeyed.</summary>
+    /// <summary>Removes the old keys of this LAN pool everywhere. While a member fails, a server of 0.5.0 lists no other pool.</summary>
     private async Task<string?> RemoveUnlistedAsync(string key)
     {
         KeyringAnswer own = await SendAsync(HttpMethod.Get, OfParts);

@@ -32,7 +32,7 @@ internal static class Repairs
             if (isRestored && change.Report.Broken.Count == 0)
             {
                 await repair.DeleteRetiredAsync();
-                await change.Journal.CatchUpAsync();
+                await change.Journal.PutNumberBackAsync();
             }
 
             await OfGossipKeyAsync(change);

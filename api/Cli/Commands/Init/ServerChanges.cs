@@ -24,7 +24,7 @@ internal static class ServerChanges
         List<NewServer> added = await ReadAsync(change, hosts.Split(','), change.Directory.Servers);
         List<ListedMember> members = await change.ConnectAsync();
         await NeedKnownVotersAsync(change, added);
-        await FolderProof.NeedForHostsAsync(change, members, added.Select(static server => server.Node));
+        await FolderProof.NeedForServersAsync(change, members, added.Select(static server => server.Node));
         added.ForEach(server => AddFolder(change, server, members));
         AddUpdates(change);
     }
@@ -44,7 +44,7 @@ internal static class ServerChanges
         if (host is null || old.Is(host))
         {
             NeedPresent(change, old);
-            await FolderProof.NeedForHostsAsync(change, members, [old.Node]);
+            await FolderProof.NeedForServersAsync(change, members, [old.Node]);
             string keyPair = change.Directory.KeyPairOf(NewServer.Of(old), change.Io.Time);
             if (!isAlive)
                 change.Add($"Remove the lost {old.Node} from Raft and gossip", () => ForgetAsync(change, old.Node));
@@ -59,7 +59,7 @@ internal static class ServerChanges
         if (added[0].Node == old.Node)
             throw new IOException($"{host} would be the node {old.Node}, too. Use -replace-server {old.Node}, and then -readdress-server.");
         await NeedKnownVotersAsync(change, added);
-        await FolderProof.NeedForHostsAsync(change, members, [added[0].Node]);
+        await FolderProof.NeedForServersAsync(change, members, [added[0].Node]);
         await AddRemovalAsync(change, old);
         AddFolder(change, added[0], members);
         AddUpdates(change);
@@ -263,12 +263,8 @@ internal static class ServerChanges
     }
 
     /// <summary>An adopted directory has new secrets for the tokens that the cluster lacked.</summary>
-    private static async Task CreateTokensAsync(Change change, KnownAgent server)
-    {
-        await change.Api.CreateAsync(server.Token);
-        if (change.Directory.IsAdopted)
-            await change.Api.CreateAsync(change.Directory.Token(AgentTokens.Dns));
-    }
+    private static Task CreateTokensAsync(Change change, KnownAgent server) => new TokenRepair(change)
+        .CreateOwnAsync(change.Directory.IsAdopted ? [server.Token, change.Directory.Token(AgentTokens.Dns)] : [server.Token]);
 
     private static string StartNote(Change change, NewServer server) =>
         $"Copy {change.Shown}/{Servers}/{server.Folder} to {Installed} on {server.Host}, and start it with an empty /opt/consul.";

@@ -37,7 +37,7 @@ internal sealed class TokenFates(WorkFolder folder)
         _ => "it had been deleted",
     };
 
-    /// <summary>Compares the folder's tokens with the cluster's. It needs <see cref="Save"/> to last.</summary>
+    /// <summary>Compares the folder's tokens with the cluster's.</summary>
     public async Task ReviewAsync(ClusterApi api, KeptRights rights, Journal journal)
     {
         string[] known = [.. rights.Secrets.Union(folder.Tokens.Select(static token => token.Secret))];
@@ -59,35 +59,22 @@ internal sealed class TokenFates(WorkFolder folder)
         }
     }
 
-    public void NoteCreated(string secret)
-    {
-        Set(secret, null);
-        Save();
-    }
+    public void NoteCreated(string secret) => Set(secret, null);
 
-    /// <summary>For a new secret that the cluster does not have yet.</summary>
-    public void NoteMadeUp(string secret)
-    {
-        Set(secret, Lost);
-        Save();
-    }
+    /// <summary>Notes a new secret that the cluster does not have yet.</summary>
+    public void NoteMadeUp(string secret) => Set(secret, Lost);
 
-    public void NoteRevoked(string secret)
-    {
-        Set(secret, Deleted);
-        Save();
-    }
+    public void NoteRevoked(string secret) => Set(secret, Deleted);
 
-    /// <param name="marks">Of all tokens that an evicted host had.</param>
-    /// <param name="node">Its name.</param>
+    /// <summary>Notes the marks of all tokens that an evicted host had.</summary>
     public void NoteStolen(IEnumerable<string> marks, string node)
     {
         foreach (string mark in marks.Where(static mark => mark.Length > 0 && mark.All(char.IsAsciiHexDigit)))
             All[mark] = Stolen + CliOutput.Plain(node);
         _hasChanged = true;
-        Save();
     }
 
+    /// <summary>Writes what was reviewed and noted.</summary>
     public void Save()
     {
         if (_hasChanged)

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Praetor.Api.Cli.Commands.Init.Rotation;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.State.Acl;
@@ -17,43 +18,67 @@ internal sealed class TokenRepair(Change change)
     /// <summary>Creates the lost tokens that are the folder's own, or that a live member uses. The others wait for a later run.</summary>
     public async Task CreateLostAsync()
     {
-        List<string> kept = change.Rights.Secrets.FindAll(change.Fates.IsLost);
-        HashSet<string> wanted = kept.Count == 0 ? [] : await WantedAsync();
-        foreach (string secret in kept)
+        HashSet<string> live = [.. (await change.Api.TokensAsync()).Select(static token => token.Secret)];
+        List<string> missing = change.Rights.Secrets.FindAll(secret => !live.Contains(secret));
+        HashSet<string> wanted = missing.Count == 0 ? [] : await WantedAsync();
+        HashSet<string> own = [.. _folder.Tokens.Select(static token => token.Secret)];
+        List<string> due = [];
+        foreach (string secret in missing)
         {
-            if (!wanted.Contains(UsedSecrets.MarkOf(secret)))
-            {
-                change.Notes.Add($"The token with the accessor {change.Rights.AccessorOf(secret)} is missing, and no live member reports "
-                    + "it. If its member is away, run this again when it is back.");
-                continue;
-            }
+            string subject = $"The token with the accessor {change.Rights.AccessorOf(secret)}";
+            bool isWanted = wanted.Contains(UsedSecrets.MarkOf(secret));
+            if (change.Fates.IsLost(secret) && isWanted)
+                due.Add(secret);
+            else if (change.Fates.IsLost(secret))
+                change.Notes.Add($"{subject} is missing, and no live member reports it. If its member is away, run this again later.");
+            else if (isWanted && !own.Contains(secret) && change.Fates.RevocationOf(secret) is { } reason)
+                change.Notes.Add($"{subject} is in use, and is not created again, because {reason}.");
+        }
 
-            await change.Rights.CreateAgainAsync(secret, change.Journal.Current);
+        change.Rights.NoteCreation(due, change.Journal.Current);
+        foreach (string secret in due)
+        {
+            await change.Api.WriteAsync(HttpMethod.Put, "/v1/acl/token", await change.Rights.FieldsAsync(secret));
             change.Fates.NoteCreated(secret);
             Tell("Created", change.Rights.AccessorOf(secret));
         }
 
-        foreach (InitialToken token in _folder.Tokens.Where(token => change.Fates.IsLost(token.Secret)))
+        List<InitialToken> unkept = _folder.Tokens.FindAll(token => change.Fates.IsLost(token.Secret));
+        await CreateOwnAsync(unkept);
+        unkept.ForEach(token => Tell("Created", KeptTokens.AccessorOf(token.Secret)));
+    }
+
+    /// <summary>Creates tokens of the directory that are not revoked, and keeps them. From then on, a missing one was deleted.</summary>
+    public async Task CreateOwnAsync(List<InitialToken> tokens)
+    {
+        foreach (InitialToken token in tokens)
         {
             await change.Api.CreateAsync(token);
             change.Fates.NoteCreated(token.Secret);
-            Tell("Created", KeptTokens.AccessorOf(token.Secret));
         }
+
+        if (tokens.Count > 0)
+            await change.Rights.KeepAsync([], change.Journal.Current);
+        change.Fates.Save();
     }
 
     /// <summary>Gives the directory's revoked tokens successors with the same rights. Returns these by the old secrets.</summary>
     public async Task<Dictionary<string, string>> ReplaceRevokedAsync()
     {
+        List<InitialToken> own = _folder.Tokens;
+        // Lines of an old secret, its successor, and their name. After an interruption, the directory may have the successors already.
+        string plan = change.Journal.Kept("replacements", () => string.Join('\n', own.Where(token => change.Fates.IsRevoked(token.Secret))
+            .Select(static token => $"{token.Secret} {NewCluster.NewSecret()} {token.Name}")));
         Dictionary<string, string> successors = [];
-        foreach (InitialToken token in _folder.Tokens.Where(token => change.Fates.IsRevoked(token.Secret)))
+        foreach (string line in plan.Split('\n'))
         {
-            string next = change.Journal.Kept($"successor-{UsedSecrets.MarkOf(token.Secret)}", NewCluster.NewSecret);
-            await change.Api.CreateAsync(
-                new(token.Name, next, token.Rules),
-                await change.Api.TokenAsync(token.Secret) ?? await change.Rights.FieldsAsync(token.Secret));
-            successors[token.Secret] = next;
-            Tell("Created", KeptTokens.AccessorOf(next), $", in place of the revoked \"{token.Name}\"");
-            if (token.Secret == _folder.Read(MetricsToken))
+            if (line.Split(' ', 3) is not [var old, var next, var name])
+                continue;
+            JsonObject? rights = await change.Api.TokenAsync(old) ?? await change.Rights.FieldsAsync(old);
+            await change.Api.CreateAsync(new(name, next, own.Find(token => token.Name == name)?.Rules), rights);
+            successors[old] = next;
+            Tell("Created", KeptTokens.AccessorOf(next), $", in place of the revoked \"{name}\"");
+            if (name == "metrics")
                 change.Notes.Add($"Give Prometheus the new {change.Shown}/{MetricsToken}.");
         }
 

@@ -12,7 +12,9 @@ internal static class Verdict
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
 
     /// <summary>Refused clients spread their requests for a certificate, by the size of the datacenter.</summary>
-    private static readonly TimeSpan s_perMember = TimeSpan.FromMilliseconds(20), s_longest = TimeSpan.FromSeconds(75);
+    private static readonly TimeSpan s_perMember = TimeSpan.FromMilliseconds(20);
+
+    private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(75);
 
     /// <summary>Reports the critical findings and dead secrets of some topics, unless they pass or only name members left out.</summary>
     public static async Task JudgeAsync(Change change, IReadOnlyCollection<string> topics)
@@ -24,7 +26,7 @@ internal static class Verdict
         if (served.Count > 0 && change.Folder is ClusterDirectory)
             change.Notes.Add($"Now restart {TokenHolders.Some(served)}. After a missed gossip key, first delete serf/*.keyring there.");
         HashSet<string> unjudged = [.. change.Skipped, change.Evicted, .. served];
-        TimeSpan patience = new[] { s_patience + (s_perMember * members.Count), s_longest, change.Timeout ?? s_longest }.Min();
+        TimeSpan patience = PatienceFor(members.Count);
         List<string> found = [];
         await change.LastComplaintAsync(async () =>
         {
@@ -33,7 +35,7 @@ internal static class Verdict
             if (topics.Contains(Topics.Tokens))
                 found.AddRange(await TokenHolders.LostProxiesAsync(change));
             return found.FirstOrDefault();
-        }, patience);
+        }, change.Timeout < patience ? change.Timeout.Value : patience);
         change.Report.Findings.AddRange(found);
 
         async Task<List<string>> FindAsync(string datacenter)
@@ -45,6 +47,12 @@ internal static class Verdict
 
         bool Counts(JsonElement finding) => topics.Contains(finding.Text("Topic"))
             && (finding.Text("Severity") == "critical" || finding.IsSet("DeadSecret"));
+    }
+
+    private static TimeSpan PatienceFor(int members)
+    {
+        TimeSpan patience = s_patience + (s_perMember * members);
+        return patience < s_longest ? patience : s_longest;
     }
 
     /// <summary>Null if it only names members that are left out.</summary>

@@ -186,6 +186,9 @@ public abstract class XdsStream
     {
         _ when XdsResource.TellsRules(listener.Held) => false,
         "public_listener" => true,
+        // Envoy lists no cluster while one warms. A terminating gateway of 0.5.0 also has the leaves of other services.
+        "default" when !_clusters.Ledger.IsOpen =>
+            _secrets.Ledger.Entries.Any(static secret => secret.Name.StartsWith("leaf/", StringComparison.Ordinal)),
         "default" => !_clusters.Ledger.Entries.Any(static cluster => IsOfMeshGateway(cluster.Name)),
         _ => false,
     };

@@ -108,6 +108,45 @@ public sealed class RevocationTests
         Assert.Equal((true, false), (await cluster.AcceptsAsync(cluster.AtClient(name)), await cluster.AcceptsAsync(deleted)));
     }
 
+    [Fact]
+    public async Task An_adopted_directory_does_not_create_the_deleted_token_of_an_added_client()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        File.WriteAllText(cluster.Files.PathOf(ClusterFiles.Adopted), $"{cluster.Address(1)}:8500\n\n");
+        await cluster.ChangeAsync("init -add-client=c1");
+        string deleted = cluster.AtClient("agent");
+        await DeleteAsync(cluster, KeptTokens.AccessorOf(deleted));
+
+        await cluster.ChangeAsync("init -sync");
+
+        Assert.Equal((true, false), (await cluster.AcceptsAsync(cluster.AtClient("agent")), await cluster.AcceptsAsync(deleted)));
+    }
+
+    [Fact]
+    public async Task A_new_server_gets_no_deleted_token()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        await DeleteAsync(cluster, KeptTokens.AccessorOf(cluster.Files.Token("metrics").Secret));
+
+        Assert.Contains("init -sync", await cluster.RefusalAsync("init -add-server=127.0.0.9"));
+
+        Assert.Contains("Give Prometheus the new", await cluster.ChangeAsync("init -sync"));
+        await cluster.ChangeAsync("init -add-server=127.0.0.9");
+    }
+
+    [Fact]
+    public async Task A_sync_that_has_failed_gives_out_the_same_successor_when_it_goes_on()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        await DeleteAsync(cluster, KeptTokens.AccessorOf(cluster.AtClient("dns")));
+        await cluster.RefusalAsync("init -sync", "echo no route");
+        string successor = cluster.Files.Token("dns").Secret;
+
+        await cluster.ChangeAsync("init -sync");
+
+        Assert.Equal(successor, cluster.AtClient("dns"));
+    }
+
     [Theory]
     [InlineData("init -sync")]
     [InlineData("init -add-client=c1")]

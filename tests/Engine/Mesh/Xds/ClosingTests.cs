@@ -23,6 +23,16 @@ public sealed class ClosingTests
         Assert.Equal(isClosed ? [listener] : [], stream.CloseGuarded(Closed).Responses.SelectMany(static each => each.Removed));
     }
 
+    [Theory]
+    [InlineData("leaf/db", true)]
+    [InlineData("mesh-gateway", false)]
+    public void Until_a_gateway_has_listed_its_clusters_its_secrets_decide(string secret, bool isClosed)
+    {
+        DeltaStream stream = Listing((XdsType.Listener, "default:10.0.0.1:8443", s_plain), (XdsType.Secret, secret, s_plain));
+
+        Assert.Equal(isClosed, stream.CloseGuarded(Closed).Responses.Count > 0);
+    }
+
     [Fact]
     public void A_listener_whose_version_tells_of_no_intentions_stays_under_any_name()
     {
@@ -51,7 +61,7 @@ public sealed class ClosingTests
             stream.Receive(new DeltaRequest(type.Url())
             {
                 Node = XdsScript.Envoy,
-                Subscribe = type == XdsType.Route ? [name] : [],
+                Subscribe = type is XdsType.Route or XdsType.Secret ? [name] : [],
                 InitialVersions = new Dictionary<string, string> { [name] = version },
             });
         }

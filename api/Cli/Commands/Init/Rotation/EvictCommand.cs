@@ -27,6 +27,7 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
     {
         (ClusterDirectory? directory, ClusterApi api) = (change.Folder as ClusterDirectory, change.Api);
         KnownAgent? agent = directory?.Agents.Concat(directory.Removed).FirstOrDefault(each => each.Is(name));
+        await AskedAgent.RefuseEvictedAsync(change, name, [agent?.Address], hasAsked: false);
         List<ListedMember> members = await change.ConnectAsync(avoided: name);
         ListedMember? member = (await api.MembersAsync(withLeft: true))
             .Find(each => each.Name.Equals(agent?.Node ?? name, StringComparison.OrdinalIgnoreCase));
@@ -44,7 +45,7 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
         if (agent is null && member is null && listed.ValueKind == JsonValueKind.Null && change.Journal.Command.Length == 0)
             throw new IOException(await MissingNode.ExplainAsync(change, node));
         string?[] addresses = [member?.Address, agent?.Address];
-        await AskedAgent.RefuseEvictedAsync(change, addresses);
+        await AskedAgent.RefuseEvictedAsync(change, node, addresses, hasAsked: true);
         if (members.Find(each => each.IsAlive && addresses.Contains(each.Address)) is { } alive)
         {
             throw new IOException($"{alive.Name} is still alive, and would receive the new gossip key. Block {alive.Address} for all "
@@ -82,6 +83,7 @@ internal sealed class EvictCommand() : ChangeCommand(hasOut: true)
             newest = long.Parse(change.Journal.Kept("newest", () => $"{StolenTokens.NewestOf(live)}"), CultureInfo.InvariantCulture);
             IEnumerable<string> known = isServer ? StolenTokens.UpTo(newest, live).Select(static token => token.Mark) : used.HeldTokens;
             change.Fates.NoteStolen(stolen.Union(known), node);
+            change.Fates.Save();
             await DeleteTokensAsync(change, agent, stolen);
         });
         if (isServer)

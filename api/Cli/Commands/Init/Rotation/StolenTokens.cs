@@ -49,7 +49,7 @@ internal sealed class StolenTokens(ClusterApi api, string program, List<ListedMe
     /// <summary>Returns the lines for a client: the tokens that it has reported, and if those may not be all, the candidates.</summary>
     public async Task<List<string>> OfClientAsync(UsedSecrets used, string[] services)
     {
-        HashSet<string> held = [.. used.AllHoldings.Select(static holding => holding.Mark)];
+        HashSet<string> held = [.. used.TokenHoldings.Select(static holding => holding.Mark)];
         List<string> lines = [.. older.Where(token => held.Contains(token.Mark))
             .Select(token => $"    The token with the accessor {token.Accessor} works.{OthersOf(token)}")];
         if (!used.MayHoldMore || older.Count == 0)

@@ -60,7 +60,7 @@ internal static class TokenHolders
         HashSet<string> marks = RetiredMarks(change);
         foreach (ListedMember member in members.Where(member => !change.IsAway(member)))
         {
-            List<Holding> lost = [.. member.Secrets.AllHoldings.Where(holding => marks.Contains(holding.Mark))];
+            List<Holding> lost = [.. member.Secrets.TokenHoldings.Where(holding => marks.Contains(holding.Mark))];
             if (!lost.Exists(static holding => !holding.IsAsker))
                 continue;
             IEnumerable<string> sentences = lost.Select(static holding => $"{holding.Name} has lost its token").Distinct();
@@ -78,11 +78,12 @@ internal static class TokenHolders
         List<ListedMember> members = await change.EverywhereAsync();
         List<ReportedProxy> reported = (await ReportedProxies.AllAsync(change, mayLackSome: false))
             .FindAll(each => marks.Contains(each.Mark) && !change.Skipped.Contains(each.Node) && each.Node != change.Evicted);
+        HashSet<string> agents = [.. members.Select(static each => each.Name)];
         List<string> lost = [.. reported.GroupBy(static each => each.Node, static each => each.Id)
             .Select(static ids => $"{ids.Key}: a proxy ({Some([.. ids])})")];
         foreach (ListedMember member in members.Where(member => !change.IsAway(member)))
         {
-            lost.AddRange(member.Secrets.Askers.Where(each => marks.Contains(each.Mark) && IdsOf(member, each, members, reported) is [])
+            lost.AddRange(member.Secrets.Askers.Where(each => marks.Contains(each.Mark) && IdsOf(member, each, agents, reported) is [])
                 .Select(each => $"{member.Name}: {each.Name}").Distinct());
         }
 
@@ -111,7 +112,7 @@ internal static class TokenHolders
     [
         .. from member in members
            where !change.IsAway(member)
-           from holding in member.Secrets.AllHoldings
+           from holding in member.Secrets.TokenHoldings
            where !(holding.IsReloaded && mayEditFiles)
            join token in deleted on holding.Mark equals token.Mark
            select new Loser(member, holding, token.Accessor),
@@ -123,10 +124,11 @@ internal static class TokenHolders
             return "";
         List<ReportedProxy> reported =
             losers.Exists(static each => each.Holding.IsAsker) ? await ReportedProxies.AllAsync(change, mayLackSome: true) : [];
+        HashSet<string> agents = [.. members.Select(static each => each.Name)];
         List<string> lines = [];
         foreach ((ListedMember member, Holding holding, string accessor) in losers.Take(MaxNamed))
         {
-            string ids = IdsOf(member, holding, members, reported) is [_, ..] known ? $" ({Some(known)})" : "";
+            string ids = IdsOf(member, holding, agents, reported) is [_, ..] known ? $" ({Some(known)})" : "";
             lines.Add($"{CliOutput.Plain(member.Name)}: {holding.Name}{ids} has the token with the accessor {accessor}");
         }
 
@@ -138,9 +140,8 @@ internal static class TokenHolders
     }
 
     /// <summary>Returns the ids of the proxies behind a holding. One of a node without an agent may be at any server.</summary>
-    private static List<string> IdsOf(ListedMember member, Holding holding, List<ListedMember> members, List<ReportedProxy> reported)
+    private static List<string> IdsOf(ListedMember member, Holding holding, HashSet<string> agents, List<ReportedProxy> reported)
     {
-        HashSet<string> agents = [.. members.Select(static each => each.Name)];
         return
         [
             .. from proxy in reported

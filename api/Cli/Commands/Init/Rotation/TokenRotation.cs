@@ -71,7 +71,7 @@ internal sealed class TokenRotation(Change change, bool isForAll)
         else if (await TokenHolders.LosingAsync(change, old, mayEditFiles: _directory is not null) is [_, ..] losing)
             change.Report.Step($"These lose their token, because the stolen host may have it:{losing}");
         foreach (string silent in change.Others.Silent)
-            change.Report.Step($"{CliOutput.Plain(silent)} cannot be read. Its agents lose any token that they share with this host");
+            change.Report.Step($"{CliOutput.Plain(silent)} is left out. Its agents lose any token that they share with this host");
     }
 
     private async Task<string> PlanAsync()
