@@ -50,9 +50,20 @@ class Host:
         self.name = f"server-127-0-1-{number}" if is_server else f"c{number}"
         self.folder, self.process = Path(self.address).resolve(), None
         self.flags, self.variables = [], {}
+        self.datacenter = "dc1"
 
-    def install(self):
-        shutil.copytree(f"cluster/servers/{self.address}" if self.is_server else "cluster/clients", self.folder)
+    def install(self, directory: Path = Path("cluster")) -> None:
+        shutil.copytree(directory / (f"servers/{self.address}" if self.is_server else "clients"), self.folder)
+        # An adopted directory has this name.
+        for file in self.folder.glob("consul.init.hcl"):
+            file.rename(self.folder / "consul.hcl")
+        self.localize()
+
+    def copy_from(self, other: "Host") -> None:
+        self.put({"consul.hcl": other.read("consul.hcl").replace(str(other.folder), str(self.folder))})
+        self.put({"tls/ca.pem": other.read("tls/ca.pem")})
+
+    def localize(self) -> None:
         text = self.read("consul.hcl").replace("/etc/consul.d", str(self.folder)).replace("/opt/consul", f"{self.folder}.data")
         (self.folder / "consul.hcl").write_text(text)
 
@@ -98,7 +109,7 @@ class Host:
 
 
 class Cluster:
-    def __init__(self, binary, servers, clients):
+    def __init__(self, binary, servers, clients, flags=()):
         self.binary = binary
         self.servers = [Host(binary, 1 + each, True) for each in range(servers)]
         self.clients = [Host(binary, 11 + each, False) for each in range(clients)]
@@ -106,6 +117,7 @@ class Cluster:
         self.run("init", "-servers=" + ",".join(server.address for server in self.servers))
         self._tokens = [Path("cluster/management.token").read_text().strip()]
         for host in self.live:
+            host.flags = [*flags]
             host.install()
             host.start()
         until("all report", lambda: sum("uses" in each["Tags"] for each in self.json("agent/members")) == len(self.live))
@@ -116,7 +128,7 @@ class Cluster:
         return [host for host in self.servers + self.clients if host not in self.away]
 
     def command(self, *words):
-        has_ssh = words[0] == "evict" or words[1] in ("gossip", "tokens", "ca", "-sync")
+        has_ssh = words[0] == "evict" or words[1] in ("gossip", "tokens", "ca", "-sync") or words[1].startswith("-add-")
         return [self.binary, *words, *([f"-ssh=sed s,/etc/consul.d,{Path.cwd()}/%a, | sh", "-timeout=40s"] if has_ssh else [])]
 
     def run(self, *words):

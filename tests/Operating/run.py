@@ -13,13 +13,19 @@ from pathlib import Path
 
 import fleet
 from cluster import Finding
+from recovery import Recovery
 from second_day import ORIGINS, SecondDay
 from sequence import STEPS, Sequence
 
+RECOVERY = "recovery"
+
 
 def origin_of(options: argparse.Namespace, seed: int) -> str:
-    origins = options.origins.split(",")
-    return origins[seed % len(origins)]
+    """Recovery takes each even seed, so that a seed means the same with and without --consul. The others take turns."""
+    others = [origin for origin in options.origins.split(",") if origin != RECOVERY]
+    if RECOVERY not in options.origins.split(","):
+        return others[seed % len(others)]
+    return others[seed // 2 % len(others)] if others and seed % 2 else RECOVERY
 
 
 def inside(options):
@@ -32,6 +38,8 @@ def inside(options):
             fleet.rotate(options.praetor, options.fleet)
         elif (origin := origin_of(options, options.inside)) in ORIGINS:
             SecondDay(options.praetor, options.inside, origin, options.consul).play(options.length)
+        elif origin == RECOVERY:
+            Recovery(options.praetor, options.inside).play(options.length)
         else:
             Sequence(options.praetor, options.inside).play(options.steps.split(","), options.length)
     except Finding as finding:
@@ -50,7 +58,7 @@ def play(options, seed):
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         if done.returncode and options.keep:
             shutil.copytree(folder, options.keep / str(seed), dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.data"))
-    shown = f"\n{done.stdout}" if done.returncode or options.fleet else ""
+    shown = f"\n{done.stdout}" if done.returncode or options.fleet or options.verbose else ""
     verdict = "FAILED" if done.returncode else "ok"
     print(f"sequence {seed} ({origin_of(options, seed)}): {verdict} after {time.monotonic() - begun:.0f} s{shown}", flush=True)
     return done.returncode == 0
@@ -67,10 +75,11 @@ def main():
     parser.add_argument("--origins", help="where the clusters come from, in turn; by default all that can be made")
     parser.add_argument("--jobs", type=int, default=4 * os.cpu_count(), help="sequences at once; they mostly wait")
     parser.add_argument("--keep", type=Path, help="a folder for the files of failed sequences")
+    parser.add_argument("--verbose", action="store_true", help="also shows the steps of sequences that find nothing")
     parser.add_argument("--fleet", type=int, default=0, help="rotates so many agents under load, in place of the sequences")
     parser.add_argument("--inside", type=int, help=argparse.SUPPRESS)
     options = parser.parse_args()
-    possible = ["init", *(origin for origin, finishes in ORIGINS.items() if finishes is None or options.consul)]
+    possible = [RECOVERY, "init", *(origin for origin, finishes in ORIGINS.items() if finishes is None or options.consul)]
     options.origins = options.origins or ",".join(possible)
     if not set(options.origins.split(",")) <= set(possible):
         parser.error(f"--origins takes {', '.join(possible)}. A move needs --consul.")

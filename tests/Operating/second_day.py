@@ -9,6 +9,7 @@ from pathlib import Path
 
 from cluster import PATIENCE, Finding, await_equal_states, until
 from handmade import Federation, OwnHost, Shape, new_secret
+from ledger import Ledger
 
 STEPS = {"rotate_tokens": 3, "rotate_gossip": 1, "restore": 3, "evict": 2, "evict_server": 1, "lose_majority": 1}
 # The origins of this file, and whether their move is finished. None is for a cluster that has never run Consul.
@@ -34,6 +35,7 @@ class SecondDay:
             cluster.move(finishes=bool(ORIGINS[origin]))
             cluster.expect_working()
         cluster.await_reports()
+        self.ledger = Ledger(cluster)
         if self.is_adopted:
             self.expect_success("init -adopt", *self.run("init", "-adopt", "-ca-file=company/cert.pem", *self.shell(cluster.primary)))
 
@@ -45,6 +47,7 @@ class SecondDay:
             self.cluster.expect_working()
             if any(self.cluster.accepts(old) for old in self.replaced):
                 raise Finding("a replaced token works")
+            self.ledger.expect_refused()
         await_equal_states(self.cluster.primary, self.cluster.token)
 
     def shell(self, host: OwnHost) -> list[str]:
@@ -57,7 +60,13 @@ class SecondDay:
 
     def change(self, *words: str) -> tuple[int, str]:
         """Runs a command to its end, over ssh or with -out."""
-        return self.change_over_ssh(*words) if self.is_adopted else self.change_with_out(*words)
+        before = self.ledger.look()
+        code, printed = self.change_over_ssh(*words) if self.is_adopted else self.change_with_out(*words)
+        # The eviction of a server replaces the management token.
+        if not self.cluster.accepts(self.cluster.token):
+            self.cluster.token = Path("cluster" if self.is_adopted else "out", "management.token").read_text().strip()
+        self.ledger.judge(" ".join(words), before)
+        return code, printed
 
     def change_over_ssh(self, *words: str) -> tuple[int, str]:
         place = f"{Path.cwd()}/%a"
@@ -139,8 +148,11 @@ class SecondDay:
         self.expect_success("snapshot save", *self.run("snapshot", "save", *shell, "old.snap"))
         self.rotate_tokens()
         self.expect_success("snapshot restore", *self.run("snapshot", "restore", *shell, "old.snap"))
+        self.ledger.note_restore()
         healing = ["init", "-sync"] if self.is_adopted else ["rotate", "tokens", f"-id={self.number}"]
         self.expect_success("the command after a restore", *self.change(*healing))
+        if self.ledger.excused:
+            raise Finding(f"a revoked token of the snapshot still works: {self.ledger.name(self.ledger.excused)}")
 
     def evict(self) -> None:
         clients = [host for host in self.cluster.hosts_of("dc1") if not host.is_server]
@@ -189,8 +201,6 @@ class SecondDay:
         until("a leader", lambda: cluster.send("GET", "catalog/nodes?consistent")[0] == 200)
         self.replaced.add(self.default_token())
         code, printed = self.change("evict", host.name)
-        if host.is_server:
-            cluster.token = Path("cluster" if self.is_adopted else "out", "management.token").read_text().strip()
         if "agent_recovery" not in printed:
             raise Finding(f"evict does not name the shared recovery token: {printed}")
         if code and "has lost its token" in printed:

@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 
 from cluster import Cluster, Finding, await_equal_states, until
+from ledger import Ledger
 
 ROTATIONS = ["rotate gossip", "rotate tokens", "rotate tokens -all", "rotate ca"]
 ADVICE = re.compile(r"(?:[Rr]un:?|first:|by) (?:praetor )?(init -adopt|init -sync|rotate (?:abandon|gossip|ca|tokens(?: -all)?))")
@@ -20,6 +21,7 @@ class Sequence:
         self.dice = random.Random(seed)
         self.cluster = Cluster(binary, self.dice.choice([1, 1, 3]), 3)
         self.copies, self.files, self.before = [], {}, {}
+        self.ledger = Ledger(self.cluster)
         self.remember()
 
     def play(self, kinds, length):
@@ -32,6 +34,7 @@ class Sequence:
             # Otherwise the next mishap comes on top.
             if self.dice.random() < 0.6:
                 self.mend()
+            self.ledger.expect_refused()
             self.remember()
         self.mend()
         await_equal_states(self.cluster.servers[0], self.cluster.token)
@@ -132,8 +135,10 @@ class Sequence:
     def run(self, command, *flags):
         if command in ROTATIONS:
             self.note_secrets(command)
+        before = self.ledger.look()
         code, printed = self.cluster.run(*command.split(), *flags)
         print(f"$ {command}: {code}" + (f"\n{printed}" if code else ""))
+        self.ledger.judge(command, before)
         if code == 0:
             self.judge(command)
         return code, printed
