@@ -56,6 +56,7 @@ class Ledger:
     def __init__(self, cluster: Watched):
         self.cluster = cluster
         self.accessors: dict[str, str] = {}
+        self.names: dict[str, str] = {}
         self.revoked = set[str]()
         # Revoked tokens that work by no fault of a command: a restore has brought them back, or nobody has deleted them yet.
         self.excused = set[str]()
@@ -63,15 +64,17 @@ class Ledger:
         self.look()
 
     def name(self, secrets: set[str]) -> str:
-        return ", ".join(sorted(f"accessor {self.accessors[each]}" if each in self.accessors else "a gossip key" for each in secrets))
+        return ", ".join(sorted(self.names.get(each, "a gossip key") for each in secrets))
 
     def read(self) -> Sight:
         live = self.cluster.live
         status, body = live[0].ask("GET", "acl/tokens?consistent", self.cluster.token)
         if status != 200:
             raise OSError(status)
-        tokens = {each["SecretID"]: each["AccessorID"] for each in json.loads(body)}
-        self.accessors |= tokens
+        tokens = {each["SecretID"]: each for each in json.loads(body)}
+        for secret, token in tokens.items():
+            self.accessors[secret] = token["AccessorID"]
+            self.names[secret] = f"{token['Description'] or 'a token'} ({token['AccessorID']})"
         return Sight(set(tokens).union(*map(keys_of, live)), {host: secrets_of(host) for host in live})
 
     def look(self) -> Sight:

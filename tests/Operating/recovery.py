@@ -12,7 +12,7 @@ from proxies import ConnectProxy, EnvoyStream
 from sites import WEB, Sites
 
 # The steps, with their weights.
-STEPS = {"evict": 8, "restore": 4, "rotate": 3, "other_copy": 3, "leak": 3, "go_away": 3, "proxy": 3, "silence": 3, "mesh_root": 2,
+STEPS = {"evict": 8, "restore": 3, "rotate": 3, "other_copy": 3, "leak": 3, "go_away": 3, "proxy": 3, "silence": 2, "mesh_root": 4,
          "adopt_anew": 1, "delete_own": 1}
 ROTATIONS = ["rotate tokens", "rotate tokens", "rotate tokens -all", "rotate gossip"]
 # Agents renew their certificates within 30 seconds of a new root.

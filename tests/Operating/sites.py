@@ -11,7 +11,8 @@ from typing import Any
 from cluster import PATIENCE, Cluster, Finding, Host, until
 from handmade import new_secret
 
-FLAGS = ['-hcl=primary_datacenter = "dc1", ports { grpc = 8502 }, acl { token_ttl = "1s", enable_token_replication = true }',
+FLAGS = ['-hcl=primary_datacenter = "dc1", acl { token_ttl = "1s", enable_token_replication = true }',
+         "-hcl=ports { grpc = 8502, grpc_tls = -1 }",
          '-hcl=gossip_wan { probe_interval = "1s", probe_timeout = "500ms", suspicion_mult = 3 }']
 REPLICATION = 'acl = "write" operator = "write" service_prefix "" { policy = "read" intentions = "read" }'
 WEB = {"ServiceIdentities": [{"ServiceName": "web"}]}
@@ -120,7 +121,7 @@ class Sites(Cluster):
 
     def give_service_tokens(self, hosts: list[Host]) -> None:
         for host in hosts:
-            token = self.services[host] = self.create(WEB)
+            token = self.services[host] = self.create(WEB | {"Description": f"service of {host.name}"})
             self.of_services.add(token)
             service = {"name": "web", "port": 8080, "connect": {"sidecar_service": {"meta": {"proxy": "external"}}}}
             if host in self.uses_api:
@@ -154,7 +155,7 @@ class Sites(Cluster):
     def is_named_by_doctor(self, host: Host) -> bool:
         findings = self.send(self.servers_of(host.datacenter)[0], "GET", "operator/doctor")["Findings"]
         # The sidecars are not run, so their nodes always have findings.
-        return any(host.name in each["Nodes"] and each["Topic"] not in ("mesh", "checks", "services") for each in findings)
+        return any(host.name in each["Nodes"] and each["Topic"] != "mesh" for each in findings)
 
     def as_operator(self, datacenter: str, *words: str, last: tuple[str, ...] = ()) -> None:
         """Repeats a command of the admin shell until it succeeds."""
