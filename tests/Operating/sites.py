@@ -22,6 +22,15 @@ def with_setting(text: str, key: str, value: str) -> str:
     return re.sub(rf"^( *{key} *= ).*", lambda found: found[1] + value, text, count=1, flags=re.MULTILINE)
 
 
+def counts_on(server: Host, host: Host, token: str) -> bool:
+    """True unless both pools of a server show that a host is not alive."""
+    for pool in ("agent/members", "agent/members?wan=1"):
+        status, body = server.ask("GET", pool, token)
+        if status != 200 or any(each["Addr"] == host.address and each["Status"] == 1 for each in json.loads(body)):
+            return True
+    return False
+
+
 class Sites(Cluster):
     def __init__(self, binary: Path, servers: int, is_federated: bool):
         # The token of each client's service, and the clients that register it through the API.
@@ -108,16 +117,13 @@ class Sites(Cluster):
 
     def switch_off(self, hosts: list[Host]) -> None:
         """Returns when the others have noticed."""
+        token = self.token
         for host in hosts:
             host.stop()
         self.away += hosts
         for host in hosts:
             for server in [each for each in self.live if each.is_server]:
-                until(f"{host.name} fails", lambda host=host, server=server: not self.counts_on(server, host))
-
-    def counts_on(self, server: Host, host: Host) -> bool:
-        members = self.send(server, "GET", "agent/members") + self.send(server, "GET", "agent/members?wan=1")
-        return any(each["Addr"] == host.address and each["Status"] == 1 for each in members)
+                until(f"{host.name} fails", lambda host=host, server=server: not counts_on(server, host, token))
 
     def give_service_tokens(self, hosts: list[Host]) -> None:
         for host in hosts:
