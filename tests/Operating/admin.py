@@ -115,7 +115,7 @@ class Admin:
 
     def ways_on(self, outcome: Outcome) -> list[str]:
         ways = [each for each in ADVICE.findall(outcome.printed) if each != outcome.command]
-        if re.search("newest copy|that copy", outcome.printed) and self.newer(outcome.directory):
+        if re.search("newest copy|that copy|the copy that", outcome.printed) and self.newer(outcome.directory):
             ways.append("another copy")
         return ways
 

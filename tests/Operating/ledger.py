@@ -113,8 +113,9 @@ class Ledger:
         servers = {host.datacenter: host for host in reversed(self.cluster.live) if host.is_server}
         for datacenter, server in servers.items():
             def working(server: Host = server) -> set[str]:
+                hosts = [host for host in self.cluster.live if host.datacenter == server.datacenter]
                 tokens = (self.revoked - self.excused) & set(self.accessors)
                 accepted = {each for each in tokens if server.ask("GET", "acl/token/self", each)[0] == 200}
-                return accepted | (self.revoked & keys_of(server))
+                return accepted | (self.revoked & set[str]().union(*map(keys_of, hosts)))
 
             until(lambda datacenter=datacenter: f"a revoked secret works in {datacenter}: {self.name(working())}", lambda: not working())

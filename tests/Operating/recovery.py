@@ -9,7 +9,7 @@ from cluster import Finding, Host, await_equal_states, until
 from directories import Directory
 from ledger import secrets_of
 from proxies import ConnectProxy, EnvoyStream
-from sites import WEB, Sites
+from sites import WEB, Sites, counts_on
 
 # The steps, with their weights.
 STEPS = {"evict": 8, "restore": 3, "rotate": 3, "other_copy": 3, "leak": 3, "go_away": 3, "proxy": 3, "silence": 2, "mesh_root": 4,
@@ -24,8 +24,6 @@ def plan_of(dice: random.Random, length: int, is_federated: bool) -> list[str]:
     kinds = [kind for kind in STEPS if is_federated or kind != "silence"]
     plan = ["rotate"] if dice.random() < 0.7 else []
     plan += dice.choices(kinds, [STEPS[kind] for kind in kinds], k=length - 1)
-    if "silence" in plan:
-        return plan[:plan.index("silence") + 1]
     return [*plan, "restore" if dice.random() < 0.8 else "other_copy", "settle"]
 
 
@@ -232,9 +230,38 @@ class Recovery:
         self.admin.proxy = None
 
     def silence(self) -> None:
-        self.sites.switch_off([host for host in self.sites.live if host.datacenter == "dc2"])
+        """The server of the second datacenter is down during a change in the first."""
+        sites = self.sites
+        [server] = sites.servers_of("dc2")
+        missing = [server, *sites.clients_of("dc2")]
+        sites.switch_off([server])
+        sites.away += missing[1:]
+        files = [secrets_of(host) for host in missing]
         command = self.dice.choice(["rotate gossip", "rotate gossip", "rotate tokens", "evict", "evict"])
         if command == "evict":
             self.evict("dc1", "-skip=*.dc2")
         else:
             self.rotate(command, "dc1")
+        self.ledger.expect_refused()
+        server.start()
+        until("dc2 leads again", lambda: server.ask("GET", "status/leader", "")[1].startswith(b'"127'))
+        if self.dice.random() < 0.4:
+            self.admin.run(self.admin.working("dc1"), "init -sync")
+        if files != [secrets_of(host) for host in missing]:
+            raise Finding("a skipped datacenter has got new secrets, although nobody has named it")
+        self.catch_up(server, missing, has_missed_key=command != "rotate tokens")
+
+    def catch_up(self, server: Host, missing: list[Host], has_missed_key: bool) -> None:
+        sites = self.sites
+        command = "init -sync -also=*.dc2"
+        if has_missed_key:
+            if "remote.keyring" not in self.admin.run(self.admin.working("dc1"), command).printed:
+                raise Finding(f"{command} does not tell how the servers get the gossip key")
+            server.stop()
+            Path(f"{server.folder}.data/serf/remote.keyring").unlink()
+            server.start()
+        until("dc2 is in the WAN pool again", lambda: counts_on(sites.servers[0], server, sites.token))
+        until("dc2 has its clients again", lambda: all(map(sites.is_alive, missing)))
+        outcome = self.admin.insist(self.admin.working("dc1"), command)
+        sites.away = [host for host in sites.away if host not in missing]
+        self.demands.of_success(outcome)
