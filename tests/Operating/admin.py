@@ -149,7 +149,8 @@ class Admin:
         if forgotten and directory.datacenter == "dc1" and outcome.command.startswith("init -sync"):
             self.demands.complain(f"init -sync does not create a kept token that a live member uses: {self.ledger.name(forgotten)}")
         self.give_service_tokens(lacking)
-        renewed = [self.renew_own_tokens(host) for host in named if host.datacenter == "dc2" and host.is_server]
+        by_hand = self.sites.servers_of("dc2")
+        renewed = [self.renew_own_tokens(host) for host in named if host.datacenter != directory.datacenter or host in by_hand]
         return bool(lacking) or any(renewed)
 
     def restart_proxy(self, proxy: Proxy) -> bool:
@@ -167,18 +168,33 @@ class Admin:
             print(f"the service of {host.name} gets a new token")
         self.sites.give_service_tokens(hosts)
 
-    def renew_own_tokens(self, server: Host) -> bool:
-        """The operator has made those of the second datacenter's server by hand, and does so again."""
-        dead = [name for name in ("agent", "replication") if server.setting(name) not in self.ledger.valid]
-        for name in dead:
-            print(f"{server.name} gets a new {name} token")
-            server.put({"consul.hcl": with_setting(server.read("consul.hcl"), name, f'"{self.sites.new_token(server, name)}"')})
-            time.sleep(REPORT_SECONDS)
-        return bool(dead)
+    def renew_own_tokens(self, host: Host) -> bool:
+        """For a host that the directory has no files for. A shared token comes from another host, and a server's own is made by hand."""
+        text = host.read("consul.hcl")
+        for name in re.findall(r'(?m)^ *(agent|dns|replication) *= "', text):
+            if host.setting(name) in self.ledger.valid:
+                continue
+            print(f"{host.name} gets a valid {name} token by hand")
+            if host.is_server and name != "dns":
+                token = self.sites.new_token(host, name)
+            else:
+                token = self.shared_token(name)
+            text = with_setting(text, name, f'"{token}"')
+        if text == host.read("consul.hcl"):
+            return False
+        host.put({"consul.hcl": text})
+        time.sleep(REPORT_SECONDS)
+        return True
+
+    def shared_token(self, name: str) -> str:
+        for client in self.sites.live:
+            if not client.is_server and client.setting(name) in self.ledger.valid - self.ledger.revoked:
+                return client.setting(name)
+        raise Finding(f"the advice is to use a valid {name} token, and no client has one")
 
     def delete(self, token: str) -> None:
-        print(f"the operator deletes {self.ledger.name({token})}")
         self.ledger.look()
+        print(f"the operator deletes {self.ledger.name({token})}")
         if token in self.ledger.valid:
             self.sites.send(self.sites.servers[0], "DELETE", f"acl/token/{self.ledger.accessors[token]}")
         self.ledger.look()
