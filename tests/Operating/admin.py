@@ -109,13 +109,16 @@ class Admin:
         if outcome.code == 0:
             self.demands.of_success(outcome)
 
-    def newer(self, directory: Directory) -> Directory | None:
+    def newer(self, outcome: Outcome) -> Directory | None:
+        directory = outcome.directory
         candidates = [self.directories.working.get(directory.datacenter), self.directories.newest]
+        if "in any datacenter" in outcome.printed:
+            candidates.reverse()
         return next((each for each in candidates if each not in (directory, None) and each.datacenter in self.sites.datacenters), None)
 
     def ways_on(self, outcome: Outcome) -> list[str]:
         ways = [each for each in ADVICE.findall(outcome.printed) if each != outcome.command]
-        if re.search("newest copy|that copy|the copy that", outcome.printed) and self.newer(outcome.directory):
+        if re.search("newest copy|that copy|the copy that", outcome.printed) and self.newer(outcome):
             ways.append("another copy")
         return ways
 
@@ -124,7 +127,7 @@ class Admin:
         directory = outcome.directory
         print(f"the advice: {way}")
         if way == "another copy":
-            newer = self.newer(directory)
+            newer = self.newer(outcome)
             if newer.datacenter == directory.datacenter:
                 return newer
             self.insist(newer, "init -sync", depth + 1)
