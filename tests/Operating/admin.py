@@ -100,10 +100,10 @@ class Admin:
 
     def note_end(self, outcome: Outcome) -> None:
         directory = outcome.directory
-        directory.is_current = True
         if "Make a new CA" in outcome.printed:
             self.authority_key = (directory.path / CA_KEY).read_text()
         if "gossip" not in outcome.command:
+            directory.is_current = True
             directory.kept = frozenset(self.sites.service_token(host) for host in self.sites.live if host in self.sites.services)
             self.is_restored = False
         if outcome.code == 0:

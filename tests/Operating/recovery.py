@@ -107,6 +107,10 @@ class Recovery:
         self.ledger.note_theft(of_service)
         outcome = self.admin.insist(directory, f"evict {host.name} {flag}".strip())
         self.demands.expect_replaced(outcome.command, stolen)
+        if host.is_server:
+            of_service = sites.of_services & self.ledger.valid
+            self.ledger.note_theft(of_service)
+            self.admin.give_service_tokens(sites.clients_of(datacenter))
         outcome.directory.witnessed |= of_service & self.ledger.valid
         if unnamed := self.demands.unnamed(outcome, of_service & self.ledger.valid):
             self.demands.complain(f"evict does not list the token of a service: {self.ledger.name(unnamed)}")
