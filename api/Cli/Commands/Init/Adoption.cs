@@ -60,7 +60,7 @@ internal sealed class Adoption(CliIo io, string shown, ClientSettings settings, 
         TakeServers(servers);
         TakeSecrets(key);
         IEnumerable<string> used = _members.SelectMany(static member => member.Secrets.AllTokens);
-        await rights.KeepAsync(used, last.Number);
+        await rights.KeepAsync(used, last.Number + 1);
         _directory.EditTrusted(_ => Pem.Write(authorities.Where(each => _members.Exists(member => member.Secrets.Uses(each)))));
         string scheme = settings.UseTls && !settings.Address.Contains('/') ? "https://" : "";
         if (!_live.Exists(static token => token.IsOfInit(NewCluster.ClientsToken)) || _directory.IsAdopted)

@@ -67,10 +67,10 @@ internal sealed class FolderProof
 
         if (_doubters.Count > 0)
         {
-            throw new IOException($"These members hold tokens that neither {_change.Shown} nor the cluster knows: "
-                + $"{TokenHolders.Some(_doubters)}. So it may be outdated, and its tokens may have been revoked. Use the copy that has "
-                + "made the last change, in any datacenter. If only those members' files are wrong, correct them, or leave them out with "
-                + $"-skip. Otherwise run: {program} rotate tokens -all {place}{(isOut ? " -id=NEW" : "")}");
+            throw new IOException("These members hold tokens that are unknown to this folder and to the cluster: "
+                + $"{TokenHolders.Some(_doubters)}. So the folder may be outdated, and its tokens may have been revoked. Use the copy "
+                + "that has made the last change, in any datacenter. If only those members' files are wrong, correct them, or leave them "
+                + $"out with -skip. Otherwise run: {program} rotate tokens -all {place}{(isOut ? " -id=NEW" : "")}");
         }
     }
 

@@ -64,6 +64,9 @@ internal sealed class Journal(WorkFolder folder, ClusterApi api)
     /// <summary>The number of the change that runs from this folder, or else of its last one.</summary>
     public long Current => (Last ?? 0) + (Command.Length > 0 ? 1 : 0);
 
+    /// <summary>The number of the next change to end. A snapshot from before that may lack what exists now.</summary>
+    public long Next => (Last ?? 0) + 1;
+
     /// <summary>Returns the number of the last change that the cluster has whole.</summary>
     public async Task<long> LastWholeAsync()
     {

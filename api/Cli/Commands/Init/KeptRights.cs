@@ -13,7 +13,7 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api, TimeProvider
 {
     private const string Tokens = "Tokens", Policies = "Policies", Roles = "Roles";
 
-    /// <summary>For each token, the number of the change in which it was first kept.</summary>
+    /// <summary>For each token, the number of the first change that has ended with it.</summary>
     private const string Since = "Since";
 
     /// <summary>The fields that are kept of a token, a policy or a role, besides its links.</summary>
@@ -31,7 +31,7 @@ internal sealed class KeptRights(WorkFolder folder, ClusterApi api, TimeProvider
 
     /// <summary>Adds the folder's own tokens and those with some marks, renews their rights, and forgets replaced ones.</summary>
     /// <param name="marks">Marks of tokens.</param>
-    /// <param name="number">The number of the current change.</param>
+    /// <param name="number">The number of the next change to end.</param>
     public async Task KeepAsync(IEnumerable<string> marks, long number)
     {
         if (await api.SendAsync(HttpMethod.Get, "/v1/acl/tokens") is not { Status: not 401 } listed)

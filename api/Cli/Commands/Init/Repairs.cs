@@ -54,7 +54,7 @@ internal static class Repairs
     {
         List<ListedMember> members = await change.EverywhereAsync();
         TokenHolders.ReportLost(change, members);
-        await change.Rights.KeepAsync(members.SelectMany(static member => member.Secrets.AllTokens), change.Journal.Current);
+        await change.Rights.KeepAsync(members.SelectMany(static member => member.Secrets.AllTokens), change.Journal.Next);
     }
 
     /// <summary>The keyring decides, because it is what a new member needs.</summary>

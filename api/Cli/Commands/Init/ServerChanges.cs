@@ -136,7 +136,7 @@ internal static class ServerChanges
             await Repairs.AfterTokensAsync(change);
             await repair.NameRevokedAsync();
         });
-        AddUpdates(change);
+        AddUpdates(change, withSecrets: true);
     }
 
     public static async Task AddRemovalAsync(Change change, KnownAgent old)
@@ -163,7 +163,10 @@ internal static class ServerChanges
         });
     }
 
-    public static void AddUpdates(Change change)
+    /// <summary>Adds the steps that follow a new list of servers.</summary>
+    /// <param name="change">The change.</param>
+    /// <param name="withSecrets">True if the directory has proved to be current, so that servers get all its initial tokens.</param>
+    public static void AddUpdates(Change change, bool withSecrets = false)
     {
         (ClusterDirectory directory, ClusterApi api) = (change.Directory, change.Api);
         change.Add("Update min_quorum and the policy of the clients", async () =>
@@ -189,7 +192,9 @@ internal static class ServerChanges
         change.Add("Write the list of servers into all files", () =>
         {
             (List<KnownAgent> servers, List<KnownAgent> removed) = (directory.Servers, directory.Removed);
-            string Edited(string text, bool isServer) => AgentFile.WithServers(text, isServer, servers, removed);
+            List<InitialToken> initial = withSecrets ? directory.Tokens : [];
+            string Edited(string text, bool isServer) =>
+                AgentFile.WithServers(isServer ? AgentFile.WithSecrets(text, initial) : text, isServer, servers, removed);
             directory.Edit((agent, text) => Edited(text, agent is { IsServer: true }));
             return new Spreading(change,
                 member => new HostEdit { OwnFile = text => Edited(text, servers.Exists(server => server.Node == member.Name)) }).RunAsync();

@@ -46,13 +46,15 @@ internal sealed class TokenFates(WorkFolder folder)
             return;
         Dictionary<string, LiveToken> live = listed.ToDictionary(static token => token.Secret);
         long whole = await journal.LastWholeAsync();
+        bool isBehind = whole < journal.Current;
         // An adoption by 0.5.0 has made up the secrets that the cluster lacked, and has not noted that.
-        long ofUnkept = folder is ClusterDirectory { IsAdopted: true } ? long.MaxValue : journal.Current;
+        bool mayBeMadeUp = folder is ClusterDirectory { IsAdopted: true };
+        bool MayBeLost(string secret) => rights.SinceOf(secret) is { } since ? isBehind && since > whole : isBehind || mayBeMadeUp;
         foreach (string secret in known)
         {
             string? fate = FateOf(secret);
             if (!live.TryGetValue(secret, out LiveToken? token))
-                Set(secret, fate ?? ((rights.SinceOf(secret) ?? ofUnkept) > whole ? Lost : Deleted));
+                Set(secret, fate ?? (MayBeLost(secret) ? Lost : Deleted));
             // A restore brings a token back with its old index. One with a newer index was created again on purpose.
             else if (fate == Lost || (fate == Deleted && token.Index > rights.IndexOf(secret)))
                 Set(secret, null);

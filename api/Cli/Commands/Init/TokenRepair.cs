@@ -35,7 +35,7 @@ internal sealed class TokenRepair(Change change)
                 change.Notes.Add($"{subject} is in use, and is not created again, because {reason}.");
         }
 
-        change.Rights.NoteCreation(due, change.Journal.Current);
+        change.Rights.NoteCreation(due, change.Journal.Next);
         foreach (string secret in due)
         {
             await change.Api.WriteAsync(HttpMethod.Put, "/v1/acl/token", await change.Rights.FieldsAsync(secret));
@@ -58,7 +58,7 @@ internal sealed class TokenRepair(Change change)
         }
 
         if (tokens.Count > 0)
-            await change.Rights.KeepAsync([], change.Journal.Current);
+            await change.Rights.KeepAsync([], change.Journal.Next);
         change.Fates.Save();
     }
 

@@ -124,11 +124,13 @@ public sealed class OutdatedFilesTests
         Assert.Equal(cluster.AtClient("dns"), AgentFile.Get(File.ReadAllText(file), "acl.tokens.default"));
     }
 
-    [Fact]
-    public async Task An_adopted_directory_with_the_key_of_the_CA_gets_certificates_for_its_servers()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_adopted_directory_with_the_key_of_the_CA_gets_certificates_for_its_servers(bool isHandMade)
     {
         await using InitCluster cluster = await InitCluster.StartAsync();
-        string pair = MarkAdopted(cluster);
+        string pair = isHandMade ? MarkAdopted(cluster) : Path.Join(cluster.Files.Servers[0].Folder, ClusterFiles.KeyPair);
         File.Delete(pair);
 
         Assert.Equal(0, (await cluster.RunAsync("tls", "cert", "renew")).Code);

@@ -106,6 +106,22 @@ public sealed class RevocationTests
         await cluster.ChangeAsync("init -sync");
 
         Assert.Equal((true, false), (await cluster.AcceptsAsync(cluster.AtClient(name)), await cluster.AcceptsAsync(deleted)));
+        Assert.DoesNotContain(deleted, ClusterDirectory.TextIn(cluster.PathOf(cluster.Address(1))));
+    }
+
+    [Fact]
+    public async Task A_token_that_an_adoption_has_found_after_the_snapshot_is_created_again()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        await SnapshotAsync(cluster, "save");
+        (string secret, _) = await ServiceTokenAsync(cluster);
+        await AdoptAsync(cluster, "cluster");
+        await cluster.ChangeAsync("rotate gossip");
+        await SnapshotAsync(cluster, "restore");
+
+        await cluster.ChangeAsync("init -sync");
+
+        Assert.True(await cluster.AcceptsAsync(secret));
     }
 
     [Fact]

@@ -119,9 +119,10 @@ internal sealed class RenewCommand : CliCommand
         return ExitCode.Success;
     }
 
-    /// <summary>Returns a certificate with a server's names. An adopted directory may not have its present one.</summary>
+    /// <summary>Returns a certificate with a server's names. After an adoption, the directory may not have its present one.</summary>
     private static X509Certificate2 ModelOf(ClusterDirectory cluster, string folder, TimeProvider time) =>
-        cluster.IsAdopted && !File.Exists(Path.Join(folder, KeyPair)) && cluster.Servers.Find(each => each.Folder == folder) is { } server
+        !cluster.IsOfKubernetes && !File.Exists(Path.Join(folder, KeyPair))
+            && cluster.Servers.Find(each => each.Folder == folder) is { } server
             ? X509Certificate2.CreateFromPem(cluster.KeyPairOf(NewServer.Of(server), time))
             : CertificateIn(Path.Join(folder, KeyPair));
 

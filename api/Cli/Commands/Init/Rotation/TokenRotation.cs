@@ -184,7 +184,7 @@ internal sealed class TokenRotation(Change change, bool isForAll)
             await change.Api.CreateAsync(new(name, same.Key, named.Find(token => token.Name == name)?.Rules), rights);
         }
 
-        await change.Rights.KeepAsync(lines.Select(static line => UsedSecrets.MarkOf(line[1])), change.Journal.Current);
+        await change.Rights.KeepAsync(lines.Select(static line => UsedSecrets.MarkOf(line[1])), change.Journal.Next);
         Array.ForEach(lines, line => _successors[line[0]] = line[1]);
     }
 }
