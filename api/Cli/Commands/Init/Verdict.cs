@@ -8,8 +8,8 @@ namespace Praetor.Api.Cli.Commands.Init;
 /// <summary>Ends a change with the checks of the doctor, in all datacenters.</summary>
 internal static class Verdict
 {
-    /// <summary>Members report a reload within seconds.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
+    /// <summary>Outlasts the pause between two exchanges of state, by which a server gets the tags that gossip has lost.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(35);
 
     /// <summary>Refused clients spread their requests for a certificate, by the size of the datacenter.</summary>
     private static readonly TimeSpan s_perMember = TimeSpan.FromMilliseconds(20);
