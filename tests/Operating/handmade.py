@@ -71,8 +71,9 @@ class OwnHost(Host):
         self.start()
         until(f"{self.name} is back", lambda: self.ask("GET", "status/leader", "")[0] in (200, 403))
 
-    def reload(self) -> None:
-        if self.needs_signal:
+    def reload(self, has_new_authority: bool = False) -> None:
+        """auto_reload_config does not watch the file of the CA."""
+        if self.needs_signal or has_new_authority:
             self.process.send_signal(signal.SIGHUP)
 
     def write(self, name: str, settings: dict[str, object]) -> None:

@@ -92,7 +92,7 @@ class SecondDay:
                     continue
                 given[host] = files
                 host.put(files)
-                host.reload()
+                host.reload(has_new_authority="tls/ca.pem" in files)
         raise Finding(f"{words} keeps waiting")
 
     def drop_flags(self, hosts: list[OwnHost]) -> None:
