@@ -55,7 +55,8 @@ internal sealed class FolderProof
     /// <summary>Refuses an outdated folder.</summary>
     public void NeedCurrent()
     {
-        (string program, string place) = (_change.Io.ProgramName, _change.Place);
+        string program = _change.Io.ProgramName;
+        string place = _change.Place;
         bool isOut = _change.Folder is OutFolder;
         // A folder of -out hands out only what exists, so it does no harm beside the successors.
         if (IsSuperseded && !isOut)

@@ -88,8 +88,14 @@ public sealed class ProxyAccess(IReadOnlyList<ServiceAccess> services, bool hasH
     /// <summary>Returns a plan with these intentions. A service that has left its gateway admits nobody; a hidden one stays.</summary>
     public ProxyPlan AppliedTo(ProxyPlan plan)
     {
-        PlanEntrance Applied(PlanEntrance entrance) => entrance.Access is not { } last ? entrance
-            : entrance with { Access = Find(ServiceOf(entrance))?.Plan ?? (hasHidden ? last : s_nobody) };
+        PlanEntrance Applied(PlanEntrance entrance)
+        {
+            if (entrance.Access is null)
+                return entrance;
+            if (Find(ServiceOf(entrance)) is { } known)
+                return entrance with { Access = known.Plan };
+            return hasHidden ? entrance : entrance with { Access = s_nobody };
+        }
 
         return plan with { Listeners = [.. plan.Listeners.Select(each => each with { Entrances = [.. each.Entrances.Select(Applied)] })] };
     }
