@@ -112,7 +112,10 @@ internal sealed class TokenRepair(Change change)
 
         change.Notes.AddRange(lines.Take(StolenTokens.MaxListed));
         if (lines.Count > StolenTokens.MaxListed)
-            change.Notes.Add($"There are {lines.Count - StolenTokens.MaxListed} more such tokens. Delete these, and run this again.");
+        {
+            change.Notes.Add($"There are {lines.Count - StolenTokens.MaxListed} more such tokens. "
+                + "The eviction of a server has printed a command that lists all that it knew.");
+        }
     }
 
     private void Tell(string deed, string accessor, string rest = "") =>

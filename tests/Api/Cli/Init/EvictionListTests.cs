@@ -81,7 +81,8 @@ public sealed class EvictionListTests
         List<string> lines = (await StolenTokens.OfAsync(api, "praetor", [], newest)).OfServer(newest);
 
         int listed = Math.Min(count, StolenTokens.MaxListed);
-        Assert.Equal(listed, lines.Count(static line => line.EndsWith('"')));
+        Assert.Equal(listed, lines.Count(static line => Guid.TryParse(line.Trim().Split(' ')[0], out _)));
+        Assert.Single(lines, static line => line.Contains("a management token: replace it first", StringComparison.Ordinal));
         Assert.Equal(count > listed, lines.Contains("      and 3 more") && lines[^1].Contains($"<= {newest} ", StringComparison.Ordinal));
         Assert.DoesNotContain(lines, line => line.Contains(later, StringComparison.Ordinal));
     }

@@ -75,7 +75,8 @@ internal sealed class StolenTokens(ClusterApi api, string program, List<ListedMe
         {
             string text = token.Description;
             string description = text.Length > MaxDescription ? $"{text[..MaxDescription]}..." : text;
-            yield return $"      {token.Accessor} \"{CliOutput.Plain(description)}\"{detail(token)}";
+            string warning = token.IsManagement ? " (a management token: replace it first, as rotate tokens -all does for yours)" : "";
+            yield return $"      {token.Accessor} \"{CliOutput.Plain(description)}\"{detail(token)}{warning}";
         }
 
         if (tokens.Count > MaxListed)
