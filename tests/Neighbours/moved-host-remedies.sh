@@ -109,10 +109,10 @@ fill_memory() {
   write_keys 200 100000
 }
 
-# The collector calls membarrier while it holds all threads.
+# The collector calls membarrier while it holds all threads. The writes must exceed a large processor cache, or it may not run.
 pause_collector() {
   delay s3 membarrier 350ms
-  write_keys 200 100000
+  write_keys 600 100000
   end_delay
 }
 

@@ -129,7 +129,9 @@ public class CallTests
                 return default;
             },
         };
-        await using RpcPair pair = await RpcPair.StartAsync(new RpcPairOptions { Time = time }, callee);
+        // No ping can be answered within a jump of the clock, so the server would count as silent.
+        var client = new RpcOptions { SilenceTick = TimeSpan.FromHours(1) };
+        await using RpcPair pair = await RpcPair.StartAsync(new RpcPairOptions { Time = time, Client = client }, callee);
         Task call = pair.CallAsync([1]);
         await started.Task;
         time.Advance(TimeSpan.FromSeconds(29));
