@@ -90,6 +90,9 @@ class Sites(Cluster):
         self.servers.append(server)
         self.clients += clients
         until("dc2 reports", lambda: sum("uses" in each["Tags"] for each in self.members("dc2")) == 3)
+        # As the guide does before init -adopt.
+        until("dc2 has copied the tokens",
+              lambda: any(each["SecretID"] == self.token for each in self.send(self.servers_of("dc2")[0], "GET", "acl/tokens")))
 
     def of_second_server(self, host: Host, text: str) -> str:
         """Gives it a certificate, and returns its configuration."""
