@@ -22,6 +22,9 @@ internal sealed class GuardedMesh : IAsyncDisposable
 
     private const string AgentSecret = "22222222-0000-4000-8000-000000000001";
 
+    /// <summary>An agent keeps a token for 30 s, and checks that of an idle stream once a minute. The first check may come too early.</summary>
+    private const int ReportSeconds = 180;
+
     private static readonly string[] s_services = ["inside", "outside", "envoy"];
 
     private readonly NamedApp _app = new("app");
@@ -135,7 +138,7 @@ internal sealed class GuardedMesh : IAsyncDisposable
     public async Task UntilReportedAsync(string part, string services = "inside outside envoy", string calls = AllPass)
     {
         foreach (string service in services.Split(' '))
-            await MeshSteps.UntilTextAsync(async () => await ReportAsync(service, calls), part);
+            await MeshSteps.UntilTextAsync(async () => await ReportAsync(service, calls), part, ReportSeconds);
     }
 
     /// <summary>Waits until each of the three has reported a refusal, with the usual protection.</summary>

@@ -30,9 +30,11 @@ public sealed class HarmlessRefusalTests
         await mesh.CreateTokenAsync(OtherSecret, OtherAccessor);
         await mesh.RegisterAsync(OtherSecret);
         await mesh.DeleteTokenAsync();
+        // A stream that opens while the agent still has the token would stay open for a minute.
+        await mesh.UntilReportedAsync("\"Protection\":\"Watched\"", "outside");
         await mesh.Envoy.BreakAsync();
 
-        await mesh.UntilReportedAsync("\"Protection\":\"Watched\"", "outside envoy");
+        await mesh.UntilReportedAsync("\"Protection\":\"Watched\"", "envoy");
     }
 
     [Fact]

@@ -74,9 +74,9 @@ internal static class MeshSteps
     public static Task UntilReportedAsync(this HostedAgent agent, string service, string part) => UntilTextAsync(async () => (await agent.GetAsync($"/v1/internal/mesh/live/{service}")).Body, part);
 
     /// <summary>Reads a text until it contains a part, and returns it.</summary>
-    public static async Task<string> UntilTextAsync(Func<Task<string>> read, string part)
+    public static async Task<string> UntilTextAsync(Func<Task<string>> read, string part, int seconds = 60)
     {
-        for (DateTime end = DateTime.UtcNow.AddSeconds(60); ; await Task.Delay(50))
+        for (DateTime end = DateTime.UtcNow.AddSeconds(seconds); ; await Task.Delay(50))
         {
             string text = await read();
             if (text.Contains(part, StringComparison.Ordinal))
