@@ -55,7 +55,7 @@ class Demands:
             self.complain(f"init -sync does not print what it creates or deletes: {self.ledger.name(silent)}")
 
     def of_success(self, outcome: Outcome) -> None:
-        # Nobody can tell of a host that new servers have not met yet.
+        # New servers know nothing of a host that they have not met yet.
         hosts = [host for host in self.sites.live if self.sites.is_alive(host)]
         for host in hosts:
             self.expect_writing(outcome, host)

@@ -58,7 +58,7 @@ class Ledger:
         self.accessors: dict[str, str] = {}
         self.names: dict[str, str] = {}
         self.revoked = set[str]()
-        # Revoked tokens that work by no fault of a command: a restore has brought them back, or nobody has deleted them yet.
+        # Revoked tokens that work by no fault of a command: a restore has brought them back, or they are not deleted yet.
         self.excused = set[str]()
         self.valid = set[str]()
         self.look()

@@ -252,7 +252,7 @@ class Recovery:
         if self.dice.random() < 0.4:
             self.admin.run(self.admin.working("dc1"), "init -sync")
         if files != [secrets_of(host) for host in missing]:
-            raise Finding("a skipped datacenter has got new secrets, although nobody has named it")
+            raise Finding("a skipped datacenter has got new secrets, although no command has named it")
         self.catch_up(server, missing, has_missed_key=command != "rotate tokens")
 
     def catch_up(self, server: Host, missing: list[Host], has_missed_key: bool) -> None:

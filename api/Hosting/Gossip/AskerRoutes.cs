@@ -15,7 +15,7 @@ internal static class AskerRoutes
         return counted;
     }
 
-    /// <summary>Without <c>since</c>, somebody only looks at a plan. A proxy without a token follows the agent's default one.</summary>
+    /// <summary>Without <c>since</c>, the caller only looks at a plan. A proxy without a token follows the agent's default one.</summary>
     private static IDisposable? Enter(Askers askers, ApiRequest request) => request.Query.Has("since")
         ? askers.Enter(Holder.Proxy, request.Query.Get("node"), request.Tail, RequestToken.Peek(request))
         : null;

@@ -35,7 +35,7 @@ internal sealed record Holding(Holder Holder, string Mark)
     /// <summary>True if the token is in a file that a reload reads.</summary>
     public bool IsReloaded => Holder is Holder.File or Holder.Watch;
 
-    /// <summary>True for a program that only asks the agent. Whoever knows a token can be one, also from a stolen host.</summary>
+    /// <summary>True for a program that only asks the agent. A known token is enough for that, also on a stolen host.</summary>
     public bool IsAsker => Holder is Holder.Proxy or Holder.Grpc;
 
     /// <summary>The holder, for people.</summary>

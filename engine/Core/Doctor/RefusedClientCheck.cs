@@ -4,7 +4,7 @@ namespace Praetor.Core.Doctor;
 
 /// <summary>
 /// Finds the client agents that are alive in gossip, and cut off: some server keeps refusing them, and none has a connection of theirs.
-/// So a finding ends with the first accepted connection, and nobody can cause one about an agent that works.
+/// So a finding ends with the first accepted connection, and a forged name causes none about an agent that works.
 /// </summary>
 internal static class RefusedClientCheck
 {

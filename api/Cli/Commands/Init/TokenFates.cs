@@ -24,7 +24,7 @@ internal sealed class TokenFates(WorkFolder folder)
 
     public bool Knows(string mark) => All.ContainsKey(mark);
 
-    /// <summary>True for a missing token that nobody has revoked, as far as the folder can know.</summary>
+    /// <summary>True for a missing token that was not revoked, as far as the folder can know.</summary>
     public bool IsLost(string secret) => FateOf(secret) == Lost;
 
     public bool IsRevoked(string secret) => FateOf(secret) is not (null or Lost);
