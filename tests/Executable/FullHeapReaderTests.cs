@@ -69,7 +69,10 @@ public sealed class FullHeapReaderTests
     /// <summary>A body that is cut off throws.</summary>
     private static async Task<long> LengthAsync(HttpClient http, string list)
     {
-        await using Stream body = await http.GetStreamAsync($"/v1/{list}");
+        using HttpResponseMessage answer = await http.GetAsync($"/v1/{list}", HttpCompletionOption.ResponseHeadersRead);
+        if (!answer.IsSuccessStatusCode)
+            Assert.Fail($"{list}: {(int)answer.StatusCode} {await answer.Content.ReadAsStringAsync()}");
+        await using Stream body = await answer.Content.ReadAsStreamAsync();
         byte[] buffer = new byte[64 * 1024];
         long length = 0;
         while (await body.ReadAsync(buffer) is > 0 and int read)
