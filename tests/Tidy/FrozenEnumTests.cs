@@ -94,5 +94,6 @@ public class FrozenEnumTests
 
     [Fact]
     public void Gossip_messages_keep_their_values() => Assert.Equal(
-        "Ping=1 PingRequest=2 Ack=3 Nack=4 Alive=5 Suspect=6 Dead=7 JoinIntent=8 LeaveIntent=9 UserEvent=10", Values<GossipMessage>());
+        "Ping=1 PingRequest=2 Ack=3 Nack=4 Alive=5 Suspect=6 Dead=7 JoinIntent=8 LeaveIntent=9 UserEvent=10 Marks=11",
+        Values<GossipMessage>());
 }

@@ -28,6 +28,15 @@ internal sealed class GossipService : IAsyncDisposable
     {
         (AgentConfig config, TimeProvider time) = (context.Config, context.Time);
         (_context, _log) = (context, context.LogOf($"agent.serf.{NameOf(kind)}"));
+        bool hasRun = false;
+        if (!config.DevMode && config.DataDirectory.Length > 0)
+        {
+            string path = Path.Join(config.DataDirectory, "serf", kind == PoolKind.Lan ? "local.snapshot" : "remote.snapshot");
+            hasRun = File.Exists(path);
+            _known = new MemberSnapshotFile(path, self.Name, () => Loop!.Members, time, _log);
+            Remembered = MemberSnapshotFile.Load(path, config.Cluster.RejoinAfterLeave, _log);
+        }
+
         // The incarnation must be higher than in the previous run, so use the wall clock. If it is wrong, one refutation corrects it.
         var identity = new GossipIdentity
         {
@@ -36,16 +45,12 @@ internal sealed class GossipService : IAsyncDisposable
             EndPoint = new IPEndPoint(GoAddress.Parse(self.Addr), self.Port),
             Tags = self.Tags,
             AllowedNetworks = kind == PoolKind.Lan ? config.Cluster.AllowedLan : config.Cluster.AllowedWan,
+            IsBlank = !config.Server && !hasRun && !NamesSeeds(config),
             FirstIncarnation = Math.Max(1, time.GetUtcNow().ToUnixTimeMilliseconds()),
         };
         _saved = KeyRingPath(config, kind) is { } keys ? new SavedKeyRing(_ring, keys) : null;
         Undecryptable = new Sightings(time);
         Loop = new GossipLoop(identity, ProfileOf(config, kind), (IKeyRing?)_saved ?? _ring, Environment.TickCount, time, _log, meters);
-        if (config.DevMode || config.DataDirectory.Length == 0)
-            return;
-        string path = Path.Join(config.DataDirectory, "serf", kind == PoolKind.Lan ? "local.snapshot" : "remote.snapshot");
-        _known = new MemberSnapshotFile(path, self.Name, () => Loop.Members, time, _log);
-        Remembered = MemberSnapshotFile.Load(path, config.Cluster.RejoinAfterLeave, _log);
     }
 
     /// <summary>The pool.</summary>
@@ -61,7 +66,7 @@ internal sealed class GossipService : IAsyncDisposable
     public GossipPort Port => _port ?? throw new InvalidOperationException("the pool has no port yet");
 
     /// <summary>Members of the previous run, to join again.</summary>
-    public IReadOnlyList<IPEndPoint> Remembered { get; } = [];
+    public IReadOnlyList<Member> Remembered { get; } = [];
 
     /// <summary>Loads the key ring, and binds the port.</summary>
     /// <exception cref="AgentStartException">The port is in use, or the key ring is unreadable.</exception>
@@ -118,6 +123,9 @@ internal sealed class GossipService : IAsyncDisposable
     /// <summary>True if the pool has keys, and the configured one is not among them.</summary>
     public bool Lacks(AgentConfig config) =>
         _ring.IsEnabled && KeyRing.TryParse(config.EncryptKey, out _) is { } key && !Keys.Contains(Convert.ToBase64String(key));
+
+    private static bool NamesSeeds(AgentConfig config) =>
+        config.Cluster.RetryJoin.Count + config.Cluster.RetryJoinCloud.Count > 0 || config.Enrollment.AutoConfig;
 
     private static GossipProfile ProfileOf(AgentConfig config, PoolKind kind)
     {

@@ -15,7 +15,7 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools, Func
     public void Start()
     {
         (ClusterSettings cluster, PortSettings ports) = (context.Config.Cluster, context.Config.Ports);
-        Rejoin(pools.Lan);
+        pools.Lan.Loop.Recall(pools.Lan.Remembered);
         RetryJoinOptions lan = WithEnrollingServers(new(cluster.RetryJoin, ports.SerfLan, cluster.RetryInterval, cluster.RetryMax)
         {
             Sources = Sources(cluster.RetryJoinCloud),
@@ -26,7 +26,7 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools, Func
             context.Duties.Loop("join", cancellation => JoinLanAsync(lan, cancellation));
         if (pools.Wan is not { } others || cluster.FederatesThroughGateways)
             return;
-        Rejoin(others);
+        others.Loop.Recall(others.Remembered);
         RetryJoinOptions wan = new(cluster.RetryJoinWan, ports.SerfWan, cluster.RetryIntervalWan, cluster.RetryMaxWan)
         {
             Sources = Sources(cluster.RetryJoinWanCloud),
@@ -64,12 +64,6 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools, Func
 
     private List<CloudSeeds> Sources(IReadOnlyList<CloudJoinLine> lines) =>
         [.. lines.Select(line => new CloudSeeds(line, new CloudClient(context.Time)))];
-
-    private void Rejoin(GossipService pool)
-    {
-        if (pool.Remembered is { Count: > 0 } seeds)
-            context.Duties.Loop("rejoin", cancellation => Task.WhenAll(seeds.Select(pool.Loop.JoinAsync)).WaitAsync(cancellation));
-    }
 
     private async Task JoinLanAsync(RetryJoinOptions options, CancellationToken cancellation)
     {

@@ -27,11 +27,12 @@ internal sealed class WanFlooding(AgentContext context, GossipLoop lan, GossipLo
     /// <summary>Joins a member if it is another server that is not alive in the WAN pool.</summary>
     public void Join(Member member)
     {
+        string name = $"{member.Name}.{context.Config.Datacenter}";
         if (member.Name == context.Config.NodeName || member.Tags.GetValueOrDefault("role") != "consul"
             || !GoAddress.TryParse(member.Tags.GetValueOrDefault(OwnMember.WanAddressTag, member.Addr), out IPAddress? address)
             || !int.TryParse(member.Tags.GetValueOrDefault("wan_join_port"), NumberStyles.None, CultureInfo.InvariantCulture, out int port)
-            || wan.Members.Any(known => known.Name == $"{member.Name}.{context.Config.Datacenter}" && known.Status == MemberStatus.Alive))
+            || wan.Members.Any(known => known.Name == name && known.Status == MemberStatus.Alive))
             return;
-        Duties.OfProcess.Track("WAN join", wan.JoinAsync(new IPEndPoint(address, port)));
+        wan.Recall([member with { Name = name, Addr = address.ToString(), Port = port }]);
     }
 }

@@ -38,10 +38,8 @@ internal sealed class MoveMembers(Func<MoveState?> known, Func<IReadOnlyList<Mem
         {
             // One that has joined tells of the others.
             MoveServer server = missing[Random.Shared.Next(missing.Length)];
-            var seed = new IPEndPoint(ExtraPort.Parse(server.Address).Address, server.GossipPort);
-            Task<string?> joined = pool.JoinAsync(seed);
+            pool.Recall([MemberOf(server, offset: 0)]);
             await time.Delay(s_backoff.After(round), cancellation).ConfigureAwait(false);
-            Duties.OfProcess.Track("join of the move", joined);
         }
     }
 

@@ -68,6 +68,9 @@ public enum GossipNoteKind
 
     /// <summary>The exchange of another node was refused with a reason.</summary>
     ExchangeRefused,
+
+    /// <summary>An agent of another cluster answers at the remembered address of a member.</summary>
+    Stranger,
 }
 
 /// <summary>A message for the log.</summary>

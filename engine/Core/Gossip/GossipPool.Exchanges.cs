@@ -4,7 +4,7 @@ using Praetor.Core.Codec;
 namespace Praetor.Core.Gossip;
 
 /// <summary>
-/// Exchanges over streams: join, push-pull, reconnecting to failed members, and probes where UDP fails (gossip-raft 1.1, 2, 3.2).
+/// Exchanges over streams: join, push-pull, and probes where UDP fails (gossip-raft 1.1, 2, 3.2).
 /// </summary>
 public sealed partial class GossipPool
 {
@@ -15,9 +15,10 @@ public sealed partial class GossipPool
     private long _lastToken;
 
     /// <summary>
-    /// Joins the pool of the member at an address. <see cref="GossipEffects.Joins"/> reports the result with the returned token.
+    /// Joins the pool of any member at an address. <see cref="GossipEffects.Joins"/> reports the result with the returned token.
     /// </summary>
-    public long Join(IPEndPoint seed, GossipEffects effects) => Ask(ExchangePurpose.Join, seed, State(isJoin: true, withEvents: false), null, effects);
+    public long Join(IPEndPoint seed, GossipEffects effects) =>
+        Ask(new Exchange(ExchangePurpose.Join, seed, Peer: null), State(isJoin: true, withEvents: false), effects);
 
     /// <summary>Answers an exchange of another member.</summary>
     /// <returns>The answer, or the text of a refusal.</returns>
@@ -30,11 +31,7 @@ public sealed partial class GossipPool
                 case ExchangeKind.State:
                     return AnswerState(nowUs, from, PoolExchange.Decode(body, _peers), effects);
                 case ExchangeKind.Probe:
-                    var reader = new FieldReader(body);
-                    ReadOnlySpan<byte> target = GossipFields.Name(ref reader);
-                    return target.SequenceEqual(_self.NameBytes)
-                        ? (PoolExchange.EncodeProbe(_self.NameBytes), null)
-                        : (null, $"this is {_self.Name}, not {GossipFields.Text(target)}");
+                    return AnswerProbe(body);
                 default:
                     return (null, "an exchange of an unknown kind");
             }
@@ -90,13 +87,21 @@ public sealed partial class GossipPool
             if (PoolExchange.KindOf(answer, out ReadOnlySpan<byte> body) != ExchangeKind.State)
                 return "an answer of another kind";
             PoolState remote = PoolExchange.Decode(body, _peers);
+            if (exchange.Purpose != ExchangePurpose.Join && AsStranger(exchange, remote, effects) is { } stranger)
+                return stranger;
+            if (exchange.Purpose == ExchangePurpose.Introduction)
+            {
+                OnIntroduced(exchange, effects);
+                return null;
+            }
+
             // Another member may have taken over the address of the suspect.
             if (exchange.Purpose == ExchangePurpose.LastCheck && remote.Sender == exchange.Peer
                 && _peers.TryFind(remote.Sender, out Peer? suspect))
                 Acquit(nowUs, suspect);
             if (MergeRules.Refusal(_identity, _peers, remote) is { } refusal)
                 return refusal;
-            bool isJoin = exchange.Purpose == ExchangePurpose.Join;
+            bool isJoin = exchange.Purpose is ExchangePurpose.Join or ExchangePurpose.Rejoin;
             if (isJoin && _peers.Count == 1)
             {
                 _memberClock.Adopt(remote.MemberTime);
@@ -121,16 +126,32 @@ public sealed partial class GossipPool
         }
     }
 
+    private (byte[]? Answer, string? Refusal) AnswerProbe(ReadOnlySpan<byte> body)
+    {
+        var reader = new FieldReader(body);
+        ReadOnlySpan<byte> target = GossipFields.Name(ref reader);
+        if (!target.SequenceEqual(_self.NameBytes))
+            return (null, $"this is {_self.Name}, not {GossipFields.Text(target)}");
+        bool isMeant = reader.AtEnd || reader.UInt() == MemberMark.Of(_self);
+        return isMeant ? (PoolExchange.EncodeProbe(_self), null) : (null, $"this is another node with the name {_self.Name}");
+    }
+
     private (byte[]? Answer, string? Refusal) AnswerState(long nowUs, IPEndPoint from, PoolState remote, GossipEffects effects)
     {
-        if ((MergeRules.NotAdmittedFrom(_identity, remote.Sender, from.Address) ?? MergeRules.Refusal(_identity, _peers, remote)) is { } refusal)
+        string? refusal = MergeRules.NotAdmittedFrom(_identity, remote.Sender, from.Address) ?? MergeRules.Refusal(_identity, _peers, remote);
+        if (refusal is null && !remote.IsJoin && !Kinship.Holds(_peers, _self, remote, IsUnattached))
+            refusal = $"this is {_self.Name}, which has the address of a member, but is not of that cluster";
+        if (refusal is not null)
         {
             effects.Notes.Add(new GossipNote(GossipNoteKind.ExchangeRefused, from.ToString(), refusal));
             return (null, refusal);
         }
 
+        if (remote.Peers.Count == 0)
+            return (Introduction(remote.Sender), null);
+
         // Reply with the state from before the merge; the other side already has its own.
-        byte[] answer = PoolExchange.Encode(State(isJoin: false, withEvents: !remote.IsJoin));
+        byte[] answer = PoolExchange.Encode(State(isJoin: IsUnattached, withEvents: !remote.IsJoin));
         Merge(nowUs, remote, isAskedFor: false, effects);
         return (answer, null);
     }
@@ -229,14 +250,11 @@ public sealed partial class GossipPool
         _drawn.Clear();
         _peers.Draw(_random, 1, _drawn, _self, static (peer, self) => peer != self && peer.State == SwimState.Alive);
         if (_drawn.Count == 1)
-            Ask(ExchangePurpose.PushPull, _drawn[0].EndPoint, State(isJoin: false, withEvents: true), _drawn[0].Name, effects);
+            PushPull(_drawn[0], effects);
     }
 
-    private void Reconnect(GossipEffects effects)
-    {
-        if (DrawOneOfTheGone(static peer => peer.Status == MemberStatus.Failed) is { } failed)
-            Ask(ExchangePurpose.Reconnect, failed.EndPoint, State(isJoin: false, withEvents: true), failed.Name, effects);
-    }
+    private void PushPull(Peer peer, GossipEffects effects) =>
+        Ask(new Exchange(ExchangePurpose.PushPull, peer.EndPoint, peer.Name), State(isJoin: false, withEvents: true), effects);
 
     /// <summary>
     /// Draws a failed or left member. The probability keeps the whole pool at about one attempt per round for each of them.
@@ -250,19 +268,22 @@ public sealed partial class GossipPool
     }
 
     /// <summary>
+    /// The short form of the state: this node, another member, and the servers, by which <see cref="PoolClusters"/> and
+    /// <see cref="Gossip.Kinship"/> tell clusters apart.
+    /// </summary>
+    private PeerState[] Landmarks(Peer? other) =>
+    [
+        .. _peers.All.Where(peer => peer == _self || peer == other || peer.Tags.ContainsKey(PoolClusters.Tag))
+            .Select(static peer => peer.ToState()),
+    ];
+
+    /// <summary>
     /// Asks a suspect directly, over a stream, before it is declared dead. A partition causes thousands of such checks, so the request
-    /// lists only the two members and the servers, by which <see cref="PoolClusters"/> tells clusters apart.
+    /// is short.
     /// </summary>
     private void AskLast(Peer suspect, GossipEffects effects)
     {
-        var listed = new List<PeerState>();
-        foreach (Peer peer in _peers.All)
-        {
-            if (peer == _self || peer == suspect || peer.Tags.ContainsKey(PoolClusters.Tag))
-                listed.Add(peer.ToState());
-        }
-
-        byte[] request = PoolExchange.Encode(State(isJoin: false, withEvents: false, [.. listed]));
+        byte[] request = PoolExchange.Encode(State(isJoin: false, withEvents: false, Landmarks(suspect)));
         long token = ++_lastToken;
         _exchanges[token] = new Exchange(ExchangePurpose.LastCheck, suspect.EndPoint, suspect.Name);
         effects.Exchanges.Add(new WantedExchange(token, suspect.EndPoint, request, _profile.ProbeIntervalMs));
@@ -272,21 +293,23 @@ public sealed partial class GossipPool
     {
         long token = ++_lastToken;
         _exchanges[token] = new Exchange(purpose, target.EndPoint, target.Name);
-        effects.Exchanges.Add(new WantedExchange(token, target.EndPoint, PoolExchange.EncodeProbe(target.NameBytes), timeoutMs));
+        effects.Exchanges.Add(new WantedExchange(token, target.EndPoint, PoolExchange.EncodeProbe(target), timeoutMs));
         return token;
     }
 
-    private long Ask(ExchangePurpose purpose, IPEndPoint to, PoolState state, string? peer, GossipEffects effects)
+    private long Ask(Exchange exchange, PoolState state, GossipEffects effects)
     {
         long token = ++_lastToken;
-        _exchanges[token] = new Exchange(purpose, to, peer);
-        effects.Exchanges.Add(new WantedExchange(token, to, PoolExchange.Encode(state), _profile.StreamTimeoutMs));
+        _exchanges[token] = exchange;
+        effects.Exchanges.Add(new WantedExchange(token, exchange.To, PoolExchange.Encode(state), _profile.StreamTimeoutMs));
         return token;
     }
 
     private enum ExchangePurpose
     {
         Join,
+        Introduction,
+        Rejoin,
         PushPull,
         Reconnect,
         Probe,
@@ -294,5 +317,9 @@ public sealed partial class GossipPool
         Reach,
     }
 
-    private readonly record struct Exchange(ExchangePurpose Purpose, IPEndPoint To, string? Peer);
+    /// <param name="Purpose">What follows from its answer.</param>
+    /// <param name="To">The address.</param>
+    /// <param name="Peer">Name of the member that is meant; null for any.</param>
+    /// <param name="Memory">The members that <see cref="Recall"/> was given, if the address is theirs.</param>
+    private readonly record struct Exchange(ExchangePurpose Purpose, IPEndPoint To, string? Peer, PeerTable? Memory = null);
 }

@@ -35,7 +35,7 @@ public sealed partial class GossipPool
         _peers.Draw(_random, DirectFarewells, _drawn, _self, static (peer, self) => peer != self && peer.IsUp);
         foreach (Peer peer in _drawn)
         {
-            var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
+            PacketWriter packet = PacketFor(MemberMark.Of(peer), effects);
             packet.Accuse(GossipMessage.Dead, _self.Incarnation, _self.NameBytes, _self.NameBytes);
             effects.Commit(peer.EndPoint, packet.Length);
         }
@@ -159,7 +159,7 @@ public sealed partial class GossipPool
     {
         // The member may have restarted and know only a part of the pool. A few others send it their state at once.
         if (peer.Status is MemberStatus.Failed or MemberStatus.Left && _random.Next(_peers.UpCount) < ReturnExchanges)
-            Ask(ExchangePurpose.PushPull, peer.EndPoint, State(isJoin: false, withEvents: true), peer.Name, effects);
+            PushPull(peer, effects);
         peer.Prune = false;
         peer.SetStatus(MemberStatus.Alive, nowUs);
         if (_earlyIntents.Remove(peer.Name, out var early) && _memberClock.IsLater(early.Time, peer.IntentTime))

@@ -110,7 +110,7 @@ public sealed partial class GossipPool
             peer = TryAddPeer(nowUs, text, facts, arrival.IsAskedFor, effects);
         else if (!GossipFields.Same(peer.EndPoint, facts.EndPoint) && !isBack && !MayMove(peer, facts))
         {
-            peer.Heir = facts.EndPoint;
+            peer.Heir = facts;
             effects.Notes.Add(new GossipNote(GossipNoteKind.Conflict, peer.Name, $"Mine: {peer.EndPoint} Theirs: {facts.EndPoint}"));
             return;
         }
@@ -285,9 +285,9 @@ public sealed partial class GossipPool
         // The rumour may be wrong or forged, and members that have left no longer receive gossip. Therefore some members notify the subject
         // directly.
         if (peer != _self && _random.NextDouble() * _peers.UpCount < CallersOfTheGone)
-            CallGone(peer, incarnation, peer.EndPoint, effects);
+            CallGone(peer, incarnation, peer.Facts, effects);
         // If the node that was refused the name still lives, it refutes this, and has the name.
-        if (peer.Heir is { } heir && !GossipFields.Same(heir, peer.EndPoint))
+        if (peer.Heir is { } heir && !GossipFields.Same(heir.EndPoint, peer.EndPoint))
             CallGone(peer, incarnation, heir, effects);
         peer.Heir = null;
     }

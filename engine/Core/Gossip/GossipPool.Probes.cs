@@ -45,7 +45,7 @@ public sealed partial class GossipPool
         if (!_peers.TryFind(name, out Peer? target))
             return;
         uint sequence = _reaching[name] = ++_sequence;
-        var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
+        PacketWriter packet = PacketFor(MemberMark.Of(target), effects);
         packet.Ping(sequence, target.NameBytes);
         Finish(target.EndPoint, ref packet, effects);
         AskHelpers(target, sequence, effects);
@@ -74,12 +74,12 @@ public sealed partial class GossipPool
         if (_probeOrder.Next(nowUs, _self) is not { } target)
             return;
         if (FormerOwnerOf(nowUs, target) is { } former)
-            CallGone(target, former.Incarnation, former.Facts.EndPoint, effects);
+            CallGone(target, former.Incarnation, former.Facts, effects);
         if (_score > 0)
             effects.Count(GossipFigureKind.DegradedProbe);
         long deadlineUs = nowUs + (Us(_profile.ProbeIntervalMs) * (_score + 1));
         _probe = new Probe(target, ++_sequence, nowUs, Math.Min(deadlineUs, nowUs + Us(_profile.ProbeTimeoutMs)), deadlineUs);
-        var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
+        PacketWriter packet = PacketFor(MemberMark.Of(target), effects);
         // Put the suspicion into the same packet, before the probe, so that the suspect's answer carries its refutation (Lifeguard's buddy
         // system).
         if (target.State == SwimState.Suspect)
@@ -97,16 +97,16 @@ public sealed partial class GossipPool
     private void CallTheDead(GossipEffects effects)
     {
         if (DrawOneOfTheGone(static peer => peer.State == SwimState.Dead) is { } dead)
-            CallGone(dead, dead.Incarnation, dead.EndPoint, effects);
+            CallGone(dead, dead.Incarnation, dead.Facts, effects);
     }
 
     /// <summary>Notifies a member that it is considered dead. If it is alive, its answer refutes that.</summary>
-    private void CallGone(Peer gone, ulong incarnation, IPEndPoint at, GossipEffects effects)
+    private void CallGone(Peer gone, ulong incarnation, PeerFacts at, GossipEffects effects)
     {
-        var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
+        PacketWriter packet = PacketFor(MemberMark.Of(gone.NameBytes, at), effects);
         packet.Accuse(GossipMessage.Dead, incarnation, gone.NameBytes, _self.NameBytes);
         packet.Ping(++_sequence, gone.NameBytes);
-        Finish(at, ref packet, effects);
+        Finish(at.EndPoint, ref packet, effects);
     }
 
     private void AskForHelp(Probe probe, GossipEffects effects)
@@ -126,7 +126,7 @@ public sealed partial class GossipPool
             peer != state.Self && peer != state.Target && peer.State == SwimState.Alive);
         foreach (Peer helper in _drawn)
         {
-            var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
+            PacketWriter packet = PacketFor(MemberMark.Of(helper), effects);
             packet.PingRequest(sequence, target.NameBytes, target.EndPoint);
             Finish(helper.EndPoint, ref packet, effects);
         }
@@ -153,28 +153,28 @@ public sealed partial class GossipPool
         Suspect(nowUs, probe.Target, probe.Target.Incarnation, _self.Name, effects);
     }
 
-    private void OnPing(IPEndPoint from, ReadOnlySpan<byte> body, GossipEffects effects)
+    private void OnPing(PacketSender from, ReadOnlySpan<byte> body, GossipEffects effects)
     {
         var reader = new FieldReader(body);
         uint sequence = GossipFields.Sequence(ref reader);
         ReadOnlySpan<byte> target = GossipFields.Name(ref reader);
-        if (!target.SequenceEqual(_self.NameBytes))
+        if (from.MeansAnother || !target.SequenceEqual(_self.NameBytes))
         {
             _drops[(int)GossipDrop.WrongTarget]++;
-            effects.Notes.Add(new GossipNote(GossipNoteKind.WrongTarget, GossipFields.Text(target), from.ToString()));
+            effects.Notes.Add(new GossipNote(GossipNoteKind.WrongTarget, GossipFields.Text(target), from.EndPoint.ToString()));
             return;
         }
 
-        var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
+        PacketWriter packet = PacketFor(from.Mark, effects);
         packet.Ack(sequence, _coordinates.Current);
         // The sender is alive but considered dead. The rumour about its death is no longer spreading, so notify it here; otherwise it would
         // learn of it only in the next exchange.
-        if (_peers.FindGone(from) is { } asker)
+        if (_peers.FindGone(from.EndPoint) is { } asker)
             packet.Accuse(GossipMessage.Dead, asker.Incarnation, asker.NameBytes, _self.NameBytes);
-        Finish(from, ref packet, effects);
+        Finish(from.EndPoint, ref packet, effects);
     }
 
-    private void OnPingRequest(long nowUs, IPEndPoint from, ReadOnlySpan<byte> body, GossipEffects effects)
+    private void OnPingRequest(long nowUs, PacketSender from, ReadOnlySpan<byte> body, GossipEffects effects)
     {
         var reader = new FieldReader(body);
         uint sequence = GossipFields.Sequence(ref reader);
@@ -194,7 +194,7 @@ public sealed partial class GossipPool
         }
 
         _relays.Add(new Relay(++_sequence, from, sequence, nowUs + Us(_profile.ProbeTimeoutMs), nowUs + Us(_profile.ProbeIntervalMs)));
-        var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
+        PacketWriter packet = PacketFor(MemberMark.Of(peer), effects);
         packet.Ping(_sequence, target);
         Finish(peer.EndPoint, ref packet, effects);
     }
@@ -270,12 +270,12 @@ public sealed partial class GossipPool
 
     private void Answer(in Relay relay, bool isNack, GossipEffects effects)
     {
-        var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
+        PacketWriter packet = PacketFor(relay.AskedBy.Mark, effects);
         if (isNack)
             packet.Nack(relay.AskedSequence);
         else
             packet.Ack(relay.AskedSequence, _coordinates.Current);
-        Finish(relay.AskedBy, ref packet, effects);
+        Finish(relay.AskedBy.EndPoint, ref packet, effects);
     }
 
     private static void Timed(long nowUs, Probe probe, GossipEffects effects) => effects.Figures.Add(new GossipFigure(GossipFigureKind.Probe, (nowUs - probe.SentUs) / 1000.0));
@@ -307,5 +307,5 @@ public sealed partial class GossipPool
     }
 
     /// <summary>A probe on behalf of another member.</summary>
-    private readonly record struct Relay(uint Sequence, IPEndPoint AskedBy, uint AskedSequence, long NackAtUs, long EndUs);
+    private readonly record struct Relay(uint Sequence, PacketSender AskedBy, uint AskedSequence, long NackAtUs, long EndUs);
 }

@@ -159,8 +159,15 @@ public sealed partial class GossipPool
         try
         {
             var reader = new PacketReader(packet[1..]);
+            var sender = new PacketSender(from, MemberMark.None, MeansAnother: false);
             while (reader.TryNext(out GossipMessage kind, out ReadOnlySpan<byte> body))
-                Receive(nowUs, from, kind, body, effects);
+            {
+                if (kind == GossipMessage.Marks)
+                    sender = SenderOf(from, body, reader);
+                // A ping for another member is not answered either, but the log names it.
+                else if (!sender.MeansAnother || kind == GossipMessage.Ping)
+                    Receive(nowUs, sender, kind, body, effects);
+            }
         }
         catch (InvalidDataException)
         {
@@ -168,7 +175,19 @@ public sealed partial class GossipPool
         }
     }
 
-    private void Receive(long nowUs, IPEndPoint from, GossipMessage kind, ReadOnlySpan<byte> body, GossipEffects effects)
+    private PacketSender SenderOf(IPEndPoint from, ReadOnlySpan<byte> marks, PacketReader rest)
+    {
+        (uint addressee, uint sender) = GossipFields.Marks(marks);
+        bool isMeant = addressee == MemberMark.None || addressee == MemberMark.Of(_self) || (IsUnattached && MissesThisName(rest));
+        return new PacketSender(from, sender, MeansAnother: !isMeant);
+    }
+
+    /// <summary>True for the call that a pool sends to the address of a dead member with this node's name.</summary>
+    private bool MissesThisName(PacketReader packet) =>
+        packet.TryNext(out GossipMessage kind, out ReadOnlySpan<byte> body) && kind == GossipMessage.Dead
+        && TryReadAccusation(body, out Peer? accused, out _, out _) && accused == _self;
+
+    private void Receive(long nowUs, PacketSender from, GossipMessage kind, ReadOnlySpan<byte> body, GossipEffects effects)
     {
         switch (kind)
         {
@@ -217,7 +236,7 @@ public sealed partial class GossipPool
         {
             if (_rumours.IsEmpty)
                 break;
-            var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
+            PacketWriter packet = PacketFor(MemberMark.Of(peer), effects);
             Finish(peer.EndPoint, ref packet, effects);
         }
     }
@@ -225,12 +244,19 @@ public sealed partial class GossipPool
     private bool IsToldRumours(Peer peer, long nowUs) =>
         peer != _self && (peer.IsUp || (peer.State == SwimState.Dead && nowUs - peer.StateSinceUs < Us(_profile.GossipToTheDeadMs)));
 
+    /// <summary>Begins a packet that only the member with this mark takes.</summary>
+    private PacketWriter PacketFor(uint addressee, GossipEffects effects)
+    {
+        var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
+        packet.Marks(addressee, MemberMark.Of(_self));
+        return packet;
+    }
+
     /// <summary>Fills the rest of a packet with rumours and sends it.</summary>
     private void Finish(IPEndPoint to, ref PacketWriter packet, GossipEffects effects)
     {
         packet.Advance(_rumours.Fill(packet.Rest, _profile.Retransmits(_peers.UpCount)));
-        if (packet.Length > 1)
-            effects.Commit(to, packet.Length);
+        effects.Commit(to, packet.Length);
     }
 
     private void Tell(RumourSubject subject, string name, byte[] message) => _rumours.Add(subject, name, message, _peers.Count);
@@ -244,6 +270,9 @@ public sealed partial class GossipPool
         byte[] meta = TagCodec.Encode(tags);
         return meta.Length <= TagCodec.MaxBytes ? meta : throw new ArgumentException($"Encoded length of tags exceeds limit of {TagCodec.MaxBytes} bytes", nameof(tags));
     }
+
+    /// <summary>The origin of a packet, as far as it tells.</summary>
+    private readonly record struct PacketSender(IPEndPoint EndPoint, uint Mark, bool MeansAnother);
 }
 
 /// <summary>Reason why a packet or message was dropped.</summary>

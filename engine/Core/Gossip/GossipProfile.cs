@@ -125,6 +125,12 @@ public sealed record GossipIdentity
     public IReadOnlyList<System.Net.IPNetwork> AllowedNetworks { get; init; } = [];
 
     /// <summary>
+    /// True if it has no earlier run on its disk, and no address to join. Until it has a pool, it then goes to any that misses a member
+    /// with its name and address.
+    /// </summary>
+    public bool IsBlank { get; init; }
+
+    /// <summary>
     /// First incarnation. Use a value that grows with every start, such as the time. Then other members need not doubt whether an older run
     /// is meant.
     /// </summary>

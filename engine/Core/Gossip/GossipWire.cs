@@ -20,6 +20,7 @@ internal enum GossipMessage : byte
     JoinIntent = 8,
     LeaveIntent = 9,
     UserEvent = 10,
+    Marks = 11,
 }
 
 /// <summary>
@@ -51,6 +52,16 @@ internal ref struct PacketWriter
     public readonly Span<byte> Rest => _packet[Length..];
 
     public void Advance(int bytes) => Length += bytes;
+
+    /// <summary>Writes the <see cref="MemberMark"/> of both ends. It comes first in a packet.</summary>
+    public void Marks(uint addressee, uint sender)
+    {
+        Begin(GossipMessage.Marks);
+        BinaryPrimitives.WriteUInt32LittleEndian(Rest, addressee);
+        BinaryPrimitives.WriteUInt32LittleEndian(Rest[sizeof(uint)..], sender);
+        Length += 2 * sizeof(uint);
+        End();
+    }
 
     public void Ping(uint seq, scoped ReadOnlySpan<byte> target)
     {
@@ -208,6 +219,10 @@ internal static class GossipFields
         // appear in logs and terminals.
         return Utf8.IsValid(name) && !name.ContainsAnyInRange((byte)0, (byte)0x1f) ? name : throw new InvalidDataException("a name that is no text");
     }
+
+    public static (uint Addressee, uint Sender) Marks(scoped ReadOnlySpan<byte> body) => body.Length >= 2 * sizeof(uint)
+        ? (BinaryPrimitives.ReadUInt32LittleEndian(body), BinaryPrimitives.ReadUInt32LittleEndian(body[sizeof(uint)..]))
+        : throw new InvalidDataException("marks that end early");
 
     public static uint Sequence(scoped ref FieldReader reader)
     {

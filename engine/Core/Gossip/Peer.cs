@@ -32,6 +32,8 @@ internal sealed class PeerFacts(IPEndPoint endPoint, byte[] meta)
 
     /// <summary>The node id; empty if missing.</summary>
     public string Id => Tags.GetValueOrDefault("id", "");
+
+    public bool IsServer => Tags.GetValueOrDefault("role") == "consul";
 }
 
 /// <summary>The node that had a name until it failed and another one took it.</summary>
@@ -81,8 +83,11 @@ internal sealed class Peer(string name, PeerFacts facts)
     /// <summary>True if it must be removed as soon as it has failed or left.</summary>
     public bool Prune { get; set; }
 
-    /// <summary>Address of the last node that was refused this name. It gets a notice when the name becomes free.</summary>
-    public IPEndPoint? Heir { get; set; }
+    /// <summary>The last node that was refused this name. It gets a notice when the name becomes free.</summary>
+    public PeerFacts? Heir { get; set; }
+
+    /// <summary>Name of the last stranger that has answered at its address.</summary>
+    public string? Stranger { get; set; }
 
     public FormerOwner? Former { get; set; }
 

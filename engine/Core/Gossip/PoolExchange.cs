@@ -29,7 +29,10 @@ internal sealed record PoolState
 
     public required string Datacenter { get; init; }
 
-    /// <summary>True if the sender is joining. It then needs the current state, but no past events.</summary>
+    /// <summary>
+    /// True if the sender is joining. It then needs the current state, but no past events. In an answer, it means that the sender is
+    /// alone and <see cref="GossipIdentity.IsBlank"/>.
+    /// </summary>
     public bool IsJoin { get; init; }
 
     public ulong MemberTime { get; init; }
@@ -70,11 +73,12 @@ public static class PoolExchange
         return (ExchangeKind)exchange[1];
     }
 
-    internal static byte[] EncodeProbe(byte[] target)
+    internal static byte[] EncodeProbe(Peer target)
     {
-        var bytes = new ArrayBufferWriter<byte>(target.Length + 8);
+        var bytes = new ArrayBufferWriter<byte>(target.NameBytes.Length + 16);
         var writer = Head(bytes, ExchangeKind.Probe);
-        writer.Bytes(target);
+        writer.Bytes(target.NameBytes);
+        writer.UInt(MemberMark.Of(target));
         return bytes.WrittenSpan.ToArray();
     }
 

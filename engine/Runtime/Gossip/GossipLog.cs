@@ -35,6 +35,9 @@ internal static partial class GossipLog
     [LoggerMessage(Level = LogLevel.Warning, Message = "Refused to merge with {From}: {Reason}{More}")]
     public static partial void ExchangeRefused(ILogger log, string from, string reason, string more);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Not joining the last address of {Member}: {Reason}{More}")]
+    public static partial void Stranger(ILogger log, string member, string reason, string more);
+
     [LoggerMessage(Level = LogLevel.Error, Message = "A listener of the pool failed")]
     public static partial void ListenerFailed(ILogger log, Exception cause);
 

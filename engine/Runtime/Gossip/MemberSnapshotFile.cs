@@ -14,11 +14,15 @@ namespace Praetor.Runtime.Gossip;
 /// (gossip-raft 3). Thread-safe.
 /// <code>
 ///  alive: name host:port
+///  tag: key value
 ///  leave
 /// </code>
+/// Tags belong to the member above them. Release 0.5.0 writes none, and skips them.
 /// </summary>
 public sealed class MemberSnapshotFile : IAsyncDisposable
 {
+    private const string Alive = "alive: ";
+
     /// <summary>The file is written whole, so a larger pool waits longer: one more delay for this many members.</summary>
     private const int MembersPerDelay = 250;
 
@@ -27,6 +31,9 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
 
     /// <summary>Delay before a failed write is retried.</summary>
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(30);
+
+    /// <summary>The tags by which a member and its cluster are recognized.</summary>
+    private static readonly string[] s_keptTags = ["id", "role", PoolClusters.Tag];
 
     private readonly Duties _duties;
     private readonly string _path;
@@ -55,29 +62,17 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
     }
 
     /// <summary>
-    /// Returns the addresses to try after a restart. The list is empty after a graceful leave, unless <paramref name="rejoinAfterLeave"/>,
+    /// Returns the members to try after a restart. The list is empty after a graceful leave, unless <paramref name="rejoinAfterLeave"/>,
     /// and if the file is unreadable.
     /// </summary>
-    public static IReadOnlyList<IPEndPoint> Load(string path, bool rejoinAfterLeave, ILogger log)
+    public static IReadOnlyList<Member> Load(string path, bool rejoinAfterLeave, ILogger log)
     {
         try
         {
             if (!File.Exists(path))
                 return [];
             string[] lines = File.ReadAllLines(path);
-            if (lines.Contains("leave") && !rejoinAfterLeave)
-                return [];
-            var found = new List<IPEndPoint>();
-            foreach (string line in lines)
-            {
-                // The name may contain spaces, but the address cannot: it follows the last space.
-                int space = line.LastIndexOf(' ');
-                if (line.StartsWith("alive: ", StringComparison.Ordinal) && space > 0
-                    && GoAddress.TryParseEndPoint(line.AsSpan(space + 1), out IPEndPoint? address))
-                    found.Add(address);
-            }
-
-            return found;
+            return lines.Contains("leave") && !rejoinAfterLeave ? [] : Parse(lines);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -108,6 +103,40 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
         await FlushAsync().ConfigureAwait(false);
     }
 
+    private static List<Member> Parse(string[] lines)
+    {
+        var found = new List<Member>();
+        Dictionary<string, string> tags = [];
+        foreach (string line in lines)
+        {
+            if (line.Split(' ') is ["tag:", string key, string value])
+            {
+                tags[key] = value;
+                continue;
+            }
+
+            tags = [];
+            // The name may contain spaces, but the address cannot: it follows the last space.
+            int space = line.LastIndexOf(' ');
+            if (line.StartsWith(Alive, StringComparison.Ordinal) && space > Alive.Length
+                && GoAddress.TryParseEndPoint(line.AsSpan(space + 1), out IPEndPoint? address))
+                found.Add(new Member { Name = line[Alive.Length..space], Addr = address.Address.ToString(), Port = address.Port, Tags = tags });
+        }
+
+        return found;
+    }
+
+    private static void Append(StringBuilder text, Member member, IPAddress address)
+    {
+        text.Append(CultureInfo.InvariantCulture, $"{Alive}{member.Name} {new IPEndPoint(address, member.Port)}\n");
+        foreach (string key in s_keptTags)
+        {
+            // Tags come from other hosts, and a line break in one would forge a line.
+            if (member.Tags.TryGetValue(key, out string? value) && !value.Any(char.IsWhiteSpace))
+                text.Append(CultureInfo.InvariantCulture, $"tag: {key} {value}\n");
+        }
+    }
+
     private async Task FlushAsync()
     {
         await _writing.WaitAsync().ConfigureAwait(false);
@@ -124,7 +153,7 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
             foreach (Member member in members)
             {
                 if (member.Status == MemberStatus.Alive && member.Name != _self && GoAddress.TryParse(member.Addr, out IPAddress? address))
-                    text.Append(CultureInfo.InvariantCulture, $"alive: {member.Name} {new IPEndPoint(address, member.Port)}\n");
+                    Append(text, member, address);
             }
 
             if (_hasLeft)

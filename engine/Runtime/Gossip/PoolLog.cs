@@ -68,6 +68,9 @@ internal sealed class PoolLog(ILogger log)
             case GossipNoteKind.ExchangeRefused:
                 GossipLog.ExchangeRefused(log, name, note.Detail, more);
                 break;
+            case GossipNoteKind.Stranger:
+                GossipLog.Stranger(log, name, note.Detail, more);
+                break;
         }
     }
 }

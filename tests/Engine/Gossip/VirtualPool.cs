@@ -41,6 +41,9 @@ internal sealed class VirtualPool
     /// <summary>Sees every packet that is sent.</summary>
     public Action<byte[]>? OnPacket { get; set; }
 
+    /// <summary>Changes every packet on its way.</summary>
+    public Func<byte[], byte[]> Rewrite { get; set; } = static packet => packet;
+
     /// <summary>Sees the effects of each step of a member, right after it.</summary>
     public Action<VirtualMember, GossipEffects>? OnStep { get; set; }
 
@@ -96,6 +99,9 @@ internal sealed class VirtualPool
         return pool;
     }
 
+    /// <summary>A packet as release 0.5.0 sends it.</summary>
+    public static byte[] WithoutMarks(byte[] packet) => [packet[0], .. packet[(1 + PacketWriter.HeaderBytes + (2 * sizeof(uint)))..]];
+
     /// <summary>Lets that much time pass.</summary>
     public void Run(TimeSpan time) => RunUntil(static () => false, time);
 
@@ -131,7 +137,7 @@ internal sealed class VirtualPool
             OnPacket?.Invoke(effects.Bytes(packet).ToArray());
             if (!_byEndPoint.TryGetValue(packet.To, out VirtualMember? to) || (Loss > 0 && _random.NextDouble() < Loss) || !Passes(from, to) || !DatagramsPass(from, to))
                 continue;
-            Schedule(new Happening { To = to, From = from, Packet = effects.Bytes(packet).ToArray() }, NowUs + DelayUs(_random, from, to));
+            Schedule(new Happening { To = to, From = from, Packet = Rewrite(effects.Bytes(packet).ToArray()) }, NowUs + DelayUs(_random, from, to));
         }
 
         foreach (WantedExchange exchange in effects.Exchanges)

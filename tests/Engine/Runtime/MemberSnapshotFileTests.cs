@@ -104,9 +104,34 @@ public sealed class MemberSnapshotFileTests : IDisposable
         Assert.Equal([IPEndPoint.Parse("10.0.0.7:8301")], Load());
     }
 
+    [Fact]
+    public async Task The_tags_that_identify_a_member_and_its_cluster_are_kept()
+    {
+        var kept = new Dictionary<string, string> { ["id"] = "7", ["role"] = "consul", ["cluster"] = "a" };
+        _members[1] = _members[1] with { Tags = new Dictionary<string, string>(kept) { ["build"] = "2" } };
+
+        await using (MemberSnapshotFile known = Open())
+            known.OnChange();
+
+        Assert.Equal([kept, []], LoadMembers().Select(static member => member.Tags.ToDictionary()));
+    }
+
+    [Fact]
+    public async Task A_tag_with_a_line_break_forges_no_line()
+    {
+        _members[1] = _members[1] with { Tags = new Dictionary<string, string> { ["id"] = "7\nleave" } };
+
+        await using (MemberSnapshotFile known = Open())
+            known.OnChange();
+
+        Assert.Equal(2, Load().Count);
+    }
+
     private MemberSnapshotFile Open() => new(FilePath, "self", () => _members, _time, NullLogger.Instance);
 
-    private IReadOnlyList<IPEndPoint> Load() => MemberSnapshotFile.Load(FilePath, rejoinAfterLeave: false, NullLogger.Instance);
+    private IReadOnlyList<Member> LoadMembers() => MemberSnapshotFile.Load(FilePath, rejoinAfterLeave: false, NullLogger.Instance);
+
+    private List<IPEndPoint> Load() => [.. LoadMembers().Select(static member => new IPEndPoint(IPAddress.Parse(member.Addr), member.Port))];
 
     private static Member Of(string name, string address, MemberStatus status = MemberStatus.Alive) =>
         new() { Name = name, Addr = address, Port = 8301, Tags = new SortedList<string, string>(), Status = status };

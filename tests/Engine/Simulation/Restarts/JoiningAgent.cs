@@ -14,7 +14,7 @@ internal sealed class JoiningAgent
     private bool _hasJoined;
     private long _listedAtMs;
 
-    public JoiningAgent(RestartScenario world, string name, string id, string address, IReadOnlyList<IPEndPoint> remembered, bool isServer,
+    public JoiningAgent(RestartScenario world, string name, string id, string address, IReadOnlyList<Member> remembered, bool isServer,
         string clusterId = "")
     {
         (_world, _isServer) = (world, isServer);
@@ -27,13 +27,13 @@ internal sealed class JoiningAgent
             if (isServer)
                 (tags["role"], tags["port"], tags["vsn"], tags["build"]) = ("consul", "8300", "2", "2.0.4");
         }, address, incarnation: world.NowMs);
-        Join(remembered);
+        Gossip.Do((pool, _, effects) => pool.Recall(remembered, effects));
     }
 
     public VirtualMember Gossip { get; }
 
     /// <summary>The members in its file after it has stopped.</summary>
-    public IReadOnlyList<IPEndPoint> Remembered { get; private set; } = [];
+    public IReadOnlyList<Member> Remembered { get; private set; } = [];
 
     /// <summary>The servers in its pool. Listing them for each message would take most of the time.</summary>
     public IReadOnlyList<Member> Servers
@@ -67,8 +67,7 @@ internal sealed class JoiningAgent
 
     public void Stop(bool hasLeft)
     {
-        Remembered = [.. Gossip.Pool.Members.Where(member => !hasLeft && member.Status == MemberStatus.Alive && member.Name != Gossip.Name)
-            .Select(static member => new IPEndPoint(IPAddress.Parse(member.Addr), member.Port))];
+        Remembered = [.. Gossip.Pool.Members.Where(member => !hasLeft && member.Status == MemberStatus.Alive && member.Name != Gossip.Name)];
         Gossip.Kill();
     }
 

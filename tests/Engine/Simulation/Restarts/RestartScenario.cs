@@ -140,7 +140,7 @@ internal sealed class RestartScenario(int seed, RestartSabotage sabotage = Resta
         DemandWhole(cluster);
     }
 
-    private StoppingServer Start(StoppingServer before, SimulatedServer server, string address, IReadOnlyList<IPEndPoint> remembered)
+    private StoppingServer Start(StoppingServer before, SimulatedServer server, string address, IReadOnlyList<Member> remembered)
     {
         Trace($"{server.Id} returns at {address}");
         before.Cluster.Boot(server);
