@@ -193,6 +193,7 @@ make_image() {
   local name=$folder/praetor_${version}_linux_$1.oci
   bash "$here/Image/build" "${binary[$1]}" "$work/linux-$1/NOTICES.txt" "$1" "$version" "$name.tar"
   describe "linux-$1" bom --image "$name.tar" >"$name.cdx.json"
+  install -m 0644 "$here/Image/compose.yaml" "$folder/"
 }
 
 make_tool() {

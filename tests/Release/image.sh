@@ -31,6 +31,13 @@ has_licences() {
   has_native_notices bundle/rootfs/usr/share/doc/praetor/NOTICES.txt
 }
 
+has_all_applets() {
+  local applet
+  for applet in $(chroot bundle/rootfs /bin/busybox --list); do
+    chroot bundle/rootfs /bin/which "$applet" >/dev/null || { echo "$applet is missing"; return 1; }
+  done
+}
+
 # container [NAME=VALUE...] -- [ARGUMENT...]: becomes runc. $volume is mounted at /consul/data, and $config read-only at
 # /consul/config. $as_root is Docker's --user 0 or the root variant, and $no_capabilities its --cap-drop ALL. All have --group-add 77.
 container() {
@@ -98,6 +105,7 @@ check "umoci unpacks it" unpack
 check "it has the user, volume and ports of Consul's" has_settings
 check "the root variant differs only in its user" root_variant_matches
 check "it has the licences of what is inside" has_licences
+check "each applet of BusyBox is a command" has_all_applets
 install -d -o 100 -g 1000 volume
 mkdir of-root of-engine
 
@@ -121,7 +129,10 @@ check "the Helm chart's probe works over TLS" inside "curl --cacert /consul/conf
 check "wget and jq work" inside 'wget -qO- http://127.0.0.1:8500/v1/status/peers | jq -e "length == 1"'
 # As container engines set it.
 echo 0 2147483647 >/proc/sys/net/ipv4/ping_group_range
-check "so do openssl and ping" inside 'openssl x509 -in consul-agent-ca.pem; ping -c 1 127.0.0.1'
+check "so do openssl and ping" inside 'openssl x509 -in consul-agent-ca.pem; ping -c 1 127.0.0.1; ping6 -c 1 ::1'
+check "pgrep, nohup and printenv work" inside '[ "$(pgrep -x consul)" = "$(pidof consul)" ]; nohup printenv TZ | grep -x Asia/Shanghai'
+check "pkill sends a signal" inside 'pkill -HUP -x consul'
+check "which reloads the agent" eventually grep -i reload agent.log
 stop_agent
 
 main_job container -- agent "-hcl=$(server_config)"

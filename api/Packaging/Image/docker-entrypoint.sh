@@ -6,6 +6,8 @@ data=${CONSUL_DATA_DIR:-/consul/data}
 config=${CONSUL_CONFIG_DIR:-/consul/config}
 owner=${CONSUL_UID:-100}
 group=${CONSUL_GID:-1000}
+# The agent reads a directory in the order of the names, so this file overrides local.json.
+beside_mount=$config/local.variable.json
 
 say() { echo "==> $*" >&2; }
 fail() { say "$@"; exit 1; }
@@ -15,9 +17,31 @@ address_of() {
     fail "The interface $1 has no IPv4 address. These have one: $(ip -o -4 address | awk '{ print $2 }' | xargs)"
 }
 
-need_writable() {
-  [ -w "$1" ] || [ ! -e "$1" ] ||
-    fail "User $(id -u) cannot write to $1. Mount it writable, and run chown $(id -u):$(id -g) on it or start the container with --user 0."
+cannot_write() {
+  fail "User $(id -u) cannot write to $1. Mount it writable, and run chown $(id -u):$(id -g) on it or start the container with --user 0."
+}
+
+need_writable() { [ -w "$1" ] || [ ! -e "$1" ] || cannot_write "$1"; }
+
+# Replaces the file, and never writes into it: a mounted one belongs to the host. The new one may hold tokens.
+write_local_config() { (umask 077 && rm -f "$1" && printf '%s\n' "$CONSUL_LOCAL_CONFIG" >"$1") 2>/dev/null; }
+
+# Puts CONSUL_LOCAL_CONFIG where the command finds it. Takes the first argument of the container.
+store_local_config() {
+  earlier=$CONSUL_LOCAL_CONFIG
+  [ ! -e "$config/local.json" ] || earlier=$(cat "$config/local.json" 2>/dev/null) || true
+  if write_local_config "$config/local.json"; then
+    # The file loses its last line breaks above, so the variable must lose them, too.
+    [ "$(printf %s "$earlier")" = "$(printf %s "$CONSUL_LOCAL_CONFIG")" ] ||
+      say "CONSUL_LOCAL_CONFIG has replaced other settings in $config/local.json. Give a file of your own another name."
+  elif write_local_config "$beside_mount"; then
+    say "$config/local.json cannot be replaced, so CONSUL_LOCAL_CONFIG is in $beside_mount. Both apply, and the variable wins."
+  elif [ "$1" = agent ] && spare=$(mktemp -d -p /dev/shm 2>/dev/null) && write_local_config "$spare/local.json"; then
+    local_config=-config-file=$spare/local.json
+    say "$config is not writable, so CONSUL_LOCAL_CONFIG is in $spare/local.json. Both apply, and the variable wins."
+  else
+    cannot_write "$config"
+  fi
 }
 
 # Praetor ends with 127 for a word that is none of its commands.
@@ -59,12 +83,10 @@ elif [ "$program" != other ] && [ "$owner" != 0 ] && [ -z "${CONSUL_DISABLE_PERM
   leave_root "$@"
 fi
 
-if [ -n "${CONSUL_LOCAL_CONFIG:-}" ]; then
-  need_writable "$config"
-  # The file of an earlier start may belong to root. The new one may hold tokens.
-  rm -f "$config/local.json"
-  (umask 077 && printf '%s\n' "$CONSUL_LOCAL_CONFIG" >"$config/local.json")
-fi
+# A copy from an earlier start would outlive the variable, or the mount that it made way for.
+rm -f "$beside_mount" 2>/dev/null || true
+local_config=
+[ -z "${CONSUL_LOCAL_CONFIG:-}" ] || store_local_config "${1:-}"
 
 if [ "${1:-}" = agent ]; then
   shift
@@ -75,7 +97,7 @@ if [ "${1:-}" = agent ]; then
     *) need_writable "$data" ;;
   esac
   # shellcheck disable=SC2086 # A flag and its value may be two words.
-  set -- agent "-data-dir=$data" "-config-dir=$config" $bind $client "$@"
+  set -- agent "-data-dir=$data" "-config-dir=$config" $local_config $bind $client "$@"
 fi
 
 if [ "$program" = implied ] || [ $# = 0 ]; then set -- consul "$@"; fi
