@@ -5,7 +5,7 @@
 source "$(dirname "$0")/engine.sh"
 
 # start NAME ARGUMENT...: an agent on the shared network.
-start() { docker run --detach --name "$1" --hostname "$1" --network shared "$image" agent "${@:2}"; }
+start() { docker run --detach --name "$1" --hostname "$1" --network shared --env CONSUL_BIND_INTERFACE=eth0 "$image" agent "${@:2}"; }
 
 consul_in() { docker exec "$1" consul "${@:2}"; }
 
@@ -46,6 +46,7 @@ recursor() {
   start dns -dev -client=0.0.0.0 -dns-port=53 -recursor=127.0.0.11
   docker run --detach --name app --network shared "$image" sleep 1d
   eventually consul_in dns services register -name=web -address=app
+  is '' sed -n '/is ignored/p' <(docker logs dns 2>&1)
   patience=10 eventually resolves_at dns app "$(address_of app)"
   patience=10 eventually resolves_at dns web.service.consul "$(address_of app)"
 }
@@ -65,10 +66,10 @@ development_cluster() {
 
 few_threads() {
   local status=0
-  timeout 30 docker run --pids-limit 16 "$image" agent -dev -log-level=error >limited.out 2>&1 || status=$?
+  timeout 30 docker run --pids-limit 16 "$image" agent -server -bootstrap-expect=1 >limited.out 2>&1 || status=$?
   cat limited.out
   [ "$status" = 1 ]
-  tail -n 1 limited.out | grep -E '^==> .*\b16\b' | grep -i pids
+  is 1 grep -c 'limit of 16 .*--pids-limit' limited.out
   is '' sed -n '/^ *at \|Exception/p' limited.out
 }
 

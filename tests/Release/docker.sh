@@ -2,6 +2,7 @@
 # Follows api/Guides/containers.md under a real Docker engine, and tries both archives, and the entry point with mounted files.
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/engine.sh"
+# shellcheck source=../Neighbours/reader.sh
 source "$api/../tests/Neighbours/reader.sh"
 
 is_read() { [[ $1 =~ \ consul\ (members|catalog|kv\ get) || $1 == *curl* ]]; }

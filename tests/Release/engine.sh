@@ -18,7 +18,8 @@ if [ -z "${ENGINE_CGROUP:-}" ]; then
   export NEIGHBOUR_DIRECTORY ENGINE_CGROUP=praetor-docker-${NEIGHBOUR_DIRECTORY##*.}
   chmod 755 "$NEIGHBOUR_DIRECTORY"
   # A trap would miss SIGKILL. This process has a session of its own, and cleans up when every other has closed the pipe.
-  exec {running}> >(exec setsid bash -c "$(declare -f remove_remains); cat; remove_remains \"\$@\"" - "$NEIGHBOUR_DIRECTORY" "$ENGINE_CGROUP")
+  clean_up="$(declare -f remove_remains); cat; remove_remains \"\$@\""
+  exec {running}> >(exec setsid bash -c "$clean_up" - "$NEIGHBOUR_DIRECTORY" "$ENGINE_CGROUP")
   cleaner=$! status=0
   setpriv --pdeathsig KILL unshare --net --ipc --pid --fork --kill-child --mount-proc bash "$0" "$@" || status=$?
   exec {running}>&-
@@ -27,8 +28,9 @@ if [ -z "${ENGINE_CGROUP:-}" ]; then
 fi
 
 api=$(realpath "$(dirname "$0")/../../api")
-# shellcheck source-path=SCRIPTDIR
+# shellcheck source=job.sh
 source "$api/../tests/Release/job.sh"
+# shellcheck source=../Neighbours/common.sh
 source "$api/../tests/Neighbours/common.sh"
 unset "${!DOCKER_@}" "${!COMPOSE_@}" PRAETOR_IMAGE
 

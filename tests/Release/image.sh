@@ -130,7 +130,7 @@ check "wget and jq work" inside 'wget -qO- http://127.0.0.1:8500/v1/status/peers
 # As container engines set it.
 echo 0 2147483647 >/proc/sys/net/ipv4/ping_group_range
 check "so do openssl and ping" inside 'openssl x509 -in consul-agent-ca.pem; ping -c 1 127.0.0.1; ping6 -c 1 ::1'
-check "pgrep, nohup and printenv work" inside '[ "$(pgrep -x consul)" = "$(pidof consul)" ]; nohup printenv TZ | grep -x Asia/Shanghai'
+check "pgrep, nohup and printenv work" inside 'pgrep -x consul; pgrep -f "consul agent"; nohup printenv TZ | grep -x Asia/Shanghai'
 check "pkill sends a signal" inside 'pkill -HUP -x consul'
 check "which reloads the agent" eventually grep -i reload agent.log
 stop_agent

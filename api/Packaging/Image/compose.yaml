@@ -56,7 +56,7 @@ services:
     image: ${PRAETOR_IMAGE:-praetor:0.6.0}
     restart: unless-stopped
     user: consul
-    command: [sh, -c, "echo hello from web >/tmp/index.html && exec httpd -f -p 8080 -h /tmp"]
+    command: [sh, -c, "echo hello from web >/tmp/index.html && exec busybox httpd -f -p 8080 -h /tmp"]
     dns: [*dns]
     depends_on:
       client: {condition: service_healthy}

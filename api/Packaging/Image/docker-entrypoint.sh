@@ -29,7 +29,7 @@ write_local_config() { (umask 077 && rm -f "$1" && printf '%s\n' "$CONSUL_LOCAL_
 # Puts CONSUL_LOCAL_CONFIG where the command finds it. Takes the first argument of the container.
 store_local_config() {
   earlier=$CONSUL_LOCAL_CONFIG
-  [ ! -e "$config/local.json" ] || earlier=$(cat "$config/local.json" 2>/dev/null) || true
+  [ ! -s "$config/local.json" ] || earlier=$(cat "$config/local.json" 2>/dev/null) || true
   if write_local_config "$config/local.json"; then
     # The file loses its last line breaks above, so the variable must lose them, too.
     [ "$(printf %s "$earlier")" = "$(printf %s "$CONSUL_LOCAL_CONFIG")" ] ||
