@@ -42,8 +42,8 @@ set_up() {
   start c1 1
   start c2 2
   start far 21 -server -bootstrap -datacenter=dc2
-  at 1 api PUT agent/join/127.0.0.11
-  at 2 api PUT agent/join/127.0.0.12
+  eventually at 11 api PUT agent/join/127.0.0.1
+  eventually at 12 api PUT agent/join/127.0.0.2
   at 11 api PUT 'agent/join/127.0.0.21?wan=1'
   eventually at 1 api PUT kv/color blue
   eventually has_color 21
