@@ -129,7 +129,10 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
     /// <summary>True for the texts that name no specific address.</summary>
     internal static bool IsAnyText(string text) => text is "0.0.0.0" or "::" or "[::]";
 
-    /// <summary>An agent that is its own recursor would ask itself without end. Host names are not looked up.</summary>
+    /// <summary>
+    /// Drops the recursors at which the agent listens by its own settings and interfaces. Another loopback address may be redirected, as
+    /// that of Docker's DNS is. So there, as for host names, only a question that comes back shows a loop (dns 9).
+    /// </summary>
     private void DropOwnRecursors(ConfigReader reader)
     {
         const int DefaultPort = 53;
@@ -143,7 +146,7 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
             && Reaches(target.Address, own.Address));
 
         bool Reaches(IPAddress target, IPAddress bound) => AddressKinds.IsAny(bound)
-            ? IPAddress.IsLoopback(target) || reader.Host.Addresses().Any(own => own.Address.Equals(target))
+            ? reader.Host.Addresses().Any(own => own.Address.Equals(target))
             : bound.Equals(target);
     }
 

@@ -9,6 +9,7 @@ using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Outbound;
@@ -36,14 +37,34 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
     /// <summary>Only a reload adds names.</summary>
     private readonly ConcurrentDictionary<(string Recursor, DnsTransport Transport), TargetWaits> _waits = new();
 
+    private readonly OpenQuestions _open = new();
+    private readonly LogPace _loops = new(kinds: 1);
+
     /// <summary>The configured recursors that give no answer.</summary>
     public IEnumerable<string> Dead => options().Recursors.Where(recursor =>
         _waits.GetValueOrDefault((recursor, DnsTransport.Udp))?.IsDead == true
         || _waits.GetValueOrDefault((recursor, DnsTransport.Tcp))?.IsDead == true);
 
-    /// <summary>Forwards a request unchanged. Returns the reply of the first recursor that knows the answer, or null.</summary>
+    /// <summary>Forwards a request. Returns the reply of the first recursor that knows the answer, or null.</summary>
     public async ValueTask<byte[]?> ForwardAsync(ReadOnlyMemory<byte> request, DnsTransport transport, CancellationToken cancellation)
     {
+        using OpenQuestions.Open? open = _open.Add(request);
+        if (open is null)
+        {
+            if (_loops.MayWrite(0, Environment.TickCount64, out long leftOut))
+                DnsLog.RecursorLoop(log, LogPace.More(leftOut), string.Join(' ', options().Recursors));
+            return null;
+        }
+
+        byte[]? reply = await AskInTurnAsync(open, transport, cancellation).ConfigureAwait(false);
+        if (reply is not null)
+            request.Span[..sizeof(ushort)].CopyTo(reply);
+        return reply;
+    }
+
+    private async ValueTask<byte[]?> AskInTurnAsync(OpenQuestions.Open open, DnsTransport transport, CancellationToken cancellation)
+    {
+        ReadOnlyMemory<byte> request = open.Request;
         string[] recursors = InOrder();
         for (int i = 0; i < recursors.Length; i++)
         {
@@ -62,7 +83,7 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
                 return reply;
         }
 
-        if (DnsRequestParser.Parse(request.Span, out DnsRequest question) == RequestVerdict.Question)
+        if (!open.IsRepeated && DnsRequestParser.Parse(request.Span, out DnsRequest question) == RequestVerdict.Question)
             DnsLog.AllRecursorsFailed(log, NameText.ToText(question.Name), (ushort)question.Type);
         return null;
     }
