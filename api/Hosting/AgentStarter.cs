@@ -116,6 +116,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         RemoteExecution.Start(context, events);
         Func<bool>? hasLeader = datacenter.Consensus is { } consensus ? () => consensus().LeaderAddress.Length > 0 : null;
         new RetryJoining(context, datacenter.Pools, hasLeader).Start();
+        datacenter.OnJoining();
         if (!config.DisableCoordinates)
             _ = context.Duties.Loop("own coordinate", new OwnCoordinate(context, datacenter).RunAsync);
         context.Keep(context.Kubernetes).Start(datacenter, leave);

@@ -63,6 +63,11 @@ internal interface IDatacenter
     /// <summary>Starts the duties that need gossip.</summary>
     void Start();
 
+    /// <summary>Called when all ports are bound, and the agent begins to join.</summary>
+    void OnJoining()
+    {
+    }
+
     /// <summary>Handles a change in the LAN pool. True if the catalog may be reachable again, which requires a full sync.</summary>
     bool OnMember(MemberChange change);
 

@@ -44,6 +44,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <inheritdoc cref="ServerRuntime.IsLoading"/>
     internal bool IsLoading => runtime is { IsLoading: true };
 
+    /// <summary>Called at the start of each request; must not block. Optional.</summary>
+    internal Action? Asked { get; set; }
+
     /// <summary>The reads that are cut off when memory is short. Optional.</summary>
     public StalledReaders? StalledReaders { get; init; } = runtime?.Admission?.Memory.Readers;
 

@@ -58,7 +58,7 @@ internal static partial class RuntimeLog
 
     [LoggerMessage(109, LogLevel.Error, "Messages of server {From} are dropped: it belongs to another cluster, and clusters are "
         + "never merged. To move it here, stop it, move its data directory away (it may be the last copy of that cluster), and start it "
-        + "without bootstrap")]
+        + "without bootstrap. One with -dev has neither: start it again with -join, which drops its data")]
     public static partial void ForeignServer(ILogger logger, string from);
 
     [LoggerMessage(106, LogLevel.Information, "snapshot received: index={Index} from={From}")]

@@ -24,8 +24,8 @@ internal sealed partial class AgentFlags
     public AgentFlags()
     {
         DeclareKeys();
-        _dev = Add(new BoolFlag("dev", "Starts an agent for development: a single server that keeps everything in "
-            + "memory.", longError: true));
+        _dev = Add(new BoolFlag("dev", "Starts an agent for development: a server that keeps everything in "
+            + "memory. It forms a cluster, unless it finds one at a join address.", longError: true));
         _configFile = Add(new ListFlag("config-file", "Configuration file in JSON or HCL format, or a directory of such files. May be given several times."));
         _configDir = Add(new ListFlag("config-dir", "Directory of configuration files, read in the order of their names. May be given several times."));
         _configFormat = Add(new StringFlag("config-format", "Format of all configuration files, whatever their names: hcl or json.", ValueWord));

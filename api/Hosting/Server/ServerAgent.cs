@@ -54,6 +54,7 @@ internal sealed class ServerAgent : IDatacenter
     private readonly DiskTimes _disks;
     private readonly ServerDirectory _directory;
     private readonly MoveControl _move;
+    private readonly DevBootstrap? _dev;
     private Action _bind = null!;
     private ForwardedHttp? _own;
     private OwnAnswers? _answers;
@@ -94,6 +95,7 @@ internal sealed class ServerAgent : IDatacenter
         };
         _forwarder = _federation.Forwarder(_limits);
         _move = ServerMove.Open(context, server, tokens.Callers, calls, _federation.Datacenters, callee);
+        _dev = DevStart.BootstrapOf(context, server, pools, calls);
         SetLimits(context.Config);
         context.OnReload(SetLimits);
         context.OnReload(config => server.TuneAsync(ServerStart.RaftOf(config), ServerStart.SnapshotsOf(config)));
@@ -193,6 +195,12 @@ internal sealed class ServerAgent : IDatacenter
             StartReads();
     }
 
+    public void OnJoining()
+    {
+        if (_dev is not null)
+            _context.Duties.Loop("bootstrap", _dev.RunAsync);
+    }
+
     private void StartReads()
     {
         _context.Duties.Loop("leader loss", _loss.RunAsync);
@@ -214,6 +222,8 @@ internal sealed class ServerAgent : IDatacenter
         _duties.Leader.OnMember(change);
         _federation.OnMember(change);
         _standIns.OnMember(change);
+        if (_dev is not null && DatacenterServer.Of(change.Member) is null)
+            _dev.Hurry();
         return false;
     }
 
@@ -247,7 +257,9 @@ internal sealed class ServerAgent : IDatacenter
             ? AskAsync(new DatacenterRequest("GET", target) { Token = request.Token }, cancelled)
             : _forwarder.AskAsync(request, datacenter, "GET", target, default, cancelled), _context.Time);
         AgentCallers? local = _tokens.Callers is { } callers ? new AgentCallers(callers, _context.Tokens, options.NodeName) : null;
-        return ServicesOf(options, budgets, local, () => _context.Tokens[AgentTokens.Default], _standIns.Http);
+        ApiServices services = ServicesOf(options, budgets, local, () => _context.Tokens[AgentTokens.Default], _standIns.Http);
+        services.Asked = _dev is null ? null : _dev.Hurry;
+        return services;
     }
 
     public ServerReporter ServeDoctor(Func<Authorizer, TimeSpan?, AgentFacts> own, Transport.Tls.TlsContext tls)
@@ -322,7 +334,16 @@ internal sealed class ServerAgent : IDatacenter
             DefaultToken = defaultToken,
         };
 
-    private DnsState StateForDns(IDnsStandIn? standIn = null) => new(() => _server.Root, () => _server.LeaderId is not null)
+    /// <summary>True also for a leader that this question makes a -dev agent elect, so that the question waits for it.</summary>
+    private bool HasLeaderForDns()
+    {
+        if (_dev is null || _server.HasHadLeader)
+            return _server.LeaderId is not null;
+        _dev.Hurry();
+        return true;
+    }
+
+    private DnsState StateForDns(IDnsStandIn? standIn = null) => new(() => _server.Root, HasLeaderForDns)
     {
         Callers = _tokens.DnsCallers,
         Others = _federation.Names,

@@ -92,7 +92,8 @@ internal static class ServerStart
         ServerId = context.Config.NodeId,
         Datacenter = context.Config.Datacenter,
         RpcAddress = context.Config.Addresses.RpcAdvertise.ToString(),
-        Bootstrap = (context.Config.Bootstrap || context.Config.DevMode) && context.Setup.Move is null,
+        Bootstrap = (context.Config.Bootstrap || context.Config.DevMode) && !DevStart.LooksFirst(context.Config)
+            && context.Setup.Move is null,
         BeginsAsCopy = context.Setup.Move is not null,
         RecoveredServers = survivors,
         Tracer = context.Tracer,

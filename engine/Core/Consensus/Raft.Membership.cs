@@ -82,7 +82,7 @@ public sealed partial class Raft
 
         Save(new HardState(1, null), effects);
         WriteConfiguration(term: 1, servers, effects);
-        _electionDueMs = _nowMs + _random.Next(_options.ElectionTimeoutMs);
+        _electionDueMs = IsLoneVoter ? _nowMs : _nowMs + _random.Next(_options.ElectionTimeoutMs);
     }
 
     /// <summary>Applies a configuration as soon as it is in the log (Raft section 6).</summary>

@@ -80,6 +80,24 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
         return null;
     }
 
+    /// <summary>
+    /// As <see cref="FormAsync"/>, where several servers may try at once. Each collects the promises in the order of the ids and stops
+    /// at a refusal, so that one of them gets all.
+    /// </summary>
+    public async Task<string?> FormInTurnAsync(IReadOnlyList<ServerMember> members, CancellationToken cancellation)
+    {
+        ServerMember[] ordered = [.. members.OrderBy(static each => each.Id, StringComparer.Ordinal)];
+        var servers = new ClusterConfiguration([.. ordered]) { ClusterId = server.NewClusterId };
+        byte[] request = [(byte)BootstrapPhase.Promise, .. servers.Encode()];
+        foreach (ServerMember each in ordered)
+        {
+            if (await AskAsync(each, request, cancellation).ConfigureAwait(false) is { } refusal)
+                return refusal;
+        }
+
+        return await TellAllAsync(BootstrapPhase.Begin, servers, cancellation).ConfigureAwait(false);
+    }
+
     private async Task<string?> TellAllAsync(BootstrapPhase phase, ClusterConfiguration servers, CancellationToken cancellation)
     {
         byte[] request = [(byte)phase, .. servers.Encode()];
@@ -117,6 +135,10 @@ internal static partial class BirthLog
 {
     [LoggerMessage(Level = LogLevel.Information, Message = "Found expected number of peers, attempting bootstrap: expect={Expect} addresses={Addresses}")]
     public static partial void Attempting(ILogger log, int expect, string addresses);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "No cluster was found at the join addresses, so -dev has formed one: "
+        + "servers={Servers}")]
+    public static partial void FormedForDev(ILogger log, string servers);
 
     [LoggerMessage(Message = "Not bootstrapping: {Reason}")]
     public static partial void NotYet(ILogger log, LogLevel level, string reason);

@@ -66,7 +66,8 @@ internal static partial class ServerSetLog
 {
     [LoggerMessage(Level = LogLevel.Error, Message = "Not adding server {Name} at {Address} to the cluster of {OwnName}: it has a cluster of its own, and clusters are never merged. "
         + "To move it here, stop it, move its data directory away (it may be the last copy of that cluster), and start it without "
-        + "bootstrap: its_cluster={TheirCluster} own_cluster={OwnCluster}")]
+        + "bootstrap. One with -dev has neither: start it again with -join, which drops its data: "
+        + "its_cluster={TheirCluster} own_cluster={OwnCluster}")]
     public static partial void Foreign(ILogger log, string name, string address, string ownName, string theirCluster, string ownCluster);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Not adding server {Name} at {Address}: its release is too old for this cluster. Install the release of the other servers there: "

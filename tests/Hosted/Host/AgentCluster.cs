@@ -167,16 +167,35 @@ internal sealed class HostedAgent : IAsyncDisposable
         StartAsync(new DoctorGauges(), time, log, name, address, isServer, settings, files, TestContext.Current.CancellationToken);
 
     /// <summary>The same with what its doctor measures.</summary>
-    public static async Task<HostedAgent> StartAsync(DoctorGauges gauges, TimeProvider time, ILoggerFactory log, string name,
-        string address, bool isServer, IReadOnlyList<string> settings, IReadOnlyList<string> files, CancellationToken cancellation)
+    public static Task<HostedAgent> StartAsync(DoctorGauges gauges, TimeProvider time, ILoggerFactory log, string name,
+        string address, bool isServer, IReadOnlyList<string> settings, IReadOnlyList<string> files, CancellationToken cancellation) =>
+        StartAsync(gauges, time, log, name, address, isServer, new ConfigInput { Paths = files, Fragments = [AnyHeap, .. settings] },
+            cancellation);
+
+    /// <summary>Starts an agent with -dev, which joins some addresses.</summary>
+    public static Task<HostedAgent> StartDevAsync(string name, string address, params string[] join)
     {
-        var input = new ConfigInput { Paths = files, Fragments = [AnyHeap, .. settings] };
+        string own = JsonSerializer.Serialize(new Dictionary<string, object>
+        {
+            ["node_name"] = name,
+            ["bind_addr"] = address,
+            ["client_addr"] = address,
+            ["retry_join"] = join,
+        });
+        var input = new ConfigInput { DevMode = true, Fragments = [AnyHeap, own] };
+        return StartAsync(new DoctorGauges(), TimeProvider.System, NullLoggerFactory.Instance, name, address, isServer: true, input,
+            TestContext.Current.CancellationToken);
+    }
+
+    private static async Task<HostedAgent> StartAsync(DoctorGauges gauges, TimeProvider time, ILoggerFactory log, string name,
+        string address, bool isServer, ConfigInput input, CancellationToken cancellation)
+    {
         ConfigLoad load = ConfigLoader.Load(input, HostFacts.OfThisMachine());
         Assert.Null(load.Error);
         Assert.Null(NodeIdFile.Resolve(load.Config!.NodeId, load.Config.DataDirectory, Guid.NewGuid, out string id));
         var setup = new AgentSetup(load.Config with { NodeId = id }, log, time, () => ConfigLoader.Load(input, HostFacts.OfThisMachine()), static _ => { })
         {
-            ConfigPaths = files,
+            ConfigPaths = input.Paths,
             Gauges = gauges,
         };
         return new HostedAgent(name, address, isServer, await AgentHost.StartAsync(setup, cancellation));
