@@ -1,9 +1,11 @@
 using Praetor.Api.Cli;
 using Praetor.Api.Cli.Agent;
 using Praetor.Api.Hosting.Handover;
+using Praetor.Api.Hosting.Shortages;
 using Praetor.Core.Background;
 using Praetor.Runtime.Processes;
 
+ShortageWatch.Begin();
 if (args is [SocketKeeper.Argument, string time] && await SocketKeeper.RunAsync(time).ConfigureAwait(false))
     return 0;
 if (OperatingSystem.IsLinux() && args is [TiedProcess.Argument, string parent, string withheld, _, ..])

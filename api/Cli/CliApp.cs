@@ -3,6 +3,7 @@ using System.Globalization;
 using Praetor.Api.Cli.AsEnvoy;
 using Praetor.Api.Cli.Completion;
 using Praetor.Api.Cli.Flags;
+using Praetor.Api.Hosting.Shortages;
 
 namespace Praetor.Api.Cli;
 
@@ -11,8 +12,6 @@ public static class CliApp
 {
     /// <summary>Begins the message for a failure that no command has a text for.</summary>
     internal const string Unexpected = "Unexpected error: ";
-
-    private const string TraceVariable = "PRAETOR_STACK_TRACE";
 
     private static readonly ParserConfiguration s_parser = new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
 
@@ -32,12 +31,20 @@ public static class CliApp
         }
         catch (Exception failure) when (failure is not OperationCanceledException || !cancellation.IsCancellationRequested)
         {
+            ShortageExit.EndIfShort(failure);
             OpenSsl.RefuseIfCauseOf(failure);
-            io.Error.WriteLine(io.Environment(TraceVariable) is not null ? $"{Unexpected}{failure}"
-                : failure is IOException or UnauthorizedAccessException ? $"Error: {failure.Message}"
-                : $"{Unexpected}{failure.Message} ({failure.GetType().Name}; {TraceVariable}=1 shows where)");
+            io.Error.WriteLine(io.Environment(Shortage.TraceVariable) is not null ? $"{Unexpected}{failure}" : LineOf(failure));
             return code;
         }
+    }
+
+    private static string LineOf(Exception failure)
+    {
+        if (Shortage.KindOf(failure) is { } kind)
+            return $"Error: {Shortage.Describe(kind)}";
+        return failure is IOException or UnauthorizedAccessException
+            ? $"Error: {failure.Message}"
+            : $"{Unexpected}{failure.Message} ({failure.GetType().Name}; {Shortage.TraceVariable}=1 shows where)";
     }
 
     private static async Task<int> DispatchAsync(IReadOnlyList<string> words, CommandTree tree, CliIo io, CancellationToken cancellation)
@@ -92,6 +99,8 @@ public static class CliApp
         CommandEntry entry, IReadOnlyList<string> words, CommandTree tree, CliIo io, CancellationToken cancellation)
     {
         var command = entry.Create();
+        if (io.OwnsProcess)
+            PrepareForShortage(entry, command);
         if (command is GroupCommand)
         {
             io.Error.Write(HelpText.Of(entry, tree, io));
@@ -114,6 +123,15 @@ public static class CliApp
         // To a monitor, exit code 1 of some commands is a mere warning.
         return await GuardAsync(parsed.InvokeAsync(s_invocation, cancellation), io, command.FlagErrorCode, cancellation)
             .ConfigureAwait(false);
+    }
+
+    private static void PrepareForShortage(CommandEntry entry, CliCommand command)
+    {
+        ShortageExit.Code = command.FlagErrorCode;
+        if (!ShortCommands.Has(entry.Path))
+            return;
+        ShortCommands.GiveWay();
+        ShortageWatch.NeedsAllThreads = true;
     }
 
     private static Command ToParser(CommandEntry entry, CliCommand command, Argument<string[]> arguments, CliIo io)

@@ -85,6 +85,12 @@ internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
     /// <summary>Returns the recursors that give no answer. Set with DNS.</summary>
     public Func<IEnumerable<string>> DeadRecursors { get; set; } = static () => [];
 
+    /// <summary>Returns the ids of the checks that have outlasted their timeout, and still run. Set with the local services.</summary>
+    public Func<List<string>> OverdueChecks { get; set; } = static () => [];
+
+    /// <summary>The addresses that the host had at the start.</summary>
+    public StartAddresses Addresses { get; } = new(setup.Config, setup.Gauges.HasAddress);
+
     /// <summary>The reports of proxies, which a leader keeps.</summary>
     public LiveProxyEndpoints LiveProxies => field ??= new(Config.DefaultIntention) { MarkOf = UsedSecrets.MarkIfRandom };
 

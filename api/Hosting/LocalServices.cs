@@ -48,6 +48,7 @@ internal sealed class LocalServices : IAsyncDisposable
         };
         Agent = new LocalAgent(IdentityOf(_config), parts);
         context.Troubles = Agent.Troubles;
+        context.OverdueChecks = Agent.OverdueChecks;
         _publishTroubles = () =>
         {
             RegistrationTroubles.Publish(context, Agent, datacenter.Pools);

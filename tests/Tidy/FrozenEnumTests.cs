@@ -31,7 +31,8 @@ public class FrozenEnumTests
         + " LacksAuthority=14 UnknownIssuer=15 RefusedFiles=16 MissedRotation=17 UnfinishedChange=18"
         + " KubernetesDuty=19 KubernetesService=20 StuckWatch=21 FailingDuty=22 MissingAuthorizer=23"
         + " DeadHolding=24 PinnedRoot=25 ReplacedToken=26 SilentResolver=27 DeadRecursor=28 BlockedLog=29 CannotCallLeader=30"
-        + " RefusedAgentProxy=31 RefusedProxyCommand=32 RefusedPodProxy=33 RefusedEnvoy=34 EndingProxyToken=35 ClosedListener=36",
+        + " RefusedAgentProxy=31 RefusedProxyCommand=32 RefusedPodProxy=33 RefusedEnvoy=34 EndingProxyToken=35 ClosedListener=36"
+        + " LostAddress=37 LostWanAddress=38 OverdueCheck=39",
         Values<Core.Doctor.SymptomKind>());
 
     [Fact]

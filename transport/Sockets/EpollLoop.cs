@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 
 namespace Praetor.Transport.Sockets;
@@ -130,6 +131,7 @@ public sealed class EpollLoop : EventLoop
             if (Linux.TryWatch(epoll, wake, Linux.Readable | Linux.EdgeTriggered, WakeId))
             {
                 var loop = new EpollLoop(epoll, wake) { Number = aside is null ? s_running.Length : -1 };
+                using var spare = SpareThread.Starting();
                 start(new Thread(loop.Run) { IsBackground = true, Name = aside ?? "event loop" });
                 s_running = aside is null ? [.. s_running, loop] : s_running;
                 return loop;

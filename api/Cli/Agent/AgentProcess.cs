@@ -5,9 +5,11 @@ using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Handover;
 using Praetor.Api.Hosting.Move;
 using Praetor.Api.Hosting.Server;
+using Praetor.Api.Hosting.Shortages;
 using Praetor.Api.Logging;
 using Praetor.Core.Background;
 using Praetor.Runtime.Outbound;
+using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Cli.Agent;
 
@@ -35,11 +37,16 @@ internal sealed class AgentProcess
         _failures.Log = _log;
         if (_ownsProcess && failures is null)
             _failures.TakeOverProcess(agentLog);
+        if (!_ownsProcess)
+            return;
+        ShortageExit.CloseLog = CloseLog;
+        ServerDeath.Witness = ShortageExit.EndIfShort;
     }
 
     /// <summary>Runs until a signal, a leave or a fault ends the agent; returns the exit code.</summary>
     public static async Task<int> RunAsync(AgentStart start, CliIo io, CancellationToken cancellation)
     {
+        ShortageWatch.NeedsAllThreads = io.OwnsProcess;
         using var signals = new AgentSignals();
         (SyslogSocket? syslog, string? refusal) = await OpenSyslogAsync(start.Config.Log, io, cancellation).ConfigureAwait(false);
         if (refusal is not null)
@@ -104,6 +111,7 @@ internal sealed class AgentProcess
     {
         try
         {
+            ShortageWatch.NeedsAllThreads = false;
             ProcessLog.Running(_log);
             return await WatchAsync(host, cancellation).ConfigureAwait(false);
         }
@@ -170,6 +178,7 @@ internal sealed class AgentProcess
 
         if (wantsReload)
             _signals.Repeat(PosixSignal.SIGHUP);
+        ShortageExit.EndIfShort(starting.Exception);
         try
         {
             return await starting.ConfigureAwait(false);
@@ -196,6 +205,7 @@ internal sealed class AgentProcess
             if (died.IsCompletedSuccessfully)
             {
                 var cause = await died.ConfigureAwait(false);
+                ShortageExit.EndIfShort(cause);
                 if (cause is AgentStartException)
                     ProcessLog.RetryJoinFailed(_log, cause.Message);
                 else
@@ -238,6 +248,14 @@ internal sealed class AgentProcess
     {
         if (await host.ReloadAsync(cancellation).ConfigureAwait(false) is { } error)
             ProcessLog.ReloadFailed(_log, error);
+    }
+
+    /// <summary>The line of a shortage goes to standard error, which log_file and syslog do not get.</summary>
+    private void CloseLog(string shortage)
+    {
+        if (_start.Config.Log.File.Length > 0 || _start.Config.Log.Syslog)
+            ProcessLog.Lacks(_log, shortage);
+        _agentLog.Dispose();
     }
 
     private void SetLevel(string name)

@@ -52,4 +52,7 @@ internal static partial class ProcessLog
 
     [LoggerMessage(19, LogLevel.Warning, "Some parts of the agent did not stop in time. Exiting without them")]
     public static partial void StopTimedOut(ILogger logger);
+
+    [LoggerMessage(20, LogLevel.Critical, "Exiting: error={Error}")]
+    public static partial void Lacks(ILogger logger, string error);
 }

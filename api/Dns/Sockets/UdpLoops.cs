@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Praetor.Core.Background;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
@@ -56,6 +57,7 @@ internal sealed class UdpLoops : IAsyncDisposable
             Socket? own = TryBindFurther();
             try
             {
+                using var spare = SpareThread.Starting();
                 Start(own ?? _sockets[0]);
                 if (own is not null)
                     _sockets.Add(own);

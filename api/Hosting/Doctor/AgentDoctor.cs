@@ -30,6 +30,7 @@ internal static class AgentDoctor
             gauges, context.Time)
         {
             Symptoms = reporter is null ? new OwnSymptoms(context, datacenter).OfClientAsync : null,
+            LostAddresses = () => context.Addresses.Lost(node: ""),
             Handshake = datacenter.Calls is RpcClient calls && certificates.Rpc.Settings.IsOutgoing
                 ? (to, cancellation) => calls.TryHandshakeAsync(to, gauges.ServerPatience / 2, cancellation)
                 : null,

@@ -9,8 +9,8 @@ using Praetor.Core.Gossip;
 namespace Praetor.Api.Hosting.Doctor;
 
 /// <summary>
-/// Brings a silent resolver, dead recursors and blocked destinations of the log to the doctor. Client agents take no calls, so they list
-/// the kinds in a gossip tag. Every reader of the node sees that tag, so it has no names or addresses.
+/// Brings a silent resolver, dead recursors, blocked destinations of the log and hung Docker checks to the doctor. Client agents take no
+/// calls, so they list the kinds in a gossip tag. Every reader of the node sees that tag, so it has no names or addresses.
 /// </summary>
 internal static class DeadTargets
 {
@@ -18,10 +18,15 @@ internal static class DeadTargets
     public const string Tag = "stalled";
 
     private const int MaxNameLength = 255;
+
+    /// <summary>A hung engine holds up all of its checks, and each is a finding of its own.</summary>
+    private const int MaxChecks = 5;
+
     private const string AskThere = "`praetor doctor` at that agent shows which";
     private const string Hidden = "agent:read and service:read on all services show which";
 
-    private static readonly SymptomKind[] s_kinds = [SymptomKind.SilentResolver, SymptomKind.DeadRecursor, SymptomKind.BlockedLog];
+    private static readonly SymptomKind[] s_kinds =
+        [SymptomKind.SilentResolver, SymptomKind.DeadRecursor, SymptomKind.BlockedLog, SymptomKind.OverdueCheck];
 
     /// <summary>A blocked writer cannot say that it is, so the agent looks.</summary>
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(5);
@@ -58,12 +63,16 @@ internal static class DeadTargets
     {
         List<Symptom> found = [];
         if (context.Setup.Lookups?.DeadName is { } name)
-            found.Add(new(SymptomKind.SilentResolver, "", $"for example {GoQuote.Quote(name[..Math.Min(name.Length, MaxNameLength)])}"));
+            found.Add(new(SymptomKind.SilentResolver, "", $"for example {Quoted(name)}"));
         foreach (string recursor in context.DeadRecursors())
             found.Add(new(SymptomKind.DeadRecursor, "", recursor));
         AgentLog? log = (context.Loggers as RelayedLog)?.Target ?? context.Loggers as AgentLog;
         foreach (string sink in log?.BlockedSinks() ?? [])
             found.Add(new(SymptomKind.BlockedLog, "", sink));
+        foreach (string check in context.OverdueChecks().Take(MaxChecks))
+            found.Add(new(SymptomKind.OverdueCheck, "", Quoted(check)));
         return found;
     }
+
+    private static string Quoted(string name) => GoQuote.Quote(name[..Math.Min(name.Length, MaxNameLength)]);
 }

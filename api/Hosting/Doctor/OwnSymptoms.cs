@@ -114,6 +114,7 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
     {
         // The WAN pool may have a key of its own.
         List<Symptom> found = _pools.Lan.Lacks(context.Current) ? [new(SymptomKind.StaleKey, name)] : [];
+        found.AddRange(context.Addresses.Lost(name));
         bool mayRead = rights.Allows(new AclRight(AclResource.Node, AclLevel.Read, Scope: AclScope.All));
         foreach (GossipService pool in _pools.All)
         {

@@ -47,7 +47,7 @@ internal sealed class DoctorEndpoint(Func<Examination> open)
             throw new PermissionDeniedException(refusal);
         List<Finding> findings = isAdmitted || verdict.IsAdmitted
             ? Diagnosis.Of(await examination.CompleteAsync(servers, (verdict.Caller ?? Caller.None).Authorizer).ConfigureAwait(false))
-            : Diagnosis.WithoutRights(servers, examination.OwnSkewMs);
+            : Diagnosis.WithoutRights(servers, examination.OwnSkewMs, examination.LostAddresses());
         await RespondAsync(request, findings).ConfigureAwait(false);
     }
 

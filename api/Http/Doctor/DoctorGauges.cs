@@ -1,5 +1,7 @@
+using System.Net;
 using Praetor.Core;
 using Praetor.Core.Memory;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Doctor;
 
@@ -37,6 +39,9 @@ internal class DoctorGauges
             return (0, 0);
         }
     }
+
+    /// <inheritdoc cref="OwnAddresses.Has"/>
+    public virtual bool? HasAddress(IPAddress address) => OwnAddresses.Has(address);
 
     /// <summary>The kind of account with the most bytes, and those bytes.</summary>
     public virtual (AccountKind Kind, long Bytes) LargestAccount(MemoryLedger ledger) =>

@@ -30,6 +30,9 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
     /// <summary>Returns the faults that a client agent sees. Those of a server are in its report.</summary>
     public Func<Authorizer, Task<List<Symptom>>>? Symptoms { get; init; }
 
+    /// <summary>Returns the symptoms of this agent's lost addresses, for a caller without rights.</summary>
+    public Func<List<Symptom>> LostAddresses { get; init; } = static () => [];
+
     /// <summary>Returns why a new connection to a server is refused, or null. Open ones hide a broken trust. Optional.</summary>
     public Func<ServerAddress, CancellationToken, Task<string?>>? Handshake { get; init; }
 

@@ -43,19 +43,22 @@ public static class Diagnosis
                 "Run `praetor move finish`. `praetor move status` shows what stops it.");
         }
 
+        AddressCheck.Check(agents.SelectMany(static agent => agent.Facts?.Symptoms ?? []), found);
         return found.WorstFirst();
     }
 
     /// <summary>For a token that no server can check: only the quorum, with addresses in place of names.</summary>
     /// <param name="agents">The servers.</param>
     /// <param name="ownSkewMs">See <see cref="SeenAgent.SkewMs"/>. A wrong clock may be why the asked agent reaches no server.</param>
-    public static List<Finding> WithoutRights(IReadOnlyList<SeenAgent> agents, long ownSkewMs = 0)
+    /// <param name="lostAddresses">The symptoms of the asked agent's addresses, which may be the cause as well.</param>
+    public static List<Finding> WithoutRights(IReadOnlyList<SeenAgent> agents, long ownSkewMs = 0, List<Symptom>? lostAddresses = null)
     {
         var found = new FindingList();
         new Quorum([.. agents.Select(static agent => agent with { IsHidden = true })]).Check(found);
         ClockCheck.CheckAsked(ownSkewMs, found);
         found.Warn(Topics.Acl, [], "No server can check the token now, so only the quorum was examined.",
             "Bring back the servers, or in a secondary datacenter the connection to the primary, and ask again.");
+        AddressCheck.Check(lostAddresses ?? [], found);
         return found.WorstFirst();
     }
 }

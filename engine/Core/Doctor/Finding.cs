@@ -99,6 +99,15 @@ internal sealed class FindingList
     public void WarnOfDeadSecret(string topic, IEnumerable<SeenAgent> agents, string text, string remedy) =>
         Add(new Finding(IsCritical: false, topic, text, remedy) { IsOfDeadSecret = true }, agents);
 
+    public void ReplaceRemedies(Predicate<Finding> which, string remedy)
+    {
+        for (int at = 0; at < _found.Count; at++)
+        {
+            if (which(_found[at]))
+                _found[at] = _found[at] with { Remedy = remedy };
+        }
+    }
+
     public List<Finding> WorstFirst() => [.. ByTopic(isCritical: true), .. ByTopic(isCritical: false)];
 
     private IEnumerable<Finding> ByTopic(bool isCritical) =>

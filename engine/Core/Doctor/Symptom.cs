@@ -113,6 +113,15 @@ public enum SymptomKind : byte
 
     /// <summary>A listener of a proxy of the node is left closed. The detail names the proxy.</summary>
     ClosedListener = 36,
+
+    /// <summary>The host no longer has an address that the node has bound or advertised in its datacenter. The detail says which.</summary>
+    LostAddress = 37,
+
+    /// <summary>The same for an address that serves only other datacenters.</summary>
+    LostWanAddress = 38,
+
+    /// <summary>A Docker check of the node has outlasted its timeout, and still runs. The detail says which.</summary>
+    OverdueCheck = 39,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

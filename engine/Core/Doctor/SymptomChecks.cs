@@ -119,6 +119,11 @@ internal static class SymptomChecks
                 found.Warn(Topics.Settings, node, $"A watch waits for a handler that has run for over a minute: {symptom.Detail}.",
                     "If that process hangs, end it. A handler should start lasting programs in the background.");
                 break;
+            case SymptomKind.OverdueCheck:
+                found.Warn(Topics.Catalog, node, $"A Docker check has outlasted its timeout, and keeps its last status: {symptom.Detail}.",
+                    "End its command in the container, or repair Docker if `docker exec` hangs too. Docker cannot stop such a command, "
+                    + "so begin args with `timeout`. If the command needs this long, raise the timeout of the check.");
+                break;
             case SymptomKind.FailingDuty:
                 found.Warn(Topics.Duties, node, $"The background task {GoQuote.Quote(symptom.Detail)} keeps failing.",
                     "The agent tries it again, and its log has the cause. Unless that is the host's disk or memory, report it as a bug.");
@@ -185,6 +190,6 @@ internal static class SymptomChecks
     /// <summary>True for what a server has learned by gossip about a client agent that has answered itself.</summary>
     public static bool IsHearsay(Symptom symptom, SeenAgent teller, IReadOnlyList<SeenAgent> agents) =>
         symptom.Kind is SymptomKind.RefusedRegistration or SymptomKind.LeftHealthy or SymptomKind.RepeatedId
-            or SymptomKind.SilentResolver or SymptomKind.DeadRecursor or SymptomKind.BlockedLog
+            or SymptomKind.SilentResolver or SymptomKind.DeadRecursor or SymptomKind.BlockedLog or SymptomKind.OverdueCheck
         && symptom.Node != teller.Name && agents.Any(agent => agent.Name == symptom.Node && agent.Facts is not null);
 }

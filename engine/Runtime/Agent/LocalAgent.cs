@@ -253,6 +253,9 @@ public sealed class LocalAgent : IAsyncDisposable
     /// <summary>Lists why the catalog does not say what was registered here, the worst first. Reads every service.</summary>
     public List<LocalTrouble> Troubles() => LocalTrouble.Of(Snapshot, _antiEntropy.Refusals.Lasting, _registry.RepeatedInFiles);
 
+    /// <inheritdoc cref="RunningChecks.Overdue"/>
+    public List<string> OverdueChecks() => _running.Overdue();
+
     /// <summary>Stops the checks and the syncs. Registrations stay on disk.</summary>
     public async ValueTask DisposeAsync()
     {

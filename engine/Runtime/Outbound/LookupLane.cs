@@ -1,3 +1,5 @@
+using Praetor.Core.Background;
+
 namespace Praetor.Runtime.Outbound;
 
 /// <summary>Runs blocking lookups in their order, on a bounded number of threads. A thread ends when it has no work. Thread-safe.</summary>
@@ -48,6 +50,7 @@ internal sealed class LookupLane(int maxThreads)
     {
         try
         {
+            using var spare = SpareThread.Starting();
             new Thread(Work, StackBytes) { IsBackground = true, Name = "name lookup" }.UnsafeStart();
             return true;
         }

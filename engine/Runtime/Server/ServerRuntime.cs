@@ -465,6 +465,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
 
     private void Fail(Exception cause)
     {
+        ServerDeath.Witness?.Invoke(cause);
         if (!_stopped.TrySetException(cause))
             return;
         _ = _stopped.Task.Exception;

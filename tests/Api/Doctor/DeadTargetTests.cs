@@ -45,6 +45,20 @@ public sealed class DeadTargetTests
         }, "the finding ends");
     }
 
+    [Theory]
+    [InlineData(true, "\"db\"")]
+    [InlineData(false, "agent:read and service:read on all services show which")]
+    public void A_hung_Docker_check_is_a_symptom_and_its_id_needs_rights(bool hasRights, string detail)
+    {
+        ConfigLoad load = ConfigLoader.Load(new ConfigInput { DevMode = true }, new HostFacts("h", () => []));
+        var setup = new AgentSetup(load.Config!, NullLoggerFactory.Instance, new ManualTime(), () => load, static _ => { });
+        var context = new AgentContext(setup) { OverdueChecks = static () => ["db"] };
+
+        IEnumerable<Symptom> found = DeadTargets.Own(context, "n1", (hasRights ? Caller.Unrestricted : Caller.None).Authorizer);
+
+        Assert.Equal([new Symptom(SymptomKind.OverdueCheck, "n1", detail)], found);
+    }
+
     [Fact]
     public async Task A_server_names_its_blocked_output()
     {

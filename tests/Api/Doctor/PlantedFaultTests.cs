@@ -28,6 +28,8 @@ public sealed class PlantedFaultTests : IAsyncLifetime
             new("WARNING memory: s2", "paused the server for 9000 ms", planted => Set(gauges["s2"].PauseMs = planted ? 9000 : 10)),
             new("CRITICAL clock: s2", "ahead of that of s[13]", planted => Set(gauges["s2"].ClockMinutes = planted ? 5 : 0)),
             new("CRITICAL clock: c1", "behind that of s", planted => Set(gauges["c1"].ClockMinutes = planted ? -5 : 0)),
+            new("CRITICAL members: s2", "no longer on any interface: 127", planted => Set(gauges["s2"].HasAddresses = !planted)),
+            new("CRITICAL members: c1", "no longer on any interface: 127", planted => Set(gauges["c1"].HasAddresses = !planted)),
             new("WARNING certificates: s1, s2, s3", "of tls.internal_rpc expires at", planted => RenewAsync(planted ? 20 : 365)),
             new("WARNING tokens", "1 token expires within 14 days: [-0-9a-f]+ \"deploy\"", AgeTokenAsync),
             new("WARNING settings: s3", "rpc_max_header_bytes has no effect",
@@ -115,7 +117,7 @@ public sealed class PlantedFaultTests : IAsyncLifetime
 
     private static string OnlyFinding(string heading, string text) => $"^Findings: .*\n\n{heading}\n  .*{text}.*\n  Remedy: .+\n$";
 
-    private static Task Set(long figure) => Task.FromResult(figure);
+    private static Task Set<T>(T figure) => Task.FromResult(figure);
 
     private async Task<string> NewTokenAsync(string policies) =>
         (await _cluster.WriteAsync("PUT", "/v1/acl/token", $$"""{"Policies": {{policies}} }""")).GetProperty("SecretID").GetString()!;

@@ -1,3 +1,4 @@
+using System.Net;
 using Praetor.Api.Http.Doctor;
 using Praetor.Core.Memory;
 
@@ -23,6 +24,10 @@ internal sealed class SetGauges : DoctorGauges
     public long ViewsMiB { get; set; }
 
     public long PauseMs { get; set; } = 10;
+
+    public bool HasAddresses { get; set; } = true;
+
+    public override bool? HasAddress(IPAddress address) => HasAddresses;
 
     public override TimeSpan Pause(TimeSpan measured) => TimeSpan.FromMilliseconds(PauseMs);
 

@@ -101,6 +101,12 @@ public sealed class DiagnosisTests
             "warning mesh c1: expires soon: db."),
         ["a listener is left closed"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.ClosedListener, "c1", "db")] }),
             "critical mesh c1: is left closed, and takes no call: db."),
+        ["a Docker check hangs"] = (Facts("c1", s_well with { Symptoms = [new(SymptomKind.OverdueCheck, "c1", "db")] }),
+            "warning catalog c1: keeps its last status: db."),
+        ["an address is lost"] = (Facts("c1", s_well with { Symptoms = [new(SymptomKind.LostAddress, "c1", "10.0.0.7")] }),
+            "critical members c1: no longer on any interface: 10.0.0.7."),
+        ["a WAN address is lost"] = (Facts("s2", s_well with { Symptoms = [new(SymptomKind.LostWanAddress, "s2", "10.0.0.7")] }),
+            "warning members s2: 10.0.0.7. Other datacenters"),
         ["only this agent cannot reach the leader"] = (Only("s1", Silent), "warning ports s1: s1:8300 does not answer this agent: refused"),
         ["gossip ports are closed"] = (Only("s2 c2", static agent => agent with { ClosedPort = 8301 }), "warning ports s2 c2: port 8301"),
         ["an agent has failed"] = (Only("c2", static agent => agent with { HasFailed = true, Release = "old" }),
@@ -205,6 +211,28 @@ public sealed class DiagnosisTests
         Assert.Equal(wanted.Select(static each => each[0]),
             found.Select(static each => $"{(each.IsCritical ? "critical" : "warning")} {each.Topic} {string.Join(' ', each.Nodes)}"));
         Assert.All(found, (finding, i) => Assert.Contains(wanted[i][1], finding.Text, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(SymptomKind.LostAddress, "lost address")]
+    [InlineData(SymptomKind.LostWanAddress, "check its disk")]
+    public void A_lost_address_replaces_the_advice_for_what_it_causes(SymptomKind kind, string remedy)
+    {
+        AgentFacts facts = s_well with { FreeBytes = 1L << 30, Symptoms = [new(kind, "s2", "10.0.0.7")] };
+        IEnumerable<SeenAgent?> agents = Healthy().Select(Faulty("s1", "s2", ServerFaults.NotAdvancing));
+
+        List<Finding> found = Diagnosis.Of([.. agents.OfType<SeenAgent>().Select(Facts("s2", facts)).OfType<SeenAgent>()]);
+
+        Assert.Contains(remedy, found.Single(static each => each.Topic == "quorum").Remedy, StringComparison.Ordinal);
+        Assert.DoesNotContain("lost address", found.Single(static each => each.Topic == "disk").Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_lost_address_is_told_when_no_server_can_check_the_token()
+    {
+        List<Finding> found = Diagnosis.WithoutRights([.. Healthy().Take(5).Select(Silent)], 0, [new(SymptomKind.LostAddress, "", "x")]);
+
+        Assert.Contains("no longer on any interface", found.Single(static each => each.Topic == "members").Text, StringComparison.Ordinal);
     }
 
     [Theory]

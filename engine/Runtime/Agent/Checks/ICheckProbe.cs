@@ -8,6 +8,9 @@ internal interface ICheckProbe : IDisposable
     /// <summary>Bound on one run; <see cref="Timeout.InfiniteTimeSpan"/> for none.</summary>
     TimeSpan Timeout { get; }
 
+    /// <summary>For a probe without that bound: a run that takes longer is a finding. Null for the others.</summary>
+    TimeSpan? OverdueAfter => null;
+
     /// <summary>
     /// Looks once. Ends soon after <paramref name="deadline"/> (the timeout, or the runner's stop), having released what the run used.
     /// Failures of what is looked at are results; an exception is a fault of ours.

@@ -13,6 +13,8 @@ internal sealed class IntervalRunner : ICheckRunner
     /// <summary>A built-in sidecar gets extra runs until it first listens, for about 30 s. Only a pass counts in those.</summary>
     private const int MaxExtraRuns = 60;
 
+    private const long NotRunning = long.MinValue;
+
     private static readonly TimeSpan s_extraPause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A check may go to a port of the agent or of its proxies, which open after the checks have begun.</summary>
@@ -30,6 +32,7 @@ internal sealed class IntervalRunner : ICheckRunner
     private readonly ILogger _logger;
     private readonly Duties _duties;
     private readonly Lock _gate = new();
+    private long _runningSince = NotRunning;
     private int _extraRuns;
     private bool _hasDelivered;
     private bool _started;
@@ -63,6 +66,10 @@ internal sealed class IntervalRunner : ICheckRunner
 
     /// <summary>Returns the status from which the thresholds go on. With null, the first result counts.</summary>
     public Func<string?> StatusBefore { get; set; } = static () => null;
+
+    /// <summary>True while a run takes longer than <see cref="ICheckProbe.OverdueAfter"/>. Any thread.</summary>
+    public bool IsOverdue => _probe.OverdueAfter is { } limit
+        && Volatile.Read(ref _runningSince) is not NotRunning and var since && _time.GetElapsedTime(since) > limit;
 
     public void Start()
     {
@@ -150,6 +157,7 @@ internal sealed class IntervalRunner : ICheckRunner
     {
         using var timeout = _time.Deadline(_probe.Timeout);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
+        Volatile.Write(ref _runningSince, _time.GetTimestamp());
         try
         {
             return await _probe.RunAsync(deadline.Token).ConfigureAwait(false);
@@ -165,6 +173,10 @@ internal sealed class IntervalRunner : ICheckRunner
             return default;
         }
 #pragma warning restore CA1031
+        finally
+        {
+            Volatile.Write(ref _runningSince, NotRunning);
+        }
     }
 
     private void Deliver(CheckResult result)

@@ -5,7 +5,7 @@ using Praetor.Runtime.Agent.Store;
 namespace Praetor.Runtime.Agent.Checks;
 
 /// <summary>
-/// The runners behind the checks. Starting and stopping is done by one caller at a time; <see cref="FindTtl"/> is thread-safe.
+/// The runners behind the checks. Starting and stopping is done by one caller at a time; the questions are thread-safe.
 /// </summary>
 internal sealed class RunningChecks(LocalState state, AgentParts parts, Random random) : IAsyncDisposable
 {
@@ -64,6 +64,20 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
 
     /// <summary>The TTL check of that id; null if there is none, or it is of another type.</summary>
     public TtlCheck? FindTtl(string checkId) => _running.TryGetValue(checkId, out Running? running) ? running.Runner as TtlCheck : null;
+
+    /// <summary>The ids of the checks whose present run has outlasted a timeout that cannot end it, in order.</summary>
+    public List<string> Overdue()
+    {
+        List<string> ids = [];
+        foreach ((string id, Running running) in _running)
+        {
+            if (running.Runner is IntervalRunner { IsOverdue: true })
+                ids.Add(id);
+        }
+
+        ids.Sort(StringComparer.Ordinal);
+        return ids;
+    }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

@@ -129,6 +129,18 @@ public class DockerProbeTests
         Assert.Equal(expected, LocalServices.OptionsOf(config, static () => new CheckTls([], null)).DockerHost);
     }
 
+    [Theory]
+    [InlineData(2, 2)]
+    [InlineData(0, 30)]
+    public void A_run_is_overdue_after_its_timeout_or_that_of_scripts_and_goes_on(int given, int expected)
+    {
+        var spec = new CheckSpec { DockerContainerId = "web1", Args = ["check"], Timeout = TimeSpan.FromSeconds(given) };
+        using ICheckProbe probe = CheckRunners.CreateProbe(spec, new CheckRunnerOptions(), TimeProvider.System)!;
+
+        Assert.Equal(TimeSpan.FromSeconds(expected), probe.OverdueAfter);
+        Assert.Equal(Timeout.InfiniteTimeSpan, probe.Timeout);
+    }
+
     private static Task<CheckResult> RunAsync(string host) =>
         Probe.RunAsync(new CheckSpec { DockerContainerId = "web1", Args = ["check"] }, new CheckRunnerOptions { DockerHost = host });
 

@@ -208,6 +208,23 @@ public class ScheduleTests
         Assert.Equal(0, _time.ActiveTimers);
     }
 
+    [Fact]
+    public async Task A_run_is_overdue_from_its_limit_to_its_end_and_is_not_cancelled()
+    {
+        var probe = new ScriptedProbe { OverdueAfter = TimeSpan.FromSeconds(2) };
+        await using var runner = Start(probe, seconds: 10);
+        _time.Advance(TimeSpan.FromSeconds(10));
+        await probe.UntilRunsAsync(1);
+
+        _time.Advance(TimeSpan.FromSeconds(2));
+        Assert.False(runner.IsOverdue);
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.True(runner.IsOverdue);
+        Assert.False(probe.Deadline.IsCancellationRequested);
+        await EndAsync(probe, CheckResult.Passing("ok"));
+        Assert.False(runner.IsOverdue);
+    }
+
     private IntervalRunner Start(ScriptedProbe probe, double seconds, int seed = 1, CheckSpec? spec = null)
     {
         spec = (spec ?? new CheckSpec()) with { CheckId = "web", Interval = TimeSpan.FromSeconds(seconds) };
@@ -236,6 +253,8 @@ public class ScheduleTests
         private int _runs;
 
         public TimeSpan Timeout { get; init; } = System.Threading.Timeout.InfiniteTimeSpan;
+
+        public TimeSpan? OverdueAfter { get; init; }
 
         public bool EndsWhenCancelled { get; init; } = true;
 

@@ -12,7 +12,7 @@ namespace Praetor.Runtime.Agent.Checks.Probes;
 
 /// <summary>
 /// Runs a command in a container through the Docker Engine API: create the exec, start it and read its output to the end, ask for its
-/// exit code. Exit codes mean what they mean for scripts. There is no timeout of its own.
+/// exit code. Exit codes mean what they mean for scripts. The engine cannot stop a command, so a timeout does not end a run.
 /// </summary>
 internal sealed class DockerProbe : ICheckProbe
 {
@@ -41,6 +41,8 @@ internal sealed class DockerProbe : ICheckProbe
     }
 
     public TimeSpan Timeout => System.Threading.Timeout.InfiniteTimeSpan;
+
+    public TimeSpan? OverdueAfter => ProbeTimeout.Of(_spec, ProbeTimeout.Script);
 
     public async ValueTask<CheckResult> RunAsync(CancellationToken deadline)
     {
