@@ -71,8 +71,10 @@ internal sealed class LogQueue(Func<Stream?> sinkNow, Func<int, byte[]> describe
     /// <summary>Starts writing.</summary>
     public void Start()
     {
-        _writer = new Thread(Write) { IsBackground = true, Name = "log" };
-        _writer.Start();
+        var writer = new Thread(Write) { IsBackground = true, Name = "log" };
+        writer.Start();
+        // Only now: a thread that the system has refused cannot be joined.
+        _writer = writer;
     }
 
     /// <summary>Writes what is queued and stops; what a stuck reader does not take in time is given up.</summary>

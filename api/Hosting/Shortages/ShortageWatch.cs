@@ -58,13 +58,14 @@ internal static unsafe partial class ShortageWatch
     {
         if (!Shortage.MayBeOfThread(thrown.Exception) || SpareThread.IsStarting || Shortage.StackOf(null) is not { } stack)
             return;
-        if (Shortage.StartsThread(stack) && (NeedsAllThreads || Aborts(stack)))
+        if (Shortage.StartsThread(stack) && (NeedsAllThreads || BreaksRuntime(stack)))
             ShortageExit.End(ShortageKind.Threads);
     }
 
-    /// <summary>True where the runtime catches the exception only to print its stack and abort.</summary>
-    private static bool Aborts(string stack) => stack.Contains("CreateGateThread", StringComparison.Ordinal)
-        || stack.Contains("SocketAsyncEngine.EventLoop", StringComparison.Ordinal);
+    /// <summary>True where the runtime would print the stack and abort, or would never open a socket again.</summary>
+    private static bool BreaksRuntime(string stack) => stack.Contains("CreateGateThread", StringComparison.Ordinal)
+        || stack.Contains("SocketAsyncEngine.EventLoop", StringComparison.Ordinal)
+        || stack.Contains("SocketAsyncEngine..ctor", StringComparison.Ordinal);
 
     /// <summary>Returns false when there is nothing more to do.</summary>
     private static bool LookAtHeap()

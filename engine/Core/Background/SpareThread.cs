@@ -1,7 +1,7 @@
 namespace Praetor.Core.Background;
 
 /// <summary>
-/// Marks the start of a thread that its owner can do without. While a process starts, any other thread that the system refuses ends it.
+/// Marks the start of a thread that its owner can do without. While an agent starts, any other thread that the system refuses ends it.
 /// </summary>
 public readonly ref struct SpareThread : IDisposable
 {
