@@ -25,7 +25,10 @@ internal static partial class ShortCommands
     public static bool Has(string path) => !Array.Exists(Others,
         other => path.StartsWith(other, StringComparison.Ordinal) && (path.Length == other.Length || path[other.Length] == ' '));
 
-    /// <summary>Asks Linux to kill this process first. That needs no right, and nothing depends on its success.</summary>
+    /// <summary>
+    /// Asks Linux to kill this process first. That needs no right, and nothing depends on its success. The native binary has mostly done
+    /// it already, in short_commands.c.
+    /// </summary>
     public static void GiveWay()
     {
         if (!OperatingSystem.IsLinux() || Open("/proc/self/oom_score_adj\0"u8, ForWriting) is not (>= 0 and var file))

@@ -1,6 +1,8 @@
+using System.Text.RegularExpressions;
 using Praetor.Api.Cli;
 using Praetor.Api.Hosting.Shortages;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Cli;
 
@@ -84,6 +86,14 @@ public sealed class ShortageTests : IDisposable
     [Fact]
     public void Each_exception_to_that_is_a_command() =>
         Assert.All(ShortCommands.Others, static path => Assert.NotNull(ConsulCommands.Tree().Find(path)));
+
+    [Fact]
+    public void The_native_binary_makes_the_same_exceptions()
+    {
+        MatchCollection listed = Regex.Matches(File.ReadAllText(Repository.PathOf("api/Cli/short_commands.c")), "{\"(.+?)\"}");
+
+        Assert.Equal(ShortCommands.Others, listed.Select(static each => each.Groups[1].Value.Replace("\", \"", " ")));
+    }
 
     private void Write(string path, string line)
     {
