@@ -5,8 +5,10 @@
 source "$(dirname "$0")/common.sh"
 
 # The WAN finds failures sooner than by default. All clusters have the same management token, so that only gossip keeps them apart.
-settings="acl { $acl, enable_token_replication = true, tokens { initial_management = \"$management\", agent = \"$management\",
-  replication = \"$management\" } }, primary_datacenter = \"dc1\", gossip_wan { probe_interval = \"1s\", probe_timeout = \"500ms\" }"
+# The down policy lets an agent without servers list its members.
+tokens="tokens { initial_management = \"$management\", agent = \"$management\", replication = \"$management\" }"
+settings="acl { $acl, down_policy = \"allow\", enable_token_replication = true, $tokens }
+  primary_datacenter = \"dc1\", gossip_wan { probe_interval = \"1s\", probe_timeout = \"500ms\" }"
 
 # start NAME HOST FLAG...: an agent at 127.0.0.HOST.
 start() {
