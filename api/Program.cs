@@ -5,7 +5,8 @@ using Praetor.Api.Hosting.Shortages;
 using Praetor.Core.Background;
 using Praetor.Runtime.Processes;
 
-ShortageWatch.Begin();
+if (args is ["agent", ..])
+    ShortageWatch.Begin();
 if (args is [SocketKeeper.Argument, string time] && await SocketKeeper.RunAsync(time).ConfigureAwait(false))
     return 0;
 if (OperatingSystem.IsLinux() && args is [TiedProcess.Argument, string parent, string withheld, _, ..])

@@ -99,8 +99,6 @@ public static class CliApp
         CommandEntry entry, IReadOnlyList<string> words, CommandTree tree, CliIo io, CancellationToken cancellation)
     {
         var command = entry.Create();
-        if (io.OwnsProcess)
-            PrepareForShortage(entry, command);
         if (command is GroupCommand)
         {
             io.Error.Write(HelpText.Of(entry, tree, io));
@@ -123,15 +121,6 @@ public static class CliApp
         // To a monitor, exit code 1 of some commands is a mere warning.
         return await GuardAsync(parsed.InvokeAsync(s_invocation, cancellation), io, command.FlagErrorCode, cancellation)
             .ConfigureAwait(false);
-    }
-
-    private static void PrepareForShortage(CommandEntry entry, CliCommand command)
-    {
-        ShortageExit.Code = command.FlagErrorCode;
-        if (!ShortCommands.Has(entry.Path))
-            return;
-        ShortCommands.GiveWay();
-        ShortageWatch.NeedsAllThreads = true;
     }
 
     private static Command ToParser(CommandEntry entry, CliCommand command, Argument<string[]> arguments, CliIo io)

@@ -1,6 +1,8 @@
 /*
- * Does what ShortCommands.GiveWay does, before the runtime starts. By the time of Main, the native binary has unpacked nearly all the
- * memory that a command takes, and the kernel may have killed the agent for it.
+ * Asks Linux to kill a short command first if memory runs out. Such a one often runs in the container of an agent, as its health check,
+ * and the kernel would take the larger process.
+ * This is C because it must precede the runtime. By the time of Main, the native binary has unpacked nearly all the memory that a command
+ * takes, and the kernel may have killed the agent for it.
  * The linker's driver compiles this file for each target, so it needs no headers.
  */
 int open(const char *path, int flags, ...);
@@ -8,7 +10,7 @@ long write(int descriptor, const void *bytes, unsigned long count);
 int close(int descriptor);
 int strcmp(const char *one, const char *other);
 
-/* The same as ShortCommands.Others. A test compares them. */
+/* These keep their score. They serve, run programs that would inherit it, or change a cluster in many steps. */
 static const char *const others[][2] = {
     {"agent"}, {"catalog", "sync"}, {"connect", "envoy"}, {"connect", "proxy"}, {"connect", "redirect-traffic"}, {"evict"}, {"exec"},
     {"init"}, {"lock"}, {"migrate"}, {"move"}, {"rotate"}, {"snapshot", "agent"}, {"watch"},

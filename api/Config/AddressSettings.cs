@@ -130,12 +130,13 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
     internal static bool IsAnyText(string text) => text is "0.0.0.0" or "::" or "[::]";
 
     /// <summary>
-    /// Drops the recursors at which the agent listens by its own settings and interfaces. Another loopback address may be redirected, as
-    /// that of Docker's DNS is. So there, as for host names, only a question that comes back shows a loop (dns 9).
+    /// Drops the recursors at which the agent listens by its own settings. Docker redirects the address of its DNS away from the agent. So
+    /// there, as for host names, only a question that comes back shows a loop (dns 9).
     /// </summary>
     private void DropOwnRecursors(ConfigReader reader)
     {
         const int DefaultPort = 53;
+        var ofDocker = new IPAddress([127, 0, 0, 11]);
         foreach (var own in Recursors.Where(IsOwnListener))
             reader.Warnings.Ignore(
                 $"DNS recursor {own} is ignored: it is this agent itself. Name the DNS server that knows all other names");
@@ -146,7 +147,7 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
             && Reaches(target.Address, own.Address));
 
         bool Reaches(IPAddress target, IPAddress bound) => AddressKinds.IsAny(bound)
-            ? reader.Host.Addresses().Any(own => own.Address.Equals(target))
+            ? (IPAddress.IsLoopback(target) && !target.Equals(ofDocker)) || reader.Host.Addresses().Any(own => own.Address.Equals(target))
             : bound.Equals(target);
     }
 

@@ -37,7 +37,8 @@ public sealed class ShortageTests : IDisposable
             await first.WaitAsync(() => first.PutAsync("/v1/kv/started", ""), "accepted write");
             for (int batch = 0; batch < 200; batch++)
             {
-                var sets = Enumerable.Range(0, 64).Select(i => new { KV = new { Verb = "set", Key = $"{batch}/{i}/".PadRight(4000, 'k') } });
+                var keys = Enumerable.Range(0, 64).Select(i => $"{batch}/{i}/".PadRight(4000, 'k'));
+                var sets = keys.Select(key => new { KV = new { Verb = "set", Key = key } });
                 Assert.True(await first.PutAsync("/v1/txn", JsonSerializer.Serialize(sets)), first.Output);
             }
         }
@@ -50,6 +51,7 @@ public sealed class ShortageTests : IDisposable
     [Fact]
     public async Task A_short_command_offers_itself_to_the_kernel_and_the_agent_does_not()
     {
+        Assert.SkipUnless(Environment.GetEnvironmentVariable("PRAETOR_BINARY") is { Length: > 0 }, "needs the native binary");
         using AgentProcess agent = await AgentProcess.StartAsync(_directory.Path, _address);
         using var command = AgentProcess.LaunchService(_address, "monitor");
 

@@ -4,6 +4,7 @@ using Praetor.Api.Config.Sources;
 using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Data;
 using Praetor.Api.Hosting.Move;
+using Praetor.Api.Hosting.Shortages;
 using Praetor.Api.Logging;
 using Praetor.Api.Move;
 
@@ -75,7 +76,13 @@ internal sealed class AgentCommand : CliCommand
         var input = _flags.ToInput(call.Flags);
         if (call.Io.Environment(ChildPlan.Variable) is { } consul
             && new FrontProcess(consul, _words, input, _unknownFlags) is var front && !front.HasTakenOver())
+        {
+            // The front serves for as long as Consul does, so it has no start that ends.
+            ShortageWatch.EndForThreads();
+            ShortageWatch.EndForMemory();
             return front.RunAsync(call.Io);
+        }
+
         if (_unknownFlags.Count > 0)
             return Fail(call, $"error parsing flags: flag provided but not defined: -{_unknownFlags[0]}");
         var load = Load();

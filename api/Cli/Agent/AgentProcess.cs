@@ -9,7 +9,6 @@ using Praetor.Api.Hosting.Shortages;
 using Praetor.Api.Logging;
 using Praetor.Core.Background;
 using Praetor.Runtime.Outbound;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Cli.Agent;
 
@@ -37,16 +36,11 @@ internal sealed class AgentProcess
         _failures.Log = _log;
         if (_ownsProcess && failures is null)
             _failures.TakeOverProcess(agentLog);
-        if (!_ownsProcess)
-            return;
-        ShortageExit.CloseLog = CloseLog;
-        ServerDeath.Witness = ShortageExit.EndIfShort;
     }
 
     /// <summary>Runs until a signal, a leave or a fault ends the agent; returns the exit code.</summary>
     public static async Task<int> RunAsync(AgentStart start, CliIo io, CancellationToken cancellation)
     {
-        ShortageWatch.NeedsAllThreads = io.OwnsProcess;
         using var signals = new AgentSignals();
         (SyslogSocket? syslog, string? refusal) = await OpenSyslogAsync(start.Config.Log, io, cancellation).ConfigureAwait(false);
         if (refusal is not null)
@@ -102,6 +96,8 @@ internal sealed class AgentProcess
 
         using (pidFile)
         {
+            if (_ownsProcess)
+                ShortageExit.CleanUp = shortage => CleanUp(shortage, pidFile);
             var host = await StartAsync(cancellation).ConfigureAwait(false);
             return host is null ? ExitCode.Failure : await ServeAsync(host, cancellation).ConfigureAwait(false);
         }
@@ -111,7 +107,9 @@ internal sealed class AgentProcess
     {
         try
         {
-            ShortageWatch.NeedsAllThreads = false;
+            ShortageWatch.EndForThreads();
+            if (!_start.Config.Server)
+                ShortageWatch.EndForMemory();
             ProcessLog.Running(_log);
             return await WatchAsync(host, cancellation).ConfigureAwait(false);
         }
@@ -209,7 +207,7 @@ internal sealed class AgentProcess
                 if (cause is AgentStartException)
                     ProcessLog.RetryJoinFailed(_log, cause.Message);
                 else
-                    AgentFailures.Died(_log, cause.Message, cause);
+                    AgentFailures.Died(_log, Shortage.KindOf(cause) is { } kind ? Shortage.Describe(kind) : cause.Message, cause);
                 return ExitCode.Failure;
             }
 
@@ -251,11 +249,12 @@ internal sealed class AgentProcess
     }
 
     /// <summary>The line of a shortage goes to standard error, which log_file and syslog do not get.</summary>
-    private void CloseLog(string shortage)
+    private void CleanUp(string shortage, PidFile? pidFile)
     {
         if (_start.Config.Log.File.Length > 0 || _start.Config.Log.Syslog)
             ProcessLog.Lacks(_log, shortage);
         _agentLog.Dispose();
+        pidFile?.Dispose();
     }
 
     private void SetLevel(string name)

@@ -28,7 +28,7 @@ internal static class DevStart
         var birth = new ClusterBootstrap(server, claimed, config.NodeId, expect: 0, calls, context.Time, log);
         var bootstrap = new DevBootstrap(() => server.HasPeers, () => claimed.All,
             cancellation => JoinAsync(context, pools, cancellation), birth.FormInTurnAsync, context.Time, log);
-        // These must be in effect before the first request, as on any other -dev agent.
+        // These need a cluster, and no request announces them.
         if (config.Registrations.Services.Count + config.Registrations.Checks.Count + config.Registrations.Watches.Count > 0)
             bootstrap.Hurry();
         return bootstrap;

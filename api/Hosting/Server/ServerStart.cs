@@ -1,4 +1,5 @@
 using Praetor.Api.Config;
+using Praetor.Api.Hosting.Shortages;
 using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Consensus;
@@ -26,7 +27,10 @@ internal static class ServerStart
         ServerAgeFile? age = AgentStores.DirectoryOf(config) is null
             ? null
             : new ServerAgeFile(config.DataDirectory, context.Time, context.LogOf("agent.server"));
-        var progress = new StartProgress(context.Time, context.LogOf("agent.server"), context.Setup.StartAdvanced);
+        var progress = new StartProgress(context.Time, context.LogOf("agent.server"), context.Setup.StartAdvanced)
+        {
+            Loaded = ShortageWatch.EndForMemory,
+        };
         ServerStores stores = AgentStores.Open(context, progress);
         string? raft = AgentStores.DirectoryOf(context.Config);
         ClusterConfiguration? survivors = ReadPeersFile(raft);
@@ -35,6 +39,7 @@ internal static class ServerStart
             Syncs = syncs,
             Commits = commits,
             Progress = progress,
+            Dying = ShortageExit.EndIfShort,
             BeforeRejoin = () => RefuseIfOutdated(age, config),
         }));
         if (age is not null)

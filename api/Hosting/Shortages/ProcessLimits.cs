@@ -31,7 +31,7 @@ internal sealed class ProcessLimits(string root = "")
         return reached;
     }
 
-    /// <summary>RLIMIT_NPROC, unless the whole host has fewer threads. Those of the user in other containers count, but are hidden.</summary>
+    /// <summary>RLIMIT_NPROC, unless the whole host has fewer threads. The user's own cannot be counted from a container.</summary>
     public long? ReachedOfUser()
     {
         const string Name = "Max processes";

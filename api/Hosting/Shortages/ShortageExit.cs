@@ -20,14 +20,11 @@ internal static partial class ShortageExit
     [ThreadStatic]
     private static bool s_endsHere;
 
-    /// <summary>False in a process that is shared with tests, or that shall show stacks.</summary>
+    /// <summary>True while <see cref="ShortageWatch"/> watches a start. A running agent stops in order, as for any other failure.</summary>
     public static bool IsOn { get; set; }
 
-    /// <summary>The exit code.</summary>
-    public static int Code { get; set; } = 1;
-
-    /// <summary>Gets the line first, and writes what is left of the log. It may fail.</summary>
-    public static Action<string>? CloseLog { get; set; }
+    /// <summary>Gets the line first, and does what of a stop is worth trying. It may fail.</summary>
+    public static Action<string>? CleanUp { get; set; }
 
     /// <summary>Ends the process if a failure is a lack of threads or memory.</summary>
     public static void EndIfShort(Exception? failure)
@@ -54,7 +51,7 @@ internal static partial class ShortageExit
             Line line = (kind == ShortageKind.Memory ? s_ofMemory : null) ?? new Line(Shortage.Describe(kind));
             bytes = line.Bytes;
             if (isFirst)
-                CloseLog?.Invoke(line.Text);
+                CleanUp?.Invoke(line.Text);
         }
         catch (Exception)
         {
@@ -62,7 +59,7 @@ internal static partial class ShortageExit
         }
 
         _ = Write(StandardError, bytes, bytes.Length);
-        Exit(Code);
+        Exit(1);
     }
 
     /// <summary>

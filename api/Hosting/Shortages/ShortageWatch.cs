@@ -6,15 +6,12 @@ using Praetor.Runtime.Admission;
 namespace Praetor.Api.Hosting.Shortages;
 
 /// <summary>
-/// Finds a lack of threads or memory that reaches no caller. The runtime starts threads for its pool, timers, sockets and signals from any
-/// thread, and aborts or hangs if it gets none, so those failures are seen when they are thrown. With a full heap, it aborts without an
-/// event.
+/// Finds a lack of threads or memory that reaches no caller, while an agent starts. The runtime starts threads for its pool, timers,
+/// sockets and signals from any thread, and aborts or hangs if it gets none, so those failures are seen when they are thrown. With a full
+/// heap, it aborts without an event. Thread-safe.
 /// </summary>
 internal static unsafe partial class ShortageWatch
 {
-    /// <summary>Outside a start, throws are watched for so many runs of the collector.</summary>
-    private const int WatchedCollections = 100;
-
     /// <summary>A heap that has no room for this is full.</summary>
     private const int ProbeBytes = 1 << 20;
 
@@ -26,16 +23,8 @@ internal static unsafe partial class ShortageWatch
     /// <summary>SA_RESETHAND: an abort inside the handler ends the process.</summary>
     private const uint OnlyOnce = 0x80000000;
 
-    private static volatile bool s_needsAllThreads;
-
-    /// <summary>
-    /// True while any refused thread but a <see cref="SpareThread"/> ends the process at once. Otherwise its caller gets the exception.
-    /// </summary>
-    public static bool NeedsAllThreads
-    {
-        get => s_needsAllThreads;
-        set => s_needsAllThreads = value;
-    }
+    private static readonly Lock s_lock = new();
+    private static bool s_hasAbort;
 
     /// <summary>Call it once, before the first thread is started.</summary>
     public static void Begin()
@@ -54,42 +43,54 @@ internal static unsafe partial class ShortageWatch
         _ = new Bait();
     }
 
+    /// <summary>From now on, the caller of a refused thread gets the exception.</summary>
+    public static void EndForThreads() => AppDomain.CurrentDomain.FirstChanceException -= OnThrown;
+
+    /// <summary>Call it when the state is loaded. From now on, a full heap and an abort are failures like any other.</summary>
+    public static void EndForMemory()
+    {
+        lock (s_lock)
+        {
+            ShortageExit.IsOn = false;
+            if (s_hasAbort)
+                SetAbortHandler(null);
+            s_hasAbort = false;
+        }
+    }
+
     private static void OnThrown(object? sender, FirstChanceExceptionEventArgs thrown)
     {
-        if (!Shortage.MayBeOfThread(thrown.Exception) || SpareThread.IsStarting || Shortage.StackOf(null) is not { } stack)
+        if (!Shortage.MayBeOfThread(thrown.Exception) || SpareThread.IsStarting)
             return;
-        if (Shortage.StartsThread(stack) && (NeedsAllThreads || BreaksRuntime(stack)))
+        if (Shortage.StackOf(null) is { } stack && Shortage.StartsThread(stack))
             ShortageExit.End(ShortageKind.Threads);
     }
 
-    /// <summary>True where the runtime would print the stack and abort, or would never open a socket again.</summary>
-    private static bool BreaksRuntime(string stack) => stack.Contains("CreateGateThread", StringComparison.Ordinal)
-        || stack.Contains("SocketAsyncEngine.EventLoop", StringComparison.Ordinal)
-        || stack.Contains("SocketAsyncEngine..ctor", StringComparison.Ordinal);
-
-    /// <summary>Returns false when there is nothing more to do.</summary>
+    /// <summary>Prepares for a full heap once half of it is used. Returns false when there is nothing more to do.</summary>
     private static bool LookAtHeap()
     {
         var heap = new ProcessHeap();
-        bool hasRoom = heap.UsedBytes < heap.LimitBytes / 2;
+        if (heap.UsedBytes < heap.LimitBytes / 2)
+            return ShortageExit.IsOn;
         // The runtime allocates for each throw that is watched. With a full heap, that would throw again without end.
-        if (!hasRoom || (!NeedsAllThreads && GC.CollectionCount(0) > WatchedCollections))
-            AppDomain.CurrentDomain.FirstChanceException -= OnThrown;
-        if (hasRoom)
-            return true;
-        TakeAbort();
+        EndForThreads();
         ShortageExit.PrepareForFullHeap();
+        lock (s_lock)
+        {
+            s_hasAbort = ShortageExit.IsOn;
+            if (s_hasAbort)
+                SetAbortHandler(&OnAbort);
+        }
+
         return false;
     }
 
-    /// <summary>Leaves the signal to another handler, if it has one.</summary>
-    private static void TakeAbort()
+    /// <summary>Null restores the default.</summary>
+    private static void SetAbortHandler(delegate* unmanaged<int, void> handler)
     {
         nint* action = stackalloc nint[ActionWords];
-        if (SetAction(AbortSignal, null, action) != 0 || action[0] != 0)
-            return;
         new Span<nint>(action, ActionWords).Clear();
-        action[0] = (nint)(delegate* unmanaged<int, void>)&OnAbort;
+        action[0] = (nint)handler;
         action[FlagsAt] = unchecked((nint)OnlyOnce);
         _ = SetAction(AbortSignal, action, null);
     }

@@ -138,7 +138,8 @@ public sealed partial class GossipPool
 
     private (byte[]? Answer, string? Refusal) AnswerState(long nowUs, IPEndPoint from, PoolState remote, GossipEffects effects)
     {
-        string? refusal = MergeRules.NotAdmittedFrom(_identity, remote.Sender, from.Address) ?? MergeRules.Refusal(_identity, _peers, remote);
+        string? refusal = MergeRules.NotAdmittedFrom(_identity, remote.Sender, from.Address)
+            ?? MergeRules.Refusal(_identity, _peers, remote);
         if (refusal is null && !remote.IsJoin && !Kinship.Holds(_peers, _self, remote, IsUnattached))
             refusal = $"this is {_self.Name}, which has the address of a member, but is not of that cluster";
         if (refusal is not null)

@@ -33,8 +33,11 @@ public sealed partial class GossipPool
             AskForIntroduction(failed, memory: null, effects);
     }
 
-    private void AskForIntroduction(Peer peer, PeerTable? memory, GossipEffects effects) =>
-        Ask(new Exchange(ExchangePurpose.Introduction, peer.EndPoint, peer.Name, memory), State(isJoin: true, withEvents: false, []), effects);
+    private void AskForIntroduction(Peer peer, PeerTable? memory, GossipEffects effects)
+    {
+        var exchange = new Exchange(ExchangePurpose.Introduction, peer.EndPoint, peer.Name, memory);
+        Ask(exchange, State(isJoin: true, withEvents: false, peers: []), effects);
+    }
 
     private byte[] Introduction(string asker)
     {
@@ -46,7 +49,9 @@ public sealed partial class GossipPool
     {
         bool isJoin = asked.Memory is not null;
         ExchangePurpose purpose = isJoin ? ExchangePurpose.Rejoin : ExchangePurpose.Reconnect;
-        Ask(asked with { Purpose = purpose }, State(isJoin, withEvents: !isJoin), effects);
+        // A restarted node calls all members at once. After the first answer it knows the pool, and must not send that to each of them.
+        bool isInPool = isJoin && _peers.TryFind(asked.Peer!, out Peer? peer) && peer.IsUp;
+        Ask(asked with { Purpose = purpose }, State(isJoin, withEvents: !isJoin, isInPool ? Landmarks(null) : null), effects);
     }
 
     /// <summary>Returns why the sender of an answer is not the one that was meant, or null.</summary>

@@ -2,7 +2,8 @@ namespace Praetor.Core.Gossip;
 
 /// <summary>
 /// Decides whether the other side of an exchange belongs to the pool that this node knows, or has only taken over an address
-/// (gossip-raft 3.2). A join skips it: its address comes from the configuration or an operator. Pure. The simulator takes it out.
+/// (gossip-raft 3.2). A join skips it: its address comes from the configuration or an operator. Pure.
+/// It is virtual so that the simulator can show what happens without it.
 /// </summary>
 internal class Kinship
 {

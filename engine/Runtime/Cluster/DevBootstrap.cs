@@ -30,10 +30,14 @@ public sealed class DevBootstrap(
     /// <summary>Time after which a silent address counts as one without an agent.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long the cluster of a failed server still counts. The quick gossip of -dev takes a short pause for a failure.</summary>
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(200);
 
     private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private string _lastTold = "";
+    private long? _clusterSeenAt;
 
     /// <summary>Ends the wait for a late agent, because something needs a cluster now. Does not block.</summary>
     public void Hurry() => _needed.TrySetResult();
@@ -71,10 +75,12 @@ public sealed class DevBootstrap(
     private async Task<bool> AttemptAsync(CancellationToken cancellation)
     {
         IReadOnlyList<DatacenterServer> known = servers();
-        // A failed one counts, too: it has answered, and the quick gossip of -dev takes a short pause for a failure.
-        if (known.FirstOrDefault(static each => each.ClusterId.Length > 0 || each.IsBootstrap || each.Expect > 0) is { } other)
+        List<DatacenterServer> taken = [.. known.Where(static each => each.ClusterId.Length > 0 || each.IsBootstrap || each.Expect > 0)];
+        if (taken.Count > 0 && (_clusterSeenAt is null || taken.Exists(static each => each.Status == MemberStatus.Alive)))
+            _clusterSeenAt = time.GetTimestamp();
+        if (taken.Count > 0 && time.GetElapsedTime(_clusterSeenAt.GetValueOrDefault()) < s_longestPause)
         {
-            Tell($"This server waits to be added to the cluster of {other.Name}.");
+            Tell($"This server waits to be added to the cluster of {taken[0].Name}.");
             return false;
         }
 

@@ -183,7 +183,8 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     }
 
     /// <inheritdoc cref="GossipPool.Recall"/>
-    public void Recall(IReadOnlyList<Member> remembered) => Step(static (pool, _, effects, members) => pool.Recall(members, effects), remembered);
+    public void Recall(IReadOnlyList<Member> remembered) =>
+        Step(static (pool, _, effects, members) => pool.Recall(members, effects), remembered);
 
     /// <summary>Probes a member out of turn. The task completes with its answer, and never without one.</summary>
     public Task ReachAsync(string name)

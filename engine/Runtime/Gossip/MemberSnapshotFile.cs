@@ -120,7 +120,10 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
             int space = line.LastIndexOf(' ');
             if (line.StartsWith(Alive, StringComparison.Ordinal) && space > Alive.Length
                 && GoAddress.TryParseEndPoint(line.AsSpan(space + 1), out IPEndPoint? address))
-                found.Add(new Member { Name = line[Alive.Length..space], Addr = address.Address.ToString(), Port = address.Port, Tags = tags });
+            {
+                string name = line[Alive.Length..space];
+                found.Add(new Member { Name = name, Addr = address.Address.ToString(), Port = address.Port, Tags = tags });
+            }
         }
 
         return found;

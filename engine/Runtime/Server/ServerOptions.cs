@@ -39,6 +39,9 @@ public sealed record ServerOptions
     /// <summary>Called before the start if the stored configuration has other voters. It prevents the start by throwing.</summary>
     public Action? BeforeRejoin { get; init; }
 
+    /// <summary>Gets the cause of the server's death before anything is allocated, because that may be a full heap. Optional.</summary>
+    public Action<Exception>? Dying { get; init; }
+
     /// <summary>Learns how far the start has come. Optional.</summary>
     public StartProgress? Progress { get; init; }
 

@@ -465,7 +465,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
 
     private void Fail(Exception cause)
     {
-        ServerDeath.Witness?.Invoke(cause);
+        _options.Dying?.Invoke(cause);
         if (!_stopped.TrySetException(cause))
             return;
         _ = _stopped.Task.Exception;

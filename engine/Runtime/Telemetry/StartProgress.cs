@@ -22,6 +22,9 @@ public sealed partial class StartProgress(TimeProvider time, ILogger log, Action
     private long _replayed;
     private long _replayThrough;
 
+    /// <summary>Called once, when the server has applied all that it had stored. Optional.</summary>
+    public Action? Loaded { get; init; }
+
     private long Seconds => (long)time.GetElapsedTime(_begun).TotalSeconds;
 
     /// <summary>Notes how many of the log's segments are verified.</summary>
@@ -55,9 +58,14 @@ public sealed partial class StartProgress(TimeProvider time, ILogger log, Action
         _replayed = index < _replayThrough ? index : long.MaxValue;
         long seconds = Seconds;
         if (index < _replayThrough)
+        {
             Replayed(index - _replayFrom, _replayThrough - _replayFrom);
-        else if (_isLong)
+            return;
+        }
+
+        if (_isLong)
             LogEnd(log, seconds);
+        Loaded?.Invoke();
     }
 
     [LoggerMessage(LogLevel.Information, "the start goes on, {Step}: done={Percent}% elapsed={Seconds}s")]

@@ -72,27 +72,13 @@ public sealed class ShortageTests : IDisposable
         Assert.Null(Shortage.KindOf(Assert.Throws<IOException>(() => File.OpenWrite(path))));
     }
 
-    [Theory]
-    [InlineData("members", true)]
-    [InlineData("kv export", true)]
-    [InlineData("snapshot save", true)]
-    [InlineData("catalog services", true)]
-    [InlineData("agent", false)]
-    [InlineData("lock", false)]
-    [InlineData("snapshot agent", false)]
-    [InlineData("move switch", false)]
-    public void Only_short_commands_give_way(string path, bool expected) => Assert.Equal(expected, ShortCommands.Has(path));
-
     [Fact]
-    public void Each_exception_to_that_is_a_command() =>
-        Assert.All(ShortCommands.Others, static path => Assert.NotNull(ConsulCommands.Tree().Find(path)));
-
-    [Fact]
-    public void The_native_binary_makes_the_same_exceptions()
+    public void Each_name_that_keeps_its_score_is_a_command()
     {
         MatchCollection listed = Regex.Matches(File.ReadAllText(Repository.PathOf("api/Cli/short_commands.c")), "{\"(.+?)\"}");
 
-        Assert.Equal(ShortCommands.Others, listed.Select(static each => each.Groups[1].Value.Replace("\", \"", " ")));
+        Assert.NotEmpty(listed);
+        Assert.All(listed, static each => Assert.NotNull(ConsulCommands.Tree().Find(each.Groups[1].Value.Replace("\", \"", " "))));
     }
 
     private void Write(string path, string line)

@@ -41,7 +41,7 @@ public class IgnoredSettingsTests
 
     [Theory]
     [InlineData("127.0.0.1:8600", "127.0.0.1", 8600)]
-    [InlineData("127.0.0.1", "0.0.0.0", 53)]
+    [InlineData("127.0.0.7", "0.0.0.0", 53)]
     [InlineData("10.1.2.3", "0.0.0.0", 53)]
     [InlineData("127.0.0.11", "127.0.0.11", 53)]
     public void The_agent_is_not_its_own_recursor(string recursor, string address, int port)
@@ -53,8 +53,7 @@ public class IgnoredSettingsTests
     [Theory]
     [InlineData("127.0.0.11", "0.0.0.0")]
     [InlineData("127.0.0.11", "::")]
-    [InlineData("127.0.0.53", "0.0.0.0")]
-    public void A_loopback_address_that_no_interface_has_stays_a_recursor(string recursor, string address)
+    public void The_DNS_of_Docker_stays_a_recursor(string recursor, string address)
     {
         string json = $$"""{"recursors": ["{{recursor}}"], "client_addr": "{{address}}", "ports": {"dns": 53} }""";
         Assert.Equal([recursor], ConfigHarness.Good(json).Addresses.Recursors);

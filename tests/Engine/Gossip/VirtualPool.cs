@@ -137,7 +137,8 @@ internal sealed class VirtualPool
             OnPacket?.Invoke(effects.Bytes(packet).ToArray());
             if (!_byEndPoint.TryGetValue(packet.To, out VirtualMember? to) || (Loss > 0 && _random.NextDouble() < Loss) || !Passes(from, to) || !DatagramsPass(from, to))
                 continue;
-            Schedule(new Happening { To = to, From = from, Packet = Rewrite(effects.Bytes(packet).ToArray()) }, NowUs + DelayUs(_random, from, to));
+            Schedule(new Happening { To = to, From = from, Packet = Rewrite(effects.Bytes(packet).ToArray()) },
+                NowUs + DelayUs(_random, from, to));
         }
 
         foreach (WantedExchange exchange in effects.Exchanges)

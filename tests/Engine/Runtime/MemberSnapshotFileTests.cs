@@ -131,7 +131,8 @@ public sealed class MemberSnapshotFileTests : IDisposable
 
     private IReadOnlyList<Member> LoadMembers() => MemberSnapshotFile.Load(FilePath, rejoinAfterLeave: false, NullLogger.Instance);
 
-    private List<IPEndPoint> Load() => [.. LoadMembers().Select(static member => new IPEndPoint(IPAddress.Parse(member.Addr), member.Port))];
+    private List<IPEndPoint> Load() =>
+        [.. LoadMembers().Select(static member => new IPEndPoint(IPAddress.Parse(member.Addr), member.Port))];
 
     private static Member Of(string name, string address, MemberStatus status = MemberStatus.Alive) =>
         new() { Name = name, Addr = address, Port = 8301, Tags = new SortedList<string, string>(), Status = status };

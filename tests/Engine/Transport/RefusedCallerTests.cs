@@ -27,7 +27,8 @@ public sealed class RefusedCallerTests : IDisposable
     [InlineData("ca server incoming", "other-ca client outgoing", "", RefusalCause.Handshake)]
     [InlineData("ca server", "other-ca outgoing", "", RefusalCause.Handshake)]
     [InlineData("", "ca outgoing", "", RefusalCause.Handshake)]
-    public async Task The_server_notes_the_name_of_a_refused_caller_and_the_cause(string ofServer, string ofClient, string name, RefusalCause cause)
+    public async Task The_server_notes_the_name_of_a_refused_caller_and_the_cause(
+        string ofServer, string ofClient, string name, RefusalCause cause)
     {
         await using RpcServer server = Start(ofServer);
 

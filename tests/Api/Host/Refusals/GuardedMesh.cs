@@ -22,7 +22,9 @@ internal sealed class GuardedMesh : IAsyncDisposable
 
     private const string AgentSecret = "22222222-0000-4000-8000-000000000001";
 
-    /// <summary>An agent keeps a token for 30 s, and checks that of an idle stream once a minute. The first check may come too early.</summary>
+    /// <summary>
+    /// An agent keeps a token for 30 s, and checks that of an idle stream once a minute. The first check may come too early.
+    /// </summary>
     private const int ReportSeconds = 180;
 
     private static readonly string[] s_services = ["inside", "outside", "envoy"];

@@ -98,13 +98,17 @@ public sealed class DevBootstrapTests : IDisposable
     }
 
     [Fact]
-    public void A_cluster_counts_also_while_its_server_seems_failed()
+    public async Task The_cluster_of_a_failed_server_counts_for_ten_seconds()
     {
         _servers.Add(s_empty with { ClusterId = "running", Status = MemberStatus.Failed });
         _bootstrap.Hurry();
-
-        Assert.False(Run().IsCompleted);
+        Task running = Run();
         Assert.Empty(_attempts);
+
+        _time.Advance(TimeSpan.FromSeconds(10));
+
+        await running;
+        Assert.Equal(["b"], _attempts);
     }
 
     [Fact]

@@ -34,7 +34,8 @@ internal sealed class AddressScenario(int seed, AddressSabotage sabotage = Addre
         _kind = _random.Next(4) == 0 ? PoolKind.Wan : PoolKind.Lan;
         _sharesNames = _random.Next(2) == 0;
         _network.OnStep = Judge;
-        _network.OnNote = (member, note) => trace?.Invoke($"{_network.NowUs / 1000} ms: {member.Name} {note.Kind} {note.Name} {note.Detail}");
+        _network.OnNote = (member, note) =>
+            trace?.Invoke($"{_network.NowUs / 1000} ms: {member.Name} {note.Kind} {note.Name} {note.Detail}");
         if (sabotage == AddressSabotage.PacketsNameNoMember)
             _network.Rewrite = VirtualPool.WithoutMarks;
         Found("shop");
@@ -50,7 +51,8 @@ internal sealed class AddressScenario(int seed, AddressSabotage sabotage = Addre
         for (int i = _random.Next(1, 4); i > 0; i--)
             Add(project, isConfigured, cluster: $"{project}-1").Start(NewAddress());
         for (int i = _random.Next(1, 4); i > 0; i--)
-            Add(project, isConfigured, cluster: _kind == PoolKind.Wan ? $"{project}-2" : "", isFar: _kind == PoolKind.Wan).Start(NewAddress());
+            Add(project, isConfigured, cluster: _kind == PoolKind.Wan ? $"{project}-2" : "", isFar: _kind == PoolKind.Wan)
+                .Start(NewAddress());
         JoinByHand(Of(project));
         DemandWhole(project);
     }
@@ -145,7 +147,7 @@ internal sealed class AddressScenario(int seed, AddressSabotage sabotage = Addre
     {
         // A client agent with no disk and no configuration would go to any pool that misses its name at its address.
         stopped.FindAll(each => each.IsServer || each.IsConfigured || !_sharesNames).ForEach(static each => each.EmptyDisk());
-        foreach (IGrouping<string, Container> servers in own.Where(static each => each.IsServer).GroupBy(static each => each.Cluster).ToList())
+        foreach (var servers in own.Where(static each => each.IsServer).GroupBy(static each => each.Cluster).ToList())
         {
             if (!servers.All(stopped.Contains))
                 continue;
@@ -170,7 +172,7 @@ internal sealed class AddressScenario(int seed, AddressSabotage sabotage = Addre
         }
 
         // New servers have found each other, or they would have no cluster.
-        foreach (IGrouping<string, Container> servers in stopped.Where(each => isRebuilt && each.IsServer).GroupBy(static each => each.Cluster))
+        foreach (var servers in stopped.Where(each => isRebuilt && each.IsServer).GroupBy(static each => each.Cluster))
             JoinByHand([.. servers]);
     }
 
@@ -204,7 +206,7 @@ internal sealed class AddressScenario(int seed, AddressSabotage sabotage = Addre
             List<Container> running = _all.FindAll(static each => each.Gossip.IsUp);
             foreach (Container container in running.Where(static each => each.IsConfigured))
             {
-                foreach (Container server in running.Where(each => each.IsServer && each.Project == container.Project && !container.Sees(each)))
+                foreach (var server in running.Where(each => each.IsServer && each.Project == container.Project && !container.Sees(each)))
                     container.Gossip.Join(server.Gossip);
             }
 
@@ -232,5 +234,6 @@ internal sealed class AddressScenario(int seed, AddressSabotage sabotage = Addre
     private void Tell(string line) => _story.Add($"{_network.NowUs / 1000} ms: {line}");
 
     private SimulationException Failure(string what) => new(
-        $"addresses {seed} ({_kind}), {_network.NowUs / 1000} ms: {what}\n{string.Join('\n', _story)}", new InvalidOperationException(what));
+        $"addresses {seed} ({_kind}), {_network.NowUs / 1000} ms: {what}\n{string.Join('\n', _story)}",
+        new InvalidOperationException(what));
 }

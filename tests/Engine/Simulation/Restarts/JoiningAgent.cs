@@ -67,7 +67,8 @@ internal sealed class JoiningAgent
 
     public void Stop(bool hasLeft)
     {
-        Remembered = [.. Gossip.Pool.Members.Where(member => !hasLeft && member.Status == MemberStatus.Alive && member.Name != Gossip.Name)];
+        var others = Gossip.Pool.Members.Where(member => member.Status == MemberStatus.Alive && member.Name != Gossip.Name);
+        Remembered = hasLeft ? [] : [.. others];
         Gossip.Kill();
     }
 
