@@ -40,9 +40,8 @@ internal sealed class LastListeners(EnvoyConfiguration last, PlanEnvoy patches)
                 Problems = [.. built.Problems.Where(each => each != EnvoyConfiguration.ClosedListener(name))],
                 Closed = [.. built.Closed.Where(each => each != name)],
             };
-            // Still older chains may lack the guard, so they cannot simply follow the routes that are made without it.
             if (listener.Rules != 0)
-                built = built with { StandIns = hasSameIntentions ? last.StandIns : unguarded.StandInsBehind?.Invoke(GuardsOf(listener)) };
+                built = built with { StandIns = StandInsBeside(listener, unguarded, hasSameIntentions) };
         }
 
         return built;
@@ -59,6 +58,16 @@ internal sealed class LastListeners(EnvoyConfiguration last, PlanEnvoy patches)
 
     private static string[] GuardsOf(XdsResource listener) =>
         Array.FindAll(GuardedRoutes.ItemsOf(listener.Children[0]), static item => item.Length == GuardedRoutes.DigestLength);
+
+    /// <summary>Still older chains may lack the guard, so they cannot simply follow the routes that are made without it.</summary>
+    private Func<OlderRoutes, XdsResource?>? StandInsBeside(XdsResource listener, EnvoyConfiguration unguarded, bool hasSameIntentions)
+    {
+        Func<OlderRoutes, XdsResource?>? behind = unguarded.StandInsBehind?.Invoke(GuardsOf(listener));
+        if (!hasSameIntentions)
+            return behind;
+        // Routes that lead nowhere are those of an entrance that has gone since, such as a named port.
+        return older => behind?.Invoke(older) is { Clusters.Count: 0 } closed ? closed : last.StandIns?.Invoke(older);
+    }
 
     private XdsResource? ListenerFor(string generated) => last.Find(XdsType.Listener,
         last.Overrides.FirstOrDefault(each => each.Type == XdsType.Listener && each.Generated == generated)?.Own ?? generated);

@@ -35,7 +35,7 @@ internal sealed class OverrideTrial(IConfiguredStream client)
         // A user's JSON may name a cluster by the name that it lacks during a trial, so that calls would lead nowhere.
         if (trial is not null && tried.RemoveAll(each => each.Type == XdsType.Cluster && trial.NamedClusters.Contains(each.Own)) > 0)
             trial = Trial();
-        _all = all;
+        _all = [.. all, .. Outliving(all, next)];
         _state = trial is null ? null : new(tried, built, trial);
         // Envoy lists its clusters only when none warms, which can be after several configurations.
         bool isEarly = all.Count > 0 && client.Status().Count(static status => status.Type is XdsType.Cluster or XdsType.Listener) < 2;
@@ -70,6 +70,12 @@ internal sealed class OverrideTrial(IConfiguredStream client)
             .ToLookup(static each => XdsResource.TagIn(each.Value), static each => each.Key);
         return tagged.Count > 0 && XdsTypes.Of(request.TypeUrl) is { } type && (_inherited ??= []).TryAdd(type, tagged);
     }
+
+    /// <summary>The overrides that have left the configuration, while Envoy still has them in place of the generated resources.</summary>
+    private IEnumerable<Names> Outliving(List<Names> present, DeltaRequest? next) => _all
+        .Where(each => !present.Exists(other => other.Type == each.Type && other.Generated == each.Generated))
+        .Select(each => each with { Own = each.Generated, Before = NameAtWork(new(each.Type, each.Generated, each.Generated), next) })
+        .Where(static each => each.Before != each.Generated);
 
     /// <summary>Returns the name under which Envoy has what an override replaces.</summary>
     private string NameAtWork(OverrideName wanted, DeltaRequest? next)

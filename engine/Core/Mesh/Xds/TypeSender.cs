@@ -26,6 +26,9 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
         _flights.Exists(static flight => flight.Offers.Exists(static offer => offer.WasOwed || offer.Entry.IsOwed))
         || (Ledger.Due.Count > 0 && Ledger.Due.Any(static entry => entry.IsOwed));
 
+    /// <summary>A name has returned to the configuration while its stand-in is on its way. It is due only after the answer.</summary>
+    public bool HasReturnedInFlight => _flights.Exists(static flight => flight.Offers.Exists(static offer => offer.Entry.IsUnsent));
+
     public bool MaySendEarly => isDelta && Ledger.IsOpen;
 
     public bool HasAnswer { get; private set; }

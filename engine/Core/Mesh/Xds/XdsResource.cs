@@ -128,7 +128,7 @@ public sealed class XdsResource
     /// <summary>True for a version that this class has given to a listener, or to routes with rules.</summary>
     public static bool TellsRules(string? version) => version?.Length > RulesLength && version.AsSpan(RulesLength).StartsWith(RulesMark);
 
-    /// <summary>True if a version of routes, perhaps from an older release, is of the same bytes as these.</summary>
+    /// <summary>True if a version, perhaps from an older release, is of the same bytes as this resource.</summary>
     public bool HasBytesOf(string? version) =>
         version?.EndsWith(PlainVersion[(RulesLength + RulesMark.Length)..], StringComparison.Ordinal) == true;
 

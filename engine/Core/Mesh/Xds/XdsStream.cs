@@ -119,9 +119,16 @@ public abstract class XdsStream
     public string? EndpointsOf(string cluster) =>
         _clusters.Ledger.Find(cluster) is { IsRetired: false, Wanted.Children: [var name] } ? name : null;
 
-    /// <summary>The version that the proxy has accepted. Empty if that is unknown, or a first one is in flight; null for none.</summary>
-    public string? Held(XdsType type, string name) =>
-        _senders[(int)type].Ledger.Find(name) is { } entry && (entry.IsAtWork || entry.IsInFlight) ? entry.Held ?? "" : null;
+    /// <summary>
+    /// The version that the proxy has accepted. Empty if that is unknown, or a first one is in flight. Null for none, and while its removal
+    /// is in flight.
+    /// </summary>
+    public string? Held(XdsType type, string name) => _senders[(int)type].Ledger.Find(name) switch
+    {
+        { IsInFlight: true, Wanted: null } => null,
+        { } entry when entry.IsAtWork || entry.IsInFlight => entry.Held ?? "",
+        _ => null,
+    };
 
     /// <summary>True if this is the nonce of a response that has no answer yet.</summary>
     public bool Awaits(XdsType type, string nonce) => _senders[(int)type].Awaits(nonce);
@@ -326,7 +333,10 @@ public abstract class XdsStream
     private bool MayLackRules(TrackedResource entry) => entry.Wanted?.Type == XdsType.Listener
         ? _listeners.Ledger.Covers(entry) && (entry.IsInFlight || entry is { Held: not null, Differs: true })
         : _routes.Ledger.Covers(entry)
-            && (entry.IsInFlight || (entry.Differs && (_listeners.Ledger.Due.Count > 0 || !_routes.Ledger.HasKeptRules(entry))));
+            && (entry.IsInFlight || (entry.Differs && (IsListenerDue() || !_routes.Ledger.HasKeptRules(entry))));
+
+    /// <summary>After an upgrade a listener may be due only for the form of its version. It then brings no rules.</summary>
+    private bool IsListenerDue() => _listeners.Ledger.Due.Any(static entry => entry.Wanted?.HasBytesOf(entry.Held) != true);
 
     /// <summary>A listener with intentions may be dropped to admit no more calls. One that moves waits for its successor.</summary>
     private void CloseListeners()
@@ -351,7 +361,8 @@ public abstract class XdsStream
 
     /// <summary>A draining listener keeps its routes, whose clusters may be gone. A new one that names them uses them at once.</summary>
     private bool MayHoldOldRoutes() => _isDelta && _listeners.Ledger.Due.Count > 0
-        && (_routes.Ledger.Urgent.Exists(MayLackRules) || _routes.Ledger.Due.Any(static route => route.IsUnsent || route.IsInherited));
+        && (_routes.Ledger.Urgent.Exists(MayLackRules) || _routes.HasReturnedInFlight
+            || _routes.Ledger.Due.Any(static route => route.IsUnsent || route.IsInherited));
 
     /// <summary>
     /// A client of all listeners also wants all clusters, but may ask for them later after a reconnect. A refused cluster holds

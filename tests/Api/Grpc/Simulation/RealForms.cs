@@ -213,6 +213,9 @@ internal static class RealForms
             s_shared.Share(XdsTypes.Of("type.googleapis.com/" + kind.Type)!.Value, item)))];
         if (faults.HasFlag(Faults.RoutesBehindClusters))
             resources = Array.ConvertAll(resources, static each => each.Type == XdsType.Route ? WithoutRules(each) : each);
+        // Releases before 0.6.0 gave a listener the plain hash as its version.
+        if (faults is Faults.Release030 or Faults.Release040)
+            resources = Array.ConvertAll(resources, static each => each.Type == XdsType.Listener ? WithPlainVersion(each) : each);
         bool hasStandIns =
             (faults & (Faults.RulesNotInRoutes | Faults.ConstantName | Faults.NoStandIns | Faults.RoutesBehindClusters)) == 0;
         RouteStandIns standIns = guarded.StandInsAmong(resources);
@@ -260,6 +263,13 @@ internal static class RealForms
 
         return built with { StandIns = StandIn };
     }
+
+    private static XdsResource WithPlainVersion(XdsResource listener) =>
+        new(listener.Type, listener.Name, listener.Bytes, listener.Children)
+        {
+            Rules = listener.Rules,
+            Version = Convert.ToHexStringLower(SHA256.HashData(listener.Bytes.Span)),
+        };
 
     private static XdsResource WithoutRules(XdsResource routes) =>
         new(routes.Type, routes.Name, routes.Bytes) { Clusters = routes.Clusters };

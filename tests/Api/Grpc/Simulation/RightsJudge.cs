@@ -32,6 +32,9 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     private readonly Dictionary<int, Chain> _pooled = [];
     private int _atRest;
 
+    /// <summary>True from an upgrade until the next rest, by which Envoy has this release's versions.</summary>
+    private bool _isUpgrading;
+
     /// <summary>The calls that had a listener at the last rest.</summary>
     private HashSet<int> _taken = [];
 
@@ -48,12 +51,16 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
             _history.Add(new(settings, _probes.Verdicts(settings), mayClose));
     }
 
-    /// <summary>The proxy has stayed without a registration. A mesh gateway has no rules that could be behind.</summary>
-    public void NoteForgotten() => Add(_history[^1].Settings, mayClose: kind != ServiceKinds.MeshGateway);
+    /// <summary>
+    /// The proxy has stayed without a registration. A mesh gateway has no rules that could be behind, but the listener of an earlier
+    /// release does not tell that.
+    /// </summary>
+    public void NoteForgotten() => Add(_history[^1].Settings, mayClose: kind != ServiceKinds.MeshGateway || _isUpgrading);
 
     /// <summary>The listeners at work have come from an earlier release.</summary>
     public void NoteUpgrade(bool isFrom030)
     {
+        _isUpgrading = true;
         _unmarked.UnionWith(Listeners.Select(static each => each.Resource));
         _of030.UnionWith(isFrom030 ? _unmarked : []);
     }
@@ -82,6 +89,7 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     public void NoteRest()
     {
         _atRest = _history.Count - 1;
+        _isUpgrading = false;
         // A fresh Envoy would lack a listener that it refuses, too.
         _taken = [.. Enumerable.Range(0, _probes.All.Length)
             .Where(at => _history[^1].Verdicts[at].Listener?.IsBad == false || HasListener(at))];

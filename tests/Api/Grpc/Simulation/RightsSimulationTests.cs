@@ -22,6 +22,20 @@ public sealed class RightsSimulationTests
     [InlineData(Faults.Release040)]
     public void The_same_holds_through_an_upgrade(Faults startsWith) => RunSeeds(startsWith);
 
+    /// <summary>Each has an order of events that takes thousands of seeds to draw.</summary>
+    [Theory]
+    [InlineData("a named port goes while an older chain waits for a broken guard", 11406, Faults.None)]
+    [InlineData("a refused override follows one that has only just left", 12429, Faults.None)]
+    [InlineData("a refused override follows one whose removal is in flight", 13491, Faults.None)]
+    [InlineData("a gateway with tokens gets a new cluster at its upgrade", 452, Faults.Release040)]
+    [InlineData("a name of routes returns while its stand-in is in flight", 6221, Faults.Release030)]
+    public void The_same_holds_in_rare_cases(string what, int seed, Faults startsWith)
+    {
+        Exception? failure = Record.Exception(new RightsScenario(seed, Faults.None, []) { StartsWith = startsWith }.Run);
+
+        Assert.True(failure is null, $"{what}: {failure?.Message}");
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
