@@ -73,20 +73,21 @@ few_threads() {
   is '' sed -n '/^ *at \|Exception/p' limited.out
 }
 
-score_of() { docker exec agent sh -c "cat /proc/\$(pgrep -f '^consul $1')/oom_score_adj"; }
-
-command_is_killed_first() {
-  local of_agent of_command
-  of_agent=$(score_of agent) && of_command=$(score_of monitor) || return
-  echo "the agent has $of_agent, and the command $of_command"
-  [ "$of_command" -gt "$of_agent" ]
+# write_keys NAME BATCH: long keys, because values can leave the memory.
+write_keys() {
+  jq -n --arg batch "$2" '[range(60) | {KV: {Verb: "set", Key: "\($batch)/\(.)/\("k" * 1000)"}}]' |
+    curl -sSf -m 30 -X PUT --data-binary @- -o /dev/null "http://$(address_of "$1"):8500/v1/txn"
 }
 
 little_memory() {
-  start agent -dev
-  eventually consul_in agent members
-  docker exec --detach agent consul monitor
-  patience=10 eventually command_is_killed_first
+  local batch=0
+  docker run --detach --name full --network shared --memory 64m --memory-swap 64m --env CONSUL_BIND_INTERFACE=eth0 "$image" \
+    agent -server -bootstrap-expect=1 -client=0.0.0.0
+  eventually write_keys full first
+  while write_keys full "$batch"; do batch=$((batch + 1)); done
+  docker logs full | grep -m 1 'low on memory'
+  for _ in 1 2 3; do consul_in full members || echo "the command has ended with $?"; done
+  is true docker inspect --format '{{.State.Running}}' full
 }
 
 chosen=" $* "
@@ -103,4 +104,4 @@ story "a client agent stays out of the cluster that takes its server's address, 
 story "Docker's DNS is a recursor for an agent on port 53" recursor
 story "three development agents with -join form one cluster" development_cluster
 story "too few threads end the start with one line that names the limit" few_threads
-story "a command has a higher oom_score_adj than the agent" little_memory
+story "a command does not get the full server in its container killed" little_memory

@@ -19,40 +19,53 @@ internal sealed class OpenQuestions
     /// <summary>New ids that must come back. With many clients that ask for one name, one or two can do so by chance.</summary>
     private const int MaxReturns = 3;
 
-    /// <summary>How often each question had come back when it was sent.</summary>
-    private readonly ConcurrentDictionary<Key, int> _returns = new();
+    private readonly ConcurrentDictionary<Key, Open> _open = new();
 
     /// <summary>Notes a question until the result is disposed. Returns null if it runs in a loop.</summary>
-    public Open? Add(ReadOnlyMemory<byte> request)
+    /// <param name="request">The message of the client.</param>
+    /// <param name="sentBackBy">In a loop, the recursor that has led back to this agent.</param>
+    public Open? Add(ReadOnlyMemory<byte> request, out string sentBackBy)
     {
+        sentBackBy = "";
         _ = DnsRequestParser.Parse(request.Span, out DnsRequest parsed);
         var key = new Key(parsed.Id, parsed.Name.IsEmpty ? "" : NameText.ToText(parsed.Name), parsed.Type);
-        if (_returns.TryAdd(key, 0))
-            return new Open(this, key, request, isRepeated: false);
-        int returns = _returns.GetValueOrDefault(key);
-        if (returns >= MaxReturns)
+        var added = new Open(this, key, request, returns: 0);
+        Open earlier = _open.GetOrAdd(key, added);
+        if (earlier == added)
+            return added;
+        if (earlier.Returns >= MaxReturns)
+        {
+            sentBackBy = earlier.Recursor;
             return null;
+        }
+
+        byte[] renamed = request.ToArray();
         // Far fewer questions may wait than there are ids, so this ends soon.
         do
+        {
             key = key with { Id = (ushort)RandomNumberGenerator.GetInt32(ushort.MaxValue + 1) };
-        while (key.Id == parsed.Id || !_returns.TryAdd(key, returns + 1));
-        byte[] renamed = request.ToArray();
+            added = new Open(this, key, renamed, earlier.Returns + 1);
+        }
+        while (key.Id == parsed.Id || !_open.TryAdd(key, added));
         BinaryPrimitives.WriteUInt16BigEndian(renamed, key.Id);
-        return new Open(this, key, renamed, isRepeated: true);
+        return added;
     }
 
     /// <summary>What a forwarding server leaves unchanged.</summary>
     internal readonly record struct Key(ushort Id, string Name, RecordType Type);
 
     /// <summary>A question that waits.</summary>
-    internal sealed class Open(OpenQuestions all, Key key, ReadOnlyMemory<byte> request, bool isRepeated) : IDisposable
+    internal sealed class Open(OpenQuestions all, Key key, ReadOnlyMemory<byte> request, int returns) : IDisposable
     {
         /// <summary>The message for the recursors.</summary>
         public ReadOnlyMemory<byte> Request => request;
 
-        /// <summary>True if the same question was open already, so that this one has a new id.</summary>
-        public bool IsRepeated => isRepeated;
+        /// <summary>How often in a row the same question was open already, so that it got a new id.</summary>
+        public int Returns => returns;
 
-        public void Dispose() => all._returns.TryRemove(key, out _);
+        /// <summary>The one that is being asked.</summary>
+        public string Recursor { get; set; } = "";
+
+        public void Dispose() => all._open.TryRemove(key, out _);
     }
 }

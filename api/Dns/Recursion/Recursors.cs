@@ -34,25 +34,33 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
     /// </summary>
     private const int MaxUnderWay = TargetWaits.MaxWhileSilent;
 
+    /// <summary>How long a loop stays a finding.</summary>
+    private static readonly TimeSpan s_loopMemory = TimeSpan.FromMinutes(1);
+
     /// <summary>Only a reload adds names.</summary>
     private readonly ConcurrentDictionary<(string Recursor, DnsTransport Transport), TargetWaits> _waits = new();
+
+    /// <summary>When each recursor has last sent a question back.</summary>
+    private readonly ConcurrentDictionary<string, long> _loopedAt = new();
 
     private readonly OpenQuestions _open = new();
     private readonly LogPace _loops = new(kinds: 1);
 
-    /// <summary>The configured recursors that give no answer.</summary>
+    /// <summary>The configured recursors that give no answer, or send questions back.</summary>
     public IEnumerable<string> Dead => options().Recursors.Where(recursor =>
         _waits.GetValueOrDefault((recursor, DnsTransport.Udp))?.IsDead == true
-        || _waits.GetValueOrDefault((recursor, DnsTransport.Tcp))?.IsDead == true);
+        || _waits.GetValueOrDefault((recursor, DnsTransport.Tcp))?.IsDead == true
+        || (_loopedAt.TryGetValue(recursor, out long at) && time.GetElapsedTime(at) < s_loopMemory));
 
     /// <summary>Forwards a request. Returns the reply of the first recursor that knows the answer, or null.</summary>
     public async ValueTask<byte[]?> ForwardAsync(ReadOnlyMemory<byte> request, DnsTransport transport, CancellationToken cancellation)
     {
-        using OpenQuestions.Open? open = _open.Add(request);
+        using OpenQuestions.Open? open = _open.Add(request, out string sentBackBy);
         if (open is null)
         {
+            _loopedAt[sentBackBy] = time.GetTimestamp();
             if (_loops.MayWrite(0, Environment.TickCount64, out long leftOut))
-                DnsLog.RecursorLoop(log, LogPace.More(leftOut), string.Join(' ', options().Recursors));
+                DnsLog.RecursorLoop(log, LogPace.More(leftOut), sentBackBy);
             return null;
         }
 
@@ -77,13 +85,14 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
                 return null;
             }
 
+            open.Recursor = recursors[i];
             byte[]? reply = await AskAsync(recursors[i], waits, request, transport, cancellation).ConfigureAwait(false);
             // NXDOMAIN is a valid answer. Other codes are errors of this recursor.
             if (reply is not null && CodeOf(reply) is ResponseCode.NoError or ResponseCode.NameError)
                 return reply;
         }
 
-        if (!open.IsRepeated && DnsRequestParser.Parse(request.Span, out DnsRequest question) == RequestVerdict.Question)
+        if (open.Returns == 0 && DnsRequestParser.Parse(request.Span, out DnsRequest question) == RequestVerdict.Question)
             DnsLog.AllRecursorsFailed(log, NameText.ToText(question.Name), (ushort)question.Type);
         return null;
     }

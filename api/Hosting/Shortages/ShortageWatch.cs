@@ -33,11 +33,11 @@ internal static unsafe partial class ShortageWatch
             return;
         ShortageExit.IsOn = true;
         AppDomain.CurrentDomain.FirstChanceException += OnThrown;
-        AppDomain.CurrentDomain.UnhandledException += static (_, thrown) => ShortageExit.EndIfShort(thrown.ExceptionObject as Exception);
+        AppDomain.CurrentDomain.UnhandledException += static (_, thrown) => OnUnhandled(thrown.ExceptionObject as Exception);
         // Unlike the event, this needs no memory. But it is not called for the main thread.
         ExceptionHandling.SetUnhandledExceptionHandler(static failure =>
         {
-            ShortageExit.EndIfShort(failure);
+            OnUnhandled(failure);
             return false;
         });
         _ = new Bait();
@@ -56,6 +56,14 @@ internal static unsafe partial class ShortageWatch
                 SetAbortHandler(null);
             s_hasAbort = false;
         }
+    }
+
+    /// <summary>The runtime aborts next. Its pool still grows after the start, so a refused thread gets the line at any time.</summary>
+    private static void OnUnhandled(Exception? failure)
+    {
+        ShortageExit.EndIfShort(failure);
+        if (Shortage.KindOf(failure) == ShortageKind.Threads)
+            ShortageExit.End(ShortageKind.Threads);
     }
 
     private static void OnThrown(object? sender, FirstChanceExceptionEventArgs thrown)

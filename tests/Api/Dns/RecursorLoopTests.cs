@@ -43,6 +43,7 @@ public sealed class RecursorLoopTests
 
         Assert.Equal("example.com. 300 A 192.0.2.7", Assert.Single(reply.Answers).ToString());
         Assert.Contains(log.All, static line => line.Contains("sends questions back", StringComparison.Ordinal));
+        Assert.Equal([AddressOf(other)], server.DeadRecursors);
     }
 
     [Fact]
@@ -50,16 +51,16 @@ public sealed class RecursorLoopTests
     {
         var questions = new OpenQuestions();
 
-        Assert.All(Enumerable.Range(0, 2000), _ => Assert.NotNull(questions.Add(s_question)));
+        Assert.All(Enumerable.Range(0, 2000), _ => Assert.NotNull(questions.Add(s_question, out string _)));
     }
 
     [Fact]
     public void A_question_that_has_ended_goes_out_unchanged_again()
     {
         var questions = new OpenQuestions();
-        questions.Add(s_question)!.Dispose();
+        questions.Add(s_question, out string _)!.Dispose();
 
-        Assert.Equal(s_question, questions.Add(s_question)!.Request.ToArray());
+        Assert.Equal(s_question, questions.Add(s_question, out string _)!.Request.ToArray());
     }
 
     [Fact]

@@ -32,7 +32,7 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     private readonly Dictionary<int, Chain> _pooled = [];
     private int _atRest;
 
-    /// <summary>True from an upgrade until the next rest, by which Envoy has this release's versions.</summary>
+    /// <summary>True from an upgrade until Envoy has come to rest with a listener of this release.</summary>
     private bool _isUpgrading;
 
     /// <summary>The calls that had a listener at the last rest.</summary>
@@ -89,7 +89,7 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     public void NoteRest()
     {
         _atRest = _history.Count - 1;
-        _isUpgrading = false;
+        _isUpgrading &= _history[^1].Settings.HasBadLog;
         // A fresh Envoy would lack a listener that it refuses, too.
         _taken = [.. Enumerable.Range(0, _probes.All.Length)
             .Where(at => _history[^1].Verdicts[at].Listener?.IsBad == false || HasListener(at))];
