@@ -64,12 +64,13 @@ development_cluster() {
   done
 }
 
+# At 16, a server sometimes runs.
 few_threads() {
   local status=0
-  timeout 30 docker run --pids-limit 16 "$image" agent -server -bootstrap-expect=1 >limited.out 2>&1 || status=$?
+  timeout 30 docker run --pids-limit 12 "$image" agent -server -bootstrap-expect=1 >limited.out 2>&1 || status=$?
   cat limited.out
   [ "$status" = 1 ]
-  is 1 grep -c 'limit of 16 .*--pids-limit' limited.out
+  is 1 grep -c 'limit of 12 .*--pids-limit' limited.out
   is '' sed -n '/^ *at \|Exception/p' limited.out
 }
 
@@ -85,7 +86,7 @@ little_memory() {
     agent -server -bootstrap-expect=1 -client=0.0.0.0
   eventually write_keys full first
   while write_keys full "$batch"; do batch=$((batch + 1)); done
-  docker logs full | grep -m 1 'low on memory'
+  docker logs full 2>&1 | grep 'low on memory'
   for _ in 1 2 3; do consul_in full members || echo "the command has ended with $?"; done
   is true docker inspect --format '{{.State.Running}}' full
 }
