@@ -14,6 +14,15 @@ internal static partial class YoungHeap
     /// <summary>2 MB, in hexadecimal.</summary>
     private const string Size = "200000";
 
+    /// <summary>
+    /// The size from which an object is large. Garbage takes a small heap to its limit, and the memory that a collection then frees serves
+    /// only small objects at first. So a large one can fail although there is room.
+    /// </summary>
+    private const string LargeVariable = "DOTNET_GCLOHThreshold";
+
+    /// <summary>A little above 1 MiB, the buffer of the longest whole list in such a heap. In hexadecimal.</summary>
+    private const string LargeSize = "104000";
+
     /// <summary>AT_BASE and AT_EXECFN of getauxval(3).</summary>
     private const nuint LoaderAddress = 7, StartedPath = 31;
 
@@ -21,7 +30,8 @@ internal static partial class YoungHeap
     public static bool CrowdsHeap => HostShape.Current.ReadBytes < 20 << 20;
 
     /// <summary>Returns only if the size is set already, or cannot be set. Call it before anything is read or written.</summary>
-    public static void Shrink()
+    /// <param name="isCrowded">True to make the buffers of answers small objects, too.</param>
+    public static void Shrink(bool isCrowded)
     {
         const string CommandLine = "/proc/self/cmdline";
         // Without an address, the loader itself was started, and path and arguments may not belong together.
@@ -31,6 +41,8 @@ internal static partial class YoungHeap
             return;
         }
 
+        if (isCrowded)
+            _ = SetVariable(LargeVariable, LargeSize, overwrites: 0);
         string?[] arguments = [.. File.ReadAllText(CommandLine).Split('\0').SkipLast(1), null];
         if (SetVariable(Variable, Size, overwrites: 1) == 0)
             _ = Exec(AuxiliaryValue(StartedPath), arguments);
