@@ -20,8 +20,7 @@ public static class OwnAddresses
     {
         try
         {
-            using var socket = new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-            socket.Bind(new IPEndPoint(address, 0));
+            using Socket socket = BoundSocket.Open(new IPEndPoint(address, 0), SocketType.Dgram);
             socket.Connect(address, Discard);
             return true;
         }

@@ -56,8 +56,10 @@ internal sealed class LastListeners(EnvoyConfiguration last, PlanEnvoy patches)
             && !GuardedRoutes.ItemsOf(wanted).Except(GuardedRoutes.ItemsOf(own)).Any();
     }
 
-    private static string[] GuardsOf(XdsResource listener) =>
-        Array.FindAll(GuardedRoutes.ItemsOf(listener.Children[0]), static item => item.Length == GuardedRoutes.DigestLength);
+    /// <summary>The names of its routes list them, so a TCP listener has none.</summary>
+    private static string[] GuardsOf(XdsResource listener) => listener.Children is [var routes, ..]
+        ? Array.FindAll(GuardedRoutes.ItemsOf(routes), static item => item.Length == GuardedRoutes.DigestLength)
+        : [];
 
     /// <summary>Still older chains may lack the guard, so they cannot simply follow the routes that are made without it.</summary>
     private Func<OlderRoutes, XdsResource?>? StandInsBeside(XdsResource listener, EnvoyConfiguration unguarded, bool hasSameIntentions)

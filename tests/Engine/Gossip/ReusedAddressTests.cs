@@ -137,7 +137,8 @@ public class ReusedAddressTests
 
     private (VirtualMember Server, VirtualMember Client) Shop()
     {
-        (VirtualMember shop, VirtualMember client) = (Server("shop", "a", Reused), Client("client", "c"));
+        VirtualMember shop = Server("shop", "a", Reused);
+        VirtualMember client = Client("client", "c");
         JoinAndSettle(client, shop);
         return (shop, client);
     }

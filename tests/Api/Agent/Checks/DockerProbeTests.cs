@@ -134,7 +134,13 @@ public class DockerProbeTests
     [InlineData(0, 30)]
     public void A_run_is_overdue_after_its_timeout_or_that_of_scripts_and_goes_on(int given, int expected)
     {
-        var spec = new CheckSpec { DockerContainerId = "web1", Args = ["check"], Timeout = TimeSpan.FromSeconds(given) };
+        var spec = new CheckSpec
+        {
+            DockerContainerId = "web1",
+            Args = ["check"],
+            Interval = TimeSpan.FromSeconds(10),
+            Timeout = TimeSpan.FromSeconds(given),
+        };
         using ICheckProbe probe = CheckRunners.CreateProbe(spec, new CheckRunnerOptions(), TimeProvider.System)!;
 
         Assert.Equal(TimeSpan.FromSeconds(expected), probe.OverdueAfter);

@@ -211,14 +211,15 @@ public class ScheduleTests
     [Fact]
     public async Task A_run_is_overdue_from_its_limit_to_its_end_and_is_not_cancelled()
     {
-        var probe = new ScriptedProbe { OverdueAfter = TimeSpan.FromSeconds(2) };
-        await using var runner = Start(probe, seconds: 10);
-        _time.Advance(TimeSpan.FromSeconds(10));
+        var probe = new ScriptedProbe { OverdueAfter = TimeSpan.FromSeconds(10) };
+        await using var runner = Start(probe, seconds: 1);
+        // The first run begins at some time within its interval.
+        _time.Advance(TimeSpan.FromSeconds(1));
         await probe.UntilRunsAsync(1);
 
-        _time.Advance(TimeSpan.FromSeconds(2));
+        _time.Advance(TimeSpan.FromSeconds(9));
         Assert.False(runner.IsOverdue);
-        _time.Advance(TimeSpan.FromMilliseconds(1));
+        _time.Advance(TimeSpan.FromMilliseconds(1001));
         Assert.True(runner.IsOverdue);
         Assert.False(probe.Deadline.IsCancellationRequested);
         await EndAsync(probe, CheckResult.Passing("ok"));
