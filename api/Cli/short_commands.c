@@ -22,7 +22,7 @@ extern char __executable_start[], _edata[];
 
 enum { FOR_READING = 0, FOR_WRITING = 1, POPULATE_READ = 22, TEXT_BYTES = 4096 };
 
-/* Up to this limit, a server with a full heap may leave too little room for the start of a command. */
+/* Twice the limit below which a server with a full heap leaves too little room for the start of a command. */
 static const long small_limit = 256L << 20;
 
 /* These keep their score. They serve, run programs that would inherit it, or change a cluster in many steps. */
@@ -55,22 +55,24 @@ static void read_text(const char *path, char text[TEXT_BYTES])
         close(file);
 }
 
-/* Reads the limit of one version of cgroups. The marker precedes this process's group. A container may see its own at the top. */
+/* Reads the limits of this process's group and of all above it, in one version of cgroups. The marker precedes the group. */
 static int has_small_limit(const char *groups, const char *marker, const char *top, const char *name)
 {
     const char *group = strstr(groups, marker);
     if (!group)
         return 0;
     group += strlen(marker);
-    char path[TEXT_BYTES], limit[TEXT_BYTES];
-    snprintf(path, sizeof path, "%s%.*s/%s", top, (int)strcspn(group, "\n"), group, name);
-    read_text(path, limit);
-    if (!limit[0]) {
-        snprintf(path, sizeof path, "%s/%s", top, name);
+    for (int length = (int)strcspn(group, "\n"); length >= 0; length--) {
+        if (group[length] != '/' && group[length] != '\n')
+            continue;
+        char path[TEXT_BYTES], limit[TEXT_BYTES];
+        snprintf(path, sizeof path, "%s%.*s/%s", top, length, group, name);
         read_text(path, limit);
+        if (atol(limit) > 0 && atol(limit) <= small_limit)
+            return 1;
     }
 
-    return atol(limit) > 0 && atol(limit) <= small_limit;
+    return 0;
 }
 
 /*

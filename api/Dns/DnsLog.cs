@@ -37,8 +37,8 @@ internal static partial class DnsLog
     public static partial void RecursorFailed(ILogger logger, string recursor, string error);
 
     [LoggerMessage(8615, LogLevel.Warning, "A recursor is this agent itself, or sends questions back to it{More}. Name a DNS server "
-        + "that knows all other names: recursor={Recursor}")]
-    public static partial void RecursorLoop(ILogger logger, string more, string recursor);
+        + "that knows all other names: recursors={Recursors}")]
+    public static partial void RecursorLoop(ILogger logger, string more, string recursors);
 
     [LoggerMessage(8606, LogLevel.Error, "failed to answer: client gets SERVFAIL")]
     public static partial void AnswerFailed(ILogger logger, Exception exception);

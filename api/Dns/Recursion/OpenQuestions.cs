@@ -23,10 +23,10 @@ internal sealed class OpenQuestions
 
     /// <summary>Notes a question until the result is disposed. Returns null if it runs in a loop.</summary>
     /// <param name="request">The message of the client.</param>
-    /// <param name="sentBackBy">In a loop, the recursor that has led back to this agent.</param>
-    public Open? Add(ReadOnlyMemory<byte> request, out string sentBackBy)
+    /// <param name="suspects">In a loop, the recursors that may have led back to this agent.</param>
+    public Open? Add(ReadOnlyMemory<byte> request, out string[] suspects)
     {
-        sentBackBy = "";
+        suspects = [];
         _ = DnsRequestParser.Parse(request.Span, out DnsRequest parsed);
         var key = new Key(parsed.Id, parsed.Name.IsEmpty ? "" : NameText.ToText(parsed.Name), parsed.Type);
         var added = new Open(this, key, request, returns: 0);
@@ -35,7 +35,7 @@ internal sealed class OpenQuestions
             return added;
         if (earlier.Returns >= MaxReturns)
         {
-            sentBackBy = earlier.Recursor;
+            suspects = earlier.Asked;
             return null;
         }
 
@@ -63,8 +63,8 @@ internal sealed class OpenQuestions
         /// <summary>How often in a row the same question was open already, so that it got a new id.</summary>
         public int Returns => returns;
 
-        /// <summary>The one that is being asked.</summary>
-        public string Recursor { get; set; } = "";
+        /// <summary>The recursors that have got it. One that was given up may still send it back.</summary>
+        public string[] Asked { get; set; } = [];
 
         public void Dispose() => all._open.TryRemove(key, out _);
     }

@@ -55,12 +55,13 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
     /// <summary>Forwards a request. Returns the reply of the first recursor that knows the answer, or null.</summary>
     public async ValueTask<byte[]?> ForwardAsync(ReadOnlyMemory<byte> request, DnsTransport transport, CancellationToken cancellation)
     {
-        using OpenQuestions.Open? open = _open.Add(request, out string sentBackBy);
+        using OpenQuestions.Open? open = _open.Add(request, out string[] suspects);
         if (open is null)
         {
-            _loopedAt[sentBackBy] = time.GetTimestamp();
+            if (suspects is [var only])
+                _loopedAt[only] = time.GetTimestamp();
             if (_loops.MayWrite(0, Environment.TickCount64, out long leftOut))
-                DnsLog.RecursorLoop(log, LogPace.More(leftOut), sentBackBy);
+                DnsLog.RecursorLoop(log, LogPace.More(leftOut), string.Join(' ', suspects));
             return null;
         }
 
@@ -85,7 +86,7 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
                 return null;
             }
 
-            open.Recursor = recursors[i];
+            open.Asked = [.. open.Asked, recursors[i]];
             byte[]? reply = await AskAsync(recursors[i], waits, request, transport, cancellation).ConfigureAwait(false);
             // NXDOMAIN is a valid answer. Other codes are errors of this recursor.
             if (reply is not null && CodeOf(reply) is ResponseCode.NoError or ResponseCode.NameError)

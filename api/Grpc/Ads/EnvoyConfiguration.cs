@@ -26,6 +26,9 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
     /// <summary>Makes <see cref="StandIns"/> for the case that its listeners had further guards, given as items of a name.</summary>
     public Func<string[], Func<OlderRoutes, XdsResource?>>? StandInsBehind { get; init; }
 
+    /// <inheritdoc cref="RouteStandIns.IsOrphan"/>
+    public Func<string, bool>? IsOrphan { get; init; }
+
     /// <summary>The overrides in it.</summary>
     public IReadOnlyList<OverrideName> Overrides { get; init; } = [];
 
@@ -139,6 +142,7 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
         {
             StandIns = StandInsOf(standIns, marks),
             StandInsBehind = GuardedStandInsOf(standIns, marks),
+            IsOrphan = standIns.IsOrphan,
             Overrides = overrides,
             Faults = all.Faults,
             Closed = all.Closed,

@@ -67,8 +67,8 @@ internal sealed class LastListeners(EnvoyConfiguration last, PlanEnvoy patches)
         Func<OlderRoutes, XdsResource?>? behind = unguarded.StandInsBehind?.Invoke(GuardsOf(listener));
         if (!hasSameIntentions)
             return behind;
-        // Routes that lead nowhere are those of an entrance that has gone since, such as a named port.
-        return older => behind?.Invoke(older) is { Clusters.Count: 0 } closed ? closed : last.StandIns?.Invoke(older);
+        // Only the new configuration knows of an entrance that has gone since.
+        return older => (unguarded.IsOrphan?.Invoke(older.Name) == true ? behind : last.StandIns)?.Invoke(older);
     }
 
     private XdsResource? ListenerFor(string generated) => last.Find(XdsType.Listener,

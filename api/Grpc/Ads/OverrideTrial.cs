@@ -75,7 +75,7 @@ internal sealed class OverrideTrial(IConfiguredStream client)
     private IEnumerable<Names> Outliving(List<Names> present, DeltaRequest? next) => _all
         .Where(each => !present.Exists(other => other.Type == each.Type && other.Generated == each.Generated))
         .Select(each => each with { Own = each.Generated, Before = NameAtWork(new(each.Type, each.Generated, each.Generated), next) })
-        .Where(static each => each.Before != each.Generated);
+        .Where(each => each.Before != each.Generated && !present.Exists(other => other.Type == each.Type && other.Own == each.Before));
 
     /// <summary>Returns the name under which Envoy has what an override replaces.</summary>
     private string NameAtWork(OverrideName wanted, DeltaRequest? next)

@@ -39,6 +39,9 @@ internal sealed class RouteStandIns(
         return rules is null ? null : Denying(older, rules);
     }
 
+    /// <summary>True if an older name belongs to an entrance that has gone, such as a named port.</summary>
+    public bool IsOrphan(string name) => FamilyOf(name) is var family && !present.Exists(each => each.Family == family) && IsGone(family);
+
     /// <summary>Returns the same for listeners that have required guards beside those of the present configuration.</summary>
     public RouteStandIns Behind(string[] guards)
     {

@@ -6,7 +6,7 @@ using Praetor.Runtime.Admission;
 namespace Praetor.Api.Hosting.Shortages;
 
 /// <summary>
-/// Finds a lack of threads or memory that reaches no caller, while an agent starts. The runtime starts threads for its pool, timers,
+/// Finds a lack of threads or memory that reaches no caller, mainly while an agent starts. The runtime starts threads for its pool, timers,
 /// sockets and signals from any thread, and aborts or hangs if it gets none, so those failures are seen when they are thrown. With a full
 /// heap, it aborts without an event. Thread-safe.
 /// </summary>
@@ -61,9 +61,8 @@ internal static unsafe partial class ShortageWatch
     /// <summary>The runtime aborts next. Its pool still grows after the start, so a refused thread gets the line at any time.</summary>
     private static void OnUnhandled(Exception? failure)
     {
-        ShortageExit.EndIfShort(failure);
-        if (Shortage.KindOf(failure) == ShortageKind.Threads)
-            ShortageExit.End(ShortageKind.Threads);
+        if (Shortage.KindOf(failure) is { } kind && (ShortageExit.IsOn || kind == ShortageKind.Threads))
+            ShortageExit.End(kind);
     }
 
     private static void OnThrown(object? sender, FirstChanceExceptionEventArgs thrown)

@@ -87,7 +87,7 @@ public enum SymptomKind : byte
     /// <summary>Lookups of names get no answer at the node. The detail says which.</summary>
     SilentResolver = 27,
 
-    /// <summary>A recursor of the node gives no answer. The detail says which.</summary>
+    /// <summary>A recursor of the node gives no answer, or sends questions back. The detail says which.</summary>
     DeadRecursor = 28,
 
     /// <summary>A destination of the node's log takes no lines. The detail says which.</summary>

@@ -134,7 +134,7 @@ internal static class SymptomChecks
                     + "them. Remove the checks of names that are gone.");
                 break;
             case SymptomKind.DeadRecursor:
-                found.Warn(Topics.Settings, node, $"A DNS recursor does not answer: {symptom.Detail}.",
+                found.Warn(Topics.Settings, node, $"A DNS recursor does not answer, or sends questions back: {symptom.Detail}.",
                     "Queries for other domains wait for it, or go to the next one. Repair it, or take it out of recursors and reload.");
                 break;
             case SymptomKind.BlockedLog:

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Dns;
@@ -47,20 +48,43 @@ public sealed class RecursorLoopTests
     }
 
     [Fact]
+    public async Task A_question_that_the_first_recursor_sends_back_late_does_not_blame_the_second()
+    {
+        var passedOn = Channel.CreateUnbounded<byte[]>();
+        await using var late = Upstream.Failing(2);
+        await using var honest = new Upstream(request => passedOn.Writer.TryWrite(request) ? null : []);
+        var options = new DnsOptions { Recursors = [late.Address, honest.Address] };
+        var recursors = new Recursors(() => options, new ManualTime(), NullLogger.Instance);
+        using var ending = new CancellationTokenSource();
+        (List<Task> open, byte[] question) = ([], s_question);
+        while (open.Count < 4)
+        {
+            open.Add(recursors.ForwardAsync(question, DnsTransport.Udp, ending.Token).AsTask());
+            question = await passedOn.Reader.ReadAsync(TestContext.Current.CancellationToken);
+        }
+
+        Assert.Null(await recursors.ForwardAsync(question, DnsTransport.Udp, ending.Token));
+
+        Assert.DoesNotContain(honest.Address, recursors.Dead);
+        await ending.CancelAsync();
+        await Task.WhenAll(open).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    [Fact]
     public void A_client_may_repeat_an_open_question_without_limit()
     {
         var questions = new OpenQuestions();
 
-        Assert.All(Enumerable.Range(0, 2000), _ => Assert.NotNull(questions.Add(s_question, out string _)));
+        Assert.All(Enumerable.Range(0, 2000), _ => Assert.NotNull(questions.Add(s_question, out string[] _)));
     }
 
     [Fact]
     public void A_question_that_has_ended_goes_out_unchanged_again()
     {
         var questions = new OpenQuestions();
-        questions.Add(s_question, out string _)!.Dispose();
+        questions.Add(s_question, out string[] _)!.Dispose();
 
-        Assert.Equal(s_question, questions.Add(s_question, out string _)!.Request.ToArray());
+        Assert.Equal(s_question, questions.Add(s_question, out string[] _)!.Request.ToArray());
     }
 
     [Fact]

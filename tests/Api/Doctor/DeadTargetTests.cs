@@ -33,8 +33,9 @@ public sealed class DeadTargetTests
         for (int i = 0; i < 3; i++)
             await DnsClient.AskAsync(dns, new DnsQuery("example.com"), "udp");
 
-        await server.UntilBodyAsync(Doctor, $"""["{client.Name}"],"Text":"A DNS recursor does not answer: `praetor doctor` at""");
-        Reply own = await client.UntilBodyAsync(Doctor, $"A DNS recursor does not answer: {recursor.Address}.");
+        const string Text = "A DNS recursor does not answer, or sends questions back";
+        await server.UntilBodyAsync(Doctor, $"""["{client.Name}"],"Text":"{Text}: `praetor doctor` at""");
+        Reply own = await client.UntilBodyAsync(Doctor, $"{Text}: {recursor.Address}.");
         Assert.DoesNotContain("at that agent shows which", own.Body, StringComparison.Ordinal);
 
         repaired.SetResult();

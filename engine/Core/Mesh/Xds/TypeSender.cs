@@ -103,6 +103,10 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
 
     public bool Awaits(string nonce) => IndexOf(nonce) >= 0;
 
+    /// <summary>True if the newest unanswered response with a resource removes it.</summary>
+    public bool IsRemoving(TrackedResource entry) =>
+        _flights.SelectMany(static flight => flight.Offers).LastOrDefault(offer => offer.Entry == entry) is { Resource: null };
+
     /// <summary>Enters an ACK or a NACK. Returns the proxy's words if they are news.</summary>
     public string? Answer(string nonce, string? error)
     {

@@ -125,7 +125,7 @@ public abstract class XdsStream
     /// </summary>
     public string? Held(XdsType type, string name) => _senders[(int)type].Ledger.Find(name) switch
     {
-        { IsInFlight: true, Wanted: null } => null,
+        { Wanted: null } entry when _senders[(int)type].IsRemoving(entry) => null,
         { } entry when entry.IsAtWork || entry.IsInFlight => entry.Held ?? "",
         _ => null,
     };

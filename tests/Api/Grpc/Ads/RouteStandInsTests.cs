@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Xds;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Tests.Grpc.Simulation;
@@ -114,17 +115,33 @@ public sealed class RouteStandInsTests
         Assert.Null(Gateway(isRequired: true, "/shop blue").StandIns!(new(held.Name, KeptVersion: held.Version)));
     }
 
+    [Fact]
+    public void A_new_stream_leaves_the_stand_in_of_a_gateway_alone_when_the_mesh_breaks_its_guard()
+    {
+        Served plain = GuardedRoutesTests.ServedBy(GuardedRoutesTests.SceneOf("Api/tokens"));
+        Scene scene = WithScript(GuardedRoutesTests.SceneOf("Api/tokens"), isRequired: true);
+        Served guarded = GuardedRoutesTests.ServedBy(scene);
+        XdsResource held = guarded.StandIn(RoutesOf(plain));
+        EnvoyConfiguration broken = plain.Built with { Resources = [], Closed = [plain.All(XdsType.Listener).Single().Name] };
+
+        EnvoyConfiguration kept = new LastListeners(guarded.Built, scene.Setup().Plan.Envoy!).KeptIn(broken, plain.Built);
+
+        Assert.Null(kept.StandIns!(new(held.Name, KeptVersion: held.Version)));
+    }
+
     /// <summary>An API gateway with a script, or with none for null. Each route is a path and a service.</summary>
     private static Served Gateway(bool? isRequired, params string[] routes)
     {
         static string Rule(string[] route) =>
             $"{{'Matches':[{{'Path':{{'Match':'prefix','Value':'{route[0]}'}}}}],'Services':[{{'Name':'{route[1]}'}}]}}";
         Scene scene = GatewayScenes.Api("http", "", $"'Rules':[{string.Join(',', routes.Select(static each => Rule(each.Split(' '))))}]");
-        return GuardedRoutesTests.ServedBy(isRequired is null ? scene : scene.Entry("proxy-defaults", "global", $$"""
-            'Config':{'protocol':'http'},'EnvoyExtensions':[{'Name':'builtin/lua','Required':{{(isRequired == true ? "true" : "false")}},
-            'Arguments':{'ProxyType':'api-gateway','Listener':'outbound','Script':'-- guard'} }]
-            """));
+        return GuardedRoutesTests.ServedBy(isRequired is null ? scene : WithScript(scene, isRequired.Value));
     }
+
+    private static Scene WithScript(Scene gateway, bool isRequired) => gateway.Entry("proxy-defaults", "global", $$"""
+        'Config':{'protocol':'http'},'EnvoyExtensions':[{'Name':'builtin/lua','Required':{{(isRequired ? "true" : "false")}},
+        'Arguments':{'ProxyType':'api-gateway','Listener':'outbound','Script':'-- guard'} }]
+        """);
 
     private static Scene SceneOf(string defaults, string allowed, params string[] more) => Scene.Sidecar()
         .Entry("service-defaults", "web", defaults)

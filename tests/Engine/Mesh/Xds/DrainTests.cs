@@ -16,6 +16,22 @@ public sealed class DrainTests
         """);
 
     [Fact]
+    public void A_listener_that_leaves_during_its_update_is_held_until_its_removal_is_sent()
+    {
+        XdsScript script = Guarded($"""
+            change L:p1!2>g R:g1!2 => R g1!2, L p1!2
+            {Others}
+            """);
+        Assert.NotNull(script.Stream.Held(XdsType.Listener, "p"));
+
+        script.Play("""
+            ack R
+            ack L => L -p
+            """);
+        Assert.Null(script.Stream.Held(XdsType.Listener, "p"));
+    }
+
+    [Fact]
     public void Routes_with_a_deny_wait_for_no_answer() => Guarded("""
         change R:r2 => R r2
         change C:c1 L:p1!2>g R:g1!2 => C c1, R g1!2, L p1!2
