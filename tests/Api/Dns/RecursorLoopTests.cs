@@ -56,7 +56,8 @@ public sealed class RecursorLoopTests
         var options = new DnsOptions { Recursors = [late.Address, honest.Address] };
         var recursors = new Recursors(() => options, new ManualTime(), NullLogger.Instance);
         using var ending = new CancellationTokenSource();
-        (List<Task> open, byte[] question) = ([], s_question);
+        List<Task> open = [];
+        byte[] question = s_question;
         while (open.Count < 4)
         {
             open.Add(recursors.ForwardAsync(question, DnsTransport.Udp, ending.Token).AsTask());

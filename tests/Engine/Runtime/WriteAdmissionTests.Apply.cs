@@ -196,7 +196,7 @@ public sealed partial class WriteAdmissionTests
 
     private async Task AdmitAndApplyAsync(CommandBuffer command)
     {
-        Assert.Null(await _admission.RefusalAsync(command, _state.Root));
+        Assert.Null(await SettledRefusalAsync(command));
         Assert.True(_state.Apply(command).IsApplied);
     }
 }

@@ -245,13 +245,30 @@ public sealed partial class WriteAdmissionTests
     private async Task<string?> RefusalAsync(CommandBuffer command)
     {
         using (command)
-            return await _admission.RefusalAsync(command, _state.Root);
+            return await SettledRefusalAsync(command);
+    }
+
+    /// <summary>
+    /// A collection runs on the pool, and here takes no time. So it must not overtake the write that begins it, or last into the next: a
+    /// write that sees its effect but not yet its result may pass a mark a little.
+    /// </summary>
+    private async Task<string?> SettledRefusalAsync(CommandBuffer command)
+    {
+        Task<string?> judging;
+        lock (_heap.Gate)
+            judging = _admission.RefusalAsync(command, _state.Root).AsTask();
+        string? refusal = await judging;
+        await _admission.Memory.Collection;
+        return refusal;
     }
 
     private sealed class Heap : IManagedHeap
     {
         private long _used;
         private long _live;
+
+        /// <summary>Holds up collections.</summary>
+        public Lock Gate { get; } = new();
 
         public long LimitBytes => 100 << 20;
 
@@ -272,8 +289,11 @@ public sealed partial class WriteAdmissionTests
 
         public Task<long> CollectAsync()
         {
-            Collections++;
-            return Task.FromResult(_used = _live);
+            lock (Gate)
+            {
+                Collections++;
+                return Task.FromResult(_used = _live);
+            }
         }
     }
 }
