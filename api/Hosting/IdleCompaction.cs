@@ -15,12 +15,14 @@ namespace Praetor.Api.Hosting;
 /// </summary>
 /// <param name="collections">Returns the number of collections so far.</param>
 /// <param name="heapBytes">Returns the size of the heap.</param>
+/// <param name="gapBytes">Returns the unused bytes that the last collection has left between objects.</param>
 /// <param name="sweep">Collects garbage in the background; counts as a collection.</param>
 /// <param name="compact">Compacts the heap; counts as a collection.</param>
 /// <param name="processorTime">Returns the processor time of the process so far.</param>
 /// <param name="releasePages">Releases the free pages of malloc.</param>
 internal sealed partial class IdleCompaction(
-    Func<int> collections, Func<long> heapBytes, Action sweep, Action compact, Func<TimeSpan> processorTime, Action releasePages)
+    Func<int> collections, Func<long> heapBytes, Func<long> gapBytes, Action sweep, Action compact, Func<TimeSpan> processorTime,
+    Action releasePages)
 {
     /// <summary>Larger heaps are never compacted here.</summary>
     public const long MaxHeapBytes = 128 << 20;
@@ -46,6 +48,7 @@ internal sealed partial class IdleCompaction(
     private bool _isDue = true;
     private bool _isSweeping;
     private bool _isSwept;
+    private bool _isRepeating;
 
     /// <summary>Starts it for this process.</summary>
     public static void StartForProcess(Duties duties, AgentMemory memory)
@@ -53,6 +56,7 @@ internal sealed partial class IdleCompaction(
         var compaction = new IdleCompaction(
             static () => GC.CollectionCount(0),
             () => memory.UsedBytes,
+            static () => GC.GetGCMemoryInfo().FragmentedBytes,
             () => memory.Offer(Upkeep.Sweep),
             () => memory.Offer(Upkeep.Compaction),
             static () => Environment.CpuUsage.TotalTime,
@@ -122,7 +126,9 @@ internal sealed partial class IdleCompaction(
         }
 
         compact();
-        _isDue = false;
+        // A buffer that is pinned at this moment keeps all pages before it. One that stays pinned must not cause endless pauses.
+        _isRepeating = !_isRepeating && gapBytes() > MinGrowthBytes;
+        _isDue = _isRepeating;
         _isReleaseDue = true;
         _seen = collections();
         _settledBytes = heapBytes();

@@ -15,6 +15,7 @@ public sealed class IdleCompactionTests
     private TimeSpan _workPerLook;
     private long _heapBytes = 1 << 20;
     private long _liveBytes = 1 << 20;
+    private long _gapBytes;
 
     [Fact]
     public void After_a_burst_the_heap_is_compacted_once()
@@ -112,8 +113,20 @@ public sealed class IdleCompactionTests
         Assert.Equal((2, 1), (_compactions, _releases));
     }
 
+    [Theory]
+    [InlineData(IdleCompaction.MinGrowthBytes, 1)]
+    [InlineData(IdleCompaction.MinGrowthBytes + 1, 2)]
+    public void A_compaction_that_leaves_a_large_gap_is_repeated_once(long gapBytes, int compactions)
+    {
+        _gapBytes = gapBytes;
+        using ITimer timer = Start();
+        LookAgain(100);
+        Assert.Equal(compactions, _compactions);
+    }
+
     private ITimer Start() =>
-        new IdleCompaction(() => _collections, () => _heapBytes, Sweep, Compact, () => _worked, Release).Start(new Duties(_time));
+        new IdleCompaction(() => _collections, () => _heapBytes, () => _gapBytes, Sweep, Compact, () => _worked, Release)
+            .Start(new Duties(_time));
 
     private void Release() => _releases++;
 
